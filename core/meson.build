@@ -21,7 +21,8 @@ foreach folder : ['system', 'tls', 'access', 'join', 'http', 'journal', 'host', 
     subdir(folder)
 endforeach
 
-# base and domain: libc only. The executable and the tests link it statically; plugins get libmuster.so, which shows MU_API symbols only.
+# The folders base and domain need only the C library. The executable and the tests link them statically. Plugins link the same
+# code as libmuster.so, which exports only the symbols that are marked MU_API.
 mu_base = static_library('mu_base', base_sources, domain_sources,
     include_directories: [inc_public, inc_core], gnu_symbol_visibility: 'hidden', pic: true, dependencies: dep_m)
 libmuster = shared_library('muster', link_whole: mu_base, dependencies: dep_m,
@@ -37,7 +38,7 @@ mu_scheduler = static_library('mu_scheduler', scheduler_sources, kwargs: pure_kw
 mu_codec = static_library('mu_codec', codec_sources, kwargs: pure_kwargs, link_with: mu_base, dependencies: dep_jansson)
 mu_mesos = static_library('mu_mesos', mesos_sources, kwargs: pure_kwargs, link_with: [mu_mesos_types, mu_codec, mu_base],
     dependencies: [dep_mesos, dep_jansson])
-# system/curl_library.c and tls/openssl_library.c load libcurl and OpenSSL, so nothing links them.
+# system/curl_library.c and tls/openssl_library.c load libcurl and OpenSSL at run time, so the build needs only their headers.
 loaded_deps = [dep_curl.partial_dependency(compile_args: true, includes: true), dep_ssl.partial_dependency(compile_args: true, includes: true)]
 runtime_deps = [loaded_deps, dep_uv, dep_zlib, dep_llhttp, dep_jansson, dep_ltdl, dep_dl, dep_threads, dep_m]
 mu_runtime = static_library('mu_runtime', runtime_sources, include_directories: [inc_public, inc_core, include_directories('../plugins')],

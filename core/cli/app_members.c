@@ -6,8 +6,9 @@
 #include "base/alloc.h"
 #include "base/nearest.h"
 
-/* The first of two equally similar names is suggested, so frequent ones lead. "image" is
- * short for container.docker.image. */
+/* If two names are equally similar to a misspelled name, the error suggests the earlier
+ * of the two. So the frequently used names come first. "image" is short for
+ * container.docker.image. */
 static const char *const members[] = {
     "cmd",
     "mem",

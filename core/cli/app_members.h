@@ -1,4 +1,4 @@
-/* The names of the members that app definitions have. */
+/* Checks names that the user has typed against the JSON members of an app definition. */
 #ifndef MU_CLI_APP_MEMBERS_H
 #define MU_CLI_APP_MEMBERS_H
 
@@ -6,9 +6,10 @@
 
 #include <muster/error.h>
 
-/* Refuse a path, such as "mem" or "container.volumes", whose first part is no member of
- * an app. Masters ignore such members, as Marathon does, so the change would seem to have
- * succeeded. `current` is the app's definition, or NULL. */
+/* Fail if the first part of a path, such as "mem" or "container.volumes", is not a member
+ * of an app. Masters ignore unknown members, as Marathon does, so a change with a
+ * misspelled name would seem to have succeeded. `current` is the app's definition, or
+ * NULL. */
 MU_NODISCARD int
 cli_check_member(const json_t *current, const char *path, struct mu_error *err);
 

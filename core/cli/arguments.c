@@ -15,7 +15,8 @@ static bool is_allowed(const struct cli_command *command, enum cli_option option
     return ((command->options | CLI_COMMON) & CLI_BIT(option)) != 0;
 }
 
-/* Compare like the flags of masters do: hyphens and underscores are the same. */
+/* Compare the name of an option. An underscore matches a hyphen, as in the flags of
+ * masters. */
 static bool is_name(const char *text, size_t len, const char *name)
 {
     if (strlen(name) != len) {
@@ -41,8 +42,8 @@ find_long(const struct cli_command *command, const char *text, size_t len)
     return o;
 }
 
-/* Options of different commands may share a letter, so only those of this command
- * count. */
+/* Options of different commands may share a letter, so search only the options of this
+ * command. */
 static enum cli_option find_letter(const struct cli_command *command, char letter)
 {
     enum cli_option o = 0;
@@ -65,7 +66,7 @@ fail_unknown(const struct cli_command *command, const char *arg, struct mu_error
         }
     }
     mu_auto_free char *name = mu_xstrndup(arg + 2, strcspn(arg + 2, "="));
-    /* `muster run --cpus=2` works, so people try the same here. */
+    /* `muster run --cpus=2` works, so people also try `muster app set web --cpus=2`. */
     if (strcmp(command->name, "app set") == 0 && arg[1] == '-' &&
         cli_check_member(NULL, name, NULL) == 0) {
         return mu_fail(err, MU_E_INVALID, "no option '--%.40s'; write %.40s=VALUE", name,
@@ -118,7 +119,7 @@ struct reader {
     int argc, at;
 };
 
-/* Store an option. Its value is `text`, or the next argument if that is NULL. */
+/* Store an option. Its value is `text`, or the next argument if `text` is NULL. */
 static int
 take(struct reader *r, enum cli_option option, const char *text, struct mu_error *err)
 {
@@ -156,8 +157,8 @@ static int take_long(struct reader *r, const char *arg, struct mu_error *err)
     return take(r, option, arg[2 + len] == '=' ? arg + 3 + len : NULL, err);
 }
 
-/* Letters can be joined, as in -it, and the last one can have its value, as in -n3
- * (POSIX, Utility Syntax Guideline 5). */
+/* Letters can be joined, as in -it, and a value can follow the last letter directly, as
+ * in -n3 (POSIX, Utility Syntax Guideline 5). */
 static int take_letters(struct reader *r, const char *arg, struct mu_error *err)
 {
     for (const char *p = arg + 1; *p != '\0'; p++) {
@@ -174,9 +175,10 @@ static int take_letters(struct reader *r, const char *arg, struct mu_error *err)
     return 0;
 }
 
-/* Everything after the first word belongs to the program. People often put an option of
- * ours there, and it would have no effect. So refuse it, unless `--` comes before it.
- * Single letters pass, because many programs have the same ones. */
+/* All arguments after the first word belong to the program that the user wants to run.
+ * People often put an option of muster directly after that word, where muster would
+ * ignore it. So refuse such an option, unless `--` comes before it. Single-letter options
+ * are accepted, because many programs use the same letters as muster. */
 static int take_program(struct reader *r, struct mu_error *err)
 {
     int at = r->at + 1;
@@ -263,8 +265,8 @@ bool cli_has(const struct cli_arguments *a, enum cli_option option)
 
 const char *cli_value(const struct cli_arguments *a, enum cli_option option)
 {
-    /* The last value counts, so that people can add an option to an alias that has it
-     * already. */
+    /* The last value wins, so that people can override an option that a shell alias
+     * already sets. */
     const char *text = NULL;
     for (size_t i = 0; i < a->values.count; i++) {
         if (a->values.v[i].option == option) {

@@ -1,4 +1,4 @@
-/* Parses the arguments of one command. Pure: tests call it like any function. */
+/* Parses the arguments of one command. The parser does no I/O. */
 #ifndef MU_CLI_ARGUMENTS_H
 #define MU_CLI_ARGUMENTS_H
 
@@ -12,15 +12,15 @@ struct cli_option_value {
     const char *text; /* NULL: the option takes no value */
 };
 
-/* All texts are borrowed from argv. A zeroed struct is empty. */
+/* All strings are borrowed from argv. A zeroed struct is empty. */
 struct cli_arguments {
     MU_VEC(const char *) words; /* arguments that are not options */
     MU_VEC(struct cli_option_value) values;
 };
 
-/* Parse argv, which begins after the command's name. MU_E_INVALID: the text of err says
- * what is wrong. The caller releases `out` in any case. Nothing checks the number of
- * words if --help is among the options. */
+/* Parse argv, which begins after the command's name. A mistake returns MU_E_INVALID, and
+ * `err` describes it. The caller releases `out` in any case. With --help, the number of
+ * words is not checked. */
 MU_NODISCARD int cli_arguments_parse(const struct cli_command *command,
                                      int argc,
                                      const char *const *argv,

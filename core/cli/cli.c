@@ -36,7 +36,8 @@ static int find_word(int argc, const char *const *argv)
     return at < argc ? at : argc;
 }
 
-/* `muster agent` runs an agent, but `muster agent join` is a command for users. */
+/* Return false if the two words start a master or an agent. `muster agent` runs an agent,
+ * but `muster agent join` is a command for users. */
 static bool is_role_command(const char *word, const char *next)
 {
     char name[NAME_MAX_BYTES];
@@ -144,8 +145,9 @@ static int refuse_word(struct cli_session *s, const char *group, const char *wor
     return CLI_USAGE;
 }
 
-/* Find the command that argv names. Returns the index of its first argument, or argc if
- * there is nothing more to do; *out_status says how it went. */
+/* Find the command that argv names. Sets s->command, and returns the index of the
+ * command's first argument. If argv names only a group or an unknown command, the
+ * function prints the help or an error instead, and *out_status is the exit status. */
 static int find_command(
     struct cli_session *s, int argc, const char *const *argv, int at, int *out_status)
 {
@@ -186,8 +188,8 @@ static int run_help(struct cli_session *s, const char *const *words, size_t coun
         mu_buf_release(&out);
         return CLI_DONE;
     }
-    /* find_command() expects that the first word exists. For `muster help`, nobody has
-     * checked it yet. */
+    /* find_command() expects that the first word exists. For `muster help`, no other
+     * function has checked that word yet. */
     if (!cli_command_is_group(words[0]) && cli_command_find(words[0]) == NULL) {
         cli_error(s, "There is no command '%s'. 'muster help' lists them.", words[0]);
         return CLI_USAGE;
@@ -222,7 +224,8 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
          * that. */
         return run_help(s, &s->command->name, 1);
     }
-    /* These two read the table of commands, so its rows cannot name their functions. */
+    /* The commands `help` and `completion` read the table of commands. To avoid a
+     * circular dependency, their rows in that table have no `run` function. */
     bool is_completion = strcmp(s->command->name, "completion") == 0;
     if (s->command->run == NULL && !is_completion) {
         return run_help(s, s->args.words.v, s->args.words.count);
@@ -245,8 +248,8 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
 int cli_run(int argc, const char *const *argv)
 {
     struct cli_session s = {0};
-    /* The width of characters comes from the locale. If the user's has no UTF-8, C.UTF-8
-     * still knows it.
+    /* The width of characters comes from the locale. The user's locale may lack UTF-8, so
+     * always use C.UTF-8.
      * NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread */
     (void)setlocale(LC_CTYPE, "C.UTF-8");
     cli_screen_open(&s.out, STDOUT_FILENO);
@@ -255,7 +258,7 @@ int cli_run(int argc, const char *const *argv)
     int status;
     int first = find_command(&s, argc, argv, at, &status);
     if (status == CLI_DONE && s.command != NULL) {
-        /* Options before the command count like those behind it. */
+        /* Options before the command have the same effect as options after it. */
         MU_VEC(const char *) args = {0};
         for (int i = 1; i < at; i++) {
             MU_VEC_PUSH(&args, argv[i]);

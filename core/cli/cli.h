@@ -12,11 +12,13 @@
 bool cli_is_called(int argc, const char *const *argv);
 /* Run the command, and return the exit status. */
 int cli_run(int argc, const char *const *argv);
-/* The first words of all commands, for suggestions. Returns how many it has written to
- * out, which has room for `most`. */
+/* Write the first words of the commands to `out`, which has space for `most` words, and
+ * return their number. The caller uses them to suggest a correction for a misspelled
+ * command. */
 size_t cli_first_words(const char **out, size_t most);
-/* The command that people mean with a first word that does not exist: "logs" gives "app
- * logs". NULL: unknown. The text lives as long as the process. */
+/* Return the command that the user probably means by a first word that is not a command.
+ * For example, "logs" gives "app logs". Returns NULL if there is no suggestion. The
+ * string lives as long as the process. */
 const char *cli_suggestion(const char *word);
 /* One line for each command, for `muster --help`. */
 void cli_overview(struct mu_buf *out);

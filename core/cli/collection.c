@@ -78,7 +78,7 @@ static char *resolve(const char *group, const char *id)
     return mu_xasprintf("%s/%.*s", base, (int)id_len, id);
 }
 
-/* Add a text to a list that has each text once. */
+/* Append a string to the list, unless the list already contains it. */
 static void add_text(json_t *list, const char *text)
 {
     size_t i;
@@ -111,7 +111,7 @@ add_app(struct cli_collection *c, const char *group, const json_t *app, json_t *
     mu_auto_free char *id = resolve(group, cli_text(app, "id"));
     json_t *dependencies = json_array();
     (void)json_array_extend(dependencies, inherited);
-    /* Marathon resolves them relative to the app's own group. */
+    /* Marathon resolves the dependencies of an app relative to the app's own group. */
     mu_auto_free char *parent = mu_xstrdup(id);
     *strrchr(parent, '/') = '\0';
     add_dependencies(dependencies, parent, json_object_get(app, "dependencies"));
@@ -134,9 +134,9 @@ static void add_group(struct cli_collection *c,
     json_t *one;
     json_t *dependencies = json_array();
     (void)json_array_extend(dependencies, inherited);
-    /* Muster has no dependencies of groups (docs/marathon-api.md). The masters add them
-     * to each app of the group, and so does this function. Otherwise an app in a file
-     * would differ from the same app in the cluster. */
+    /* Muster has no dependencies of groups (docs/marathon-api.md). The masters add a
+     * group's dependencies to each app of the group, and so does this function. Otherwise
+     * an app in a file would differ from the same app in the cluster. */
     add_dependencies(dependencies, id, json_object_get(group, "dependencies"));
     if (strcmp(id, "/") != 0) {
         add_text(c->groups, id);
@@ -193,7 +193,7 @@ int cli_collection_read(const json_t *json,
     }
     json_decref(none);
     json_array_foreach (out->apps, i, one) {
-        /* resolve() makes "/" of an id that is missing. */
+        /* resolve() turns a missing id into "/". */
         if (status == 0 && strlen(cli_text(one, "id")) < 2) {
             status = mu_fail(err, MU_E_INVALID, "app %zu has no id", i + 1);
         }
@@ -286,8 +286,8 @@ static bool has_master_checks(const json_t *app)
     json_t *check;
     json_array_foreach (json_object_get(app, "healthChecks"), i, check) {
         const char *protocol = cli_text(check, "protocol");
-        /* Marathon's leader makes the checks HTTP, HTTPS and TCP itself. The agents make
-         * all others, as in Muster. */
+        /* Marathon's leader runs HTTP, HTTPS and TCP checks itself. All other checks run
+         * on the agents, as they do in Muster. */
         if (strncmp(protocol, "MESOS_", 6) != 0 && strcmp(protocol, "COMMAND") != 0) {
             return true;
         }
@@ -318,8 +318,9 @@ static bool has_other_roles(const json_t *app)
     return false;
 }
 
-/* docs/marathon-api.md lists all differences. These are the ones that people notice after
- * a move. What Muster cannot do at all, its masters refuse. */
+/* docs/marathon-api.md lists all differences. This table has the differences that people
+ * notice after they move apps from Marathon. Features that Muster lacks completely need
+ * no row, because the masters refuse apps that use them. */
 static const struct {
     bool (*concerns)(const json_t *app);
     const char *text;

@@ -1,4 +1,5 @@
-/* Collections of apps: exports of Muster, and what Marathon's API answers. Pure. */
+/* A collection is a flat list of apps, pods and groups. It is read from a file of `muster
+ * export`, or from an answer of Marathon's API. These functions do no I/O. */
 #ifndef MU_CLI_COLLECTION_H
 #define MU_CLI_COLLECTION_H
 
@@ -15,27 +16,28 @@ struct cli_collection {
     json_t *changed; /* for the id of each app, when its configuration last changed */
 };
 
-/* Remove from the answer of GET /v2/groups what is not configuration: versions, counts,
- * and older spellings of the same member. */
+/* Reduce the answer of GET /v2/groups to the configuration. This removes versions,
+ * counts, and older spellings of the same member. */
 void cli_collection_strip(json_t *group);
 
-/* Read a group with all below it, `{"apps": [...]}`, a list of apps, or a single app.
- * The dependencies of a group are added to its apps, as the masters do. MU_E_INVALID: it
- * is none of these. The caller releases `out` in any case. */
+/* Read a group with all its contents, `{"apps": [...]}`, a list of apps, or a single app.
+ * The dependencies of a group are added to its apps, as the masters do. Returns
+ * MU_E_INVALID if `json` has none of these forms, or if an app has no id. The caller
+ * releases `out` in any case. */
 MU_NODISCARD int
 cli_collection_read(const json_t *json, struct cli_collection *out, struct mu_error *err);
 void cli_collection_release(struct cli_collection *c);
 
-/* Keep only the apps, pods and groups that have one of these absolute ids, or are below
- * one. Returns the first id that names nothing, or NULL. */
+/* Keep only the apps, pods and groups that have one of the absolute `ids`, or are inside
+ * a group with such an id. Returns the first id that matches nothing, or NULL. */
 const char *cli_collection_select(struct cli_collection *c, const json_t *ids);
 
 /* The number of instances in the definition of an app or a pod. */
 json_int_t cli_collection_instances(const json_t *definition);
 void cli_collection_set_instances(json_t *definition, bool is_pod, json_int_t instances);
 
-/* Sentences about what Muster does in another way than Marathon, for these apps. The
- * caller owns the array. */
+/* Return an array of sentences that tell the user where Muster treats these apps
+ * differently from Marathon. The caller owns the array. */
 json_t *cli_collection_notes(const struct cli_collection *c);
 
 #endif

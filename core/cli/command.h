@@ -15,15 +15,19 @@ struct cli_command {
     const char *name;      /* with its group: "app create" */
     const char *arguments; /* for the help, such as "FILE|-"; "": none */
     const char *summary;   /* one line without a full stop */
-    const char *text;      /* more about it, and examples; NULL: nothing */
-    uint64_t options;      /* CLI_BIT() of each, without CLI_COMMON */
+    const char *text;      /* details and examples for the help, or NULL */
+    uint64_t options;      /* CLI_BIT() of each option, without CLI_COMMON */
     uint8_t least, most;   /* how many arguments it takes */
+    /* The kind of the first argument, and the kind of all further arguments. */
     enum cli_kind first, rest;
-    /* Options end at the first argument, because the others are a program's. */
+    /* The options of muster end at the first argument, because all later arguments belong
+     * to a program that the command runs. */
     bool has_program;
-    /* It works on this host's files, and sends no request to a master of --url. */
+    /* The command works on this host's files, and does not use the master that --url
+     * names. */
     bool is_local;
-    /* Returns the exit status. NULL: cli.c runs it. */
+    /* Returns the exit status. It is NULL for `help` and `completion`, which cli.c runs
+     * directly. */
     int (*run)(struct cli_session *s);
 };
 

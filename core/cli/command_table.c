@@ -26,9 +26,9 @@
     "TASK is an id, the beginning of one, an app that has a single task, or "            \
     "POD:CONTAINER."
 
-/* The help lists the commands in this order. Keep the commands of a group together: the
- * completion proposes the group once for each of them, and drops only equal neighbours.
- */
+/* The help lists the commands in this order. Keep the commands of a group together. The
+ * shell completion proposes the group's name once for each command, and removes a
+ * duplicate only if it directly follows the same name. */
 static const struct cli_command table[] = {
     {.name = "status",
      .arguments = "",
@@ -87,8 +87,8 @@ static const struct cli_command table[] = {
     {.name = "app set",
      .arguments = "APP [KEY=VALUE...]",
      .summary = "change an app, instance by instance",
-     .text = "A key is a member of the app's definition. Dots lead into it. A hyphen "
-             "behind the name of a variable or label removes it.\n"
+     .text = "A key is a member of the app's definition. Dots select nested members. A "
+             "hyphen after the name of a variable or label removes it.\n"
              "\n"
              "  muster app set web cpus=0.5 mem=1GB\n"
              "  muster app set web image=nginx:1.25\n"
@@ -149,11 +149,10 @@ static const struct cli_command table[] = {
     {.name = "app logs",
      .arguments = "APP",
      .summary = "print the output of all tasks of an app",
-     .text =
-         "With --follow, tasks that start later join. Each line begins with its task if "
-         "there are several.\n"
-         "\n"
-         "  muster app logs -f --tail=20 web",
+     .text = "With --follow, tasks that start later are shown too. If there are several "
+             "tasks, each line begins with the name of its task.\n"
+             "\n"
+             "  muster app logs -f --tail=20 web",
      .options = LOGS,
      .least = 1,
      .most = 1,
@@ -211,7 +210,8 @@ static const struct cli_command table[] = {
          "An instance with persistent volumes starts again on the same host, with its "
          "data. If the host will never come back, give up the data with --wipe. Then "
          "the instance starts on another host.",
-     /* Only --scale starts a deployment, which the other options then concern. */
+     /* The options of CLI_DEPLOYS matter only with --scale, because only --scale starts a
+      * deployment. */
      .options = CLI_BIT(CLI_SCALE) | CLI_BIT(CLI_WIPE) | CLI_DEPLOYS,
      .least = 1,
      .most = CLI_ANY_NUMBER,
@@ -310,8 +310,8 @@ static const struct cli_command table[] = {
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",
      .text = "Writes certificates, credentials and flags. From then on, every request "
-             "needs a password. Name further names and addresses under which others "
-             "reach this host.",
+             "needs a password. Each NAME is a further host name or address by which "
+             "clients and other hosts reach this host.",
      .options = CLI_BIT(CLI_DIR),
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,

@@ -7,7 +7,7 @@
 
 #include "cli/command.h"
 
-/* All commands, in the order of the help. A row without a name follows the last one. */
+/* All commands, in the order of the help. A row without a name ends the table. */
 const struct cli_command *cli_command_table(void);
 /* The command with this name, such as "app create" or "status", or NULL. */
 const struct cli_command *cli_command_find(const char *name);

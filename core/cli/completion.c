@@ -10,10 +10,11 @@
 
 #define URL_MAX ((size_t)64 * 1024)
 
-/* ":files" is the answer when a file fits. Bash splits words at "=", and the empty
- * command `COMPREPLY=()` with the option `default` lets it complete files by itself. A
- * value follows "--node=", so Bash must not add a blank there (nospace). All scripts drop
- * error messages, because these would appear in the line that the user types. */
+/* `muster completion words` prints ":files" if the word is a file name. The script then
+ * leaves COMPREPLY empty and sets the option `default`, so that Bash completes file names
+ * itself. A value must follow a candidate such as "--node=", so Bash must not add a blank
+ * there (nospace). All scripts drop error messages, because these would appear in the
+ * line that the user types. */
 static const char bash_script[] =
     "# Completes muster in bash. `muster completion bash` prints this.\n"
     "_muster() {\n"
@@ -94,7 +95,8 @@ void cli_completion_add(const struct cli_completion *c,
     mu_auto_free char *line = mu_xasprintf("%.*s%s%s%s\n", (int)c->prefix_len, c->word,
                                            text, about[0] == '\0' ? "" : "\t", about);
     size_t len = strlen(line);
-    /* Groups come once for each of their commands, one behind the other. */
+    /* The name of a group is proposed once for each of its commands. These duplicates are
+     * adjacent, so compare only with the previous line. */
     if (c->out->len < len || strcmp(c->out->data + c->out->len - len, line) != 0) {
         (void)mu_buf_append(c->out, line, len);
     }
@@ -110,7 +112,7 @@ static const char *const roles[][2] = {
     {"log", "check the log of a stopped master"},
 };
 
-/* `muster agent` is a role, and the group of `muster agent join`. */
+/* The word `agent` is both a role and the group of the command `muster agent join`. */
 static bool is_role(const char *word)
 {
     for (size_t i = 0; i < MU_COUNT_OF(roles); i++) {
@@ -160,12 +162,13 @@ static void propose_options(const struct cli_completion *c,
     }
 }
 
-/* Propose the fixed values of a kind. Returns the kind if there are others. */
+/* Propose the fixed values of a kind. If the kind has no fixed values, return it, so that
+ * the caller can find its values. */
 static enum cli_kind propose_kind(const struct cli_completion *c, enum cli_kind kind)
 {
     static const struct {
         enum cli_kind kind;
-        /* Each list ends with NULL, so it has room for 8 words. */
+        /* Each list ends with NULL, so it has space for 8 words. */
         const char *words[9];
     } fixed[] = {
         {CLI_STREAM, {"stdout", "stderr"}},
@@ -212,8 +215,9 @@ static bool takes_value(const struct cli_command *command, const char *word)
     return o < CLI_OPTION_COUNT && cli_option_row(o)->value != NULL;
 }
 
-/* Say what fits behind the option words[before], or inside of "--name=". Returns false if
- * the word is not the value of an option. */
+/* Complete the value of an option. The option is the previous word `before`, or the
+ * beginning of the current word, as in "--node=ho". Returns false if the word is not the
+ * value of an option. */
 static bool complete_value(const struct cli_command *command,
                            const char *before,
                            struct cli_completion *c,
@@ -239,8 +243,8 @@ static bool is_separator(const char *word)
 }
 
 /* The index of the command's first word. Common options may come before it, as in `muster
- * --url=m1 app list`. The result is larger than `end` if the word there belongs to such
- * an option, or if another option comes first. */
+ * --url=m1 app list`. The result is larger than `end` if words[end] belongs to a common
+ * option, or if the line begins with any other option. */
 static size_t find_first(const char *const *words, size_t end)
 {
     size_t at = 1;
@@ -259,7 +263,7 @@ static size_t find_first(const char *const *words, size_t end)
     return at;
 }
 
-/* How many arguments that are not options stand between the two indexes. */
+/* Count the arguments from words[first] to words[end - 1] that are not options. */
 static size_t count_arguments(const struct cli_command *command,
                               const char *const *words,
                               size_t first,
@@ -267,8 +271,8 @@ static size_t count_arguments(const struct cli_command *command,
 {
     size_t count = 0;
     for (size_t i = first; i < end; i++) {
-        /* The value of an option is not an argument, and neither is a further piece of a
-         * word. */
+        /* The value of an option is not an argument, and neither is a later piece of a
+         * word that Bash has split. */
         bool is_value = i > first && (takes_value(command, words[i - 1]) ||
                                       is_separator(words[i - 1]));
         count += words[i][0] != '-' && !is_separator(words[i]) && !is_value;
@@ -314,7 +318,7 @@ enum cli_kind cli_complete(const char *const *words,
     if (end > 0 && skipped >= end) {
         return CLI_NOTHING;
     }
-    /* From here on, the line looks as if these options were not there. */
+    /* From here on, the line looks as if it had no options before the command. */
     words += skipped;
     count -= skipped;
     index -= skipped;
@@ -338,7 +342,7 @@ enum cli_kind cli_complete(const char *const *words,
     if (command == NULL || index > count) {
         return CLI_NOTHING;
     }
-    /* Bash makes three words of "--node=n1": "--node", "=", "n1". */
+    /* Bash splits "--node=n1" into three words: "--node", "=", "n1". */
     size_t before = index - 1;
     if (strcmp(c->word, "=") == 0) {
         c->word = "";

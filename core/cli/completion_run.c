@@ -14,12 +14,12 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 
-/* A shell that hangs is worse than one that completes nothing. */
+/* Wait only briefly for the master, because the user's shell hangs during that time. */
 enum { PATIENCE_MS = 1000 };
 
 #define CANDIDATES_MAX ((size_t)16 * 1024 * 1024)
 
-/* People type ids of apps without the first slash, so accept both. */
+/* People type ids of apps without the first slash, so accept ids with and without it. */
 static void add_app(const struct cli_completion *c, const char *id)
 {
     bool has_slash = c->word[c->prefix_len] == '/';
@@ -69,7 +69,8 @@ static void complete_names(struct cli_session *s,
     cli_client_destroy(s->client);
 }
 
-/* words are "words", the index, and the command line. */
+/* words[0] is the literal "words". words[1] is the index of the word to complete, and the
+ * user's command line follows. */
 static int answer_shell(struct cli_session *s, const char *const *words, size_t count)
 {
     uint64_t index;

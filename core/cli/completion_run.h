@@ -1,4 +1,5 @@
-/* muster completion: prints the script for a shell, and answers these scripts. */
+/* muster completion: prints the completion script for a shell. When such a script calls
+ * `muster completion words`, this module prints the candidates. */
 #ifndef MU_CLI_COMPLETION_RUN_H
 #define MU_CLI_COMPLETION_RUN_H
 

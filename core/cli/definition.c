@@ -12,12 +12,13 @@
 
 #define MEGABYTE (1024.0 * 1024.0)
 
-/* The member of `change`, which begins as a copy of that in `current`. */
+/* Return the member `name` of `change`. If `change` does not have it yet, copy it from
+ * `current`. */
 static json_t *
 begin_member(json_t *change, const json_t *current, const char *name, size_t len)
 {
     mu_auto_free char *key = mu_xstrndup(name, len);
-    /* An earlier argument may have begun this member. */
+    /* An earlier argument may have added this member already. */
     json_t *member = json_object_get(change, key);
     if (!json_is_object(member)) {
         const json_t *old = json_object_get(current, key);
@@ -27,15 +28,15 @@ begin_member(json_t *change, const json_t *current, const char *name, size_t len
     return member;
 }
 
-/* Most members are numbers, texts without quotation marks, or JSON. A text that is not
- * valid JSON stands for itself. */
+/* Parse a value as JSON. People write strings without quotation marks, so a value that is
+ * not valid JSON becomes a string. */
 static json_t *parse_value(const char *text)
 {
     json_t *value = json_loads(text, JSON_DECODE_ANY, NULL);
     return value != NULL ? value : json_string(text);
 }
 
-/* Megabytes, as the API wants them, from "512", "512MB" or "2GB". As in Marathon, a
+/* Convert "512", "512MB" or "2GB" to megabytes, the unit of the API. As in Marathon, a
  * megabyte has 1024 * 1024 bytes. */
 static json_t *parse_megabytes(const char *text)
 {
@@ -44,8 +45,9 @@ static json_t *parse_megabytes(const char *text)
     if (mu_parse_double(text, &number, NULL) == 0) {
         return json_real(number);
     }
-    /* The tables show sizes such as "1.5 GB", but mu_bytes_parse() takes whole numbers.
-     * So it only reads the unit. */
+    /* The output of muster shows sizes such as "1.5 GB", but mu_bytes_parse() accepts
+     * only whole numbers. So parse the number separately, and give only the unit to
+     * mu_bytes_parse(). */
     size_t len = strspn(text, "0123456789.");
     mu_auto_free char *amount = mu_xstrndup(text, len);
     mu_auto_free char *unit = mu_xasprintf("1%s", text + len);
@@ -121,7 +123,8 @@ int cli_definition_set(json_t *change,
                        assignment);
     }
     const char *text = assignment + len + 1;
-    /* The names of variables and labels may have dots, and their values are texts. */
+    /* The names of variables and labels may have dots, and their values are always
+     * strings. */
     if (strncmp(assignment, "env.", 4) == 0) {
         return cli_definition_set_pair(change, current, "env", assignment + 4, err);
     }
@@ -137,8 +140,8 @@ int cli_definition_set(json_t *change,
         free(key);
         key = mu_xstrdup("container.docker.image");
     }
-    /* `cmd=true` is a command, and not a boolean. */
     bool is_size = strcmp(key, "mem") == 0 || strcmp(key, "disk") == 0;
+    /* `cmd=true` is a command, and not a boolean. */
     bool is_text = strcmp(key, "cmd") == 0 || strcmp(key, "container.docker.image") == 0;
     json_t *value = is_size   ? parse_megabytes(text)
                     : is_text ? json_string(text)
@@ -150,7 +153,7 @@ int cli_definition_set(json_t *change,
     const char *last;
     json_t *object = walk(change, current, key, &last);
     (void)json_object_set_new(object, last, value);
-    /* An app without a container becomes one with its first image. */
+    /* If the app had no container, its first image creates one, which needs a type. */
     json_t *container = json_object_get(change, "container");
     if (json_object_get(container, "docker") != NULL &&
         json_object_get(container, "type") == NULL) {
@@ -177,9 +180,10 @@ static bool looks_like_image(const char *word, size_t word_count)
     return word_count == 1 || strpbrk(word, "/:@") != NULL;
 }
 
-/* Put an argument into quotation marks of the shell, if it needs them. Between single
- * ones, the shell changes nothing, but there cannot be another single one (POSIX, Shell
- * Command Language, 2.2.2). So each of them stands outside, behind a backslash. */
+/* Quote an argument for the shell, if necessary. Between single quotes the shell changes
+ * nothing, but a single quote cannot appear there (POSIX, Shell Command Language, 2.2.2).
+ * So each single quote of the argument is written outside the quotes, with a
+ * backslash. */
 static void quote(struct mu_buf *out, const char *word)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -215,7 +219,8 @@ static char *join_command(const char *const *words, size_t count)
     return mu_buf_take(&out);
 }
 
-/* An id from an image ("ghcr.io/acme/shop:1.2" gives "shop") or from a command. */
+/* Derive an app id from an image ("ghcr.io/acme/shop:1.2" gives "shop") or from a
+ * command. */
 static char *make_id(const char *from, bool is_image)
 {
     /* The digest of an image follows "@". The name of a program ends at the first blank
@@ -256,7 +261,7 @@ static char *make_id(const char *from, bool is_image)
 /* Parse "80", "8080:80" or "53:53/udp" into a port mapping. */
 static int add_port(json_t *mappings, const char *text, struct mu_error *err)
 {
-    /* The protocol stands behind a slash, as in `docker run --publish`. */
+    /* The protocol follows a slash, as in `docker run --publish`. */
     const char *slash = strchr(text, '/');
     const char *protocol = slash == NULL ? "tcp" : slash + 1;
     mu_auto_free char *numbers =
@@ -286,8 +291,8 @@ static int add_port(json_t *mappings, const char *text, struct mu_error *err)
 
 static int add_volume(json_t *volumes, const char *text, struct mu_error *err)
 {
-    /* Both paths must be absolute, because the agents do not know the directory in which
-     * the user types. */
+    /* Both paths must be absolute, because the agents do not know the user's working
+     * directory. */
     const char *colon = strchr(text, ':');
     const char *end = colon == NULL ? NULL : colon + 1 + strcspn(colon + 1, ":");
     bool is_read_only = end != NULL && strcmp(end, ":ro") == 0;
@@ -403,8 +408,8 @@ static int add_program(json_t *app,
                                              command == NULL ? "" : command)
                               : mu_xasprintf("the command %s", command);
     /* Marathon passes `args` to the image as they are, like `docker run`, and runs `cmd`
-     * with /bin/sh -c. So an image gets `args`, unless there is one word that can only be
-     * a line for the shell. */
+     * with /bin/sh -c. So an image gets `args`, unless the command is a single argument
+     * with blanks in it. Such an argument can only be a line for the shell. */
     if (image != NULL && command != NULL && (count > 1 || strchr(command, ' ') == NULL)) {
         json_t *list = json_array();
         for (size_t i = 0; i < count; i++) {

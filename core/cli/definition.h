@@ -1,4 +1,5 @@
-/* Makes and changes app definitions from arguments such as "cpus=0.5". Pure. */
+/* Creates and changes app definitions from arguments such as "cpus=0.5". These functions
+ * do no I/O. */
 #ifndef MU_CLI_DEFINITION_H
 #define MU_CLI_DEFINITION_H
 
@@ -10,8 +11,9 @@
 
 /* Apply "KEY=VALUE" to `change`, the body of a partial update. KEY may have dots, as in
  * "upgradeStrategy.minimumHealthCapacity", and "image" is short for
- * "container.docker.image". An update replaces whole members, so a change inside of one
- * begins with its value in `current`, the present definition. */
+ * "container.docker.image". An update replaces whole top-level members. So to change a
+ * value inside such a member, the function first copies the member from `current`, the
+ * present definition. */
 MU_NODISCARD int cli_definition_set(json_t *change,
                                     const json_t *current,
                                     const char *assignment,
@@ -23,8 +25,8 @@ MU_NODISCARD int cli_definition_set_pair(json_t *change,
                                          const char *assignment,
                                          struct mu_error *err);
 
-/* The definition for `muster run`. *out_note says in words how the arguments were
- * understood. The caller owns both. */
+/* The definition for `muster run`. *out_note tells the user how the arguments were
+ * understood, such as "the image redis". The caller owns *out and *out_note. */
 MU_NODISCARD int cli_definition_of_run(const struct cli_arguments *args,
                                        json_t **out,
                                        char **out_note,

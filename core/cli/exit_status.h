@@ -8,10 +8,10 @@ enum cli_exit_status {
     CLI_USAGE = 2,       /* the command line is wrong */
     CLI_UNREACHABLE = 3, /* no master answers, or none leads */
     CLI_NOT_FOUND = 4,   /* no such app, task, node or deployment */
-    CLI_CONFLICT = 5,    /* it exists already, or a deployment is in the way */
+    CLI_CONFLICT = 5,    /* the app exists, or a deployment blocks the change */
     CLI_TIMED_OUT = 6,   /* --timeout is over */
-    /* muster task exec uses the program's own status, so its errors have another one, as
-     * with `docker exec` and `env`. */
+    /* `muster task exec` exits with the status of the program that it runs. So its own
+     * errors need a distinct status. `docker exec` and `env` also use 125. */
     CLI_NOT_RUN = 125,
     CLI_INTERRUPTED = 130 /* Ctrl-C */
 };

@@ -1,5 +1,5 @@
-/* Reads members of JSON objects. A member that is missing, or has another type, counts as
- * "" or 0, so that an older or newer master does not break a table. */
+/* Reads members of JSON objects. A member that is missing, or has another type, is read
+ * as "" or 0, so that an older or newer master does not break a table. */
 #ifndef MU_CLI_FIELDS_H
 #define MU_CLI_FIELDS_H
 
@@ -10,7 +10,7 @@
 const char *cli_text(const json_t *object, const char *name);
 int64_t cli_integer(const json_t *object, const char *name);
 double cli_number(const json_t *object, const char *name);
-/* The item of the array whose member `name` is this text, or NULL. */
+/* The item of the array whose member `name` equals `text`, or NULL. */
 json_t *cli_find(const json_t *array, const char *name, const char *text);
 
 #endif

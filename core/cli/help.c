@@ -11,9 +11,9 @@
 
 enum { WIDTH = 80, OPTION_INDENT = 26, COMMAND_WIDTH = 20 };
 
-/* Append a text with line breaks between words. The first line begins at the column
- * `indent` already, and the others get that many blanks. Lines that begin with a blank
- * are examples and stay as they are. */
+/* Append a text with line breaks between words. The caller has already filled the first
+ * line up to the column `indent`. Wrapped lines are indented to the same column. Lines
+ * that begin with a blank are examples and stay as they are. */
 static void wrap(struct mu_buf *out, const char *text, size_t indent)
 {
     size_t column = indent;
@@ -81,7 +81,8 @@ static void put_option(const struct cli_option_row *row, struct mu_buf *out)
     int len = snprintf(
         name, sizeof(name), "  %s--%s%s%s", row->letter != 0 ? letter : "    ", row->name,
         row->value != NULL ? "=" : "", row->value != NULL ? row->value : "");
-    /* A name that is too long gets a line of its own, and its text begins below it. */
+    /* A name that is too long gets a line of its own, and the help text begins on the
+     * next line. */
     (void)mu_buf_printf(out, "%-*s", OPTION_INDENT, name);
     if (len >= OPTION_INDENT) {
         (void)mu_buf_printf(out, "\n%*s", OPTION_INDENT, "");
@@ -115,7 +116,8 @@ void cli_help_command(const struct cli_command *command, struct mu_buf *out)
 
 /* Append text as troff. Hyphens and apostrophes are escaped, because troff prints them as
  * typographic characters, and people could not copy options and commands. A dot at the
- * beginning of a line would be a request (groff(7)). */
+ * beginning of a line is escaped too, because troff would read that line as a command
+ * (groff(7)). */
 static void put_troff(struct mu_buf *out, const char *text)
 {
     for (bool is_start = true; *text != '\0'; text++) {
@@ -134,8 +136,8 @@ static void put_troff(struct mu_buf *out, const char *text)
     }
 }
 
-/* Paragraphs, and examples whose lines begin with two blanks. Between .nf and .fi, troff
- * keeps the line breaks. */
+/* Append paragraphs and examples as troff. The lines of an example begin with two blanks.
+ * Between .nf and .fi, troff keeps the line breaks. */
 static void put_troff_text(struct mu_buf *out, const char *text)
 {
     bool in_example = false;

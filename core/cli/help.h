@@ -1,4 +1,5 @@
-/* Texts about the commands, made from their table. Pure. */
+/* Generates the help and the manual page from the table of commands. These functions do
+ * no I/O. */
 #ifndef MU_CLI_HELP_H
 #define MU_CLI_HELP_H
 
@@ -6,8 +7,8 @@
 
 #include "cli/command.h"
 
-/* One line for each command, for `muster --help`. group "": all; "app": only its
- * commands. */
+/* One line for each command, for `muster --help`. If `group` is not "", such as "app",
+ * only the commands of that group are listed. */
 void cli_help_list(const char *group, struct mu_buf *out);
 /* Everything about one command. */
 void cli_help_command(const struct cli_command *command, struct mu_buf *out);

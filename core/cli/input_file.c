@@ -38,8 +38,9 @@ int cli_read_file(const char *path, char **out_text, struct mu_error *err)
     if (fd < 0) {
         return mu_fail(err, -errno, "%s: %s", path, mu_strerror(-errno));
     }
-    /* Editors save files as UTF-16 or with a byte-order mark. The API would accept
-     * them, but the parser of JSON here would not. */
+    /* Some editors save files as UTF-16 or with a byte-order mark. The master would
+     * accept such files, but jansson in this process would not. So convert the file to
+     * plain UTF-8. */
     struct mu_buf raw;
     struct mu_buf text;
     mu_buf_init(&raw, FILE_MAX);

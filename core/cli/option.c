@@ -5,8 +5,9 @@
 
 #include "base/check.h"
 
-/* The help has this order, which is that of the enum. Two options may share a letter, but
- * no command may have both of them: the parser would always take the first one. */
+/* The help lists the options in the order of the enum. Two options may share a letter,
+ * but no command may have both options, because the parser would always choose the first
+ * option. */
 static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_URL] =
         {"url", 0, "URL", CLI_TEXT,
@@ -44,9 +45,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_LABEL] = {"label", 'l', "KEY=VALUE", CLI_TEXT, "A label. Can be repeated."},
     [CLI_PORT] =
         {"port", 'p', "[HOST:]PORT", CLI_TEXT,
-         "A port that the container listens on. HOST is the host's port, and one that "
-         "agents offer: 31000 to 32000, unless their --resources name others. Without "
-         "HOST, it is a free one. Can be repeated."},
+         "A port that the container listens on. HOST is the port on the host. It must be "
+         "a port that the agents offer: 31000 to 32000, unless their --resources name "
+         "other ports. Without HOST, a free port is chosen. Can be repeated."},
     [CLI_VOLUME] = {"volume", 'v', "DIR:DIR[:ro]", CLI_TEXT,
                     "A directory of the host, and its place in the container. Can be "
                     "repeated."},
@@ -78,21 +79,21 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                   "lost, and new instances may start on other hosts."},
     [CLI_FOLLOW] = {"follow", 'f', NULL, CLI_NOTHING,
                     "Go on with new output until the task ends."},
-    /* The letter is that of tail(1). */
+    /* tail(1) uses the same letter. */
     [CLI_TAIL] = {"tail", 'n', "N", CLI_COUNT, "Begin with the last N lines."},
     [CLI_ONE_STREAM] = {"stream", 0, "NAME", CLI_STREAM, "Only stdout, or only stderr."},
     [CLI_INTERACTIVE] = {"interactive", 'i', NULL, CLI_NOTHING,
                          "Accepted as in Docker. The input is always passed on."},
     [CLI_TTY] = {"tty", 't', NULL, CLI_NOTHING,
-                 "Give the program a terminal. Default: if the input and output are "
-                 "one."},
-    /* The letter is that of `docker compose exec`. */
+                 "Give the program a terminal. This is the default if standard input "
+                 "and standard output are terminals."},
+    /* `docker compose exec` uses the same letter. */
     [CLI_NO_TTY] = {"no-tty", 'T', NULL, CLI_NOTHING, "Give the program no terminal."},
     [CLI_DIR] = {"dir", 0, "DIR", CLI_FILE,
                  "The folder with the configuration of this host. Default: /etc/muster."},
     [CLI_GRACE] = {"grace", 0, "TIME", CLI_DURATION,
-                   "Kill a task if it has not ended this time after its signal, such as "
-                   "30s. Tasks with a shorter time of their own keep it."},
+                   "The longest time between a task's stop signal and its kill, such as "
+                   "30s. A task with a shorter grace period keeps that period."},
     [CLI_GONE] = {"gone", 0, NULL, CLI_NOTHING,
                   "The host will never come back. Forget its agent when it is free."},
 };

@@ -5,8 +5,8 @@
 
 #include <stdint.h>
 
-/* The thing that a value or an argument names. Completions offer these, and the parser
- * checks numbers and durations. */
+/* The kind of an argument, or of an option's value. The shell completion proposes values
+ * of this kind, and the parser checks numbers and durations. */
 enum cli_kind {
     CLI_NOTHING = 0,
     CLI_TEXT,
@@ -66,15 +66,16 @@ enum cli_option {
 };
 
 #define CLI_BIT(option) (UINT64_C(1) << (option))
-/* Every command has these. */
+/* Every command has these options. */
 #define CLI_COMMON                                                                       \
     (CLI_BIT(CLI_URL) | CLI_BIT(CLI_CA) | CLI_BIT(CLI_JSON) | CLI_BIT(CLI_HELP))
-/* Commands that start a deployment have these too. */
+/* Commands that start a deployment also have these options. */
 #define CLI_DEPLOYS (CLI_BIT(CLI_DETACH) | CLI_BIT(CLI_TIMEOUT) | CLI_BIT(CLI_FORCE))
 
 struct cli_option_row {
-    const char *name;  /* without the hyphens */
-    char letter;       /* '\0': none. Options of different commands may share one */
+    const char *name; /* without the hyphens */
+    /* The short form, or '\0'. Options of different commands may share a letter. */
+    char letter;
     const char *value; /* the name of its value in the help; NULL: it has none */
     enum cli_kind kind;
     const char *help;

@@ -1,4 +1,5 @@
-/* Finds out which definitions of a request the master has refused. Pure. */
+/* Finds out which definitions of a request the master has refused. The function does no
+ * I/O. */
 #ifndef MU_CLI_REFUSED_H
 #define MU_CLI_REFUSED_H
 
@@ -6,10 +7,11 @@
 
 #include <jansson.h>
 
-/* Errors have paths such as "/apps(3)/container/volumes(0)". The prefix of this one is
- * "/apps(". Remove the definitions with errors from `list`, and append {"id": "/a",
- * "reason": "..."} for each to `refused`, with its `version` if it has one. Returns how
- * many there were. */
+/* `details` is the list of errors in the master's answer. Each error has a path such as
+ * "/apps(3)/container/volumes(0)". `prefix` is the part of the path before the index into
+ * `list`, here "/apps(". The function removes each definition with an error from `list`.
+ * It appends {"id": "/a", "reason": "..."} to `refused`, plus the definition's `version`
+ * if there is one. Returns the number of removed definitions. */
 size_t cli_take_refused(json_t *list,
                         const char *prefix,
                         const json_t *details,

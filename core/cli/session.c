@@ -31,8 +31,8 @@ static MU_PRINTF(5, 0) void put_line(struct cli_session *s,
                         prefix, has_colour ? "\x1b[0m" : "");
     cli_plain_append(&line, text);
     (void)mu_buf_putc(&line, '\n');
-    /* Only results on standard output count as lost. The exit status also reports errors.
-     */
+    /* Ignore a failed write to standard error, because the exit status still reports the
+     * error. */
     if (!cli_screen_write(screen, mu_buf_str(&line), line.len) && screen == &s->out) {
         s->is_output_lost = true;
     }
@@ -79,8 +79,8 @@ void cli_print_json(struct cli_session *s, json_t *json)
     if (text != NULL) {
         struct mu_buf out;
         mu_buf_init(&out, OUTPUT_MAX);
-        /* JSON for a program stays as it is. On a terminal, its texts could hold
-         * control characters that JSON allows. */
+        /* JSON for a program is not changed. For a terminal it is escaped further,
+         * because JSON allows some control characters in strings. */
         if (s->out.is_terminal) {
             cli_plain_append_json(&out, text);
         } else {

@@ -25,7 +25,8 @@ struct cli_session {
     bool is_output_lost; /* standard output could not be written */
 };
 
-/* Each of these prints one line. The first two write to standard error. */
+/* Each of these functions prints one line. cli_error() and cli_hint() write to standard
+ * error, and cli_say() to standard output. */
 void cli_error(struct cli_session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void cli_hint(struct cli_session *s, const char *fmt, ...)
@@ -33,8 +34,8 @@ void cli_hint(struct cli_session *s, const char *fmt, ...)
 void cli_say(struct cli_session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* These write to standard output. cli_print_json() and cli_print_table() take over what
- * they print. */
+/* These functions write to standard output. cli_print_json() and cli_print_table() also
+ * release the JSON value or the table. */
 void cli_write(struct cli_session *s, const char *data, size_t len);
 void cli_print_json(struct cli_session *s, json_t *json);
 void cli_print_table(struct cli_session *s, struct cli_table *t);

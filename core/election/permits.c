@@ -9,19 +9,24 @@
 
 #include "base/alloc.h"
 
-/* With a wait of 3 seconds, another master leads in less than 4 seconds. */
+/* The limits of the time for which a standby waits before it deposes a silent leader.
+ * With a wait of 3 seconds, another master leads in less than 4 seconds. */
 #define WAIT_MIN_MS 3000u
 #define WAIT_MAX_MS 10000u
-/* On a busy machine this process may run late. So the standbys wait for the longest delay
- * of the last minutes, multiplied by this factor. */
+/* On a busy machine the leader's timers may run late, and its answers too. So the wait is
+ * the longest delay of the last one or two periods (PERIOD_MS), multiplied by this
+ * factor. */
 #define WAIT_FOR_DELAYS 4u
 #define PERIOD_MS (5u * 60 * 1000)
-/* The leader stops a tenth of the wait early, because clocks do not run equally fast. */
+/* The leader stops leading before the wait is over, by a tenth of the wait, because the
+ * clocks of two hosts do not run equally fast. */
 #define MARGIN 10u
-/* A standby that has confirmed nothing for a quarter of the wait may be dead, or get the
- * answers too late. The leader then has enough time to change the mark. */
+/* If a standby has confirmed no answer for a quarter of WAIT_MIN_MS, it may be dead, or
+ * it may receive the answers too late. The leader then changes the mark. The remaining
+ * three quarters give the leader time to do that before it would have to stop leading. */
 #define QUIET 4u
-/* The most standbys that get a permit. Further ones rely on ZooKeeper's session. */
+/* The maximum number of standbys that get a permit. Further standbys must wait until the
+ * leader's ZooKeeper session expires. */
 #define HOLDERS_MAX 16u
 
 struct holder {
@@ -29,15 +34,15 @@ struct holder {
     /* When the standby last confirmed an answer, or asked for the first time. */
     uint64_t sure_ms;
     uint64_t number; /* of the last answer */
-    /* This standby waits at least until safe_ms, and until next_ms if it has got the last
-     * answer. */
+    /* This standby does not depose the leader before safe_ms. If it has received the last
+     * answer, it does not depose the leader before next_ms. */
     uint64_t safe_ms, next_ms;
 };
 
 struct permits {
     bool leads;
-    bool is_asked;  /* the election has not answered yet */
-    bool is_unsure; /* its last answer was lost, so `mark` may be out of date */
+    bool is_asked;  /* a change of the mark is under way */
+    bool is_unsure; /* the outcome of the last change is unknown */
     uint64_t mark, number;
     struct holder holders[HOLDERS_MAX];
     size_t count;
@@ -112,7 +117,8 @@ permits_ask(struct permits *p, const char *id, uint64_t heard, uint64_t now_ms)
     answer.mark = p->mark;
     answer.wait_ms = wait_ms(p);
     h->number = answer.number;
-    /* The standby begins to wait when it gets the answer, and that is later than now. */
+    /* The standby begins to wait only when it receives the answer. So it is safe to count
+     * the wait from now. */
     h->next_ms = now_ms + answer.wait_ms - answer.wait_ms / MARGIN;
     h->safe_ms = h->safe_ms < h->next_ms ? h->safe_ms : h->next_ms;
     return answer;

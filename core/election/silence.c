@@ -1,8 +1,9 @@
 /* See silence.h. */
 #include "election/silence.h"
 
-/* This standby itself may have been frozen. Then the leader's answer may be waiting to be
- * read, so give the leader this time to be heard. */
+/* If silence_is_over() is called this long after the end of the wait, this standby itself
+ * was probably frozen. An answer of the leader may still be unread. So the standby waits
+ * for this time again before it deposes the leader. */
 #define SECOND_LOOK_MS (2u * PERMIT_EVERY_MS)
 
 void silence_heard(struct silence *s, const struct permit *answer, uint64_t now_ms)

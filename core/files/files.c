@@ -12,7 +12,7 @@ struct mu_file {
     mu_file_cb cb;
     void *arg;
     struct file_reader reader;
-    bool is_working; /* a worker has it, or done() has not run yet */
+    bool is_working; /* a worker is reading, or done() has not run yet */
     bool is_closed;
 };
 
@@ -69,8 +69,8 @@ void files_close(struct mu_file *f)
     }
 }
 
-/* Find the place, or store why there is none. This runs before the worker starts, because
- * a worker must not call the core. */
+/* Find the sandbox or log that the request names, or store the HTTP status of the refusal
+ * in `r`. This runs before the worker starts, because a worker must not call the core. */
 static void
 aim(const struct files *files, const struct mu_file_ask *ask, struct file_reader *r)
 {
@@ -87,8 +87,8 @@ aim(const struct files *files, const struct mu_file_ask *ask, struct file_reader
                        place.is_log ? "the log" : "the files of this task");
         return;
     }
-    /* The worker uses these texts, and the request may end before it. So it has copies.
-     */
+    /* Copy the strings, because the worker may still use them after the request has
+     * ended. */
     r->path = mu_xstrdup(ask->path);
     r->rest = mu_xstrdup(ask->path + place.name_len);
     r->directory = place.is_log ? NULL : mu_xstrdup(place.directory);
@@ -106,6 +106,7 @@ struct mu_file *files_open(const struct files *files,
     *f = (struct mu_file){.host = files->host, .cb = cb, .arg = arg};
     file_reader_init(&f->reader, ask->verb);
     aim(files, ask, &f->reader);
+    /* A refused request also goes to the worker, so that cb always runs later. */
     if (files_next(f) < 0) {
         destroy(f);
         return NULL;

@@ -1,8 +1,10 @@
-/* Answers requests for files, as <muster/kind/api.h> describes it (file_open() and so
- * on).
+/* Answers requests for files, such as the files in a task's sandbox. These functions
+ * implement file_open(), file_next(), file_close() and file_roots() of
+ * <muster/kind/api.h>.
  *
- * The loop finds the place and asks the rules of --acls. A worker reads. The caller may
- * close the request at any time, also while a worker has it. Loop thread. */
+ * The loop thread finds the sandbox or log that the path names, and checks the rules of
+ * --acls. A worker thread reads the disk. The caller may close the request at any time,
+ * even while a worker is reading for it. Loop thread. */
 #ifndef MU_FILES_FILES_H
 #define MU_FILES_FILES_H
 
@@ -15,7 +17,7 @@ struct files {
     const char *log_file;       /* of this process; NULL: none */
 };
 
-/* NULL: no worker is free. */
+/* Returns NULL if no worker is free. */
 struct mu_file *files_open(const struct files *files,
                            const struct mu_file_ask *ask,
                            mu_file_cb cb,

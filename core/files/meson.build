@@ -1,4 +1,4 @@
-# The sources of plugins/common need only <muster/...>. Plugins have copies of their own.
+# The core can use these files of plugins/common, because they need only <muster/...>. Each plugin links its own copy.
 runtime_sources += files(
     'files.c',
     'places.c',

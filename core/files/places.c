@@ -41,11 +41,12 @@ struct lookup {
     struct file_place found;
 };
 
-/* Return true if path is the directory or lies in it. Both are only compared as texts. */
+/* Return true if path is the directory or is inside it. This only compares the
+ * strings. */
 static bool is_below(const char *path, const char *directory)
 {
     size_t n = strlen(directory);
-    /* A slash must follow. Otherwise "/runs/10" would lie below "/runs/1". */
+    /* A slash must follow. Otherwise "/runs/10" would seem to be inside "/runs/1". */
     return n > 0 && strncmp(path, directory, n) == 0 &&
            (path[n] == '\0' || path[n] == '/');
 }

@@ -9,19 +9,19 @@
 
 #include "common/viewer.h"
 
-/* Longer paths are answered with 404: no sandbox has one. */
+/* Longer paths are answered with 404, because no sandbox has such a long path. */
 #define FILES_PATH_MAX 1536
 
 struct file_place {
-    size_t name_len; /* how much of the path is the name */
+    size_t name_len; /* length of the prefix that names the place */
     char directory[FILES_PATH_MAX];
     bool is_log;  /* the place is the log, and not a directory */
     bool is_live; /* it belongs to a running task */
     bool may_read;
 };
 
-/* log_file may be NULL. Return false if the path lies nowhere, or in a sandbox whose task
- * the person may not see. */
+/* Return false if the path names neither the log nor a sandbox, or if the user `v` may
+ * not see the sandbox's task. log_file may be NULL. */
 bool file_place_find(const struct plug_viewer *v,
                      uint32_t role,
                      const char *log_file,

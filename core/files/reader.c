@@ -17,7 +17,7 @@
 
 /* Bytes in one answer to MU_FILE_READ, as in Mesos. */
 #define READ_MAX 65536
-/* A larger directory is shown in part. */
+/* The listing of a larger directory is cut off at these limits. */
 #define LIST_BYTES_MAX ((size_t)64 * 1024 * 1024)
 #define NAMES_MAX 100000
 
@@ -44,7 +44,8 @@ static int open_wanted(const struct file_reader *r, int flags)
     return fd < 0 ? -ENOENT : fd;
 }
 
-/* Returns true if the path cannot be answered at all. */
+/* If the path does not exist or leads out of the sandbox (-EXDEV), store the error and
+ * return true. */
 static bool refuse(struct file_reader *r, int code)
 {
     if (code == -EXDEV) {
@@ -52,14 +53,15 @@ static bool refuse(struct file_reader *r, int code)
     } else if (code == -ENOENT) {
         fail(r, 404, "%s", "");
     }
-    /* The callers treat other errors in different ways. For a file that is no directory,
-     * the list is empty. */
+    /* The callers treat other errors in different ways. For example, list() answers with
+     * an empty list if the path is not a directory. */
     return code == -EXDEV || code == -ENOENT;
 }
 
 /* ---- directories ---- */
 
-/* A group's entry lists its members, so it can be long. */
+/* The size of the buffer for getgrgid_r() and getpwuid_r(). A group's entry lists the
+ * group's members, so it can be long. */
 #define OWNER_MAX (64u << 10)
 
 struct owners {
@@ -69,7 +71,8 @@ struct owners {
     char *buf;
 };
 
-/* Return the name, which r keeps. */
+/* Store a copy of the name in `r`, and return the copy. If `name` is NULL, use the number
+ * instead. */
 static const char *keep(struct file_reader *r, const char *name, unsigned number)
 {
     char text[24];
@@ -118,7 +121,7 @@ static void list(struct file_reader *r)
     bool has_slash = path_len > 0 && r->path[path_len - 1] == '/';
     for (size_t i = 0; i < names.count && bytes < LIST_BYTES_MAX; i++) {
         struct stat st;
-        /* Show a symbolic link itself, because its target may lie outside the sandbox. */
+        /* Show a symbolic link itself, because its target may be outside the sandbox. */
         if (fstatat(fd, names.v[i], &st, AT_SYMLINK_NOFOLLOW) < 0) {
             continue; /* deleted since the directory was read */
         }

@@ -113,7 +113,8 @@ static lt_dlhandle open_ltdl(const char *path)
     return handle;
 }
 
-/* is_linked: the plugin is linked in, and path is its name. */
+/* If is_linked is true, the plugin is linked into the executable, and `path` is only its
+ * file name. */
 static int load(const char *path,
                 bool is_linked,
                 uint32_t kind,
@@ -213,7 +214,7 @@ int loader_open(struct loader *l,
             return 0;
         }
     }
-    /* The name becomes a part of a path. */
+    /* The name becomes a part of a path, so it must not contain "/" or "..". */
     if (!is_plain_name(name)) {
         return mu_fail(err, MU_E_NOT_FOUND, "no %s plugin can have the name '%s'",
                        loader_kind_name(kind), name);

@@ -1,15 +1,16 @@
 /* Finds, loads and checks plugins. A plugin is a file <dir>/<kind>_<name>.so, or is
  * linked into the executable.
  *
- * The loader calls no function of a plugin before all checks have passed. They come in
- * this order, each with its own message: the file exists, it is a shared object, its
- * libraries are there, its symbols can be resolved, it has the symbol mu_plugin; then
- * magic number, ABI major, ABI minor, size, kind, name, texts, life methods, size of the
- * ops, methods of the ops, and flags.
+ * The loader calls no function of a plugin before all checks have passed. Each check has
+ * its own error message. The file is checked first: it exists, it is a shared object, its
+ * libraries are present, its symbols can be resolved, and it has the symbol mu_plugin.
+ * That symbol is the plugin's descriptor. The descriptor is then checked in this order:
+ * magic number, ABI major, ABI minor, size, kind, name, version and summary, life-cycle
+ * methods, size of the ops, methods of the ops, and flags.
  *
  * The loader never unloads a plugin, because threads of the plugin may still execute its
- * code. Use it on the main thread during the start, because libltdl is not thread-safe.
- */
+ * code. Use the loader on the main thread during the start, because libltdl is not
+ * thread-safe. */
 #ifndef MU_LOADER_LOADER_H
 #define MU_LOADER_LOADER_H
 
@@ -19,7 +20,8 @@
 struct loader;
 
 struct loader_config {
-    /* Searched in this order and copied. Missing directories are ignored. */
+    /* The loader copies these directories, and searches them in this order. Missing
+     * directories are ignored. */
     const char *const *dirs;
     size_t dir_count;
 };
@@ -43,7 +45,8 @@ struct loader_found {
     const char *refusal;
 };
 /* Load all plugin files in the directories, in the order of their names. If several
- * directories have a file with the same name, the first one counts. */
+ * directories have a file with the same name, only the file in the first directory is
+ * loaded. */
 void loader_scan(struct loader *l,
                  void (*cb)(void *arg, const struct loader_found *found),
                  void *arg);

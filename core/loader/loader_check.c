@@ -96,8 +96,9 @@ static int check_head(const struct mu_plugin *p, struct mu_error *err)
                        "with this muster's headers",
                        p->abi_major, MU_ABI_MAJOR);
     }
-    /* Minor versions only append, so a plugin of an older one finds everything that it
-     * knows. */
+    /* Minor versions only append members, so a plugin for an older minor version finds
+     * all members that it uses. A plugin for a newer minor version may use members that
+     * this core lacks. */
     if (p->abi_minor > MU_ABI_MINOR) {
         return mu_fail(
             err, MU_E_PLUGIN,

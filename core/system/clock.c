@@ -1,12 +1,11 @@
-/* See clock.h. libuv reads the time once per loop turn. That value is not used here,
- * because it is too old after a long turn, and because other threads need the time for
- * their log lines.
+/* See clock.h. libuv reads the time once per loop iteration. That value is not used here,
+ * because it is too old after a long iteration, and because other threads need the time
+ * for their log lines.
  *
  * The monotonic clock is CLOCK_BOOTTIME, which continues while the machine is suspended.
- * The time-outs of other hosts for this process continue too, for example that of its
- * ZooKeeper session. So when the machine wakes up, a leader must see that its lease is
- * over.
- */
+ * This matters because other hosts keep running meanwhile. For example, ZooKeeper lets
+ * this process's session expire. So when the machine wakes up, a leader must see that its
+ * lease is over. */
 #include "system/clock.h"
 
 #include <time.h>

@@ -1,6 +1,6 @@
-/* The two clocks of the process. Code that measures or waits uses the monotonic clock and
- * gets its time passed in. The wall clock gives time stamps to print or to store. Never
- * compare the two.
+/* The monotonic clock and the wall clock of the process. Code that measures or waits uses
+ * the monotonic clock and usually gets the time as an argument. The wall clock gives time
+ * stamps to print or to store. Never compare the two.
  *
  * No other file reads a clock. Any thread.
  */

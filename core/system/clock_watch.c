@@ -1,5 +1,5 @@
-/* See clock_watch.h. It compares the difference between the wall clock and the monotonic
- * clock. The difference changes only when somebody sets the wall clock, because both
+/* See clock_watch.h. This file watches the difference between the wall clock and the
+ * monotonic clock. The difference changes only when the wall clock is set, because both
  * clocks continue while the machine is suspended. */
 #include "system/clock_watch.h"
 

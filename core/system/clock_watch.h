@@ -1,6 +1,7 @@
-/* Logs a warning when somebody sets the host's wall clock. Muster does not need to react,
+/* Logs a warning when the host's wall clock is set. Muster does not need to react,
  * because it never waits by that clock. But time stamps in logs and answers from before
- * and after the change do not fit together, so the reader must know about it.
+ * and after the change do not fit together, so a reader of the log must know about the
+ * change.
  *
  * Time daemons make small corrections all the time. Those are not logged. Loop thread.
  */

@@ -74,7 +74,7 @@ static void on_signal(int number)
     put(name);
     put("\n");
     put_report();
-    (void)raise(number); /* SA_RESETHAND: now with its default effect */
+    (void)raise(number); /* SA_RESETHAND restored the default action */
 }
 
 static void install_handlers(void)

@@ -10,7 +10,7 @@
 /* Call this once at start-up. Reports go to fd. Under a sanitizer, only failed asserts
  * are reported here, because the sanitizer's own reports of signals are better. */
 void crash_install(int fd);
-/* The names of the loaded plugins, for the report. The text is copied and cut at 4
+/* Set the names of the loaded plugins, for the report. The text is copied and cut at 4
  * KiB. */
 void crash_set_plugins(const char *text);
 

@@ -70,7 +70,7 @@ static int load(struct mu_error *err)
         if (function == NULL) {
             handle = NULL;
         }
-        /* ISO C cannot convert a pointer to data into one to a function. */
+        /* ISO C cannot convert a pointer to data into a pointer to a function. */
         memcpy((char *)&library + rows[i].offset, &function, sizeof(function));
     }
     if (handle == NULL) {
@@ -98,7 +98,8 @@ int curl_library_start(struct mu_error *err)
 
 /* The arguments have the names of libcurl's headers, because clang-tidy compares them. */
 
-/* Newer versions of libcurl have a "const" here. */
+/* The type of the first parameter of curl_url_get(). Newer versions of libcurl declare it
+ * const. */
 typedef __typeof__(*_Generic(&curl_url_get,
                              CURLUcode (*)(CURLU *, CURLUPart, char **, unsigned)
                              : (CURLU *)NULL, default
@@ -238,7 +239,8 @@ CURLUcode curl_url_set(CURLU *handle, CURLUPart what, const char *part, unsigned
 
 /* ---- functions whose last argument has several types ---- */
 
-/* libcurl's numbers of options tell the type of the value. */
+/* In libcurl, the range of an option's number determines the type of the option's
+ * value. */
 static bool is_long(int option)
 {
     return option < CURLOPTTYPE_OBJECTPOINT;

@@ -1,5 +1,5 @@
-/* Reads small files and prepares directories at start-up. The calls block. Main
- * thread. */
+/* Reads and writes small files, and prepares directories at start-up. The calls block.
+ * Main thread. */
 #ifndef MU_SYSTEM_FILE_H
 #define MU_SYSTEM_FILE_H
 
@@ -11,8 +11,9 @@
 MU_NODISCARD int
 file_read_text(const char *path, size_t max, char **out_text, struct mu_error *err);
 /* Write a file with exactly these access rights, and sync it. A reader sees either the
- * old file or the whole new one. If root writes it, it gets the owner of its folder, so
- * that a process of that user can read it. Errors name the file. */
+ * old file or the whole new one. If root writes the file, the folder's owner becomes the
+ * file's owner, so that a process of that user can read the file. Errors name the
+ * file. */
 MU_NODISCARD int
 file_write_text(const char *path, const char *text, unsigned mode, struct mu_error *err);
 /* Create the directory and its parents if they are missing, and check that files can be

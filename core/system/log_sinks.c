@@ -59,7 +59,7 @@ put_pair(struct line *l, const char *key, size_t key_len, struct mu_buf *value, 
         return;
     }
     mu_jw_key(l->json, name);
-    /* A number stands in JSON without quotes, so that programs can compare it. */
+    /* In JSON, a number is written without quotes, so that programs can compare it. */
     if (num) {
         mu_jw_raw(l->json, text, value->len);
     } else {
@@ -87,7 +87,7 @@ put_text_head(struct mu_buf *out, const char *when, int level, const char *messa
     }
     (void)mu_buf_printf(out, "%s %-5s ", when, name);
     for (const char *p = message; *p != '\0'; p++) {
-        /* The message is not in quotes, so these two need no escape. */
+        /* The message is not in quotes, so a quote or a backslash needs no escape. */
         if (*p == '"' || *p == '\\') {
             (void)mu_buf_putc(out, *p);
         } else {
@@ -131,8 +131,8 @@ void rt_log_format(struct mu_buf *out,
     (void)mu_buf_putc(out, '\n');
 }
 
-/* Replace a line that is too long by one without its pairs, so that it is at least
- * valid. */
+/* Format an overlong line again without its key=value pairs, because a line that is cut
+ * off would not be valid. */
 static void format_cut(
     struct mu_buf *out, bool json, const struct rt_log_line *line, const char *fmt, ...)
 {
@@ -165,7 +165,7 @@ void rt_log_write(const struct rt_log *log,
                   const char *fmt,
                   va_list ap)
 {
-    /* With --quiet, only errors go to `fd`. It does not change the log file. */
+    /* With --quiet, only errors go to `fd`. The log file still gets all lines. */
     bool has_fd = log->fd >= 0 && (!log->is_quiet || level <= MU_ERROR);
     if ((!has_fd && log->file_fd <= 0) || level > log->level) {
         return;
@@ -197,7 +197,7 @@ static const char *const level_names[] = {
 const char *rt_log_level_name(int level)
 {
     if (level < MU_ERROR || level > MU_TRACE) {
-        return "error"; /* so that nobody overlooks an unknown level */
+        return "error"; /* an unknown level must not be overlooked */
     }
     return level_names[level];
 }
@@ -215,7 +215,7 @@ int rt_log_level_parse(const char *text, int *out_level)
         int level;
     } others[] = {
         {"warning", MU_WARN}, /* of Mesos */
-        {"off", MU_ERROR},    /* the rest is from Marathon */
+        {"off", MU_ERROR},    /* this and the next two are Marathon's */
         {"fatal", MU_ERROR},
         {"all", MU_TRACE},
     };

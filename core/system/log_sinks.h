@@ -3,7 +3,7 @@
  * A line consists of a constant message and key=value pairs. The pairs are given as a
  * format such as "agent=%s gap_ms=%d". Each value is formatted on its own, so that a
  * value from a user cannot break the line or look like another pair. In text, values are
- * quoted and escaped where necessary. In JSON they are strings, except that a plain
+ * quoted and escaped where necessary. In JSON, values are strings, except that a plain
  * number stays a number. The user and password in a URL are always hidden.
  *
  * Any thread may call this. Each call builds its line in its own memory and writes it

@@ -7,7 +7,7 @@
 #include <netinet/tcp.h>
 
 enum {
-    /* TCP asks a silent host after 60 s, and gives it up one minute later. */
+    /* TCP probes a silent host after 60 s, and closes the connection one minute later. */
     KEEP_ALIVE_IDLE_S = 60,
     KEEP_ALIVE_EVERY_S = 10,
     KEEP_ALIVE_PROBES = 6,

@@ -19,8 +19,9 @@
 #include "cli/input_file.h"
 #include "cli/session.h"
 
-/* `muster app set` begins again if somebody else changes the app at the same time. A
- * program that changes it all the time must not keep the command busy for ever. */
+/* `muster app set` tries again if another client changes the app at the same time. TRIES
+ * limits the attempts, because a program may change the app constantly. NAMES_MAX is the
+ * highest number that `muster run` appends to an id to make it unique. */
 enum { TRIES = 5, NAMES_MAX = 100 };
 
 static int refuse_usage(struct cli_session *s, const struct mu_error *err)
@@ -34,7 +35,8 @@ static const char *force_of(struct cli_session *s)
     return cli_has(&s->args, CLI_FORCE) ? "force=true" : "force=false";
 }
 
-/* The same change for a pod. Marathon's API has other paths and members for pods. */
+/* Send a change that was written for an app to the pod with the same id. Marathon's API
+ * has other paths and members for pods. */
 static int change_pod(struct cli_session *s,
                       const char *method,
                       const char *id,
@@ -96,16 +98,14 @@ int cli_run_app(struct cli_session *s)
         return refuse_usage(s, &err);
     }
     mu_auto_free char *name = mu_xstrdup(cli_text(app, "id"));
-    /* By default, a PUT keeps the members that the body leaves out. With
-     * partialUpdate=false, the file replaces the whole definition. */
     mu_auto_free char *path = mu_xasprintf("/v2/apps?%s", force_of(s));
     mu_auto_free char *id = cli_app_id(name);
     /* An id that the user has chosen must not change. */
     bool is_chosen = cli_has(&s->args, CLI_NAME);
     struct cli_reply r;
     int status = CLI_DONE;
-    /* The master answers 409 if the id is taken. If the id was made up here, a number
-     * makes it new. */
+    /* The master answers 409 if the id is taken. If this command has generated the id,
+     * append a number and try again. */
     for (unsigned number = 2;; number++) {
         status = cli_ask(s, "POST", path, app, &r);
         if (status != CLI_DONE || r.status != 409 || is_chosen || number > NAMES_MAX) {
@@ -150,8 +150,8 @@ static int read_app(struct cli_session *s, const char *id, json_t **out)
     return status;
 }
 
-/* Masters ignore members that they do not know, as Marathon does. Name those of the file,
- * so that a misspelled one is noticed. */
+/* Masters ignore members that they do not know, as Marathon does. Print the unknown
+ * members of the user's file, so that the user notices a misspelled name. */
 static void
 name_ignored_members(struct cli_session *s, const json_t *given, const char *id)
 {
@@ -163,8 +163,9 @@ name_ignored_members(struct cli_session *s, const json_t *given, const char *id)
         if (json_is_null(value) || cli_check_member(current, key, NULL) == 0) {
             continue;
         }
-        /* Files that were made from an answer also have members such as `tasksRunning`.
-         */
+        /* A file that was saved from an answer of the API also has members such as
+         * `tasksRunning`. Read the app from the master, so that these members are not
+         * reported as unknown. */
         if (current == NULL && read_app(s, id, &current) != CLI_DONE) {
             break;
         }
@@ -175,7 +176,8 @@ name_ignored_members(struct cli_session *s, const json_t *given, const char *id)
     json_decref(current);
 }
 
-/* The master answers with the whole definition of the pod. */
+/* The master answers with the whole definition of the pod. So it has ignored each member
+ * that the answer lacks. */
 static void
 name_ignored_pod_members(struct cli_session *s, const json_t *given, const json_t *answer)
 {
@@ -224,6 +226,8 @@ static int create_one(struct cli_session *s, const json_t *json, const char *tex
     /* Without an id, there is no app to replace. The master then explains the mistake in
      * its answer to POST. */
     bool replaces = cli_has(&s->args, CLI_REPLACE) && name[0] != '\0';
+    /* By default, a PUT keeps the members that the body leaves out. With
+     * partialUpdate=false, the file replaces the whole definition. */
     mu_auto_free char *path =
         replaces ? mu_xasprintf("/v2/apps%s?partialUpdate=false&%s", encoded, force_of(s))
                  : mu_xasprintf("/v2/apps?%s", force_of(s));
@@ -234,7 +238,7 @@ static int create_one(struct cli_session *s, const json_t *json, const char *tex
         return status;
     }
     if (cli_reply_is_good(&r) && cli_text(r.json, "id")[0] != '\0') {
-        free(id); /* the master's spelling of it */
+        free(id); /* use the master's spelling of the id */
         id = mu_xstrdup(cli_text(r.json, "id"));
     }
     bool is_taken = r.status == 409 && !replaces;
@@ -257,7 +261,8 @@ int cli_app_create(struct cli_session *s)
         cli_error(s, "%s", err.text);
         return CLI_FAILED;
     }
-    /* If this is not JSON, the master says why, and it accepts more than strict JSON. */
+    /* Send the file even if it cannot be parsed here. The master accepts more than strict
+     * JSON, and otherwise explains the mistake. */
     json_t *json = json_loads(text, 0, NULL);
     bool is_group =
         json_object_get(json, "apps") != NULL || json_object_get(json, "groups") != NULL;
@@ -307,8 +312,9 @@ int cli_app_set(struct cli_session *s)
             cli_reply_release(&r);
             return status;
         }
-        /* The update names the version that it was made from. If somebody else has
-         * changed the app since then, the master refuses it, and this begins again. */
+        /* The update contains the version that it is based on. If another client has
+         * changed the app since that version, the master refuses the update, and the loop
+         * tries again. */
         const char *version = cli_text(current, "version");
         /* The master answers 422 to an outdated version, and also to other mistakes. If
          * the version has not changed since the last attempt, the mistake is the user's.
@@ -341,7 +347,7 @@ int cli_app_scale(struct cli_session *s)
 {
     uint64_t instances;
     struct mu_error err;
-    /* Marathon stores the number of instances in 32 bits with a sign. */
+    /* Marathon stores the number of instances as a signed 32-bit integer. */
     if (mu_parse_u64(s->args.words.v[1], &instances, &err) < 0 || instances > INT32_MAX) {
         cli_error(s, "'%s' is not a number of instances.", s->args.words.v[1]);
         return CLI_USAGE;
@@ -380,7 +386,7 @@ int cli_app_delete(struct cli_session *s)
 /* ---- rollback ---- */
 
 /* Remove the members that do not belong to the configuration of a version. The number of
- * instances is one of them, because `muster app scale` changes it. */
+ * instances is removed too, because `muster app scale` changes it. */
 static void strip(json_t *definition)
 {
     static const char *const names[] = {
@@ -430,8 +436,8 @@ static int find_previous(struct cli_session *s, const char *id, json_t **out)
         }
         json_t *stripped = json_deep_copy(one);
         strip(stripped);
-        /* The master lists the newest version first, and this is the present one. Go on
-         * to the first that differs from it. */
+        /* The master lists the newest version first, which is the current version.
+         * Continue to the first version that differs from it. */
         bool is_other = present != NULL && !json_equal(present, stripped);
         if (is_other) {
             *out = one;
@@ -465,8 +471,8 @@ int cli_app_rollback(struct cli_session *s)
     if (status == CLI_DONE) {
         cli_hint(s, "Going back to the configuration of %s.", cli_text(old, "version"));
         strip(old);
-        /* Keep the present number of instances, so that a rollback under load removes
-         * none. */
+        /* Keep the present number of instances, so that a rollback does not scale down an
+         * app that is under load. */
         (void)json_object_set(old, "instances", json_object_get(current, "instances"));
         /* Replace the whole definition. Otherwise members that the old version does not
          * have would stay. */

@@ -20,11 +20,11 @@
 
 static enum cli_colour colour_of(const char *status)
 {
+    /* Red means that something is broken. Yellow means that not all instances run yet. A
+     * suspended app is dim, because the user has stopped it on purpose. */
     static const struct {
         const char *status;
         enum cli_colour colour;
-        /* Red means that something is broken, and yellow that not all instances run yet.
-         * A suspended app is dim, because the user has stopped it on purpose. */
     } colours[] = {
         {"running", CLI_GREEN}, {"deploying", CLI_YELLOW}, {"waiting", CLI_YELLOW},
         {"failing", CLI_RED},   {"unhealthy", CLI_RED},    {"suspended", CLI_DIM},
@@ -34,11 +34,12 @@ static enum cli_colour colour_of(const char *status)
             return colours[i].colour;
         }
     }
-    /* A newer master may have other words. */
+    /* A newer master may report other statuses. */
     return CLI_PLAIN;
 }
 
-/* "web, log": the containers of a pod. NULL: the app is no pod. The caller frees it. */
+/* Return the names of a pod's containers, such as "web, log", or NULL if the row is not a
+ * pod. The caller frees the string. */
 static char *name_containers(const json_t *row)
 {
     const json_t *names = json_object_get(row, "containers");
@@ -67,8 +68,9 @@ static char *describe_program(const json_t *row)
                         cmd);
 }
 
-/* The reason is what people look for. Without one, they recognise an app by its
- * program. */
+/* Add the row of an app. The last column shows why the app is in its state, because
+ * people look for that first. If there is no problem, the column shows the app's program,
+ * by which people recognise the app. */
 static void add_app(struct cli_table *t, const json_t *row)
 {
     char amount[CLI_AMOUNT_TEXT];
@@ -197,8 +199,8 @@ static void say_resources(struct cli_session *s, const json_t *row)
     }
 }
 
-/* Print the sentence that says why the app is in its state. Only older masters lack it.
- * For them, print what the app waits for. */
+/* Print the sentence that says why the app is in its state. Older masters do not send
+ * this sentence. In that case, print what the app waits for. */
 static void say_why(struct cli_session *s, const json_t *row)
 {
     const char *why = cli_text(row, "why");
@@ -218,7 +220,7 @@ static void say_app(struct cli_session *s, const json_t *row)
     cli_say(s, "%-10s %s", "App", cli_text(row, "id"));
     cli_say(s, "%-10s %s", "Status", cli_text(row, "status"));
     say_why(s, row);
-    /* Without health checks, nobody knows how many instances are healthy. */
+    /* Without health checks, the number of healthy instances is unknown. */
     if (json_is_true(json_object_get(row, "has_checks"))) {
         cli_say(s, "%-10s %d of %d running, %d healthy, %d unhealthy", "Instances",
                 (int)cli_integer(row, "running"), (int)cli_integer(row, "instances"),

@@ -29,7 +29,8 @@ static void say_problems(struct cli_session *s, const json_t *problems)
     }
 }
 
-/* One line for each master with this status. The leader has a line of its own. */
+/* Print one line for each master whose status is `wanted`. The leader has a line of its
+ * own. */
 static void say_masters(struct cli_session *s,
                         const json_t *status,
                         const char *wanted,
@@ -40,12 +41,13 @@ static void say_masters(struct cli_session *s,
     json_array_foreach (json_object_get(status, "masters"), i, one) {
         const char *version = cli_text(one, "version");
         char age[CLI_AMOUNT_TEXT];
-        /* A master of an older version gives its leader no status. */
+        /* A master of an older version reports no status to its leader, so it is not
+         * listed. */
         if (strcmp(cli_text(one, "status"), wanted) != 0) {
             continue;
         }
         cli_format_age(cli_text(one, "since"), rt_clock_wall_ms(), age);
-        /* The versions differ only while somebody upgrades the cluster. */
+        /* The versions differ only during an upgrade of the cluster. */
         bool differs =
             version[0] != '\0' && strcmp(version, cli_text(status, "version")) != 0;
         cli_say(s, "%-12s %s:%d%s%s%s%s", title, cli_text(one, "hostname"),
@@ -76,7 +78,7 @@ static void say_status(struct cli_session *s, const json_t *status)
     if (lost > 0) {
         cli_say(s, "%-12s %d, and %d unreachable", "Agents",
                 (int)cli_integer(agents, "active"), lost);
-    } else if (agents != NULL) { /* Marathon's API does not know them */
+    } else if (agents != NULL) { /* Marathon's API reports no agents */
         cli_say(s, "%-12s %d", "Agents", (int)cli_integer(agents, "active"));
     }
     cli_say(s, "%-12s %d, with %d of %d instances running", "Apps",
@@ -102,8 +104,8 @@ static void add_leader(json_t *status, const char *name)
     }
 }
 
-/* The little that Marathon's API says about the cluster, in the form of /muster/status.
- */
+/* Build an answer in the form of /muster/status from the few facts that Marathon's API
+ * reports about the cluster. */
 static int marathon_status(struct cli_session *s, json_t **out)
 {
     json_t *info;
@@ -125,7 +127,7 @@ static int marathon_status(struct cli_session *s, json_t **out)
             wanted += cli_integer(one, "instances");
         }
         /* The member `version` of /v2/info is the version of Marathon's API. Muster's own
-         * stands in `buildref`. */
+         * version is in `buildref`. */
         *out = json_pack("{s:s, s:I, s:{s:I, s:I}, s:I}", "version",
                          cli_text(info, "buildref"), "apps",
                          (json_int_t)json_array_size(apps), "instances", "running",
@@ -168,7 +170,8 @@ int cli_status(struct cli_session *s)
 
 /* ---- nodes ---- */
 
-/* "1.5 of 8": what tasks have reserved of all that the node has. */
+/* Add a cell such as "1.5 of 8": the amount that tasks have reserved, and the node's
+ * total. */
 static void
 add_share(struct cli_table *t, const json_t *node, const char *name, bool is_size)
 {
@@ -219,8 +222,8 @@ static double free_on(const json_t *node, const char *name)
            cli_number(json_object_get(node, "reserved"), name);
 }
 
-/* Name the host with the most room, because it limits the largest instance that can
- * start. A single host needs no such line. */
+/* Print the host with the most free memory, because this memory limits the largest
+ * instance that can start. A single host needs no such line. */
 static void say_room(struct cli_session *s, const json_t *nodes)
 {
     const json_t *best = NULL;
@@ -280,7 +283,7 @@ int cli_node_list(struct cli_session *s)
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "why"));
         add_attributes(&t, json_object_get(node, "attributes"));
     }
-    /* A new cluster has no agents, and then this is the next step. */
+    /* A new cluster has no agents, so tell the user how to start one. */
     if (json_array_size(nodes) == 0) {
         cli_table_release(&t);
         cli_say(s, "There are no nodes. Start one with 'muster agent --master=HOST:5050 "
@@ -295,7 +298,8 @@ int cli_node_list(struct cli_session *s)
 
 /* ---- tasks ---- */
 
-/* Tell a node without tasks from a misspelled one. */
+/* Check that the node exists, to distinguish a node without tasks from a misspelled
+ * name. */
 static int check_node(struct cli_session *s, const char *wanted)
 {
     json_t *answer;
@@ -339,7 +343,7 @@ int cli_task_list(struct cli_session *s)
         }
     }
     if (count == 0 && app != NULL) {
-        /* Tell an app without tasks from a misspelled one. */
+        /* Distinguish an app without tasks from a misspelled id. */
         json_t *row;
         status = cli_view_app(s, app, &row);
         if (status != CLI_DONE) {
@@ -385,7 +389,8 @@ int cli_task_kill(struct cli_session *s)
     /* The body takes over the list, so `ids` is valid until the body is released. */
     json_t *body = json_pack("{s:o}", "ids", ids);
     struct cli_reply r;
-    /* The master refuses both together. */
+    /* The master refuses --scale together with --wipe, so this command need not check for
+     * that. */
     mu_auto_free char *path =
         mu_xasprintf("/v2/tasks/delete%s%s", scales ? "?scale=true" : "",
                      !wipes   ? ""

@@ -1,4 +1,5 @@
-/* The commands that look at the cluster. Each returns the exit status. */
+/* The commands that show the state of the cluster, kill tasks and cancel deployments.
+ * Each returns the exit status. */
 #ifndef MU_CLI_CLUSTER_H
 #define MU_CLI_CLUSTER_H
 

@@ -62,7 +62,7 @@ static int find_node(struct cli_session *s, const char *wanted, json_t **out)
     return status;
 }
 
-/* Send a call of the operator API. Takes over the call. */
+/* Send a call of the operator API. The function releases `call`. */
 static int operate(struct cli_session *s, json_t *call)
 {
     struct cli_reply r;
@@ -86,7 +86,7 @@ struct drain {
     struct cli_session *s;
     struct cli_status_line line;
     const char *id, *host;
-    int tasks;       /* that are left */
+    int tasks;       /* how many tasks are left */
     bool is_unknown; /* the master does not know the agent */
 };
 
@@ -124,7 +124,8 @@ static void show(struct drain *d, const json_t *node)
     mu_buf_release(&text);
 }
 
-/* Returns CLI_DONE when the host is free, and CLI_FAILED if nobody drains it any more. */
+/* Returns CLI_DONE when the host has no tasks left, CLI_FAILED if the drain has stopped,
+ * and CLI_LOOK_AGAIN while the drain continues. */
 static int judge(struct drain *d, long http_status, const json_t *node)
 {
     const char *status = cli_text(node, "status");
@@ -142,7 +143,7 @@ static int judge(struct drain *d, long http_status, const json_t *node)
                                                               : CLI_FAILED;
 }
 
-/* Look at the host for cli_wait(). */
+/* Poll the state of the host. cli_wait() calls this function. */
 static int look(void *arg)
 {
     struct drain *d = arg;

@@ -33,9 +33,9 @@ struct events {
 /* Return true if the event names the app. */
 static bool is_about(const json_t *event, const char *app)
 {
-    /* Marathon's events name the app in different members: events of tasks have appId,
-     * events of instances runSpecId, changes through the API appDefinition, and
-     * deployments a plan. */
+    /* Marathon's events name the app in different members: task events in `appId`,
+     * instance events in `runSpecId`, API changes in `appDefinition`, and deployment
+     * events in `plan`. */
     if (strcmp(cli_text(event, "appId"), app) == 0 ||
         strcmp(cli_text(event, "runSpecId"), app) == 0 ||
         strcmp(cli_text(json_object_get(event, "appDefinition"), "id"), app) == 0) {
@@ -62,8 +62,8 @@ print_json(struct cli_session *s, const json_t *event, const char *data, size_t 
         cli_write(s, "\n", 1);
         return;
     }
-    /* cli_plain_append_json() would also escape tabs between the members, and that is no
-     * JSON. So write the event again, without blanks. */
+    /* cli_plain_append_json() would also escape tabs between the members, and the result
+     * would not be valid JSON. So write the event again, without blanks. */
     char *text = json_dumps(event, JSON_COMPACT | JSON_REAL_PRECISION(15));
     struct mu_buf out;
     mu_buf_init(&out, EVENT_MAX);
@@ -100,7 +100,8 @@ static void on_begin(void *arg, int64_t offset)
 {
     struct events *e = arg;
     (void)offset;
-    /* The master does not store events, so those of the pause are lost. */
+    /* The master does not store events, so the events during the disconnection are
+     * lost. */
     if (e->was_open) {
         cli_hint(e->s, "Connected again. Some events may be missing.");
     } else if (e->s->err.is_terminal) {
@@ -139,8 +140,8 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     struct events *e = arg;
     mu_buf_clear(&e->line);
     e->is_over = true;
-    /* A leader that steps down closes the stream, and then the status is 200. The
-     * statuses from 502 on mean that there is no leader at the moment. In both cases,
+    /* A leader that steps down closes the stream, and then the status is 200. A status of
+     * 502 or higher means that there is no leader at the moment. In both cases,
      * cli_events() connects again. */
     if (end->is_complete && end->status != 200 && end->status < 502) {
         cli_error(e->s, "No events: %s (status %ld)", end->message, end->status);
@@ -172,8 +173,8 @@ int cli_events(struct cli_session *s)
                 break;
             }
             e.is_over = false;
-            /* A light plan leaves out the definitions of all apps before and after the
-             * deployment. */
+            /* With plan-format=light, a deployment event leaves out the definitions of
+             * all apps before and after the deployment. */
             cli_streams_open(streams, "/v2/events?plan-format=light", "text/event-stream",
                              &user, &e);
         }

@@ -20,7 +20,7 @@
 
 enum {
     INPUT_PIECE = 4096,
-    /* Do not read more input while this much waits to be sent. */
+    /* Do not read more input while this many bytes wait to be sent. */
     WAITING_MAX = 4 * CLI_FRAME_MAX,
     SIGNALLED = 128 /* a shell adds this to the number of the signal */
 };
@@ -64,7 +64,7 @@ static void restore(struct exec *e)
 static struct winsize window(void)
 {
     struct winsize size = {.ws_row = 24, .ws_col = 80};
-    (void)ioctl(STDIN_FILENO, TIOCGWINSZ, &size); /* else the usual size */
+    (void)ioctl(STDIN_FILENO, TIOCGWINSZ, &size); /* on failure, keep the default */
     return size;
 }
 
@@ -77,7 +77,7 @@ static void on_end(struct exec *e, const struct cli_frame *f)
     int number = (int)cli_integer(end, "signal");
     e->has_ended = true;
     e->status = number > 0 ? SIGNALLED + number : (int)cli_integer(end, "status");
-    /* Like a shell, say nothing about programs that have run. */
+    /* Like a shell, print a message only if the program could not run. */
     if (e->status == CLI_NOT_RUN && message[0] != '\0') {
         restore(e);
         cli_error(e->s, "%s", message);
@@ -93,7 +93,7 @@ static int take_frames(struct exec *e)
         if (f.type == CLI_FRAME_STDOUT) {
             cli_write(e->s, f.data, f.len);
         } else if (f.type == CLI_FRAME_STDERR) {
-            (void)cli_screen_write(&e->s->err, f.data, f.len); /* nobody reads it */
+            (void)cli_screen_write(&e->s->err, f.data, f.len); /* errors do not matter */
         } else if (f.type == CLI_FRAME_END) {
             on_end(e, &f);
         }
@@ -121,13 +121,14 @@ static bool take_signal(struct exec *e)
 {
     int number = cli_interrupt_take(&e->s->interrupt);
     if (number == SIGWINCH) {
-        /* Programs such as editors draw for the size of their terminal, so it must be
-         * that of the user's window. */
+        /* Programs such as editors draw for the size of their terminal, so that size must
+         * match the user's window. */
         struct winsize size = window();
         cli_frame_write_size(&e->u.out, size.ws_row, size.ws_col);
     } else if (number != 0) {
-        /* After a second signal, do not wait for the program. If it reads no input, it
-         * does not get our frame either. But it is killed when the connection ends. */
+        /* After a second signal, do not wait for the program. Do not wait either if input
+         * is still unsent, because the kill frame would be stuck behind that input. The
+         * program is killed anyway when the connection ends. */
         if (e->is_killed || e->u.out.len > 0) {
             e->status = SIGNALLED + number;
             return false;
@@ -141,7 +142,7 @@ static bool take_signal(struct exec *e)
 static int run(struct exec *e)
 {
     while (!e->has_ended) {
-        /* Take the frames before looking at is_over, because the last ones can arrive
+        /* Take the frames before checking is_over, because the last frames can arrive
          * together with the end of the connection. */
         if (cli_upgrade_move(&e->u) < 0 || take_frames(e) < 0 ||
             (e->u.is_over && !e->has_ended)) {
@@ -199,7 +200,8 @@ static char *make_path(const struct exec *e, const char *task)
     return mu_buf_take(&path);
 }
 
-/* With a pipe at one end, a terminal would change the bytes, for example line breaks. */
+/* If the input or the output is a pipe, the program gets no terminal by default. A
+ * terminal would change the bytes, for example the line breaks. */
 static bool wants_terminal(const struct cli_session *s)
 {
     if (cli_has(&s->args, CLI_NO_TTY)) {
@@ -215,7 +217,7 @@ int cli_task_exec(struct cli_session *s)
     struct exec e = {.s = s, .has_terminal = wants_terminal(s)};
     mu_auto_free char *task = NULL;
     /* A whole task id is accepted without a request. But cli_upgrade_open() tries only
-     * one address, so find one that answers first. */
+     * one address, so first find an address that answers. */
     if (cli_find_any_task(s, s->args.words.v[0], &task) != CLI_DONE ||
         cli_find_master(s) != CLI_DONE) {
         return CLI_NOT_RUN;

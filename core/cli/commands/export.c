@@ -14,8 +14,8 @@
 #include "cli/exit_status.h"
 #include "cli/session.h"
 
-/* Write the file beside its place first, so that a failure leaves the old one as it is.
- * Only its owner may read it, because variables of apps often hold passwords. */
+/* Write a temporary file and rename it, so that a failure leaves the old file as it is.
+ * Only the owner may read the file, because variables of apps often hold passwords. */
 static int write_file(struct cli_session *s, const char *path, const char *text)
 {
     mu_auto_free char *temporary = mu_xasprintf("%s.%d.new", path, (int)getpid());
@@ -35,7 +35,7 @@ static int write_file(struct cli_session *s, const char *path, const char *text)
             status = -errno;
         }
         if (status < 0) {
-            (void)unlink(temporary); /* the error that counts is known already */
+            (void)unlink(temporary); /* report the earlier error */
         }
     }
     if (status < 0) {

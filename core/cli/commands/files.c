@@ -1,5 +1,5 @@
 /* See files.h. The user does not say whether a path is a directory or a file, and the API
- * has a path for each. So the command first asks for a directory. */
+ * has a separate endpoint for each case. So the command first asks for a directory. */
 #include "cli/commands/files.h"
 
 #include <string.h>
@@ -34,8 +34,8 @@ static void print_entries(struct cli_session *s, const json_t *entries)
     json_array_foreach (entries, i, one) {
         char text[CLI_AMOUNT_TEXT];
         const char *type = cli_text(one, "type");
-        /* Only files show their size. That of a directory says nothing about the files in
-         * it. */
+        /* Only files show their size. The size of a directory says nothing about the
+         * files in it. */
         bool is_file = strcmp(type, "file") == 0;
         bool is_dir = strcmp(type, "dir") == 0;
         cli_table_add(&t, CLI_DIM, cli_text(one, "mode"));
@@ -76,8 +76,9 @@ static void on_data(void *arg, const char *data, size_t len)
         return;
     }
     struct mu_buf out;
-    /* One byte can become five, such as a line break that also ends a colour. The filter
-     * can add the few bytes that it holds. */
+    /* The filter for terminals can turn one byte into five, for example when a line break
+     * also resets the colour. It can also add a few bytes that it has held back from the
+     * previous call. */
     mu_buf_init(&out, 8 * len + 64);
     cli_filter_append(&d->filter, data, len, &out);
     cli_write(d->s, mu_buf_str(&out), out.len);
@@ -91,7 +92,8 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     if (!end->is_complete || end->status != 200) {
         cli_error(d->s, "%s",
                   end->message[0] != '\0' ? end->message : "The file is cut.");
-        /* A part of the file may have been printed, so the exit status must tell. */
+        /* A part of the file may have been printed, so the exit status must show that the
+         * output is incomplete. */
         d->status = end->status == 404 ? CLI_NOT_FOUND : CLI_FAILED;
     }
 }

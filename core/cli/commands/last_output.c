@@ -27,7 +27,7 @@ void cli_say_last_output(struct cli_session *s, const char *task)
             "/muster/tasks/%s/output?stream=%s&tail=%d", id, streams[i], LINES);
         struct cli_answer answer = {0};
         struct mu_error err;
-        /* cli_ask() would print an error, but nobody has asked for this output. */
+        /* cli_ask() would print an error, but the user has not asked for this output. */
         int status = cli_client_call(s->client, "GET", path, NULL, &answer, &err);
         has_text = status == 0 && answer.status == 200 && answer.body.len > 0;
         const char *line = has_text ? mu_buf_str(&answer.body) : "";

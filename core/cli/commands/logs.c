@@ -1,12 +1,12 @@
 /* See logs.h.
  *
  * A source is one stream of one task. With --follow all sources are read at the same
- * time, and new tasks of the app join. Without it they are read one after the other, so
- * that the output of each task stays together.
+ * time, and new tasks of the app are added. Without --follow, the sources are read one
+ * after the other, so that the output of each task stays together.
  *
- * If the connection is lost, a source goes on at the byte after the last one that it has
- * got, at the next address. So a failover loses and repeats nothing.
- */
+ * If the connection is lost, the source reconnects, if necessary to another master, and
+ * continues after the last byte that it has received. So a failover loses and repeats
+ * nothing. */
 #include "cli/commands/logs.h"
 
 #include <inttypes.h>
@@ -47,9 +47,9 @@ struct source {
     struct cli_filter filter;
     struct mu_buf line; /* the unfinished line, if there is a prefix */
     int64_t position;   /* of the next byte in the output; -1: not known yet */
-    uint64_t retry_ms;  /* 0: do not open it */
+    uint64_t retry_ms;  /* when to open the stream; 0: never */
     uint64_t answered_ms;
-    bool is_lost; /* the user knows that it is tried again */
+    bool is_lost; /* the user has been notified of the retries */
 };
 
 struct logs {
@@ -57,7 +57,7 @@ struct logs {
     struct cli_streams *streams;
     MU_VEC(struct source *) sources;
     bool follows;
-    const char *app; /* whose new tasks join; NULL: none */
+    const char *app; /* new tasks of this app are added; NULL: none */
     /* The source whose line on the terminal has no end yet. */
     struct source *in_line;
     int status;
@@ -72,8 +72,8 @@ static void write_text(struct source *so, const char *data, size_t len)
     }
 }
 
-/* One task alone: its bytes go through as they come. On a terminal, both streams share
- * the lines, so each begins a new line after the other one. */
+/* Print the output of a single task as it arrives. On a terminal, stdout and stderr share
+ * the screen, so a new line begins when the output switches between the two streams. */
 static void write_directly(struct source *so, const char *data, size_t len)
 {
     /* A file or pipe gets every byte as the task has written it. */
@@ -122,7 +122,7 @@ static void on_data(void *arg, const char *data, size_t len)
     while (len > 0) {
         const char *newline = memchr(data, '\n', len);
         size_t piece = newline == NULL ? len : (size_t)(newline - data) + 1;
-        /* Keep room for the line break that ends a piece of a long line. */
+        /* Keep space for the line break that ends a piece of a long line. */
         size_t room = LINE_MAX_BYTES - 1 - so->line.len;
         piece = piece < room ? piece : room;
         (void)mu_buf_append(&so->line, data, piece);
@@ -171,10 +171,12 @@ static void on_end(void *arg, const struct cli_stream_end *end)
 {
     struct source *so = arg;
     struct logs *l = so->l;
+    /* A status of 502 or higher only means that the leader or the agent cannot be reached
+     * at the moment, so it is not a final answer. */
     bool is_answered = end->is_complete && end->status < 502;
     bool is_late = rt_clock_now_ms() - so->answered_ms >
                    (l->follows ? PATIENCE_MS : SHORT_PATIENCE_MS);
-    /* If the source is given up, the user still gets all that has come. */
+    /* If the source is given up, the user still gets all output that has arrived. */
     if (is_answered || is_late) {
         finish(so);
     }
@@ -183,7 +185,7 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     }
     if (is_answered) {
         if (l->status != CLI_DONE) {
-            /* The other stream of the task has said so already. */
+            /* Another source has already printed an error. */
         } else if (strncmp(end->message, "URI not found", 13) == 0 ||
                    end->message[0] == '\0') {
             cli_error(l->s,
@@ -198,7 +200,8 @@ static void on_end(void *arg, const struct cli_stream_end *end)
         l->status = CLI_UNREACHABLE;
     } else {
         if (!so->is_lost) {
-            /* A server answers with a sentence. Without an answer, this is a phrase. */
+            /* A message from a server already ends with a full stop. The message for a
+             * failed connection does not. */
             cli_hint(l->s, "%s: %s%s Trying again.", so->task, end->message,
                      end->is_complete ? "" : ".");
             so->is_lost = true;
@@ -215,7 +218,7 @@ static void open_source(struct source *so)
     mu_auto_free char *task = cli_encode(so->task);
     const char *tail = cli_value(&l->s->args, CLI_TAIL);
     char from[64] = "";
-    /* After a lost connection, go on behind the last byte. --tail counts only for the
+    /* After a lost connection, continue after the last byte. --tail applies only to the
      * first attempt. */
     if (so->position >= 0) {
         (void)snprintf(from, sizeof(from), "&offset=%" PRId64, so->position);
@@ -229,7 +232,8 @@ static void open_source(struct source *so)
     cli_streams_open(l->streams, path, "text/plain", &user, so);
 }
 
-/* "web.7a0675c0" is enough to tell the tasks of an app apart. */
+/* Return the prefix for the lines of a task. A short id such as "web.7a0675c0" is enough
+ * to tell the tasks of an app apart. */
 static char *make_prefix(const struct cli_screen *screen, const char *task, size_t number)
 {
     static const enum cli_colour colours[] = {CLI_GREEN, CLI_YELLOW, CLI_RED, CLI_BOLD};
@@ -266,7 +270,7 @@ add_source(struct logs *l, const char *task, const char *stream, bool has_prefix
     so->position = -1;
     /* The time limit for a master that does not answer starts here. */
     so->answered_ms = rt_clock_now_ms();
-    so->retry_ms = so->answered_ms; /* open it in the next turn */
+    so->retry_ms = so->answered_ms; /* open the stream at once */
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): it is an array of pointers */
     MU_VEC_PUSH(&l->sources, so);
 }
@@ -319,7 +323,7 @@ static size_t look_at_page(struct logs *l, const char *app, size_t offset)
     return next;
 }
 
-/* Add tasks that the app has started meanwhile. If no master answers, the next look will
+/* Add tasks that the app has started meanwhile. If no master answers, the next poll will
  * find them. */
 static void look_for_new_tasks(struct logs *l)
 {
@@ -330,7 +334,8 @@ static void look_for_new_tasks(struct logs *l)
     } while (offset > 0);
 }
 
-/* Open the sources whose time has come. Returns false if nothing is left to do. */
+/* Open the sources whose retry_ms has been reached. Returns false if nothing is left to
+ * do. */
 static bool open_sources(struct logs *l)
 {
     bool has_work = cli_streams_count(l->streams) > 0;
@@ -390,7 +395,7 @@ int cli_task_logs(struct cli_session *s)
     mu_auto_free char *task = NULL;
     int status = cli_find_task(s, s->args.words.v[0], &task);
     /* A whole task id is accepted without a request, so no address has been tried yet.
-     * The streams need one that answers. */
+     * The streams need an address that answers. */
     status = status == CLI_DONE ? cli_find_master(s) : status;
     if (status != CLI_DONE) {
         return status;
@@ -407,7 +412,8 @@ static int view_app(struct cli_session *s, const char *id, json_t **out)
     if (status != CLI_DONE) {
         return status;
     }
-    /* The answer about an app has at most 1000 tasks. The list of tasks has pages. */
+    /* The answer about an app has at most 1000 tasks. If the app has more, read all pages
+     * of the list of tasks. */
     size_t count = json_array_size(json_object_get(app, "tasks"));
     if ((int64_t)count < cli_integer(app, "task_count")) {
         json_t *tasks;
@@ -434,7 +440,8 @@ int cli_app_logs(struct cli_session *s)
     const json_t *tasks = json_object_get(app, "tasks");
     const json_t *failures = json_object_get(app, "failures");
     size_t count = json_array_size(tasks);
-    /* Later tasks may join, and then each line must say where it comes from. */
+    /* With --follow, more tasks may be added later, so each line must name its task from
+     * the start. */
     bool has_prefix = count > 1 || l.follows;
     for (size_t i = 0; i < count; i++) {
         add_task(&l, cli_text(json_array_get(tasks, i), "id"), has_prefix);

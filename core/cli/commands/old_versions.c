@@ -66,8 +66,8 @@ choose(const json_t *theirs, const json_t *own, enum cli_app_fate fate, size_t l
             taken + json_array_size(chosen) >= limit) {
             continue;
         }
-        /* The times have the same form, so the order of the texts is that of the times.
-         * The masters only add versions that are older than the present one. */
+        /* The times have the same form, so strcmp() orders them by time. The masters only
+         * add versions that are older than the present one. */
         if (fate != CLI_APP_SAME || present == NULL || strcmp(version, present) < 0) {
             (void)json_array_append_new(chosen, json_string(version));
         }
@@ -156,7 +156,8 @@ read_version(struct cli_session *s, const char *id, const char *version, json_t 
     return status;
 }
 
-/* Say which versions the master refuses. Returns how many there are. */
+/* Print the versions that the master refuses, and remove them from the list. Returns
+ * their number. */
 static size_t drop_refused(struct cli_session *s, const struct cli_reply *r, json_t *list)
 {
     json_t *refused = json_array();
@@ -212,7 +213,7 @@ static void copy_app(struct copy *c, const char *id, const json_t *versions)
         }
     }
     cli_other_switch(c->s, c->other);
-    /* Each turn removes a version or ends the loop. */
+    /* Each iteration removes a version or ends the loop. */
     while (json_array_size(list) > 0 && store(c, id, list)) {
     }
     json_decref(list);

@@ -14,7 +14,8 @@ bool cli_is_pod(const json_t *definition)
     return json_is_array(json_object_get(definition, "containers"));
 }
 
-/* Find the running deployment of the pod. "": it is over already. The caller frees it. */
+/* Return the id of the pod's running deployment, or "" if the deployment has already
+ * ended. The caller frees the string. */
 static char *find_deployment(struct cli_session *s, const char *id)
 {
     struct cli_reply r;

@@ -15,7 +15,7 @@
 #include "system/clock.h"
 
 enum {
-    /* For how long watch_start() looks at a new app, and its pause between two looks. */
+    /* How long watch_start() polls a new app, and the pause between two polls. */
     START_MS = 1000,
     START_PAUSE_MS = 100
 };
@@ -106,7 +106,8 @@ static char *explain(struct follow *f, const json_t *deployment)
     return text != NULL ? text : describe(deployment);
 }
 
-/* For `muster run` one failure is enough: nobody wants to wait for the next one. */
+/* For `muster run` one failure is enough: the user does not want to wait for further
+ * attempts. */
 static bool has_failed(struct follow *f)
 {
     json_t *app = NULL;
@@ -116,7 +117,7 @@ static bool has_failed(struct follow *f)
     return result;
 }
 
-/* Look at the deployment for cli_wait(). */
+/* Poll the deployment. cli_wait() calls this function. */
 static int look(void *arg)
 {
     struct follow *f = arg;
@@ -129,13 +130,14 @@ static int look(void *arg)
                       ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL)
                       : NULL;
     if (json_is_array(all)) {
-        /* The list has only running deployments. So one that is missing is over. */
+        /* The list has only running deployments. So a deployment that is missing has
+         * ended. */
         const json_t *own = cli_find(all, "id", f->deployment);
         result = CLI_DONE;
         if (own != NULL) {
             mu_auto_free char *text = explain(f, own);
             cli_status_line_show(&f->status, text);
-            /* The report says why it has failed. */
+            /* After a failure, stop waiting. report() prints the reason. */
             result = has_failed(f) ? CLI_DONE : CLI_LOOK_AGAIN;
         }
     }
@@ -194,7 +196,8 @@ static int report_failure(struct follow *f, const json_t *failure)
     return CLI_FAILED;
 }
 
-/* Returns the exit status: somebody may have cancelled the deployment halfway. */
+/* Print the result, and return the exit status. Fewer instances than wanted are a
+ * failure: another client may have cancelled the deployment halfway. */
 static int report_end(struct follow *f, const json_t *app)
 {
     int running = (int)cli_integer(app, "tasksRunning");
@@ -219,7 +222,7 @@ static int report_end(struct follow *f, const json_t *app)
 }
 
 /* The deployment is over. It may have succeeded, or another change has replaced it. The
- * version of the app tells. */
+ * version of the app shows which of the two happened. */
 static int report_app(struct follow *f)
 {
     json_t *app;
@@ -235,7 +238,7 @@ static int report_app(struct follow *f)
             : app != NULL && strcmp(cli_text(app, "version"), f->version) <= 0;
     const json_t *failure = f->goal == CLI_APP_STAYS ? failure_of(f, app) : NULL;
     if (status != CLI_DONE) {
-        /* The reason has been printed, or the user knows it. */
+        /* The reason has been printed, or the user has pressed Ctrl-C. */
     } else if (!is_wanted) {
         status = CLI_FAILED;
         if (f->s->wants_json) {
@@ -287,8 +290,8 @@ static int report(struct follow *f, int status)
     return status;
 }
 
-/* As in Marathon, the answer of POST /v2/apps is the app with its deployments. Those of
- * other changes name the deployment. */
+/* As in Marathon, the answer of POST /v2/apps is the app with its deployments. The
+ * answers to other changes have the member `deploymentId`. */
 static const char *deployment_of(const json_t *answer)
 {
     const char *id = cli_text(answer, "deploymentId");

@@ -8,14 +8,16 @@
 
 enum cli_goal {
     CLI_APP_RUNS,
-    CLI_APP_STAYS, /* it runs for a second: a wrong command ends at once */
+    /* The app must also keep running for a second, because a wrong command would end at
+     * once. */
+    CLI_APP_STAYS,
     CLI_APP_GONE,
     CLI_OTHER_GOAL /* several apps, or a cancelled deployment */
 };
 
-/* Explain an answer to a change, which may be a refusal, and follow its deployment. app
- * is the id of the changed app; NULL: several apps. Releases the reply. Returns the exit
- * status. */
+/* Handle the master's answer to a change. Print the reason for a refusal, or follow the
+ * deployment that the change has started. `app` is the id of the changed app, or NULL if
+ * there are several apps. Releases the reply. Returns the exit status. */
 int cli_follow_change(struct cli_session *s,
                       struct cli_reply *reply,
                       enum cli_goal goal,

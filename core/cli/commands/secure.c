@@ -1,5 +1,5 @@
 /* See secure.h. These commands work on the files of this host, in the folder
- * DIR/secure. */
+ * DIR/secure. DIR is the value of --dir. */
 #include "cli/commands/secure.h"
 
 #include <errno.h>
@@ -27,8 +27,8 @@ static char *secure_dir(const struct cli_session *s)
     return mu_xasprintf("%s/secure", config_dir(s));
 }
 
-/* The package's services read config_dir. Without them, the flags go on the command
- * line. */
+/* The systemd services of the package read their flags from config_dir(). A user who
+ * starts the process by hand must pass the flags on the command line. */
 static void say_how_to_start(struct cli_session *s, const char *role)
 {
     cli_say(s, "Start it with the package's service, or by hand:");
@@ -61,8 +61,9 @@ int cli_init(struct cli_session *s)
         mu_strings_add(&names, s->args.words.v[i]);
     }
     int status = secure_dir_check(dir, &err);
-    /* The flags come first. If this breaks off, a master does not start without its
-     * files, instead of starting open to everybody. */
+    /* Write the flags before the certificates and credentials. If the command is
+     * interrupted in between, the master refuses to start because these files are
+     * missing. In the opposite order, the master would start without any security. */
     status =
         status < 0 ? status : secure_dir_configure(dir, config_dir(s), true, NULL, &err);
     status = status < 0 ? status
@@ -165,8 +166,9 @@ static int take_answer(struct cli_session *s,
     if (strncmp(master, "zk://", 5) != 0) {
         master = address;
     }
-    /* A second master is found through ZooKeeper, which the administrator sets up. The
-     * flags come first, as in cli_init(). */
+    /* A new master gets no master's address, because masters find each other through
+     * ZooKeeper, which the administrator sets up. Write the flags before the files, for
+     * the reason given in cli_init(). */
     int status = secure_dir_configure(dir, config_dir(s), is_master,
                                       is_master ? NULL : master, err);
     return status < 0

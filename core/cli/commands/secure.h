@@ -1,4 +1,4 @@
-/* The commands that make a secure cluster, and bring hosts into it. Each returns the exit
+/* The commands that create a secure cluster, and add hosts to it. Each returns the exit
  * status. */
 #ifndef MU_CLI_SECURE_H
 #define MU_CLI_SECURE_H

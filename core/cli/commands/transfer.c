@@ -1,7 +1,9 @@
 /* See transfer.h. An import has these steps: read the source, compare it with the
  * cluster, let the master check the definitions without storing them, show the plan, and
- * ask the user. Only then it changes something. So the user sees all problems before the
- * first change. A move creates the apps without instances, and cli/move does the rest. */
+ * ask the user. Only after these steps does the import change anything. So the user sees
+ * all problems before the first change. With --move, this file creates the apps without
+ * instances. Then the code in cli/move shifts the instances from the other cluster to
+ * this cluster. */
 #include "cli/commands/transfer.h"
 
 #include <string.h>
@@ -79,7 +81,8 @@ static int select_groups(struct cli_session *s, struct cli_collection *c)
     for (size_t i = 0; i < s->args.values.count; i++) {
         const char *text = s->args.values.v[i].text;
         if (s->args.values.v[i].option == CLI_GROUP) {
-            /* An empty variable of a script must not stand for the whole cluster. */
+            /* An empty value would become "/" and select the whole cluster, for example
+             * if a script's variable is unset. Use an id that matches nothing instead. */
             mu_auto_free char *id = text[0] == '\0' ? mu_xstrdup("''") : cli_app_id(text);
             (void)json_array_append_new(ids, json_string_nocheck(id));
         }
@@ -98,17 +101,20 @@ static int select_groups(struct cli_session *s, struct cli_collection *c)
 
 struct plan {
     struct cli_collection c;
-    json_t *create, *replace, *keep; /* definitions */
-    json_t *same;                    /* those that exist with the same definition */
+    /* Definitions of apps. `keep` has the apps and pods that exist with a different
+     * definition, and are not replaced because --replace is missing. */
+    json_t *create, *replace, *keep;
+    json_t *same;                    /* apps that exist with the same definition */
     json_t *new_pods, *changed_pods; /* to create, and to replace */
     json_t *refused;                 /* {"id": "/a", "reason": "..."} */
-    json_t *versions;                /* older ones to copy, as in old_versions.h */
-    bool lacks_versions;             /* some cannot be read or copied */
-    struct cli_choice choice;        /* of a move */
+    json_t *versions;                /* older versions to copy (old_versions.h) */
+    bool lacks_versions;             /* some versions cannot be read or copied */
+    struct cli_choice choice;        /* the apps that a move takes or leaves */
 };
 
-/* A move sets the numbers of instances itself. So they make no difference between two
- * definitions, and a definition that replaces another one keeps its number. */
+/* A move sets the numbers of instances itself. So give each imported definition the
+ * number that this cluster has now, or 0 for a new app. Then the numbers do not make two
+ * definitions differ, and replacing a definition does not scale the app. */
 static void keep_instances(json_t *definitions, const json_t *present, bool is_pod)
 {
     size_t i;
@@ -164,13 +170,14 @@ static void classify(struct plan *p, const struct cli_collection *present, bool 
     }
 }
 
-/* Let the master check the definitions. A dry run of a group stores nothing. One app that
- * Muster cannot run must not keep the others out, so the check goes on without it. */
+/* Let the master check the definitions. A dry run of a group stores nothing. An app that
+ * the master refuses must not block the other apps, so the check is repeated without that
+ * app. */
 static int
 check_apps(struct cli_session *s, struct plan *p, const char *key, json_t *apps)
 {
     mu_auto_free char *prefix = mu_xasprintf("/%s(", key);
-    /* Each turn removes an app or ends the loop. */
+    /* Each iteration removes an app or ends the loop. */
     while (json_array_size(apps) > 0) {
         /* Without the member `groups`, the groups of the cluster stay out of the
          * check. */
@@ -203,7 +210,8 @@ find_versions(struct cli_session *s, struct plan *p, struct cli_other_cluster *c
         enum cli_app_fate fate;
     } lists[] = {{p->create, CLI_APP_CREATED},
                  {p->replace, CLI_APP_REPLACED},
-                 /* An import that was interrupted may have left them out. */
+                 /* An import that was interrupted may not have copied the versions of
+                  * these apps. */
                  {p->same, CLI_APP_SAME}};
     int status = CLI_DONE;
     for (size_t i = 0; i < MU_COUNT_OF(lists) && cluster != NULL; i++) {
@@ -289,7 +297,7 @@ static int create_groups(struct cli_session *s, const struct plan *p)
         struct cli_reply r;
         int status = cli_ask(s, "POST", "/v2/groups", body, &r);
         json_decref(body);
-        /* 409: it is there already. */
+        /* 409 means that the group already exists. */
         if (status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 409) {
             status = cli_reply_explain(s, &r);
         }
@@ -301,8 +309,8 @@ static int create_groups(struct cli_session *s, const struct plan *p)
     return CLI_DONE;
 }
 
-/* A version that cannot be copied does not keep the pods out, and does not stop a move.
- */
+/* If a version cannot be copied, only record that. The import of the pods and the move
+ * still continue. */
 static int
 copy_versions(struct cli_session *s, struct plan *p, struct cli_other_cluster *cluster)
 {
@@ -323,7 +331,8 @@ static int follow(struct cli_session *s, struct cli_reply *r)
     return cli_follow_change(s, r, CLI_OTHER_GOAL, NULL);
 }
 
-/* A group that lists only pods keeps its apps. */
+/* Create or replace the pods with a PUT of the root group. The body lists only pods, so
+ * the master leaves the apps of the group as they are. */
 static int apply_pods(struct cli_session *s, const struct plan *p)
 {
     json_t *pods = json_deep_copy(p->new_pods);
@@ -364,8 +373,9 @@ static int apply(struct cli_session *s, struct plan *p, const struct source *fro
             cli_collection_set_instances(app, false, 0);
         }
     }
-    /* Apps to replace may serve users, so --suspended does not concern them. All apps
-     * come in one deployment, which starts them in the order of their dependencies. */
+    /* The apps that are replaced may be serving users, so --suspended does not apply to
+     * them. All apps are sent in one deployment, which starts them in the order of their
+     * dependencies. */
     (void)json_array_extend(apps, p->replace);
     int status = create_groups(s, p);
     if (status == CLI_DONE && json_array_size(apps) > 0) {
@@ -397,7 +407,8 @@ static int apply(struct cli_session *s, struct plan *p, const struct source *fro
 static int make_plan(struct cli_session *s, struct plan *p, const struct source *from)
 {
     bool moves = cli_has(&s->args, CLI_MOVE), replaces = cli_has(&s->args, CLI_REPLACE);
-    /* The choice of a move needs the numbers of instances that the source has. */
+    /* cli_choice_make() needs the numbers of instances in the source. keep_instances()
+     * overwrites these numbers, so `source` holds a copy. */
     struct cli_collection source = {0}, present = {0};
     int status = read_own(s, &present);
     if (status == CLI_DONE && moves) {
@@ -478,8 +489,8 @@ static int import_plan(struct cli_session *s, struct plan *p, const struct sourc
     return status == CLI_DONE && is_partial ? CLI_FAILED : status;
 }
 
-/* The way back creates nothing, because a move leaves the definitions in the other
- * cluster. */
+/* --move-back creates no apps, because the earlier move has left the definitions in the
+ * other cluster. */
 static int move_back(struct cli_session *s, struct plan *p, const struct source *from)
 {
     struct cli_collection own = {0};

@@ -8,7 +8,7 @@
 struct cli_session;
 
 int cli_import(struct cli_session *s);
-/* Create the apps of a group or list without a question, for `muster app create`. */
+/* Create the apps of a group or list without asking the user, for `muster app create`. */
 int cli_import_apps(struct cli_session *s, const json_t *json);
 
 #endif

@@ -7,7 +7,8 @@
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 
-/* Say what it means for the data. The states are those of docs/muster-api.md. */
+/* Add a cell that explains the volume's state in words. docs/muster-api.md lists the
+ * states. */
 static void add_state(struct cli_table *t, const json_t *row)
 {
     static const struct {

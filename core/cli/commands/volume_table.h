@@ -6,7 +6,7 @@
 
 struct cli_session;
 
-/* volumes: the member of that name in the answer of GET /muster/apps/ID. */
+/* `volumes` is the member of that name in the answer of GET /muster/apps/ID. */
 void cli_print_volumes(struct cli_session *s, const json_t *volumes);
 
 #endif

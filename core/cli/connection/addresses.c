@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The host's name in a URL without a scheme: "user:password@[::1]:8080/path" has "::1"
- * (RFC 3986, section 3.2). An IPv6 address needs its brackets, because it contains
- * colons. */
+/* Return the host of a URL whose scheme has been removed. For example,
+ * "user:password@[::1]:8080/path" gives "::1" (RFC 3986, section 3.2). An IPv6 address
+ * needs its brackets, because it contains colons. */
 static char *take_host(const char *rest, bool *out_has_port)
 {
     size_t authority = strcspn(rest, "/");
-    /* A password may contain "@", so the last one counts. */
+    /* A password may contain "@", so the host follows the last "@". */
     const char *at = memrchr(rest, '@', authority);
     const char *host = at == NULL ? rest : at + 1;
     size_t len = authority - (size_t)(host - rest);
@@ -30,8 +30,8 @@ static bool is_loopback(const char *host)
            strcmp(host, "::1") == 0;
 }
 
-/* These never stand in an address. A blank or a quotation mark comes from a mistake in
- * a script. */
+/* Find characters that never occur in an address. A blank or a quotation mark comes from
+ * a mistake in a script. */
 static bool has_bad_character(const char *text)
 {
     for (const char *p = text; *p != '\0'; p++) {
@@ -67,8 +67,8 @@ add(const char *text, size_t len, struct cli_addresses *out, struct mu_error *er
     while (rest_len > 0 && rest[rest_len - 1] == '/') {
         rest_len--;
     }
-    /* With a scheme, the port is that of the scheme, as in every URL. It may be that
-     * of a proxy. */
+    /* An address with a scheme uses the default port of that scheme, as every URL does.
+     * Do not add 8080 there, because the address may name a proxy on port 80 or 443. */
     const char *port = scheme_end == NULL && !has_port ? ":8080" : "";
     size_t authority = strcspn(rest, "/");
     authority = authority < rest_len ? authority : rest_len;

@@ -10,7 +10,7 @@
 
 struct cli_address {
     char *url;   /* "http://host:8080", without a slash at the end */
-    char *shown; /* the same without a user and a password */
+    char *shown; /* the URL without the user and the password */
     /* The host is this machine, so no proxy can reach it. */
     bool is_loopback;
 };
@@ -19,14 +19,14 @@ struct cli_addresses {
     MU_VEC(struct cli_address) items;
 };
 
-/* Parse "host", "host:port" or a URL, or several with commas between them. Without a
- * scheme, it is http, and the port is 8080 if none is given. MU_E_INVALID: err does not
- * quote the address, because it may hold a password. The caller releases `out` in any
- * case. */
+/* Parse "host", "host:port" or a URL, or several with commas between them. An address
+ * without a scheme uses http, and port 8080 if it has no port. A wrong address returns
+ * MU_E_INVALID. `err` does not quote the address, because the address may hold a
+ * password. The caller releases `out` in any case. */
 MU_NODISCARD int
 cli_addresses_parse(const char *text, struct cli_addresses *out, struct mu_error *err);
-/* Add a user and a password to each address that begins with https:// and has none. Over
- * http, everybody on the way could read them. */
+/* Add a user and a password to each address that begins with https:// and has no
+ * credentials yet. Over http, anyone on the network path could read the password. */
 void cli_addresses_sign_in(struct cli_addresses *a,
                            const char *user,
                            const char *password);

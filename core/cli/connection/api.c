@@ -10,11 +10,12 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 
-/* The masters also answer 404 for an unknown app or task. Only this text tells that they
- * do not have the path itself. */
+/* The masters also answer 404 for an unknown app or task. Only this message shows that
+ * the master does not serve the path at all. */
 static const char no_route[] = "URI not found";
 
-/* Nobody answered. The hint depends on how the user chose the address. */
+/* Report that no master has answered. The hint depends on how the user chose the
+ * address. */
 static int refuse_unreachable(struct cli_session *s, const struct mu_error *err)
 {
     if (s->url_source == NULL) {
@@ -87,7 +88,7 @@ bool cli_reply_has_no_route(const struct cli_reply *r)
 }
 
 /* Marathon's form of errors in a definition: {"details": [{"path": "/cpus", "errors":
- * ["..."]}]}. For a text that is not JSON, the details are one text. */
+ * ["..."]}]}. If the request was not valid JSON, `details` is a single string. */
 static void print_details(struct cli_session *s, const json_t *details)
 {
     if (json_is_string(details)) {
@@ -101,12 +102,14 @@ static void print_details(struct cli_session *s, const json_t *details)
         json_array_foreach (json_object_get(one, "errors"), k, error) {
             const char *text = json_is_string(error) ? json_string_value(error) : "";
             static const char prefix[] = "error.expected.";
-            /* "error.expected.jsnumber: got ..." has a code for programs in front. */
+            /* "error.expected.jsnumber: got ..." begins with a code for programs. Remove
+             * that code. */
             const char *colon = strstr(text, ": ");
             if (strncmp(text, prefix, strlen(prefix)) == 0 && colon != NULL) {
                 text = colon + 2;
             }
-            /* Few people read Marathon's regular expression. */
+            /* Marathon's message quotes a regular expression. Print the rule in words
+             * instead. */
             if (strcmp(cli_text(one, "path"), "/id") == 0 &&
                 strncmp(text, "must fully match", strlen("must fully match")) == 0) {
                 text =
@@ -196,8 +199,8 @@ char *cli_encode(const char *text)
 }
 
 /* Answers name apps with the first slash, and people type them without it. All ids get
- * this one form, so that they can be compared. Commands that are proposed to the user
- * leave the slash out again (id + 1). */
+ * this one form, so that they can be compared. Hints that suggest a command to the user
+ * skip the slash again (id + 1). */
 char *cli_app_id(const char *text)
 {
     size_t len = strlen(text);

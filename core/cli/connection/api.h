@@ -21,8 +21,8 @@ int cli_ask(struct cli_session *s,
             const char *path,
             const json_t *body,
             struct cli_reply *out);
-/* The same with a text as the body. The master can explain a mistake in it better than a
- * parser here. */
+/* Like cli_ask(), but sends a string as the body without parsing it. The master can
+ * explain a mistake in the body better than a parser in the client could. */
 int cli_ask_text(struct cli_session *s,
                  const char *method,
                  const char *path,
@@ -34,23 +34,27 @@ static inline bool cli_reply_is_good(const struct cli_reply *r)
 {
     return r->status >= 200 && r->status < 300 && r->json != NULL;
 }
-/* True if the master has no such path: it is older than this command, or its --api leaves
- * a plugin out. */
+/* True if the master has no such path: the master is older than this command, or its flag
+ * --api lacks the plugin that serves the path. */
 bool cli_reply_has_no_route(const struct cli_reply *r);
 /* Print what the master says about a request that it refused. Returns the exit status. */
 int cli_reply_explain(struct cli_session *s, const struct cli_reply *r);
 
-/* Find an address that answers, for streams that begin there. Prints an error if there is
- * none, and returns the exit status. */
+/* Find an address that answers, so that the next stream uses that address. Prints an
+ * error if there is none, and returns the exit status. */
 int cli_find_master(struct cli_session *s);
 
 /* GET a path. Writes *out only on success, and prints an error otherwise. */
 int cli_get(struct cli_session *s, const char *path, json_t **out);
 
-/* Texts for URLs. The caller frees them. An app's id keeps its slashes, and gets one in
- * front if it has none. */
+/* Percent-encode a string for a URL. The caller frees the result. */
 char *cli_encode(const char *text);
+
+/* Return the absolute form of an app id that the user has typed: "web/" becomes "/web".
+ * The caller frees the result. */
 char *cli_app_id(const char *text);
+
+/* Like cli_encode(), but keeps the slashes of an app id. */
 char *cli_encode_app(const char *id);
 
 #endif

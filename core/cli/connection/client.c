@@ -14,7 +14,7 @@
 
 enum {
     /* A host that is down does not refuse connections: it stays silent. Without this
-     * limit, TCP would try for minutes before the next address gets its turn. */
+     * limit, TCP would try for minutes before the client could try the next address. */
     CONNECT_TIMEOUT_MS = 5000,
     /* Longer than the longest wait of a master for its leader or its registry. */
     TIMEOUT_MS = 90000,
@@ -30,7 +30,7 @@ struct cli_client {
     size_t current; /* the address that answered last */
     struct cli_interrupt *interrupt;
     CURL *easy;
-    char *ca; /* file with the authority of the masters; NULL: the system's ones */
+    char *ca; /* CA file for the masters; NULL: the system's CAs */
     struct curl_slist *headers;
     long timeout_ms, ready_ms;
 };
@@ -53,7 +53,8 @@ int cli_client_create(const char *urls,
     if (profile != NULL && profile->ca != NULL) {
         c->ca = mu_xstrdup(profile->ca);
     }
-    /* Only servers that the cluster's own authority has signed get the password. */
+    /* Send the password only to servers whose certificates are signed by the cluster's
+     * own authority. */
     if (c->ca != NULL && profile->user != NULL && profile->password != NULL) {
         cli_addresses_sign_in(&c->addresses, profile->user, profile->password);
     }
@@ -124,8 +125,8 @@ void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path
 #endif
     CLI_SET_OPTION(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     CLI_SET_OPTION(easy, CURLOPT_NOSIGNAL, 1L);
-    /* A stream can be silent for hours. These probes tell whether its host still lives.
-     */
+    /* A stream can be silent for hours. These probes tell whether the server's host is
+     * still up. */
     CLI_SET_OPTION(easy, CURLOPT_TCP_KEEPALIVE, 1L);
     CLI_SET_OPTION(easy, CURLOPT_USERAGENT, "muster/" MUSTER_VERSION);
     CLI_SET_OPTION(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_TIMEOUT_MS);
@@ -139,7 +140,7 @@ static size_t on_data(char *data, size_t size, size_t count, void *arg)
     return mu_buf_append(body, data, size * count) < 0 ? 0 : size * count;
 }
 
-/* libcurl calls this at least once per second. Another value than 0 ends the request. */
+/* libcurl calls this at least once per second. A result other than 0 ends the request. */
 static int on_progress(
     void *arg, curl_off_t total_in, curl_off_t in, curl_off_t total_out, curl_off_t sent)
 {
@@ -173,7 +174,8 @@ static CURLcode send_request(struct cli_client *c,
         CLI_SET_OPTION(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)strlen(body));
         CLI_SET_OPTION(c->easy, CURLOPT_POSTFIELDS, body);
     } else {
-        /* A change is never repeated at another address, so only follow for reading. */
+        /* A change must never be repeated at another address, so follow redirects only
+         * for GET. */
         CLI_SET_OPTION(c->easy, CURLOPT_FOLLOWLOCATION,
                        strcmp(method, "GET") == 0 ? 1L : 0L);
         CLI_SET_OPTION(c->easy, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX);
@@ -221,15 +223,16 @@ static int call_once(struct cli_client *c,
                      struct cli_answer *out,
                      struct mu_error *err)
 {
-    /* A change that was sent may have been made, so only requests that read are sent
-     * again. */
+    /* The master may have applied a change that it did not answer, so only requests that
+     * read are sent again. */
     bool only_reads = strcmp(method, "GET") == 0;
     struct mu_buf failures;
     mu_buf_init(&failures, 4096);
     int status = MU_E_UNAVAILABLE;
     size_t count = c->addresses.items.count;
     for (size_t tried = 0; tried < count && status == MU_E_UNAVAILABLE; tried++) {
-        /* The last address may have sent a part of its answer. */
+        /* The previous address may have sent a part of its answer, so start with an empty
+         * body. */
         mu_buf_release(&out->body);
         mu_buf_init(&out->body, ANSWER_MAX);
         CURLcode code = send_request(c, method, path, body, out);
@@ -266,7 +269,8 @@ int cli_client_call(struct cli_client *c,
     for (;;) {
         int status = call_once(c, method, path, body, out, err);
         /* While a new master takes over, others answer 503 for a moment. A change is not
-         * sent again, because 503 can also mean that it may have been made. */
+         * sent again, because 503 can also mean that the master may have applied the
+         * change. */
         if (status < 0 || out->status != 503 || strcmp(method, "GET") != 0 ||
             rt_clock_now_ms() >= until_ms) {
             return status;

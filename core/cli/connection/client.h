@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 
-/* Set an option of libcurl. It refuses one only if there is a bug here. */
+/* Set an option of libcurl. libcurl refuses an option only if our code has a bug. */
 static inline void cli_check_option(CURLcode code)
 {
     MU_ASSERT(code == CURLE_OK);
@@ -22,10 +22,10 @@ struct cli_interrupt;
 struct cli_client;
 struct cli_profile;
 
-/* urls as in addresses.h. profile has the password and the authority; NULL: none. The
- * client reads `interrupt` during requests, and the caller owns it. MU_E_INVALID: the
- * text says what is wrong with the urls. Other errors are those of curl_library_start().
- */
+/* `urls` has the format that addresses.h describes. `profile` has the password and the
+ * certificate authority, and may be NULL. The client reads `interrupt` during requests,
+ * and the caller owns it. Returns MU_E_INVALID if `urls` is wrong. Other errors come from
+ * curl_library_start(). */
 MU_NODISCARD int cli_client_create(const char *urls,
                                    const struct cli_profile *profile,
                                    struct cli_interrupt *interrupt,
@@ -38,9 +38,10 @@ struct cli_answer {
     struct mu_buf body;
 };
 
-/* Send a request to `path`, which begins with a slash. body may be NULL. Tries the next
- * address if the request cannot have reached the last one. A request that only reads is
- * also tried again after other failures. It also waits for a while if no master leads.
+/* Send a request to `path`, which begins with a slash. body may be NULL. If the request
+ * cannot have reached the server, the client tries the next address. For a GET, the
+ * client also tries the next address after any other failure of the connection, and waits
+ * for a while if no master leads.
  *
  * Returns 0 for any answer of a server, whatever its status. The caller releases
  * out->body in any case. MU_E_UNAVAILABLE: no master answers, and err lists the reasons.
@@ -52,13 +53,14 @@ MU_NODISCARD int cli_client_call(struct cli_client *c,
                                  struct cli_answer *out,
                                  struct mu_error *err);
 
-/* Give up after this time, instead of a minute and a half. */
+/* Limit later requests, and their wait for a leader, to this time. By default, a request
+ * may take 90 seconds. */
 void cli_client_set_patience(struct cli_client *c, long ms);
 
 /* The address that answered last, for messages. */
 const char *cli_client_shown_url(const struct cli_client *c);
 /* Set the URL of a request to the address that answered last, and all options that do not
- * depend on the request. For callers that read a stream. */
+ * depend on the request. Callers that read a stream use this function. */
 void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path);
 
 #endif

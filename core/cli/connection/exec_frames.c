@@ -30,8 +30,8 @@ int cli_frame_read(const struct mu_buf *in, struct cli_frame *out)
     const unsigned char *head = (const unsigned char *)in->data;
     size_t len =
         (size_t)head[1] << 24 | (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
-    /* Check the length before the data has come. Otherwise a wrong one would make the
-     * caller wait for bytes that are never sent. */
+    /* Check the length before the data has arrived. Otherwise a wrong length would make
+     * the caller wait for bytes that are never sent. */
     if (len > CLI_FRAME_MAX) {
         return MU_E_PROTOCOL;
     }

@@ -1,5 +1,5 @@
-/* The frames of `muster task exec`: 1 byte type, 4 bytes length (big-endian), data. Pure.
- */
+/* The frames of `muster task exec`: 1 byte type, 4 bytes length (big-endian), data. These
+ * functions do no I/O. */
 #ifndef MU_CLI_EXEC_FRAMES_H
 #define MU_CLI_EXEC_FRAMES_H
 

@@ -7,12 +7,13 @@
 
 #define MEGABYTE (1024.0 * 1024.0)
 
-/* Only a rough status: Marathon does not say whether an instance fails or waits for
- * room. */
+/* Return an approximate status. Marathon does not report whether an instance fails or
+ * waits for resources. */
 static const char *status_of(const json_t *app)
 {
     int64_t wanted = cli_integer(app, "instances");
-    /* Ask for deployments first, because instances can be missing during each of them. */
+    /* Check for deployments first, because missing instances are normal during a
+     * deployment. */
     if (json_array_size(json_object_get(app, "deployments")) > 0) {
         return "deploying";
     }
@@ -37,8 +38,8 @@ static void copy(json_t *row, const char *name, const json_t *from, const char *
 json_t *cli_row_of_app(const json_t *app)
 {
     double running = cli_number(app, "tasksRunning");
-    /* Marathon has the resources of one instance, in megabytes. The row has those of all
-     * running instances, in bytes. */
+    /* Marathon has the resources of one instance, in megabytes. The row has the resources
+     * of all running instances, in bytes. */
     json_t *row = json_pack("{s:s, s:f, s:f}", "status", status_of(app), "cpus",
                             running * cli_number(app, "cpus"), "mem",
                             running * cli_number(app, "mem") * MEGABYTE);

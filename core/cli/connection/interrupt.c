@@ -31,7 +31,8 @@ void cli_interrupt_close(struct cli_interrupt *i)
     if (!i->is_open) {
         return;
     }
-    while (cli_interrupt_take(i) != 0) { /* so that a late one does not end the process */
+    /* Discard pending signals, which would end the process once they are unblocked. */
+    while (cli_interrupt_take(i) != 0) {
     }
     (void)pthread_sigmask(SIG_SETMASK, &i->before, NULL);
     if (i->fd >= 0) {

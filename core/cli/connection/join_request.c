@@ -16,7 +16,7 @@ static size_t on_data(char *data, size_t size, size_t count, void *arg)
     return mu_buf_append(arg, data, size * count) < 0 ? 0 : size * count;
 }
 
-/* A master's port is --port, and only that one has the route for hosts that join. */
+/* The default of a master's --port. A master serves /muster/join only on that port. */
 static const char default_port[] = ":5050";
 
 int cli_join_address(const char *url, char **out, struct mu_error *err)
@@ -31,7 +31,7 @@ int cli_join_address(const char *url, char **out, struct mu_error *err)
                        "https://HOST:5050",
                        url);
     }
-    /* The colons of an IPv6 address stand in brackets. */
+    /* The colons of an IPv6 address are inside brackets. */
     const char *end = memchr(host, ']', len);
     const char *rest = end != NULL ? end : host;
     bool has_port = memchr(rest, ':', len - (size_t)(rest - host)) != NULL;
@@ -39,7 +39,8 @@ int cli_join_address(const char *url, char **out, struct mu_error *err)
     return 0;
 }
 
-/* A wrong clock is the usual reason for this, and libcurl's text does not say so. */
+/* Return true if the server's certificate has expired or is not valid yet. The usual
+ * cause is a wrong clock, and libcurl's message does not mention that. */
 static bool is_about_time(CURL *easy)
 {
     enum { NOT_YET_VALID = 9, HAS_EXPIRED = 10 }; /* X509_V_ERR_... of OpenSSL */
@@ -48,8 +49,9 @@ static bool is_about_time(CURL *easy)
     return why == NOT_YET_VALID || why == HAS_EXPIRED;
 }
 
-/* Send a request. ca is the certificate that the server's must be signed with. NULL: any
- * server will do. */
+/* Send a request. `ca` is the certificate of the authority that must have signed the
+ * server's certificate. If `ca` is NULL, the server is not verified, and `body` is not
+ * sent. */
 static int ask(const char *address,
                const char *ca,
                const char *body,
@@ -112,6 +114,8 @@ static int ask(const char *address,
     return 0;
 }
 
+/* Fetch the certificate of the cluster's authority. The server cannot be verified yet, so
+ * the request carries no secret, and the answer must match the token's fingerprint. */
 static int find_authority(const char *address,
                           const char *print,
                           char **out_ca,

@@ -10,9 +10,9 @@
  * frees *out. */
 MU_NODISCARD int cli_join_address(const char *url, char **out, struct mu_error *err);
 
-/* address is that of a master. print is the fingerprint of the cluster's authority: the
- * token is only sent to a server whose certificate this authority has signed. The caller
- * releases *out_answer. */
+/* Send the token and this host's public key to the master at `address`. `print` is the
+ * fingerprint of the cluster's certificate authority. The token is sent only to a server
+ * whose certificate this authority has signed. The caller releases *out_answer. */
 MU_NODISCARD int cli_join_request(const char *address,
                                   const char *token,
                                   const char *print,

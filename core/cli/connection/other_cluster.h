@@ -1,5 +1,6 @@
-/* A second cluster, beside that of the session. It may be Marathon or Muster. All
- * functions for requests use the client of the session, so the two change places. */
+/* The connection to a second cluster, from which `muster import` reads. That cluster may
+ * run Marathon or Muster. All functions that send requests use the client of the session.
+ * So cli_other_switch() swaps the session's client with the second cluster's client. */
 #ifndef MU_CLI_OTHER_CLUSTER_H
 #define MU_CLI_OTHER_CLUSTER_H
 
@@ -14,7 +15,8 @@ struct cli_other_cluster { /* zeroed: none */
 /* Prints an error if the url is not valid. Returns the exit status. */
 int cli_other_open(struct cli_session *s, const char *url, struct cli_other_cluster *o);
 void cli_other_close(struct cli_other_cluster *o);
-/* The next requests go to the other cluster. The second call turns this back. */
+/* Send the following requests to the other cluster. Call this function again to switch
+ * back. */
 void cli_other_switch(struct cli_session *s, struct cli_other_cluster *o);
 
 #endif

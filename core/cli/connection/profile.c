@@ -24,7 +24,8 @@ read_file(const char *path, struct cli_profile *out, int *status, struct mu_erro
 {
     mu_auto_free char *text = NULL;
     *status = file_read_text(path, FILE_MAX, &text, err);
-    /* Skip a file that is missing or unreadable, such as that of an administrator. */
+    /* Skip a file that is missing or unreadable, such as a file that only root may
+     * read. */
     if (*status == -ENOENT || *status == -EACCES || *status == -ENOTDIR) {
         *status = 0;
         return false;

@@ -1,6 +1,7 @@
 /* How this user reaches a secure cluster: the file client.json, which `muster init`
- * writes. The first of ~/.config/muster/client.json and /etc/muster/client.json counts
- * that the user may read. All members are optional:
+ * writes. The command reads ~/.config/muster/client.json, or the same file below
+ * $XDG_CONFIG_HOME if that is set. If that file is missing or unreadable, the command
+ * reads /etc/muster/client.json. All members are optional:
  *
  *   {"url": "https://m1:8080", "ca": FILE, "user": NAME, "password": TEXT}
  *

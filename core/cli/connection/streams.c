@@ -28,14 +28,14 @@ struct cli_stream {
     struct curl_slist *headers;
     int64_t offset; /* of the header Muster-Offset; -1: none */
     bool has_begun;
-    struct mu_buf refusal; /* the body of an answer with another status than 200 */
+    struct mu_buf refusal; /* the body of an answer whose status is not 200 */
 };
 
 struct cli_streams {
     struct cli_client *client;
     CURLM *multi;
     MU_VEC(struct cli_stream *) items;
-    bool is_lost; /* a connection broke, so another address may have to answer */
+    bool is_lost; /* a connection broke, so search for a master again */
 };
 
 struct cli_streams *cli_streams_create(struct cli_client *client)
@@ -108,8 +108,8 @@ static size_t on_body(char *data, size_t size, size_t count, void *arg)
     return size * count;
 }
 
-/* Make the client find an address that answers. It remembers it. If there is none, the
- * next stream fails, and its user tries again. */
+/* Make the client find and remember an address that answers. If no address answers, the
+ * next stream fails, and the caller opens that stream again. */
 static void find_master(struct cli_streams *ss)
 {
     struct cli_answer answer = {0};
@@ -165,8 +165,8 @@ static void forget(struct cli_streams *ss, const struct cli_stream *st)
     ss->items.count = kept;
 }
 
-/* The stream leaves the list before its user learns of the end, because the user may open
- * another one. */
+/* Remove the stream from the list before on_end() runs, because on_end() may open another
+ * stream. */
 static void end(struct cli_streams *ss, struct cli_stream *st, CURLcode code)
 {
     struct cli_stream_end e = {.is_complete = code == CURLE_OK};

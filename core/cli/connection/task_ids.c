@@ -60,13 +60,14 @@ find_task(struct cli_session *s, const char *text, bool takes_any, char **out_id
         return CLI_DONE;
     }
     json_t *tasks;
-    /* The master can select the tasks of an app, but not those whose id begins with a
-     * text. So read all of them. */
+    /* The master can select the tasks of an app, but it cannot search by the prefix of an
+     * id. So read all tasks. */
     int status = cli_view_tasks(s, NULL, NULL, &tasks);
     if (status != CLI_DONE) {
         return status;
     }
-    /* An app's own tasks come first: "web" must not mean a task of "web2". */
+    /* Try the text as an app's id first, and only then as a prefix. Otherwise "web" would
+     * also match the tasks of "web2". */
     json_t *fitting = json_array();
     for (unsigned by_prefix = 0; by_prefix < 2 && json_array_size(fitting) == 0;
          by_prefix++) {

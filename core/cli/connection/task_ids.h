@@ -5,10 +5,11 @@
 struct cli_session;
 
 /* `text` is a task's id or the beginning of one, an app with a single task, or
- * POD:CONTAINER. Prints an error if none or several fit, and returns the exit status. The
- * caller frees *out_id. */
+ * POD:CONTAINER. Prints an error if no task matches or several tasks match, and returns
+ * the exit status. The caller frees *out_id. */
 int cli_find_task(struct cli_session *s, const char *text, char **out_id);
-/* The same, but if an app has several tasks, take the first one and say so. */
+/* Like cli_find_task(), but if several tasks match, choose the first task and print a
+ * hint. */
 int cli_find_any_task(struct cli_session *s, const char *text, char **out_id);
 
 #endif

@@ -63,8 +63,8 @@ static int connect_to(const struct cli_client *client,
         return fail_curl(err, code);
     }
     u->fd = fd;
-    /* Keys are single bytes. By default, TCP holds each of them back until the last one
-     * is acknowledged (Nagle's algorithm, RFC 896). */
+    /* A keystroke is a single byte. By default, TCP holds back each byte until the
+     * previous byte is acknowledged (Nagle's algorithm, RFC 896). */
     int one = 1;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one)); /* only speed */
     return 0;
@@ -94,7 +94,7 @@ static void put_credentials(CURLU *parts, struct mu_buf *out)
 {
     char *user = NULL;
     char *password = NULL;
-    /* Either may be missing, and then counts as empty. */
+    /* Either may be missing, and is then sent as an empty string. */
     (void)curl_url_get(parts, CURLUPART_USER, &user, CURLU_URLDECODE);
     (void)curl_url_get(parts, CURLUPART_PASSWORD, &password, CURLU_URLDECODE);
     if (user != NULL || password != NULL) {
@@ -113,8 +113,8 @@ static int put_request(struct cli_upgraded *u, const char *protocol, struct mu_e
 {
     const char *url = NULL;
     (void)curl_easy_getinfo(u->easy, CURLINFO_EFFECTIVE_URL, &url);
-    /* libcurl has resolved the address, a path in it included. Take the parts from
-     * there. */
+    /* Take the parts from libcurl's complete URL, because the master's address may itself
+     * contain a path. */
     CURLU *parts = curl_url();
     char *host = NULL;
     char *port = NULL;
@@ -196,8 +196,9 @@ static uint64_t leading_number(const char *text)
     return mu_parse_u64(digits, &number, NULL) < 0 ? 0 : number;
 }
 
-/* Turn an answer other than 101 into an error. Its body may be cut: find_answer() waits
- * for at most HEAD_MAX bytes, and for none without the header Content-Length. */
+/* Turn an answer other than 101 into an error. The body may be incomplete, because
+ * find_answer() waits for at most HEAD_MAX bytes of it. Without the header
+ * Content-Length, find_answer() does not wait for a body at all. */
 static int refuse(const struct mu_buf *in, size_t head_len, struct mu_error *err)
 {
     uint64_t status = leading_number(in->data + strlen("HTTP/1.1 "));
@@ -230,7 +231,8 @@ static size_t body_len(const char *head, size_t len)
     return 0;
 }
 
-/* Return the length of the head when it and, after a refusal, the body are complete. */
+/* Return the length of the answer's head, or 0 if more bytes are needed. For a refusal,
+ * the body must have arrived too. */
 static size_t find_answer(const struct cli_upgraded *u)
 {
     /* An empty line ends the head (RFC 9112, section 2.1). */
@@ -240,8 +242,8 @@ static size_t find_answer(const struct cli_upgraded *u)
         return 0;
     }
     size_t len = (size_t)(end - u->in.data) + 4;
-    /* Behind the head of a 101 follows the new protocol, and not a body (RFC 9110,
-     * section 15.2.2). */
+    /* The bytes after the head of a 101 belong to the new protocol, and are not a body
+     * (RFC 9110, section 15.2.2). */
     bool is_switched = strncmp(u->in.data, "HTTP/1.1 101", 12) == 0;
     return is_switched || u->is_over || u->in.len >= len + body_len(u->in.data, len) ? len
                                                                                      : 0;
@@ -292,7 +294,8 @@ int cli_upgrade_open(const struct cli_client *client,
 void cli_upgrade_close(struct cli_upgraded *u)
 {
     if (u->out.len > 0) {
-        /* The master is not reading. Drop the unsent bytes, so that it sees the end. */
+        /* The master is not reading. Drop the unsent bytes, so that the master notices at
+         * once that the connection has ended. */
         tcp_peer_drop_unsent(u->fd);
     }
     curl_easy_cleanup(u->easy);

@@ -1,5 +1,5 @@
-/* A connection that leaves HTTP: after the answer 101, both sides send bytes of another
- * protocol. Main thread. */
+/* A connection that is upgraded from HTTP. After the answer 101, both sides send bytes of
+ * another protocol. Main thread. */
 #ifndef MU_CLI_UPGRADE_H
 #define MU_CLI_UPGRADE_H
 
@@ -17,14 +17,14 @@ struct cli_upgraded {
     void *easy;           /* libcurl's handle */
     int fd;               /* for poll() */
     struct mu_buf in;     /* bytes that have arrived */
-    struct mu_buf out;    /* bytes that wait for room in the socket */
+    struct mu_buf out;    /* bytes that wait for space in the socket */
     bool is_over;         /* the master has closed the connection */
-    uint64_t answered_ms; /* until then, its host answered */
+    uint64_t answered_ms; /* when the master's host was last seen alive */
 };
 
-/* Ask the master that answered last for the protocol. If it refuses, the result is
- * MU_E_INVALID, MU_E_NOT_FOUND (404) or MU_E_UNAVAILABLE, and err has its message. The
- * caller closes `out` in any case. */
+/* Ask the master that answered last to switch to `protocol`. If the master refuses, the
+ * result is MU_E_INVALID, MU_E_NOT_FOUND (404) or MU_E_UNAVAILABLE, and `err` has the
+ * master's message. The caller closes `out` in any case. */
 MU_NODISCARD int cli_upgrade_open(const struct cli_client *client,
                                   const char *path,
                                   const char *protocol,

@@ -12,8 +12,8 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 
-/* Read a page of Muster's own API. If the master has none, *out is NULL and the result is
- * CLI_DONE. */
+/* Read a path of Muster's own API. If the master does not serve that path, *out is NULL
+ * and the result is CLI_DONE. */
 static int get_own(struct cli_session *s, const char *path, json_t **out)
 {
     struct cli_reply r;
@@ -31,7 +31,7 @@ static int get_own(struct cli_session *s, const char *path, json_t **out)
     return status;
 }
 
-/* Convert each item of an answer of Marathon's API. Takes over `answer`. */
+/* Convert each item of an answer of Marathon's API. The function releases `answer`. */
 static json_t *
 convert(json_t *answer, const char *name, json_t *(*row_of)(const json_t *))
 {
@@ -125,7 +125,8 @@ int cli_refuse_unknown_app(struct cli_session *s, const char *id)
     for (size_t i = 0; i < count && !is_pod; i++) {
         is_pod = strcmp(ids[i], id) == 0;
     }
-    /* People also name a group, but these commands need an app. */
+    /* /v2/apps has answered 404, so an id that is still in the list belongs to a pod.
+     * People may also name a group, but these commands need an app. */
     if (is_pod) {
         cli_error(s, "'%s' is a pod, and this command changes only apps.", id);
         cli_hint(s, "To change a pod: muster app create --replace FILE");
@@ -172,8 +173,8 @@ static int view_marathon_app(struct cli_session *s,
         json_t *tasks = convert(json_incref(json_object_get(r.json, "app")), "tasks",
                                 cli_row_of_task);
         (void)json_object_set_new(row, "tasks", tasks);
-        /* Marathon remembers only the last failure, and Muster's own API several. So the
-         * row gets a list with one item. */
+        /* Marathon remembers only the last failure, while Muster's own API lists several.
+         * So the row gets a list with one item. */
         json_t *failure = json_object_get(app, "lastTaskFailure");
         if (failure != NULL) {
             json_t *one = json_pack(
@@ -219,9 +220,9 @@ int cli_view_app(struct cli_session *s, const char *id, json_t **out)
     int status = cli_ask(s, "GET", path, NULL, &r);
     if (status == CLI_DONE && cli_reply_is_good(&r)) {
         *out = json_incref(r.json);
-        /* A 404 has two meanings. Here, the master does not have the path. Below, it does
-         * not have the app. */
     } else if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
+        /* A 404 has two meanings. In this branch, the master does not serve the path. In
+         * the next branch, the app does not exist. */
         json_t *row = NULL;
         status = view_marathon_app(s, id, encoded, &row);
         if (status == CLI_DONE) {
@@ -245,7 +246,8 @@ static int get_all_tasks(struct cli_session *s, const char *app, json_t **out)
     mu_auto_free char *text = cli_encode(app == NULL ? "" : app);
     json_t *all = NULL;
     /* The master sends at most 1000 tasks at a time. The list can change between two
-     * pages. So it ends when nothing new comes, whatever the count says. */
+     * pages. So the loop also ends at an empty page, even if `count` promises more
+     * tasks. */
     size_t before;
     json_t *answer;
     do {
@@ -284,7 +286,7 @@ int cli_view_tasks(struct cli_session *s, const char *app, const char *node, jso
         return status;
     }
     /* Marathon's list has the tasks of all apps. Begin at the end, because removing a row
-     * moves those behind it. */
+     * moves the rows after it. */
     for (size_t i = json_array_size(rows); i > 0; i--) {
         const json_t *row = json_array_get(rows, i - 1);
         if ((app != NULL && strcmp(cli_text(row, "app"), app) != 0) ||

@@ -14,7 +14,7 @@ int cli_view_apps(struct cli_session *s, const char *group, json_t **out);
 /* One app with its tasks. If there is none with this id, the error names a similar one.
  */
 int cli_view_app(struct cli_session *s, const char *id, json_t **out);
-/* The tasks of an app or of a node, or all tasks. Both may be NULL. */
+/* The tasks of an app or of a node, or all tasks. `app` and `node` may be NULL. */
 int cli_view_tasks(struct cli_session *s,
                    const char *app,
                    const char *node,
@@ -22,12 +22,14 @@ int cli_view_tasks(struct cli_session *s,
 /* Explain a 404 about an app: print the error, and the id that was probably meant. */
 int cli_refuse_unknown_app(struct cli_session *s, const char *id);
 /* Read a path below /v2/apps that is about the app `id`. If there is no such app, or the
- * answer is an error, this explains it. Release r in any case. */
+ * answer is an error, the function prints the reason. The caller releases `r` in any
+ * case. */
 int cli_ask_about_app(struct cli_session *s,
                       const char *id,
                       const char *path,
                       struct cli_reply *r);
-/* Read a path that only Muster's own API has. The error names what needs it. */
+/* Read a path that only Muster's own API has. If the master lacks that API, the error
+ * says that this command needs a newer master. */
 int cli_view_own(struct cli_session *s, const char *path, json_t **out);
 
 #endif

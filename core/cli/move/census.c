@@ -64,7 +64,7 @@ static void count_task(struct cli_census *c, const json_t *app, const json_t *ta
                strcmp(state, "TASK_STARTING") == 0) {
         c->side.not_up++;
     } else if (strcmp(state, "TASK_KILLING") != 0) {
-        return; /* it has ended, or its host is away */
+        return; /* the task has ended, or its host is unreachable */
     }
     c->side.active++;
 }
@@ -152,7 +152,8 @@ int64_t cli_census_settled(const struct cli_census *c,
                            uint64_t now_ms,
                            uint64_t settle_ms)
 {
-    /* The new object lacks the instances that are not up, so their time begins again. */
+    /* The new object lacks the instances that are not up, so their settle time restarts
+     * when they come up again. */
     json_t *next = json_object();
     int64_t count = 0;
     size_t i;

@@ -1,7 +1,8 @@
-/* Counts the instances of an app or a pod in the answers of Marathon's API. Pure.
+/* Counts the instances of an app or a pod in the answers of Marathon's API. These
+ * functions do no I/O.
  *
  * An instance is up if it runs, and all its health checks and readiness checks have
- * succeeded. Whatever an answer does not confirm counts as not up. */
+ * succeeded. If the answer does not confirm all of this, the instance is not up. */
 #ifndef MU_CLI_MOVE_CENSUS_H
 #define MU_CLI_MOVE_CENSUS_H
 
@@ -20,8 +21,9 @@ struct cli_census {
 bool cli_census_read(const json_t *answer, struct cli_census *out);
 void cli_census_release(struct cli_census *c);
 
-/* Return how many instances have been up for settle_ms. *since remembers when each one
- * was first seen up. It begins as NULL, and the caller owns it. */
+/* Return how many instances have been up for settle_ms. *since remembers when each
+ * instance was first seen up. The caller sets *since to NULL before the first call, and
+ * owns it. */
 int64_t cli_census_settled(const struct cli_census *c,
                            json_t **since,
                            uint64_t now_ms,
@@ -29,8 +31,8 @@ int64_t cli_census_settled(const struct cli_census *c,
 
 enum cli_lock {
     CLI_UNLOCKED,
-    /* The deployment only scales apps that are being moved. The move may have started it,
-     * and may replace it. */
+    /* The deployment only scales apps that are being moved. Such a deployment may be the
+     * move's own, so the move is allowed to replace it. */
     CLI_LOCKED_BY_SCALING,
     CLI_LOCKED
 };

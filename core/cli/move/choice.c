@@ -21,8 +21,8 @@ static bool has_volume(const json_t *definition, const char *kind)
     return false;
 }
 
-/* People give such a strategy to programs that must never run twice: an update then stops
- * all old instances before it starts a new one. */
+/* Return true if the upgrade strategy stops all old instances before it starts a new
+ * instance. People choose such a strategy for programs that must never run twice. */
 static bool stops_first(const json_t *definition)
 {
     const json_t *strategy = json_object_get(definition, "upgradeStrategy");
@@ -35,16 +35,17 @@ static bool stops_first(const json_t *definition)
            json_is_number(over) && json_number_value(over) <= 0;
 }
 
-/* Return true if somebody has changed the app in the source after it was imported. The
- * definitions cannot be compared, because Marathon and Muster write them in other forms.
- * The times have one form, so the order of the texts is that of the times. */
+/* Return true if the app was changed in the source after it was imported. The definitions
+ * cannot be compared, because Marathon and Muster write them in different forms. So
+ * compare the times of the last changes. These times have the same format, so strcmp()
+ * orders them. */
 static bool is_outdated(const struct cli_choice_input *in, const char *id)
 {
     const char *imported = cli_text(in->target->changed, id);
     return imported[0] != '\0' && strcmp(cli_text(in->source->changed, id), imported) > 0;
 }
 
-/* NULL: it can move. */
+/* Return the reason why the app must stay, or NULL if it can move. */
 static const char *
 reason_to_stay(const struct cli_choice_input *in, const json_t *definition, bool is_pod)
 {

@@ -1,5 +1,5 @@
 /* Chooses the apps and pods that move to another cluster, and says why the others stay.
- * Pure. */
+ * These functions do no I/O. */
 #ifndef MU_CLI_MOVE_CHOICE_H
 #define MU_CLI_MOVE_CHOICE_H
 
@@ -12,7 +12,8 @@
 struct cli_choice {  /* zeroed: none */
     json_t *moving;  /* {"id": "/web", "pod": false, "instances": 3} */
     json_t *staying; /* {"id": "/db", "reason": "..."} */
-    /* The apps go from this cluster to the other one, where they must exist. */
+    /* True for --move-back. The apps move from the cluster of --url to the other cluster,
+     * where they must already exist. */
     bool is_back;
 };
 

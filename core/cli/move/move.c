@@ -33,20 +33,20 @@ enum {
 struct cluster {
     struct cli_client *client;
     const char *place;   /* "here" or "there" */
-    json_t *deployments; /* of the present look */
+    json_t *deployments; /* as read by the current poll */
 };
 
 struct app {
     const char *id;
     bool is_pod, is_done, has_failed;
-    /* What the last look has found. config is NULL before the first one. */
+    /* The results of the previous poll. `config` is NULL before the first poll. */
     json_t *config;
     int64_t source_instances, target_instances;
-    bool has_shrunk;  /* that look has asked the source for fewer instances */
+    bool has_shrunk;  /* the previous poll has scaled the source down */
     json_t *up_since; /* see cli_census_settled() */
 };
 
-/* An app in one cluster, at the present look. */
+/* An app in one cluster, as read by the current poll. */
 struct view {
     json_t *answer;
     struct cli_census census;
@@ -68,7 +68,7 @@ struct move {
 /* ---- requests ---- */
 
 /* Send a request. Returns CLI_DONE if the cluster has answered, or a result for
- * cli_wait(). It prints nothing, because the next look asks again. */
+ * cli_wait(). It prints nothing, because the next poll asks again. */
 static int ask(const struct cluster *c,
                const char *method,
                const char *path,
@@ -95,11 +95,11 @@ static void explain(struct move *m, const struct cluster *c, const struct cli_re
 {
     struct cli_client *own = m->s->client;
     m->s->client = c->client;
-    (void)cli_reply_explain(m->s, r); /* a move that fails has one exit status */
+    (void)cli_reply_explain(m->s, r); /* a failed move has its own exit status */
     m->s->client = own;
 }
 
-/* Leave the app as it is. The others go on. */
+/* Stop moving this app, and leave it as it is. The other apps continue to move. */
 static void give_up(struct move *m, struct app *a, const char *why)
 {
     cli_status_line_clear(&m->status);
@@ -165,8 +165,8 @@ static int scale(struct move *m,
                  int64_t instances)
 {
     mu_auto_free char *id = cli_encode_app(a->id);
-    /* Without a known deployment, send no force. It would cancel one that somebody has
-     * begun a moment ago. */
+    /* Send force=true only if the poll has found a deployment. Otherwise the request
+     * could cancel a deployment that another client has just started. */
     mu_auto_free char *path = mu_xasprintf("/v2/%s%s%s", a->is_pod ? "pods" : "apps", id,
                                            v->lock == CLI_UNLOCKED ? "" : "?force=true");
     json_t *body = a->is_pod ? scaled_pod(v->answer, instances)
@@ -175,7 +175,8 @@ static int scale(struct move *m,
     int status = ask(c, "PUT", path, body, &r);
     json_decref(body);
     if (status != CLI_DONE || r.status == 409) {
-        /* The next look finds out whether the change was made, or what is in its way. */
+        /* The next poll finds out whether the change was made, or which deployment blocks
+         * it. */
     } else if (r.status < 200 || r.status >= 300) {
         mu_auto_free char *why = mu_xasprintf("it cannot be scaled %s", c->place);
         give_up(m, a, why);
@@ -191,7 +192,8 @@ static int scale(struct move *m,
 
 /* ---- what the move waits for ---- */
 
-/* Say why instances are missing, in the words of Muster's own API. Marathon has none. */
+/* Say why instances are missing, in the words of Muster's own API. Marathon's API gives
+ * no such reason. */
 static void add_cause(struct move *m, const struct app *a)
 {
     mu_auto_free char *id = cli_encode_app(a->id);
@@ -238,7 +240,7 @@ static void add_waiting(struct move *m,
     (void)mu_buf_putc(b, '\n');
 }
 
-/* ---- one look ---- */
+/* ---- one poll ---- */
 
 /* Return the reason why the move must not go on, or NULL. A move only shrinks the source
  * and grows the target. Other changes come from a person, an autoscaler or a move in the
@@ -263,9 +265,9 @@ static const char *find_interference(struct app *a,
     return why;
 }
 
-/* Return true if the target has lost the instances that the last step relied on. Two
- * moves in opposite directions do that to each other, and the later one always sees it.
- */
+/* Return true if the target has lost the instances that the last step relied on. This
+ * happens if two moves in opposite directions scale down at the same moment. The move
+ * that scales down later always notices the loss, and scales its source up again. */
 static bool must_undo(const struct app *a,
                       const struct cli_move_side *source,
                       const struct cli_move_side *target)
@@ -280,7 +282,8 @@ static int
 make_step(struct move *m, struct app *a, const struct view *source, struct view *target)
 {
     if (must_undo(a, &source->census.side, &target->census.side)) {
-        /* A later look finds the old number, and gives up. */
+        /* Restore the source's number of instances. At a later poll, find_interference()
+         * sees that the target was scaled down, and the move gives up this app. */
         return scale(m, &m->source, a, source, a->source_instances);
     }
     const char *why = find_interference(a, &source->census, &target->census);
@@ -312,8 +315,8 @@ make_step(struct move *m, struct app *a, const struct view *source, struct view 
 static int look_at_app(struct move *m, struct app *a)
 {
     struct view source = {0}, target = {0};
-    /* Read the target last. A step relies on its instances, so their state must be
-     * fresh. */
+    /* Read the target last. A step relies on the target's instances, so their state must
+     * be fresh. */
     int status = read_view(m, &m->source, a, &source);
     if (status == CLI_DONE && !a->has_failed) {
         status = read_view(m, &m->target, a, &target);
@@ -326,7 +329,7 @@ static int look_at_app(struct move *m, struct app *a)
     return status;
 }
 
-/* Look at all apps for cli_wait(). */
+/* Poll all apps. cli_wait() calls this function. */
 static int look(void *arg)
 {
     struct move *m = arg;
@@ -444,7 +447,7 @@ int cli_move_check_clusters(struct cli_session *s, struct cli_other_cluster *oth
     }
     const char *id = cli_text(own, "frameworkId");
     if (status == CLI_DONE && strcmp(id, cli_text(theirs, "frameworkId")) == 0) {
-        /* Two schedulers without an id could be the same one, too. */
+        /* If both ids are empty, the two addresses may also lead to the same cluster. */
         cli_error(
             s, id[0] == '\0'
                    ? "Neither cluster has a scheduler that is registered with its master."

@@ -1,7 +1,7 @@
-/* Moves instances between the cluster of the session and another one. It looks at both
- * again and again, and makes the steps of step.h. So it does not matter if a request or
- * its answer is lost, or if a master dies. Each function prints its errors, and returns
- * the exit status. */
+/* Moves instances between the cluster of the session and another one. The move polls both
+ * clusters, and carries out the steps that step.h chooses from their current state. So it
+ * does not matter if a request or its answer is lost, or if a master dies. Each function
+ * prints its errors, and returns the exit status. */
 #ifndef MU_CLI_MOVE_MOVE_H
 #define MU_CLI_MOVE_MOVE_H
 
@@ -10,7 +10,7 @@ struct cli_other_cluster;
 struct cli_session;
 
 /* Fail if `other` is the session's own cluster under a second address. A move would scale
- * its apps to 0. */
+ * that cluster's apps to 0. */
 int cli_move_check_clusters(struct cli_session *s, struct cli_other_cluster *other);
 
 /* Move the chosen apps, which must exist in both clusters. */

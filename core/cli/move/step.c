@@ -25,8 +25,9 @@ struct cli_move_step cli_move_step(const struct cli_move_side *source,
     if (source->active > source->instances) {
         return (struct cli_move_step){.action = CLI_MOVE_WAIT_END};
     }
-    /* Marathon does not look at the health when it chooses the instances to kill. So
-     * assume that it keeps all those that are not up. */
+    /* The source must keep one instance for each instance that is not up yet in the
+     * target. Marathon ignores health when it chooses the instances to kill. So assume
+     * that it kills only instances that are up, and keep `not_up` more. */
     int64_t kept = target->instances - target->up + source->not_up;
     return kept < source->instances ? (struct cli_move_step){CLI_MOVE_SHRINK_SOURCE, kept}
                                     : (struct cli_move_step){.action = CLI_MOVE_WAIT_UP};

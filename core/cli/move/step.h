@@ -1,10 +1,12 @@
-/* Decides the next step in the move of one app. Pure.
+/* Decides the next step in the move of one app from a source cluster to a target cluster.
+ * The function does no I/O.
  *
- * The target first gets the whole number of instances, even if it has no room for all of
- * them yet. Then the source gives up one instance for each one that is up in the target.
- * So the higher of the two numbers is always the app's size, and the clusters hold the
- * whole state of a move. After an interruption at any moment, the same command goes on,
- * and the command for the other direction goes back. */
+ * The move first scales the target to the full number of instances, even if the target
+ * has no resources for all of them yet. Then it removes one instance from the source for
+ * each instance that is up in the target. So the higher of the two clusters' numbers is
+ * always the app's full size, and the move needs no state outside the clusters. After an
+ * interruption at any moment, the same command continues the move, and the command for
+ * the other direction reverses it. */
 #ifndef MU_CLI_MOVE_STEP_H
 #define MU_CLI_MOVE_STEP_H
 
@@ -14,9 +16,9 @@
 /* An app in one cluster. */
 struct cli_move_side {
     int64_t instances; /* as its definition says */
-    int64_t active;    /* they start, run or are being killed */
-    int64_t up;        /* they serve users */
-    int64_t not_up;    /* they start or run, but do not serve users */
+    int64_t active;    /* instances that start, run or are being killed */
+    int64_t up;        /* instances that serve users */
+    int64_t not_up;    /* instances that start or run, but do not serve users */
     bool is_locked;    /* a deployment runs that the move must not cancel */
 };
 
@@ -25,7 +27,7 @@ enum cli_move_action {
     CLI_MOVE_GROW_TARGET,
     CLI_MOVE_SHRINK_SOURCE,
     CLI_MOVE_WAIT_UP,  /* for instances of the target */
-    CLI_MOVE_WAIT_END, /* for instances that a cluster has given up */
+    CLI_MOVE_WAIT_END, /* until surplus instances have ended */
     CLI_MOVE_WAIT_UNLOCK
 };
 

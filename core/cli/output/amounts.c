@@ -17,7 +17,7 @@ const char *cli_format_bytes(double bytes, char *out)
     }
     /* One decimal for small numbers, unless it is 0. */
     double tenths = (double)(int64_t)(bytes * 10 + 0.5);
-    /* "1.5 GB" says more than "2 GB", but "15.2 GB" no more than "15 GB". */
+    /* "1.5 GB" says more than "2 GB", but from 10 on, the decimal adds little. */
     bool is_whole = bytes >= 10 || (int64_t)tenths % 10 == 0;
     (void)snprintf(out, CLI_AMOUNT_TEXT, is_whole ? "%.0f %s" : "%.1f %s", bytes,
                    units[unit]);

@@ -1,4 +1,4 @@
-/* Formats sizes, times and states for people. Pure. */
+/* Formats sizes, times and states for people. These functions do no I/O. */
 #ifndef MU_CLI_AMOUNTS_H
 #define MU_CLI_AMOUNTS_H
 

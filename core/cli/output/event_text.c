@@ -86,7 +86,7 @@ static void put_end_of_app(const json_t *event, struct mu_buf *out)
     (void)mu_buf_printf(out, "%s is deleted", cli_text(event, "appId"));
 }
 
-/* An event that this version does not know: its name, and all its texts. */
+/* For an event of an unknown type, append its name and all its string members. */
 static void put_unknown(json_t *event, struct mu_buf *out)
 {
     (void)mu_buf_puts(out, cli_text(event, "eventType"));
@@ -104,7 +104,7 @@ bool cli_event_text(json_t *event, struct mu_buf *out)
 {
     static const struct {
         const char *type;
-        /* NULL: other events say the same */
+        /* NULL: the event is not shown, because it repeats other events */
         void (*put)(const json_t *event, struct mu_buf *out);
     } rows[] = {
         {"status_update_event", put_task},

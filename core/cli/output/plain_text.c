@@ -1,6 +1,6 @@
-/* See plain_text.h. Texts in tables and messages are complete. Output of tasks arrives in
- * pieces, so the filter holds back the beginning of a character or colour until the rest
- * has come. */
+/* See plain_text.h. Texts in tables and messages are complete. But the output of tasks
+ * arrives in pieces, so the filter holds back the beginning of a character or colour
+ * until the rest has arrived. */
 #include "cli/output/plain_text.h"
 
 #include <string.h>
@@ -49,7 +49,7 @@ static void append_visible(struct mu_buf *out, uint32_t c)
 static size_t append_character(struct mu_buf *out, const char *s, size_t len)
 {
     /* Invalid bytes become visible one by one, so that a cut character does not
-     * swallow the next. */
+     * swallow the next character. */
     size_t n = mu_utf8_sequence(s, len);
     if (n == 0) {
         append_visible(out, (unsigned char)s[0]);
@@ -96,7 +96,7 @@ void cli_plain_append_json(struct mu_buf *out, const char *json)
 static size_t width_of(uint32_t c)
 {
     int width = c < 0x80 ? 1 : wcwidth((wchar_t)c);
-    /* The C library does not know this character, or the locale has none. */
+    /* The C library does not know this character, or the locale lacks UTF-8. */
     return width < 0 ? 1 : (size_t)width;
 }
 
@@ -175,7 +175,8 @@ static void append_held(struct cli_filter *f, struct mu_buf *out)
     f->held_len = 0;
 }
 
-/* Return true if more bytes are needed to understand what is held. */
+/* Return true if more bytes are needed to interpret the held bytes. If the held bytes are
+ * a complete colour, append them to `out`. */
 static bool is_incomplete(struct cli_filter *f, struct mu_buf *out)
 {
     if (f->held[0] == ESCAPE) {
@@ -212,7 +213,7 @@ static void take_byte(struct cli_filter *f, char c, struct mu_buf *out)
         (void)mu_buf_putc(out, c);
         return;
     }
-    /* A line break never belongs to what is held. */
+    /* A line break cannot continue the held character or colour. */
     if (c == '\n' || c == '\r') {
         /* Nothing is held after this, so the recursion ends at the first condition. */
         append_held(f, out);

@@ -14,12 +14,13 @@
 /* Append the text as one line. Control characters, invisible characters that change the
  * order of text, and invalid UTF-8 become visible, as in "\n", "\x1b" and "\u202e". */
 void cli_plain_append(struct mu_buf *out, const char *s);
-/* The same for JSON that has been written already. The result is still valid JSON, and
+/* Like cli_plain_append(), but for serialized JSON. The result is still valid JSON, and
  * keeps its line breaks. */
 void cli_plain_append_json(struct mu_buf *out, const char *json);
 
-/* The columns that a text takes, and the length in bytes of its part that fits into
- * `columns`. The text must come from cli_plain_append(). */
+/* cli_plain_width() returns the width of a string in terminal columns. cli_plain_fit()
+ * returns how many bytes of the string fit into `columns`. The string must come from
+ * cli_plain_append(). */
 size_t cli_plain_width(const char *s);
 size_t cli_plain_fit(const char *s, size_t columns);
 
@@ -37,7 +38,8 @@ void cli_filter_append(struct cli_filter *f,
                        const char *data,
                        size_t len,
                        struct mu_buf *out);
-/* Call this at the end of the stream, for what is held. It also ends a colour. */
+/* Call this at the end of the stream, to append the bytes that the filter still holds
+ * back. It also resets the colour. */
 void cli_filter_end(struct cli_filter *f, struct mu_buf *out);
 
 #endif

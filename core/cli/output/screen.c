@@ -77,7 +77,7 @@ void cli_screen_status(struct cli_screen *s, const char *text)
         size_t kept = len < sizeof(line) - 1 ? len : sizeof(line) - 1;
         memcpy(line, text, kept);
         line[kept] = '\0';
-        /* A line that is as wide as the terminal would take two lines on some. */
+        /* A line that is as wide as the terminal would wrap on some terminals. */
         (void)mu_buf_append(&out, line, cli_plain_fit(line, s->width - 1));
         (void)mu_buf_putc(&out, '\n');
         s->lines++;

@@ -14,13 +14,14 @@ struct cli_screen {
     size_t lines; /* of the status that is shown now */
 };
 
-/* Look at the descriptor. Colours are off if NO_COLOR has a value (no-color.org) or the
- * terminal is "dumb". */
+/* Find out whether `fd` is a terminal. Colours are off if NO_COLOR has a value
+ * (no-color.org) or the terminal is "dumb". */
 void cli_screen_open(struct cli_screen *s, int fd);
 /* Write everything. Returns false if the reader is gone or the disk is full. */
 bool cli_screen_write(struct cli_screen *s, const char *data, size_t len);
-/* Show these lines in place of the last ones. The text is cut at the terminal's width,
- * and must be safe for a terminal. "" removes them. Only for terminals. */
+/* Show `text` as the status, in place of the previous status. The text is cut at the
+ * terminal's width, and must be safe for a terminal. "" removes the status. Only for
+ * terminals. */
 void cli_screen_status(struct cli_screen *s, const char *text);
 
 #endif

@@ -26,7 +26,8 @@ void cli_status_line_begin(struct cli_status_line *l,
         .s = s, .goes_on = goes_on, .began_ms = now_ms, .printed_ms = now_ms};
 }
 
-/* Compare two texts without their numbers, because some count down. */
+/* Compare two texts without their numbers, because some numbers are countdowns, which
+ * change all the time. */
 static bool is_same(const char *a, const char *b)
 {
     static const char digits[] = "0123456789";
@@ -58,7 +59,8 @@ static void print(void *arg, const char *line)
 static void append(void *arg, const char *line)
 {
     struct mu_buf *b = arg;
-    /* The lines stand below each other, behind the seconds of the first one. */
+    /* Indent further lines, so that they align with the first line's text, which follows
+     * the elapsed seconds. */
     (void)mu_buf_puts(b,
                       b->len > 0 && mu_buf_str(b)[b->len - 1] != ' ' ? "\n       " : "");
     cli_plain_append(b, line);

@@ -79,11 +79,11 @@ static void measure(const struct cli_table *t, size_t *widths)
     }
 }
 
-/* Take columns from the widest column that may be cut, until the table fits. So short
- * texts stay whole as long as possible. */
+/* Narrow the widest column that may be cut by one character, and repeat until the table
+ * fits. So short texts stay whole as long as possible. */
 static void shrink(const struct cli_table *t, size_t width, size_t *widths)
 {
-    /* Only columns with text take room. */
+    /* Only columns with text take space. */
     size_t total = 0;
     for (size_t c = 0; c < t->column_count; c++) {
         total += widths[c] > 0 ? widths[c] + GAP : 0;
@@ -112,7 +112,7 @@ static void put_blanks(struct mu_buf *out, size_t count)
     }
 }
 
-/* Write one cell. The last one of a row has no blanks behind it. */
+/* Write one cell. No blanks follow the last cell of a row. */
 static void put_cell(const char *text,
                      const char *colour,
                      size_t width,
@@ -144,8 +144,8 @@ void cli_table_write(const struct cli_table *t,
     if (width > 0) {
         shrink(t, width, widths);
     }
-    /* Columns without text are left out, so the last one that is printed need not be the
-     * last of the table. */
+    /* Columns without text are left out, so the last printed column need not be the
+     * table's last column. */
     size_t last = 0;
     for (size_t c = 0; c < t->column_count; c++) {
         last = widths[c] > 0 ? c : last;

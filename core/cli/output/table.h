@@ -14,8 +14,8 @@ enum cli_colour { CLI_PLAIN = 0, CLI_GREEN, CLI_YELLOW, CLI_RED, CLI_DIM, CLI_BO
 struct cli_column {
     const char *title;
     bool is_right; /* numbers are aligned at the right */
-    /* The text may be cut if the terminal is too narrow. Ids must not be, because people
-     * copy them. */
+    /* The text may be cut if the terminal is too narrow. Ids must not be cut, because
+     * people copy them. */
     bool can_shrink;
 };
 
@@ -36,8 +36,8 @@ void cli_table_release(struct cli_table *t);
 void cli_table_add(struct cli_table *t, enum cli_colour colour, const char *text);
 void cli_table_addf(struct cli_table *t, enum cli_colour colour, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/* Write the table. width is that of the terminal; 0: no limit. Columns without any text
- * are left out. */
+/* Write the table. `width` is the terminal's width, or 0 for no limit. Columns without
+ * any text are left out. */
 void cli_table_write(const struct cli_table *t,
                      size_t width,
                      bool has_colour,
