@@ -6,8 +6,8 @@
 #include "base/alloc.h"
 #include "base/nearest.h"
 
-/* Users bring their files from Mesos, so all keys of Mesos are here, also those for
- * features that Muster does not have. Their rules then have no effect. */
+/* Users bring their ACL files from Mesos, so this table has all keys of Mesos. Rules for
+ * a feature that Muster lacks have no effect. */
 const struct acl_action acl_actions[] = {
     {"view_apps", "apps", ACL_PATHS},
     {"change_apps", "apps", ACL_PATHS},

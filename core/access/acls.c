@@ -1,7 +1,8 @@
 /* See acls.h.
  *
- * A rule has two sets: of principals and of objects. A request names one of each, or
- * means all of them (Mesos calls this ANY). Mesos' rules decide when a set matches:
+ * A rule has a set of principals and a set of objects. A request names one principal and
+ * one object. It can also leave out a name, which Mesos calls ANY. A set matches as it
+ * does in Mesos:
  *
  *   set in the rule    matches          then allows
  *   ANY                every request    yes
@@ -260,8 +261,8 @@ bool acls_has_rules(const struct acls *a, int action)
     return a->actions[action].list.count > 0;
 }
 
-/* Return whether a name of a rule means this path. As in the roles of Mesos, "a/%" is
- * everything below "a", but not "a" itself. */
+/* Return whether `rule`, a name that is listed in a rule, matches this path. As in the
+ * roles of Mesos, "a/%" is everything below "a", but not "a" itself. */
 static bool is_same_path(const char *rule, const char *path)
 {
     size_t len = strlen(rule);
@@ -271,7 +272,7 @@ static bool is_same_path(const char *rule, const char *path)
     return strncmp(rule, path, len - 1) == 0 && path[len - 1] != '\0';
 }
 
-/* name is NULL if the request means all. */
+/* name is NULL if the request is about all principals or all objects. */
 static bool set_matches(const struct set *s, const char *name, enum acl_objects kind)
 {
     if (s->type != SET_NAMES) {
@@ -295,8 +296,8 @@ bool acls_may(const struct acls *a, int action, const char *principal, const cha
         if (!set_matches(&r->principals, principal, ACL_NAMES)) {
             continue;
         }
-        /* A request for all objects skips a rule that names some objects, unless the rule
-         * forbids them to everybody. */
+        /* A rule that lists objects by name does not match a request for all objects. The
+         * exception is a rule that forbids the listed objects to everybody. */
         bool forbids_some = object == NULL && r->principals.type == SET_NONE &&
                             r->objects.type == SET_NAMES && r->objects.names.count > 0;
         if (forbids_some ||

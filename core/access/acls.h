@@ -18,8 +18,8 @@
 
 struct acls;
 
-/* The number of the action with this key, such as "view_tasks". Asking with the number is
- * faster. -1: Muster does not know the key. */
+/* Return the number of the action with this key, such as "view_tasks", or -1 if the key
+ * is unknown. The functions below take the number, because it is faster to look up. */
 int acls_action(const char *key);
 
 /* The caller destroys *out. MU_E_INVALID: the text is malformed, or has an unknown key.
@@ -29,14 +29,13 @@ void acls_destroy(struct acls *a); /* NULL is accepted */
 
 /* Return whether the file has a rule for the action. */
 bool acls_has_rules(const struct acls *a, int action);
-/* Return whether the principal may do the action to the object. principal is NULL if
- * nobody has signed in. object is NULL for an action that concerns everything of its
- * kind. */
+/* Return whether the principal may do the action to the object. principal is NULL if the
+ * sender has not signed in. object is NULL to ask about all objects of the action. */
 bool acls_may(const struct acls *a,
               int action,
               const char *principal,
               const char *object);
-/* Return whether there can be an object for which acls_may() is true. */
+/* Return whether acls_may() can be true for at least one object. */
 bool acls_may_some(const struct acls *a, int action, const char *principal);
 
 #endif

@@ -96,7 +96,8 @@ static int add(struct credentials *c, const struct entry *e, struct mu_error *er
 
 /* ---- JSON ---- */
 
-/* Read {"principal": "...", "secret": "..."}. place leads to this object. */
+/* Read {"principal": "...", "secret": "..."}. place is the position of this object in
+ * text, for error messages. */
 static int add_object(struct credentials *c,
                       const json_t *o,
                       const char *text,
@@ -248,8 +249,9 @@ credentials_check(const struct credentials *c, const char *principal, const char
     const char *found = NULL;
     digest_of(principal, strlen(principal), &principal_digest);
     digest_of(secret, strlen(secret), &secret_digest);
-    /* Compare with every credential, and always both digests. So the time of an answer
-     * shows at most that the secret was right, which its sender knows anyway. */
+    /* Compare with every credential, and always both digests. So the response time
+     * reveals at most whether the secret was right, and the response tells the sender
+     * that anyway. */
     for (size_t i = 0; i < c->list.count; i++) {
         const struct credential *at = &c->list.v[i];
         unsigned same = digest_equal(&at->principal_digest, &principal_digest);
@@ -272,7 +274,8 @@ const char *credentials_check_proof(const struct credentials *c,
         found =
             digest_equal(&c->list.v[i].principal_digest, &wanted) ? &c->list.v[i] : found;
     }
-    /* An unknown principal costs the same work. */
+    /* Compute the HMAC for an unknown principal too, so that the running time does not
+     * reveal which principals exist. */
     if (!digest_sign_md5(found != NULL ? found->secret : "-", challenge, text)) {
         return NULL;
     }
@@ -288,8 +291,8 @@ const char *credentials_session_key(const struct credentials *c,
     struct digest digest;
     const char *found = NULL;
     digest_of(principal, strlen(principal), &digest);
-    /* An unknown principal gets this key. Nobody can compute it without the first secret,
-     * so no session can be signed with it. */
+    /* An unknown principal gets this dummy key. It is derived from the secret of the
+     * first credential, so an attacker cannot sign a session with it. */
     digest_sign(c->list.v[0].session_key.bytes, DIGEST_SIZE, "none", 4, out_key);
     for (size_t i = 0; i < c->list.count; i++) {
         const struct credential *at = &c->list.v[i];

@@ -23,24 +23,25 @@ credentials_parse_pair(const char *text, struct credentials **out, struct mu_err
 void credentials_destroy(struct credentials *c); /* NULL is accepted */
 
 size_t credentials_count(const struct credentials *c);
-/* Lend the i-th principal and its secret. */
+/* Return the i-th principal or its secret. The strings belong to c. */
 const char *credentials_principal(const struct credentials *c, size_t i);
 const char *credentials_secret(const struct credentials *c, size_t i);
 
-/* Return the principal if it has this secret, else NULL. The time does not depend on
- * which principals exist, nor on how much of the secret is right. */
+/* Return the principal if it has this secret, else NULL. The running time does not depend
+ * on which principals exist, nor on how much of the secret is right. */
 const char *
 credentials_check(const struct credentials *c, const char *principal, const char *secret);
-/* The same for CRAM-MD5 (RFC 2195): proof is the HMAC-MD5 of the challenge with the
- * secret, in hexadecimal digits. */
+/* Like credentials_check(), but for CRAM-MD5 (RFC 2195). proof is the HMAC-MD5 of the
+ * challenge with the secret, in hexadecimal digits. */
 const char *credentials_check_proof(const struct credentials *c,
                                     const char *principal,
                                     const char *challenge,
                                     const char *proof);
-/* Compute the key that signs the sessions of a principal. It follows from the secret, so
- * every master with the same credentials has the same key, and a new secret ends all
- * sessions. Returns the principal, or NULL if it is unknown. *out_key is then a key that
- * fits no session. The time is the same in both cases. */
+/* Compute the key that signs the sessions of a principal. The key is derived from the
+ * secret. So every master with the same credentials has the same key, and a new secret
+ * ends all sessions of the principal. Returns the principal, or NULL if it is unknown.
+ * For an unknown principal, *out_key is a key that matches no session. The running time
+ * is the same in both cases. */
 const char *credentials_session_key(const struct credentials *c,
                                     const char *principal,
                                     struct digest *out_key);

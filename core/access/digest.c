@@ -14,8 +14,8 @@ int digest_start(struct mu_error *err)
 
 void digest_of(const void *data, size_t len, struct digest *out)
 {
-    /* This fails only without memory, or if the system's settings of OpenSSL forbid
-     * SHA-256. Muster cannot protect anything then. */
+    /* This call fails only if memory runs out, or if the system's settings of OpenSSL
+     * forbid SHA-256. Without SHA-256, Muster cannot check any secret. */
     MU_ASSERT(EVP_Digest(data, len, out->bytes, NULL, EVP_sha256(), NULL) == 1);
 }
 

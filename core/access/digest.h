@@ -1,9 +1,8 @@
 /* SHA-256, HMAC-SHA256, and comparisons that take the same time for every value.
  *
- * Secrets are compared by their digests. So the time of a comparison depends on the
- * length of what the caller was given, and on nothing that this process keeps. Any
- * thread.
- */
+ * Muster compares secrets by their digests. So the running time of a comparison depends
+ * only on the length of the client's input, and not on the stored secret. Any thread may
+ * call these functions. */
 #ifndef MU_ACCESS_DIGEST_H
 #define MU_ACCESS_DIGEST_H
 

@@ -3,10 +3,12 @@
  * on_check() decides about a request in this order:
  *
  *   1. Does the action need a sign-in? If not, the credentials are ignored, as in Mesos.
- *   2. Who is it? 401 or 429 if that cannot be found out.
+ *   2. Are the credentials valid? If not, 401. After too many failed attempts, 429.
  *   3. Does the sender send too many requests? If so, 429.
- *   4. May the principal do this to some object? If not, 403. The handler asks again
- * about each object.
+ *   4. May the principal perform the action on at least one object? If not, 403. The
+ *      handler then checks the permission for each object.
+ *
+ * Requests of the leading master on a channel, and of custom executors, skip these steps.
  */
 #include "access/gate.h"
 
@@ -24,14 +26,15 @@
 #include "base/base64.h"
 #include "base/check.h"
 
-/* A working day. Then people sign in again. */
+/* A session lasts a long working day. After that, the user must sign in again. */
 #define SESSION_SECONDS (12 * 3600)
 
 /* No endpoint has a longer path. */
 #define ENDPOINT_MAX 256
 
-/* The leading master, on a channel that this agent has opened to it. The master has
- * decided already who may do what. No user has this name, because it contains a colon. */
+/* The principal of all requests that the leading master sends on a channel, which is a
+ * connection that this agent has opened to the master. The master has already checked the
+ * user's permissions. No user has this name, because it contains a colon. */
 static const char leader[] = "leader:channel";
 
 struct access_gate {
@@ -43,13 +46,13 @@ struct access_gate {
     char text[320];
     char challenge[160];
     char retry_after[24];
-    /* The answer that is being sent refuses a request over its rate. */
+    /* The current answer refuses a request that exceeds its rate limit. */
     bool refuses_rate;
     /* The current answer refuses a sender that has signed in as `principal`. */
     bool refuses_principal;
 };
 
-/* What is known about the sender after the check of the credentials. */
+/* One attempt to sign in, as the throttle (throttle.h) counts it. */
 struct attempt {
     char address[SENDER_ADDRESS_MAX];
     const char *name; /* as claimed */
@@ -64,7 +67,8 @@ struct access_gate *access_gate_create(const struct access_gate_config *cfg)
     g->throttle = throttle_create(cfg->host->random(cfg->host));
     mu_buf_init(&g->principal, TOKEN_TEXT_MAX);
     if (cfg->rates != NULL) {
-        cfg->host->counter_add(cfg->host, "http/refused/rate", 0); /* show it at once */
+        /* Create the counter now, so that the metrics list it before any refusal. */
+        cfg->host->counter_add(cfg->host, "http/refused/rate", 0);
     }
     return g;
 }
@@ -98,7 +102,8 @@ check_password(const struct access_gate *g, const char *name, const char *passwo
     return found;
 }
 
-/* Returns whether the token is good. *out_is_forged is true if it was never good. */
+/* Returns whether the token is valid. *out_is_forged is true if its signature is wrong,
+ * and false if the token is only outside its period of validity. */
 static bool
 check_bearer(const struct access_gate *g, const struct token *t, bool *out_is_forged)
 {
@@ -130,7 +135,7 @@ check_session(const struct access_gate *g, const struct token *t, bool *out_is_f
     return is_good;
 }
 
-/* Count a wrong password or a forged token, and tell the operator. */
+/* Count a wrong password or a forged token, and log a warning. */
 static void count_failure(struct access_gate *g, const struct attempt *a)
 {
     const struct mu_host *h = g->cfg.host;
@@ -140,7 +145,7 @@ static void count_failure(struct access_gate *g, const struct attempt *a)
     }
 }
 
-/* The header that goes with status 429. */
+/* Set the value of the header Retry-After for status 429. Returns the seconds. */
 static uint64_t set_retry_after(struct access_gate *g, uint64_t wait_ms)
 {
     uint64_t seconds = (wait_ms + 999) / 1000;
@@ -148,7 +153,8 @@ static uint64_t set_retry_after(struct access_gate *g, uint64_t wait_ms)
     return seconds;
 }
 
-/* Returns whether the sender has to wait, and writes the text for that. */
+/* Returns whether the sender has to wait, and if so writes the error message to
+ * g->text. */
 static bool is_throttled(struct access_gate *g, const struct attempt *a)
 {
     uint64_t wait_ms = throttle_wait_ms(g->throttle, a->address, a->name, a->now_ms);
@@ -167,7 +173,7 @@ static void begin_attempt(const struct access_gate *g,
                           struct attempt *out)
 {
     sender_address(peer, out->address);
-    /* The throttle keeps the empty name for itself. */
+    /* The throttle reserves the empty name for the entry that counts a whole address. */
     out->name = name[0] != '\0' ? name : "-";
     out->now_ms = g->cfg.host->now_ms(g->cfg.host);
     digest_of(secret, strlen(secret), &out->digest);
@@ -191,7 +197,8 @@ static int check_token(struct access_gate *g, const char *peer, const struct sen
     if (is_throttled(g, &a)) {
         status = 429;
     } else if (name[0] == '\0') {
-        (void)snprintf(g->text, sizeof(g->text), "the token names nobody (claim 'sub')");
+        (void)snprintf(g->text, sizeof(g->text),
+                       "the token has no principal (claim 'sub')");
     } else if (s->form == SENDER_TOKEN ? check_bearer(g, &t, &is_forged)
                                        : check_session(g, &t, &is_forged)) {
         (void)mu_buf_puts(&g->principal, name);
@@ -256,8 +263,9 @@ static int authenticate(struct access_gate *g, const struct mu_http_request *r)
 
 /* ---- the answers ---- */
 
-/* Returns whether a script of a web page has sent the request. Scripts can mark all
- * requests but those for a WebSocket. */
+/* Returns whether a script of a web page has sent the request. Scripts mark their
+ * requests with X-Requested-With. They cannot add headers to the handshake of a
+ * WebSocket, so every such handshake is treated as a script's request. */
 static bool is_from_script(const struct mu_http_request *r)
 {
     const char *mark =
@@ -266,7 +274,8 @@ static bool is_from_script(const struct mu_http_request *r)
            mu_http_header_get(r->headers, r->header_count, "Sec-WebSocket-Key") != NULL;
 }
 
-/* The realms have the names that Mesos and Marathon give them. */
+/* Return the value of WWW-Authenticate, or NULL to send none. The realms have the names
+ * that Mesos and Marathon give them. */
 static const char *make_challenge(struct access_gate *g, const struct http_visit *v)
 {
     const struct mu_http_request *r = v->request;
@@ -314,12 +323,14 @@ static bool is_allowed(struct access_gate *g, const struct http_visit *v, const 
 {
     char endpoint[ENDPOINT_MAX];
     const struct permissions *p = &g->cfg.permissions;
-    /* The master asks about the roles of the framework, and answers as Mesos does. A
-     * framework that need not sign in has its principal in the call. */
+    /* The master itself checks the rules for the roles of a framework, and answers as
+     * Mesos does. If a framework need not sign in, the master takes the principal from
+     * the framework's call. */
     if (permissions_realm(v->action) == ACCESS_FRAMEWORKS) {
         return true;
     }
-    /* The path is the object, which no handler has to look up. */
+    /* For `get_endpoints`, the object is the path of the request. So the gate checks the
+     * object here, and the handlers need not check it. */
     bool may =
         v->action == MU_ACTION_GET_ENDPOINTS
             ? permissions_may(p, who, v->action, endpoint_of(v->request->path, endpoint))
@@ -340,7 +351,8 @@ is_over_rate(struct access_gate *g, const struct http_visit *v, const char *who)
     const struct mu_host *h = g->cfg.host;
     const char *member = g->cfg.permissions.member;
     enum access_realm realm = permissions_realm(v->action);
-    /* Health checks, agents and masters must never wait for people. */
+    /* Health checks, agents and masters are exempt. They must never be refused because
+     * users have sent too many requests. */
     if (g->cfg.rates == NULL || realm == ACCESS_OPEN || realm == ACCESS_MEMBERS ||
         (who != NULL && member != NULL && strcmp(who, member) == 0)) {
         return false;
@@ -432,21 +444,23 @@ static bool on_check(void *arg,
     return true;
 }
 
-/* Write the audit line. Agents and frameworks call their master all the time, so only
- * their refusals are worth a line. */
+/* Write the audit line. Agents and frameworks call their master all the time, so their
+ * requests are logged only if they were refused. */
 static void on_answered(void *arg, const struct http_visit *v, int status)
 {
     struct access_gate *g = arg;
     const struct mu_host *h = g->cfg.host;
     const struct mu_http_request *r = v->request;
     enum access_realm realm = permissions_realm(v->action);
-    /* The server answers a refused request before it checks the next one. A line for each
-     * would let one client fill the log. */
+    /* Do not log a request that the rate limit refused, because one client could fill the
+     * log with such lines. The flag belongs to this request, because the server answers a
+     * refused request before it checks the next request. */
     if (g->refuses_rate) {
         g->refuses_rate = false;
         return;
     }
-    /* The request of a refused person has no principal, because no handler sees it. */
+    /* r->principal is set only for requests that reach a handler. For a refused request,
+     * the name is in g->principal. */
     const char *who = g->refuses_principal   ? mu_buf_str(&g->principal)
                       : r->principal != NULL ? r->principal
                                              : "-";
@@ -488,7 +502,7 @@ bool access_gate_may(void *arg,
            permissions_may(&g->cfg.permissions, principal, action, object);
 }
 
-/* ---- for others ---- */
+/* ---- for the web page and other protocols ---- */
 
 int access_gate_sign_in(struct access_gate *g,
                         const char *peer,

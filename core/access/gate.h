@@ -1,10 +1,9 @@
 /* The gate of the HTTP server: finds out who sent a request, and refuses it if the sender
- * has not signed in or may not do this.
+ * has not signed in or lacks the permission.
  *
  * People and programs sign in with HTTP basic authentication, with a bearer token, or
  * with the session cookie of the web page. Guesses of passwords are slowed down. Each
- * change, and each refused one, leaves a line in the log. Loop thread only.
- */
+ * request for a change is logged, also if the gate refuses it. Loop thread only. */
 #ifndef MU_ACCESS_GATE_H
 #define MU_ACCESS_GATE_H
 
@@ -20,37 +19,38 @@ struct rate_limits;
 
 struct access_gate_config {
     const struct mu_host *host; /* the clocks, the log and random numbers */
-    /* The names that can sign in. The second list may be NULL, and both are NULL if there
-     * is only a key for tokens. */
+    /* The credentials that can sign in. users[1] may be NULL. Both lists are NULL if
+     * senders can sign in only with tokens. */
     const struct credentials *users[2];
     const char *token_key; /* for bearer tokens; NULL: none */
     size_t token_key_len;
     struct permissions permissions;
     bool must_sign_in[ACCESS_REALM_COUNT];
     const char *marathon_realm; /* --http_realm */
-    struct rate_limits *rates;  /* for people; NULL: none */
+    struct rate_limits *rates;  /* --rate_limits; NULL: none */
 };
 
-/* The config is copied, but what it points to must outlive the gate. */
+/* The config is copied, but the data that it points to must outlive the gate. */
 struct access_gate *access_gate_create(const struct access_gate_config *cfg);
 void access_gate_destroy(struct access_gate *g); /* NULL is accepted */
 /* For http_server_set_gate(). */
 struct http_gate access_gate_functions(struct access_gate *g);
-/* Let custom executors of this agent call its operator API with their own tokens, which
- * this key signs. Such an executor may use its own container only. The principal is then
- * MU_PRINCIPAL_EXECUTOR and the id of the container. The key must stay valid. NULL:
- * accept none. */
+/* Let custom executors call the operator API of this agent with their own tokens, which
+ * are signed with this key. An executor may access only its own container. Its principal
+ * is MU_PRINCIPAL_EXECUTOR followed by the id of the container. The key must stay valid.
+ * If key is NULL, the gate accepts no executor tokens. */
 void access_gate_accept_executors(struct access_gate *g, const void *key, size_t key_len);
 
-/* Answers may() of struct mu_host. arg is the gate. */
+/* Implements may() of struct mu_host. arg is the gate. */
 bool access_gate_may(void *arg,
                      const char *principal,
                      enum mu_action action,
                      const char *object);
 
-/* Sign in with a name and a password, for the web page. On success, append a session to
- * out, which the cookie SENDER_COOKIE carries. *out_seconds is its life. Returns 0,
- * MU_E_INVALID (wrong name or password) or MU_E_LIMIT (too many attempts). */
+/* Sign in with a name and a password, for the web page. On success, append a session
+ * token to out, as the value for the cookie SENDER_COOKIE. *out_seconds is the lifetime
+ * of the session. Returns 0, MU_E_INVALID (wrong name or password) or MU_E_LIMIT (too
+ * many attempts). */
 MU_NODISCARD int access_gate_sign_in(struct access_gate *g,
                                      const char *peer,
                                      const char *name,
@@ -59,8 +59,8 @@ MU_NODISCARD int access_gate_sign_in(struct access_gate *g,
                                      int64_t *out_seconds,
                                      struct mu_error *err);
 
-/* The next four are for protocols that do not sign in with HTTP. The first two accept
- * NULL for g. */
+/* The next four functions are for protocols that do not sign in with HTTP. The first two
+ * functions accept NULL for g. */
 bool access_gate_must_sign_in(const struct access_gate *g, enum access_realm realm);
 bool access_gate_has_passwords(const struct access_gate *g);
 /* Sign in with CRAM-MD5. answer is the name, a blank, and the proof for this challenge.
@@ -73,8 +73,8 @@ MU_NODISCARD int access_gate_check_answer(struct access_gate *g,
                                           const char *answer,
                                           const char **out_principal,
                                           struct mu_error *err);
-/* Count a request for --rate_limits and return 0, or return how long it has to wait.
- * principal may be NULL. */
+/* Count a request for --rate_limits and return 0, or return how many milliseconds the
+ * request has to wait. principal may be NULL. */
 uint64_t
 access_gate_take_rate(struct access_gate *g, const char *principal, const char *peer);
 

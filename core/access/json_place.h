@@ -1,5 +1,6 @@
-/* Finds the line of a value in a JSON text, because jansson does not keep the places of
- * values. Error messages for files that people write need them. Any thread. */
+/* Finds the line of a value in a JSON text, because jansson does not keep the positions
+ * of values. Error messages about configuration files need these positions. Any
+ * thread. */
 #ifndef MU_ACCESS_JSON_PLACE_H
 #define MU_ACCESS_JSON_PLACE_H
 
@@ -13,8 +14,10 @@ struct json_place {
     size_t depth;
 };
 
-/* The line and the column, from 1, of the value or of its name. jansson must have
- * accepted the text. Its objects keep the order of the text if duplicates are refused. */
+/* Find the line and the column, counted from 1, at which the value starts. For a member
+ * of an object, find the start of its name. The text must be JSON that jansson has
+ * accepted with JSON_REJECT_DUPLICATES. With this flag, jansson's objects have their
+ * members in the same order as the text. */
 void json_place_find(const char *text,
                      const struct json_place *place,
                      size_t *out_line,

@@ -37,7 +37,8 @@ static const struct {
     [MU_ACTION_DESTROY_VOLUMES] = {"destroy_volumes", ACCESS_CHANGE},
     [MU_ACTION_VIEW_ROLES] = {"view_roles", ACCESS_READ},
     [MU_ACTION_VIEW_EXECUTORS] = {"view_executors", ACCESS_READ},
-    /* Everybody who has signed in. The handler asks about each call. */
+    /* The operator API has many calls on one route. The gate checks only view_cluster,
+     * and the handler checks the permission for each call. */
     [MU_ACTION_OPERATE] = {"view_cluster", ACCESS_CHANGE},
     [MU_ACTION_VIEW_QUOTAS] = {"get_quotas", ACCESS_READ},
     [MU_ACTION_CHANGE_QUOTAS] = {"update_quotas", ACCESS_CHANGE},
@@ -69,8 +70,8 @@ static const struct {
     [MU_ACTION_ORDER_RESIZE_VOLUMES] = {"resize_volumes", ACCESS_CHANGE},
 };
 
-/* A plugin of a later version may name an action that this table lacks. Treat it like the
- * most dangerous one. */
+/* A plugin of a later version may name an action that this table lacks. Treat such an
+ * action like the most dangerous action, change_cluster. */
 static size_t index_of(enum mu_action action)
 {
     return (size_t)action < MU_COUNT_OF(actions) ? (size_t)action : MU_ACTION_NONE;
@@ -86,8 +87,9 @@ const char *permissions_key(enum mu_action action)
     return actions[index_of(action)].key;
 }
 
-/* Returns true if the answer does not depend on the rules, and sets *out_may. ACL files
- * of Mesos lack Muster's own actions, and must work unchanged. */
+/* If the permission does not depend on the rules, set *out_may and return true. ACL files
+ * from Mesos have no rules for Muster's own actions and must work unchanged, so
+ * view_cluster and register_masters have defaults that ignore "permissive". */
 static bool is_decided(const struct permissions *p,
                        const char *principal,
                        enum mu_action action,
@@ -109,7 +111,8 @@ static bool is_decided(const struct permissions *p,
 }
 
 /* Does the action control the cluster as a whole? A framework can run programs on all
- * hosts. The actions of operators begin with MU_ACTION_OPERATE. */
+ * hosts. In enum mu_action, the actions of operators are those after
+ * MU_ACTION_OPERATE. */
 static bool is_powerful(enum mu_action action)
 {
     return action == MU_ACTION_REGISTER_FRAMEWORKS ||
@@ -117,8 +120,9 @@ static bool is_powerful(enum mu_action action)
            (action > MU_ACTION_OPERATE && permissions_realm(action) == ACCESS_CHANGE);
 }
 
-/* If such an action has no rules, it needs the permission to change the cluster.
- * Otherwise the files of an older `muster init` would allow it to agents. */
+/* Return the action whose rules apply. If is_powerful(action) is true and the action has
+ * no rules, the rules of change_cluster apply. Without this fallback, the ACL files from
+ * older versions of `muster init` would allow the action to agents. */
 static enum mu_action ruling_action(const struct permissions *p, enum mu_action action)
 {
     bool is_ruled = !is_powerful(action) || p->acls == NULL ||
@@ -126,8 +130,10 @@ static enum mu_action ruling_action(const struct permissions *p, enum mu_action 
     return is_ruled ? action : MU_ACTION_CHANGE;
 }
 
-/* The files of an older `muster init` have no rules for these actions. But they keep
- * agents from seeing anything of the cluster, which includes its roles. */
+/* Return whether view_roles or view_executors is denied because it has no rules and
+ * view_cluster is denied. ACL files that an older `muster init` wrote have no rules for
+ * these two actions. But these files forbid agents to see anything of the cluster, and
+ * that must include roles and executors. */
 static bool
 is_hidden(const struct permissions *p, const char *principal, enum mu_action action)
 {

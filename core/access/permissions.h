@@ -7,7 +7,8 @@
 
 struct acls;
 
-/* Each realm has a flag that says whether people and programs must sign in to it. */
+/* A realm is a group of actions. Each realm has a flag that sets whether senders must
+ * sign in for these actions. */
 enum access_realm {
     ACCESS_OPEN,       /* everybody, always */
     ACCESS_READ,       /* --authenticate_http_readonly */
@@ -21,18 +22,19 @@ enum access_realm permissions_realm(enum mu_action action);
 
 struct permissions {
     const struct acls *acls; /* NULL: everybody may do everything */
-    /* The principal of this process. All masters share it, so a sender with this
-     * principal may be a master. */
+    /* The principal of this process. All masters share this principal, so a sender that
+     * has it is allowed to register as a master. */
     const char *member;
 };
 
-/* Returns whether the principal may do this with the object, or with every object if that
- * is NULL. */
+/* Returns whether the principal may perform the action on the object. If object is NULL,
+ * returns whether the principal may perform the action on all objects. */
 bool permissions_may(const struct permissions *p,
                      const char *principal,
                      enum mu_action action,
                      const char *object);
-/* Returns whether there can be an object with which the principal may do this. */
+/* Returns whether the rules can allow the principal to perform the action on at least one
+ * object. The gate calls this function before the object of a request is known. */
 bool permissions_may_some(const struct permissions *p,
                           const char *principal,
                           enum mu_action action);

@@ -4,13 +4,13 @@
  *    "aggregate_default_qps": 50, "aggregate_default_capacity": 500}
  *
  * The form is that of Mesos. A principal without qps has no limit. All principals that
- * are not listed, and everybody who has not signed in, share the default. Without a
- * default, they have no limit.
+ * are not listed, and everybody who has not signed in, share the default. If there is no
+ * default, these senders have no limit.
  *
  * Each limit has a bucket that holds up to `capacity` requests and leaks `qps` per
- * second. A request that does not fit has to come again later. The parsed text determines
- * the number of buckets. No I/O: the time comes from the caller. Loop thread only.
- */
+ * second. If the bucket is full, the sender must repeat the request later. The parsed
+ * text determines the number of buckets. No I/O: the time comes from the caller. Loop
+ * thread only. */
 #ifndef MU_ACCESS_RATE_LIMITS_H
 #define MU_ACCESS_RATE_LIMITS_H
 
@@ -26,12 +26,12 @@ void rate_limits_destroy(struct rate_limits *r); /* NULL is accepted */
 
 struct rate_answer {
     uint64_t wait_ms; /* 0: the request may go on, and was counted */
-    double qps;       /* the limit that it is over */
-    bool is_shared;   /* it is the default */
-    bool is_news;     /* this limit refused nothing in the last minute */
+    double qps;       /* the limit that applies to the request */
+    bool is_shared;   /* the limit is the shared default */
+    bool is_news;     /* log this refusal; true at most once a minute per limit */
 };
 
-/* Count a request. principal is NULL if nobody has signed in. */
+/* Count a request. principal is NULL if the sender has not signed in. */
 struct rate_answer
 rate_limits_take(struct rate_limits *r, const char *principal, uint64_t now_ms);
 

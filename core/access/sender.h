@@ -1,4 +1,5 @@
-/* Reads who a request claims to be from, and from which address it came. Any thread. */
+/* Reads the credentials of a request, without checking them, and the address of its
+ * sender. Any thread. */
 #ifndef MU_ACCESS_SENDER_H
 #define MU_ACCESS_SENDER_H
 

@@ -39,15 +39,15 @@ static void answer(const struct sessions *s,
     mu_buf_release(&body);
 }
 
-/* Format the cookie. Only pages of this host send it, and never a page of another site.
- */
+/* Format the cookie. Because of SameSite=Strict, the browser does not send the cookie
+ * with requests that a page of another site starts. */
 static void write_cookie(struct mu_buf *out,
                          const struct mu_http_request *r,
                          const char *session,
                          int64_t seconds)
 {
-    /* The browser tells how it reached the page, also if a proxy speaks TLS for Muster.
-     */
+    /* The header Origin shows whether the browser uses HTTPS, even if a proxy in front of
+     * Muster terminates TLS. */
     const char *origin = mu_http_header_get(r->headers, r->header_count, "Origin");
     bool is_secure = origin != NULL && strncasecmp(origin, "https:", 6) == 0;
     (void)mu_buf_printf(out,
@@ -105,8 +105,9 @@ on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     mu_buf_release(&cookie);
 }
 
-/* Tell who has signed in. If people may read without a password, the gate has ignored the
- * session, but the page wants to show the name. */
+/* Answer with the principal that has signed in. If reading needs no sign-in, the gate has
+ * ignored the session. The page still wants to show the name, so check the session
+ * here. */
 static void on_get(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
 {
     const struct sessions *s = arg;
@@ -124,9 +125,9 @@ int sessions_start(struct sessions *s, const char *listener, struct mu_error *er
         mu_http_handler_cb handler;
         enum mu_action action;
     } routes[] = {
-        /* The page asks this first, also for people who see only some apps. Masters
-         * without passwords answer it too, because browsers show every other answer as an
-         * error. */
+        /* The page sends this request first, also for users who may see only some apps.
+         * Masters without passwords serve this route too, because browsers would report a
+         * 404 as an error. */
         {"GET", on_get, MU_ACTION_VIEW_APPS},
         {"POST", on_post, MU_ACTION_OPEN},
         {"DELETE", on_delete, MU_ACTION_OPEN},

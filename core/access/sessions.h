@@ -1,8 +1,8 @@
 /* The routes with which the web page signs in and out: /muster/session.
  *
  * The page sends a name and a password once, and gets a cookie that scripts cannot read.
- * So the browser stores no password. Every master accepts the cookie, because all of them
- * derive the same key from their credentials. Loop thread. */
+ * So the page need not store the password. Every master accepts the cookie, because all
+ * of them derive the same key from their credentials. Loop thread. */
 #ifndef MU_ACCESS_SESSIONS_H
 #define MU_ACCESS_SESSIONS_H
 

@@ -11,11 +11,12 @@
 enum {
     SETS = 2048,
     WAYS = 4, /* entries in a set */
-    /* Failures without a wait. A person mistypes a password now and then, and an address
-     * may be the proxy of a whole company. */
+    /* The number of failures that are allowed without a wait. A person mistypes a
+     * password now and then, and an address may be the proxy of a whole company. */
     PAIR_FREE = 5,
     PAIR_FREE_IN_ATTACK = 1,
     ADDRESS_FREE = 50,
+    /* A name is under attack after this many failures from all addresses together. */
     NAME_IN_ATTACK = 20,
     WAIT_FIRST_MS = 1000,
     WAIT_MAX_MS = 60 * 1000,
@@ -24,7 +25,7 @@ enum {
 
 struct entry {
     uint64_t key;     /* 0: free */
-    uint64_t attempt; /* the last wrong secret */
+    uint64_t attempt; /* a hash of the last wrong secret */
     uint64_t last_ms;
     uint32_t failures;
 };
@@ -46,8 +47,8 @@ void throttle_destroy(struct throttle *t)
     free(t);
 }
 
-/* Keys for an address, for a name, and for both. The other text is "" for the first two,
- * and neither of them is ever empty in a pair. */
+/* Return the key of a table entry. Pass "" as name for the entry of an address, and "" as
+ * address for the entry of a name. In the entry of a pair, neither string is empty. */
 static uint64_t key_of(const struct throttle *t, const char *address, const char *name)
 {
     uint64_t parts[2] = {mu_hash64(t->seed, address, strlen(address)),
@@ -75,7 +76,8 @@ find(const struct throttle *t, const char *address, const char *name, uint64_t n
     return &none;
 }
 
-/* The entry of this key, which may be new. */
+/* Return the entry of this key. If there is no such entry, create it in place of the
+ * entry with the fewest failures in its set. */
 static struct entry *take(struct throttle *t, uint64_t key, uint64_t now_ms)
 {
     struct entry *set = t->table[key % SETS];

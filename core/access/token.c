@@ -10,7 +10,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 
-/* The clock of the host that made a token may be this many seconds ahead. */
+/* The clock of the host that issued a token may be this many seconds ahead. */
 #define CLOCK_SKEW 30
 
 static const struct {
@@ -64,8 +64,8 @@ void token_append(struct mu_buf *out,
     base64_append(out, header, sizeof(header) - 1, BASE64_URL);
     (void)mu_buf_putc(out, '.');
     base64_append(out, json.data, json.len, BASE64_URL);
-    /* If the claims are too long, the token stays incomplete, and the caller learns that
-     * from out. */
+    /* If the claims are too long, the token stays incomplete, and the caller sees the
+     * error in out->overflow. */
     out->overflow |= json.overflow;
     digest_sign(key, key_len, mu_buf_str(out) + begin, out->len - begin, &signature);
     (void)mu_buf_putc(out, '.');
@@ -75,7 +75,8 @@ void token_append(struct mu_buf *out,
 
 /* ---- read ---- */
 
-/* Decode one part of the token, which is a JSON object. NULL: it is not. */
+/* Decode the header or the claims of a token. Returns NULL if the part is not a JSON
+ * object. */
 static json_t *read_part(const char *text, size_t len)
 {
     struct mu_buf json;
@@ -100,8 +101,8 @@ static int check_header(const char *text, size_t len, struct mu_error *err)
     if (algorithm == NULL || strcmp(algorithm, "HS256") != 0) {
         return mu_fail(err, MU_E_INVALID, "the token is not signed with HS256");
     }
-    /* RFC 7515, section 4.1.11: extensions that the token calls critical must be
-     * understood. Muster knows none. */
+    /* RFC 7515, section 4.1.11: the verifier must understand every extension that the
+     * token lists as critical. Muster supports no extensions. */
     if (json_object_get(header, "crit") != NULL) {
         return mu_fail(err, MU_E_INVALID, "the token needs an unknown extension");
     }
@@ -112,7 +113,7 @@ static int check_header(const char *text, size_t len, struct mu_error *err)
 static bool read_time(const json_t *value, int64_t *out)
 {
     double seconds = json_number_value(value);
-    /* 0 would mean that the claim is missing. */
+    /* Refuse 0, because struct token_claims uses 0 for a missing claim. */
     if (!json_is_number(value) || !(seconds >= 1 && seconds < 1e15)) {
         return false;
     }

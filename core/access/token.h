@@ -1,10 +1,9 @@
 /* JSON web tokens (RFC 7519), signed with HMAC-SHA256. Bearer tokens and the session
  * cookie of the web page have this form.
  *
- * Read a token first, because its claims say which key has to fit. Believe the claims
- * only after token_check() has accepted the token. No I/O: the time comes from the
- * caller, in seconds since 1970. Any thread.
- */
+ * Call token_read() first, because the claims determine which key must have signed the
+ * token. Trust the claims only after token_check() has accepted the token. No I/O: the
+ * time comes from the caller, in seconds since 1970. Any thread. */
 #ifndef MU_ACCESS_TOKEN_H
 #define MU_ACCESS_TOKEN_H
 
@@ -15,7 +14,7 @@
 
 enum { TOKEN_TEXT_MAX = 4096 };
 
-/* A text is NULL, and a time is 0, if the token does not have the claim. */
+/* If the token lacks a claim, its member is NULL or 0. */
 struct token_claims {
     char *principal; /* "sub" */
     /* The claims of Mesos' tokens for executors: "fid", "eid" and "cid" */
@@ -27,7 +26,7 @@ struct token_claims {
 
 struct token {
     struct token_claims claims;
-    const char *text; /* the caller's, which must stay valid */
+    const char *text; /* borrowed from the caller; must stay valid */
     size_t signed_len;
     struct digest signature;
 };
@@ -37,13 +36,14 @@ void token_append(struct mu_buf *out,
                   const struct token_claims *claims,
                   const void *key,
                   size_t key_len);
-/* Read a token without a check of its signature. MU_E_INVALID: it is malformed, uses
- * another algorithm than HS256 (such as "none"), or has claims of a wrong type. *out is
- * then empty. Else the caller releases it. */
+/* Parse a token without checking its signature. On success, the caller releases *out.
+ * Returns MU_E_INVALID if the token is malformed, uses an algorithm other than HS256
+ * (such as "none"), or has claims of a wrong type. On failure, *out is not changed. */
 MU_NODISCARD int token_read(const char *text, struct token *out, struct mu_error *err);
 void token_release(struct token *t);
 /* Check the signature, and then the time. Returns 0 or MU_E_INVALID. *out_is_forged tells
- * whether the signature was wrong. An old token is no attempt to guess a key. */
+ * whether the signature was wrong. Callers need this distinction, because an expired
+ * token is not an attempt to guess the key. */
 MU_NODISCARD int token_check(const struct token *t,
                              const void *key,
                              size_t key_len,

@@ -66,7 +66,7 @@ struct rt_host {
     struct http_server *server;  /* NULL: no HTTP */
     struct http_client *client;  /* NULL: not needed yet */
     struct byte_streams streams; /* connections to other members of the cluster */
-    struct view *views;          /* the core's own is the last */
+    struct view *views;          /* the core's view is the last */
     uint64_t random_pool[RANDOM_POOL];
     size_t random_left;
     struct workers *workers; /* NULL: not needed yet */
@@ -184,7 +184,8 @@ static void on_work_done(void *arg)
     mu_cb done = w->done;
     void *done_arg = w->arg;
     free(w);
-    /* The work counts until done() returns, because done() may still use the host. */
+    /* Decrement host->works only after done() has returned, because done() may still use
+     * the host. */
     done(done_arg);
     host->works--;
     if (host->closing) {
@@ -199,7 +200,8 @@ static int host_work(const struct mu_host *h, mu_cb work, mu_cb done, void *arg)
     struct rt_host *host = host_of(h);
     /* rt_host_close() waits for all work, so no new work may begin after it. */
     MU_ASSERT(!host->closing);
-    /* Many processes never need a worker, so nothing is made before the first job. */
+    /* Many processes never need a worker, so the pool is created only for the first
+     * job. */
     int status = host->workers != NULL ? 0 : workers_open(host->loop, &host->workers);
     if (status < 0) {
         return status;
@@ -315,8 +317,8 @@ static int request_as_member(struct rt_host *host,
     }
     headers[ask->header_count] =
         (struct mu_http_header){"Authorization", host->access.authorization};
-    /* The caller's struct has all members up to `bits`, and a later version may have
-     * more. */
+    /* The caller has set `bits`, so its struct has all members up to that one. The struct
+     * of a newer plugin may be larger than our copy, so struct_size is reset. */
     struct mu_http_ask as_member = *ask;
     as_member.struct_size = sizeof(as_member);
     as_member.headers = headers;
@@ -337,8 +339,8 @@ static int host_http_request(const struct mu_host *h,
     if (host->closing) {
         return mu_fail(err, -ECANCELED, "'%s': the host is closing", ask->url);
     }
-    /* Many agents have no Docker engine, and look for one again and again. They need no
-     * libcurl to find out that there is no socket. */
+    /* Many agents have no Docker engine, but probe for its socket again and again. Detect
+     * a missing socket here, so that these agents never load libcurl. */
     if (host->client == NULL && ask->unix_socket != NULL &&
         access(ask->unix_socket, F_OK) < 0 && errno == ENOENT) {
         return mu_fail(err, -ENOENT, "%s", mu_strerror(-ENOENT));
@@ -368,7 +370,7 @@ static int host_stream_connect(const struct mu_host *h,
     return byte_dial(&host_of(h)->streams, address, timeout_ms, events, arg, out, err);
 }
 
-/* Somebody has deleted, replaced or cut a journal's file while it was in use. */
+/* Another program has deleted, replaced or truncated the file of an open journal. */
 static void on_journal_missing(void *arg, const char *path, int status)
 {
     const struct mu_host *h = rt_host_get(arg);
@@ -581,8 +583,9 @@ static void on_workers_closed(void *arg)
     maybe_closed(arg);
 }
 
-/* Continue to close the host when a part of it has ended. First the running work and the
- * timers end, then the worker threads, then the memory is freed. */
+/* Called whenever a part of the host has closed, to take the next step of
+ * rt_host_close(). First the running work and the timers end, then the worker threads,
+ * then the memory is freed. */
 static void maybe_closed(struct rt_host *host)
 {
     if (!host->closing || host->works > 0 || !host->timers_closed ||
@@ -626,7 +629,7 @@ static void on_timers_closed(void *arg)
 static void close_timers(void *arg)
 {
     struct rt_host *host = arg;
-    /* http_client_close() has freed it. */
+    /* http_client_close() has freed the client. */
     host->client = NULL;
     size_t left = rt_timers_count(host->timers);
     if (left > 0) {

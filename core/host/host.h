@@ -2,9 +2,8 @@
  *
  * A process (or a test) has one rt_host. Each plugin gets its own struct mu_host, called
  * a view, so that its log lines carry the plugin's name. The host passes HTTP and journal
- * calls on to the http_* and journal files. It creates the HTTP client itself, and
- * somebody else gives it the HTTP server. Loop thread only, except for log.
- */
+ * calls on to the http_* and journal files. It creates the HTTP client itself, and gets
+ * the HTTP server through rt_host_set_http_server(). Loop thread only, except for log. */
 #ifndef MU_HOST_HOST_H
 #define MU_HOST_HOST_H
 
@@ -23,8 +22,9 @@ struct rt_host_config {
     /* RLIMIT_NOFILE of this process at start-up. A hard limit of 0 means that it is not
      * known. */
     uint64_t descriptors_soft, descriptors_hard;
-    /* A plugin reports that it cannot continue. The plugin is still on the stack, so this
-     * function may only take a note. NULL: the process aborts. */
+    /* Called when a plugin reports that it cannot continue. The plugin is still on the
+     * call stack, so this function may only record the failure. NULL: the process
+     * aborts. */
     void (*on_failed)(void *arg, const char *plugin, const struct mu_error *err);
     void *arg;
 };
@@ -37,8 +37,8 @@ const struct mu_host *rt_host_get(struct rt_host *host);
 /* Create a view whose log lines carry the plugin's name. The name is copied. The view
  * lives as long as the host. */
 const struct mu_host *rt_host_view(struct rt_host *host, const char *plugin);
-/* Call cb when no job of work() is running. The owner of a job calls this before it is
- * destroyed, because the job and its done() still use the owner. One caller at a time. */
+/* Call cb when no job of work() is running. Call this before you destroy an object that a
+ * job or its done() still uses. Only one caller may wait at a time. */
 void rt_host_wait_for_work(struct rt_host *host, mu_cb cb, void *arg);
 /* Wait for running work, close all handles, free the host, then call cb. Every inbox and
  * journal must be closed or closing. */
@@ -61,19 +61,20 @@ void rt_host_set_tls(struct rt_host *host, const struct tls_context *tls);
  * copied. */
 void rt_host_set_master_address(struct rt_host *host, const char *address);
 
-/* Who may do what, and how this process signs in to other members. All members may be
- * NULL: everybody may do everything, and the process has no credential. */
+/* How the host checks permissions, and how this process signs in to other members of the
+ * cluster. If `may` is NULL, everything is allowed. If `authorization` is NULL, the
+ * process has no credential. */
 struct rt_access {
     bool (*may)(void *arg,
                 const char *principal,
                 enum mu_action action,
                 const char *object);
-    const char *authorization; /* the value of the header; the caller keeps it */
+    const char *authorization; /* the header's value; owned by the caller */
     void *arg;
 };
 void rt_host_set_access(struct rt_host *host, const struct rt_access *access);
 
-/* Set the function behind write_task. NULL: there is none. */
+/* Set the function that implements write_task of struct mu_host. NULL: none. */
 typedef int (*rt_task_writer)(const struct mu_task_info *task,
                               bool is_json,
                               struct mu_buf *out);
@@ -87,8 +88,8 @@ void rt_host_set_metrics_source(struct rt_host *host,
 /* Like gauge_set. host is the struct rt_host, as void * so that this function can serve
  * as a callback. */
 void rt_host_gauge(void *host, const char *name, double value);
-/* The same for a metric that may be gone at the next metrics_each. Only the function of
- * rt_host_set_metrics_source() may call this. */
+/* Like rt_host_gauge(), but only the current metrics_each reports the metric. Only the
+ * function that was set with rt_host_set_metrics_source() may call this function. */
 void rt_host_gauge_once(void *host, const char *name, double value);
 
 /* The level of the log, from enum mu_log_level. Higher levels are not logged. */

@@ -6,16 +6,15 @@
  *
  * Any thread may post. Only the loop thread opens and closes. The poster allocates an
  * item, the receiver (or drop_cb) frees it. An item that is posted after close, but
- * before the closed callback, goes to drop_cb. Nobody may post after the closed callback,
- * because the inbox is freed then. The owner has to make sure of that.
- */
+ * before the closed callback, goes to drop_cb. The owner must ensure that no thread posts
+ * after the closed callback, because the inbox is freed by then. */
 #ifndef MU_HOST_INBOX_H
 #define MU_HOST_INBOX_H
 
 #include <muster/host.h>
 
 /* Returns NULL if the loop cannot create a handle (no file descriptor is left). drop_cb
- * gets each item that is left at close. If it is NULL, these items are not freed. */
+ * gets each item that is left at close. If drop_cb is NULL, these items are not freed. */
 struct mu_inbox *
 rt_inbox_open(struct uv_loop_s *loop, mu_inbox_cb cb, mu_inbox_cb drop_cb, void *arg);
 void rt_inbox_post(struct mu_inbox *in, struct mu_inbox_item *item);

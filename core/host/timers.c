@@ -21,8 +21,8 @@ struct mu_timer {
 
 struct rt_timers {
     uv_timer_t alarm; /* runs if the earliest timer is in the future */
-    /* Runs if a timer is due. It fires in the next turn of the loop, after the
-     * sockets. */
+    /* Runs if a timer is due. It fires in the next loop iteration, after the sockets were
+     * polled. */
     uv_idle_t soon;
     struct mu_heap heap;
     uint64_t next_order;
@@ -35,7 +35,8 @@ struct rt_timers {
 static void on_alarm(uv_timer_t *alarm);
 static void on_soon(uv_idle_t *soon);
 
-/* Set the handles for the earliest timer. run_due() calls this only once, at its end. */
+/* Set the handles for the earliest timer. While run_due() is running, this function does
+ * nothing, because run_due() calls it again at the end. */
 static void arm(struct rt_timers *t)
 {
     if (t->running || t->closing) {
@@ -51,8 +52,8 @@ static void arm(struct rt_timers *t)
     if (first->key <= now_ms) {
         (void)uv_idle_start(&t->soon, on_soon);
     } else {
-        /* libuv counts from the time at which this loop turn began, so the alarm can come
-         * too early. run_due() then finds no due timer and sets it again. */
+        /* libuv counts from the time at which this loop iteration began, so the alarm can
+         * fire too early. run_due() then finds no due timer and sets the alarm again. */
         (void)uv_timer_start(&t->alarm, on_alarm, first->key - now_ms, 0);
     }
 }
@@ -61,7 +62,7 @@ static void run_due(struct rt_timers *t)
 {
     uint64_t now_ms = rt_clock_now_ms();
     /* Timers that the callbacks start now have to wait for the next run. Otherwise a
-     * callback that starts itself again could keep this loop running for ever. */
+     * callback that restarts its timer could keep this loop running for ever. */
     uint64_t end_order = t->next_order;
     t->running = true;
     while (!t->closing) {

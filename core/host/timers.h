@@ -1,13 +1,13 @@
 /* The timers of struct mu_host. They fire once. A heap holds their times, and one
  * uv_timer handle serves all of them.
  *
- * There is no uv_timer_t for each timer, for two reasons. Cancelling one would need an
- * asynchronous close. And libuv 1.44 runs a timer with a delay of 0 in the same turn of
- * the loop, so a callback that starts itself again would keep the sockets waiting for
- * ever. Here, one run handles only timers that were started before it began. Timers with
- * equal times fire in the order in which they were started. A timer never fires before
- * rt_clock_now_ms() has reached its start plus its delay. Loop thread only.
- */
+ * There is no uv_timer_t for each timer, for two reasons. Cancelling a timer would need
+ * an asynchronous close. And libuv 1.44 runs a timer with a delay of 0 in the same loop
+ * iteration, so a callback that restarts its timer would keep the sockets waiting for
+ * ever. Here, each pass over the due timers handles only timers that were started before
+ * the pass began. Timers with equal times fire in the order in which they were started. A
+ * timer never fires before rt_clock_now_ms() has reached its start plus its delay. Loop
+ * thread only. */
 #ifndef MU_HOST_TIMERS_H
 #define MU_HOST_TIMERS_H
 

@@ -70,7 +70,7 @@ static void run_thread(void *arg)
         j->work(j->arg);
         uv_mutex_lock(&w->lock);
         mu_list_append(&w->done, &j->link);
-        (void)uv_async_send(&w->news); /* fails only for other handles */
+        (void)uv_async_send(&w->news); /* cannot fail for a uv_async handle */
     }
     w->threads--;
     mu_list_append(&w->ended, &t->link);
@@ -124,7 +124,7 @@ static void on_news(uv_async_t *news)
             /* idle threads must not keep the loop running */
             uv_unref((uv_handle_t *)news);
         }
-        cb(arg); /* this may close w, which is freed in a later turn */
+        cb(arg); /* this may close w, which is freed in a later loop iteration */
     }
     maybe_closed(w);
 }

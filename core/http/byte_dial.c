@@ -1,15 +1,18 @@
 /* See byte_dial.h.
  *
- * A dial exists beside its stream, which waits. When a connection is made, the dial gives
- * the socket to the stream and ends. When the stream ends first, the dial cancels its
- * work. It holds the stream, so that the set stays in use until the dial is gone.
+ * A dial is the process of connecting one stream. The stream waits without a socket
+ * meanwhile. When the connection is established, the dial gives the socket to the stream
+ * and ends. If the stream ends first, the dial cancels its work. The dial holds a
+ * reference to the stream, so that the stream's set (struct byte_streams) is not freed
+ * before the dial.
  *
- * If there are several addresses, none may keep the others waiting: it may belong to a
- * dead host, or to a network that drops packets. So each has little time to accept the
- * connection, and more in the next round.
+ * If the name has several addresses, one address must not block the others, because it
+ * may belong to a dead host or to a network that drops packets. So each address gets only
+ * a short time to accept the connection. After all addresses were tried, the next round
+ * allows twice the time.
  *
- * With TLS, the dial also makes the handshake, so the stream never sees a server that it
- * must not trust. */
+ * With TLS, the dial also performs the handshake, so the stream never gets a connection
+ * to a server whose certificate was refused. */
 #include "http/byte_dial.h"
 
 #include <errno.h>
@@ -27,27 +30,27 @@
 #include "tls/tls_context.h"
 
 enum {
-    /* The messages of a handshake are smaller. */
+    /* The size of the read buffer, which is enough for the messages of a handshake. */
     READ_MAX = 16 * 1024,
-    /* In the first round. Each round doubles it. */
+    /* The time for one address in the first round. Each round doubles this time. */
     ATTEMPT_MS = 300,
 };
 
 struct dial {
     uv_loop_t *loop;
     struct mu_stream *stream;
-    bool is_over; /* the stream waits no more */
+    bool is_over; /* the stream has a socket, or has ended */
     uv_getaddrinfo_t request;
     struct addrinfo *found;
     const struct addrinfo *current;
     const struct addrinfo *next; /* the address to try next */
     uv_tcp_t tcp;
     uv_connect_t connect_req;
-    uv_timer_t timer; /* of the attempt, while other addresses wait */
+    uv_timer_t timer; /* limits an attempt if there are several addresses */
     uint64_t attempt_ms;
-    bool has_slow; /* an address of this round had too little time */
+    bool has_slow; /* an attempt of this round has timed out */
     int status;    /* why the last address has failed */
-    char why[200]; /* the same for people; empty: mu_strerror(status) */
+    char why[200]; /* the error text; if empty, mu_strerror(status) is used */
     char *address, *host;
 
     const struct tls_context *tls; /* NULL: plain connections */
@@ -55,8 +58,9 @@ struct dial {
     char *read_buf;
     struct mu_buf early; /* decrypted bytes that came with the handshake */
     bool is_heard;       /* the server has sent something */
-    /* The server speaks no TLS, and need not. So this attempt, or the next one, uses the
-     * same address without TLS. */
+    /* The server does not speak TLS, and the TLS settings allow that. repeats_plain means
+     * that the next attempt uses the same address without TLS. is_plain is true during
+     * that attempt. */
     bool is_plain, repeats_plain;
 };
 
@@ -81,8 +85,8 @@ static void dial_end(struct dial *d)
 
 static void try_next(struct dial *d);
 
-/* The attempt is over. Go on with the next address, unless the stream has what it
- * needs. */
+/* The attempt is over. Go on with the next address, unless the stream has got its socket
+ * or has ended. */
 static void on_tcp_closed(uv_handle_t *handle)
 {
     struct dial *d = handle->data;
@@ -107,7 +111,7 @@ static void deliver(struct dial *d)
     int fd = -1;
     int status = uv_fileno((uv_handle_t *)&d->tcp, &fd);
     if (status == 0) {
-        /* libuv always closes its descriptor, so the stream gets a second one. */
+        /* libuv always closes its descriptor, so the stream gets a duplicate. */
         fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
         status = fd < 0 ? -errno : 0;
     }
@@ -126,7 +130,8 @@ static void deliver(struct dial *d)
 
 /* ---- the handshake ---- */
 
-/* The buffer of a new socket has room for all messages of a handshake. */
+/* Send handshake bytes. The send buffer of a new socket is large enough for a whole
+ * handshake, so a partial write is treated as an error. */
 static int send_wire(struct dial *d, const struct mu_buf *wire)
 {
     uv_buf_t buf = {.base = wire->data, .len = wire->len};
@@ -186,8 +191,9 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 
 static void shake_hands(struct dial *d)
 {
-    /* The server is there. A busy one may need long for the handshake, and new attempts
-     * would make it busier. */
+    /* The server has accepted the connection, so stop the timer of the attempt. A busy
+     * server may need a long time for the handshake, and new attempts would make it
+     * busier. */
     (void)uv_timer_stop(&d->timer); /* always 0 */
     struct mu_buf wire;
     mu_buf_init(&wire, SIZE_MAX / 4);
@@ -236,7 +242,8 @@ static void on_slow(uv_timer_t *timer)
     struct dial *d = timer->data;
     struct sockaddr_storage peer;
     int len = sizeof(peer);
-    /* After a long turn of the loop, on_connected() may be due. */
+    /* After a slow loop iteration, the socket may be connected although on_connected()
+     * has not run yet. So give up only if the socket has no peer. */
     if (uv_tcp_getpeername(&d->tcp, (struct sockaddr *)&peer, &len) < 0) {
         d->has_slow = true;
         end_attempt(d, -ETIMEDOUT);
@@ -294,13 +301,13 @@ static void on_looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo 
     }
 }
 
-/* The user has closed the stream, or its time is over. */
+/* The user has closed the stream, or the stream's timeout has expired. */
 static void on_stream_gone(void *arg)
 {
     struct dial *d = arg;
     d->is_over = true;
-    /* If the handle is closing, an attempt has just failed. Then on_tcp_closed() is due,
-     * and ends the dial. */
+    /* If the handle is closing, an attempt has just failed. on_tcp_closed() will run soon
+     * and end the dial. */
     if (d->found != NULL && uv_is_closing((uv_handle_t *)&d->tcp) == 0) {
         end_attempt(d, -ECANCELED);
     } else if (d->found == NULL) {

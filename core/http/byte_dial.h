@@ -1,13 +1,13 @@
-/* Makes outgoing connections for byte streams: looks up the name, and tries its addresses
- * one after the other. An address that does not answer delays the next one only a little.
- * Loop thread only. */
+/* Makes outgoing connections for byte streams (byte_stream.h). It looks up the name, and
+ * tries its addresses one after the other. An address that does not answer delays the
+ * next one only a little. Loop thread only. */
 #ifndef MU_HTTP_BYTE_DIAL_H
 #define MU_HTTP_BYTE_DIAL_H
 
 #include "http/byte_stream.h"
 
-/* See stream_connect() of struct mu_host. The connection uses TLS if the set does.
- * Errors: MU_E_INVALID (address is not "host:port"), -ECANCELED (the process is
+/* See stream_connect() of struct mu_host. The connection uses TLS if set->tls is not
+ * NULL. Errors: MU_E_INVALID (address is not "host:port"), -ECANCELED (the process is
  * stopping). */
 MU_NODISCARD int byte_dial(struct byte_streams *set,
                            const char *address,

@@ -21,8 +21,9 @@ struct byte_output {
     uv_write_t req;
     bool is_sending;
     uint64_t given; /* bytes that libuv has got so far */
-    /* The socket has taken `flight`, or status says why not. The owner calls
-     * byte_output_go_on() if the rest is to be sent. */
+    /* Called when the socket has taken all of `flight`, or with a negative status if the
+     * write has failed. The owner calls byte_output_go_on() to send the remaining
+     * bytes. */
     void (*sent_cb)(void *arg, int status);
     void *arg;
 };
@@ -31,9 +32,10 @@ void byte_output_init(struct byte_output *o,
                       void (*sent_cb)(void *arg, int status),
                       void *arg);
 void byte_output_release(struct byte_output *o);
-/* The stream has a connection now. unsent holds bytes of its last owner, as they belong
- * on the wire, and is empty afterwards. They go first. The results of these three
- * functions are 0 or a negative code of the socket. */
+/* Start sending on a new connection. unsent holds bytes that the previous owner of the
+ * socket has not sent, already encrypted if TLS is used. These bytes are sent first, and
+ * unsent is empty afterwards. This function and the next two return 0 or a negative
+ * socket error. */
 int byte_output_open(struct byte_output *o,
                      uv_stream_t *io,
                      struct tls_session *tls,
@@ -42,7 +44,7 @@ int byte_output_write(struct byte_output *o, const char *data, size_t len);
 int byte_output_go_on(struct byte_output *o);
 /* For TLS: tell the other side that no more bytes follow. */
 int byte_output_finish(struct byte_output *o);
-/* Send bytes that the TLS session has made. */
+/* Send bytes that the TLS session has produced itself. They are not encrypted again. */
 int byte_output_add_wire(struct byte_output *o, const struct mu_buf *wire);
 
 size_t byte_output_unsent(const struct byte_output *o);

@@ -1,4 +1,4 @@
-/* Sockets on their way from one owner to the next: see byte_stream.h. */
+/* struct byte_socket carries a socket from one owner to the next. See byte_stream.h. */
 #include <unistd.h>
 
 #include "http/byte_stream.h"
@@ -8,7 +8,7 @@ void byte_socket_init(struct byte_socket *k, int fd)
 {
     k->fd = fd;
     k->tls = NULL;
-    /* The last owner has limited these bytes already. */
+    /* The previous owner has limited these bytes already. */
     mu_buf_init(&k->early, SIZE_MAX / 4);
     mu_buf_init(&k->unsent, SIZE_MAX / 4);
 }
@@ -16,7 +16,7 @@ void byte_socket_init(struct byte_socket *k, int fd)
 void byte_socket_release(struct byte_socket *k)
 {
     if (k->fd >= 0) {
-        (void)close(k->fd); /* the owner has given up what it sent */
+        (void)close(k->fd); /* unsent data no longer matters */
     }
     k->fd = -1;
     tls_session_destroy(k->tls);

@@ -1,10 +1,10 @@
 /* One byte stream: its states, and the order of its events.
  *
- * settle() alone calls opened(), room() and closed(), and it runs only from the loop. All
- * other functions note what is due and let the timer call settle() in the next loop turn.
- * So no event comes inside a call of the user. The memory is freed when libuv has closed
- * both handles, never under a running function.
- */
+ * Only settle() calls the events opened(), room() and closed(), and settle() runs only
+ * from the loop. All other functions record which event is due, and let the timer call
+ * settle() in the next loop iteration. So no event is delivered while the user is calling
+ * one of these functions. The memory is freed after libuv has closed the socket and the
+ * timer, never while a function of the stream is running. */
 #include "http/byte_stream.h"
 
 #include <errno.h>
@@ -29,7 +29,7 @@ enum {
     READ_MAX = 64 * 1024,
     /* After the last byte, the other side has this long to close its end. */
     LINGER_MS = 5000,
-    /* How often to look for the client's end while its bytes are not read. */
+    /* How often to check whether the client has disconnected, while we do not read. */
     CLIENT_LOOK_MS = 5000,
 };
 
@@ -58,7 +58,7 @@ struct mu_stream {
     struct byte_streams *set;
     struct mu_list link;
     enum stream_state state;
-    const struct mu_stream_events *events; /* NULL: the user gets no more */
+    const struct mu_stream_events *events; /* NULL: no more events */
     void *arg;
     mu_cb gone_cb, end_cb;
     void *gone_arg, *end_arg;
@@ -74,7 +74,7 @@ struct mu_stream {
     uv_shutdown_t shutdown_req;
     unsigned holds; /* handles and byte_stream_hold(); the memory is freed at 0 */
 
-    /* due in the next turn */
+    /* Work that is due in the next loop iteration: settle(), opened() and room(). */
     bool owes_turn, owes_opened, owes_room;
     /* The connection is over, so closed() is due. is_broken: nothing can be sent. */
     bool is_over, is_broken;
@@ -88,7 +88,7 @@ struct mu_stream {
     uint64_t stall_at;    /* when to check that the other side still takes bytes */
     uint64_t stall_sent;
     bool ends_with_client;
-    uint64_t client_look_at; /* MU_NEVER_MS: the stream reads, and so learns of the end */
+    uint64_t client_look_at; /* next check for a disconnect; MU_NEVER_MS: none */
 };
 
 static void move(struct mu_stream *s, enum stream_state to)
@@ -126,7 +126,7 @@ static void ask_turn(struct mu_stream *s)
 
 static void set_deadline(struct mu_stream *s, uint64_t timeout_ms)
 {
-    /* The cached time may be old, because the user's work took long. */
+    /* The loop's cached time is stale if a callback of the user has run for long. */
     uv_update_time(s->set->loop);
     s->deadline_at = uv_now(s->set->loop) + timeout_ms;
     arm(s);
@@ -176,7 +176,8 @@ static void end(struct mu_stream *s)
     }
 }
 
-/* The connection is over. closed() follows in the next turn. The first reason counts. */
+/* The connection is over. closed() follows in the next loop iteration. If this function
+ * is called twice, closed() reports the first reason. */
 static void set_over(struct mu_stream *s, int status, const char *why)
 {
     if (!s->is_over) {
@@ -219,7 +220,7 @@ static void check_flushed(struct mu_stream *s)
 static void update_reading(struct mu_stream *s);
 static void note_progress(struct mu_stream *s);
 
-/* End the user's part, and send the bytes that are left. */
+/* Stop delivering events to the user, and send the remaining bytes. */
 static void begin_close(struct mu_stream *s)
 {
     s->events = NULL;
@@ -245,8 +246,8 @@ size_t byte_stream_unsent(const struct mu_stream *s)
     return byte_output_unsent(&s->output);
 }
 
-/* The socket refuses to send. The last input may still wait in the kernel, so go on
- * reading until that reports the end too. */
+/* A write has failed. Unread input may still wait in the kernel, so keep reading until a
+ * read also reports the end of the connection. */
 static void on_send_failed(struct mu_stream *s, int status)
 {
     s->is_broken = true;
@@ -425,8 +426,8 @@ void byte_stream_pause(struct mu_stream *s, bool is_paused)
         ask_turn(s);
     }
     update_reading(s);
-    /* on_send_failed() waits for the reader to find the end. A paused stream has no
-     * reader. */
+    /* After a failed write, on_send_failed() leaves it to a read to detect the end of the
+     * connection. A paused stream does not read, so report the end here. */
     if (s->is_broken && !s->is_reading) {
         set_over(s, -EPIPE, mu_strerror(-EPIPE));
     }
@@ -462,7 +463,7 @@ static void tell_closed(struct mu_stream *s)
     free(why);
 }
 
-/* Tell the user all that is due, in a fixed order. Each event may close the stream. */
+/* Deliver the due events in a fixed order. Each callback may close the stream. */
 static void settle(struct mu_stream *s)
 {
     s->owes_turn = false;
@@ -488,9 +489,10 @@ static void settle(struct mu_stream *s)
     arm(s);
 }
 
-/* The other side of an open stream may take its time: somebody may have paused a
- * terminal. The stream's user can end it if that takes too long. After the user has ended
- * it, only this function limits the time, so it demands progress. */
+/* Return whether to keep waiting for the peer to read our unsent bytes. The peer of an
+ * open stream only has to be alive, because a person may have paused a terminal, and the
+ * stream's user can close the stream at any time. After the user has closed the stream,
+ * only this function limits the wait, so the peer must make progress. */
 static bool may_go_on(const struct mu_stream *s)
 {
     int fd = -1;
@@ -514,7 +516,8 @@ static void check_stall(struct mu_stream *s)
     if (s->state == STREAM_OPEN) {
         set_broken(s, -ETIMEDOUT, "the other side does not answer any more");
     } else {
-        /* Unsent bytes would hide the end from the other side until it reads them. */
+        /* After a normal close, the peer would notice the end only after reading all
+         * bytes that wait in the kernel. So drop these bytes. */
         if (uv_fileno(&s->io.handle, &fd) == 0) {
             tcp_peer_drop_unsent(fd);
         }
@@ -577,7 +580,7 @@ static int open_io(struct mu_stream *s, int fd)
     }
     status = uv_tcp_open(&s->io.tcp, fd);
     if (status == 0) {
-        (void)uv_tcp_nodelay(&s->io.tcp, 1); /* if this fails, it is only slower */
+        (void)uv_tcp_nodelay(&s->io.tcp, 1); /* a failure only adds latency */
         tcp_peer_watch(fd);
     }
     return status;
@@ -587,7 +590,7 @@ int byte_stream_release(struct mu_stream *s, struct byte_socket *k)
 {
     MU_PRE(s->events != NULL);
     if (s->state == STREAM_WAITING) {
-        /* For example, the client had gone when a handler took over its connection. */
+        /* For example, the client disconnected before a handler took over. */
         int why = s->is_over ? s->status : -ENOTCONN;
         byte_stream_close(s);
         return why;
@@ -595,7 +598,7 @@ int byte_stream_release(struct mu_stream *s, struct byte_socket *k)
     int fd = -1;
     int status = s->is_broken ? -EPIPE : uv_fileno(&s->io.handle, &fd);
     if (status == 0) {
-        /* libuv always closes its descriptor, so the next owner gets a second one. */
+        /* libuv always closes its descriptor, so the next owner gets a duplicate. */
         fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
         status = fd < 0 ? -errno : 0;
     }
@@ -753,8 +756,8 @@ void byte_streams_init(struct byte_streams *set,
         .arg = arg,
     };
     mu_list_init(&set->list);
-    /* Encrypted bytes become fewer when they are decrypted. But a part of a record may
-     * have arrived before. */
+    /* Decrypted data is shorter than the encrypted data. But a read can complete a TLS
+     * record from an earlier read, so READ_MAX is not enough. */
     mu_buf_init(&set->plain, (size_t)READ_MAX * 4);
 }
 

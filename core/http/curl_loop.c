@@ -37,7 +37,7 @@ static void on_handle_closed(struct curl_loop *l)
     mu_cb cb = l->close_cb;
     void *arg = l->close_arg;
     free(l);
-    /* libcurl counts these calls, so other users of it are not affected. */
+    /* libcurl counts these calls, so other users of libcurl are not affected. */
     curl_global_cleanup();
     cb(arg);
 }
@@ -75,7 +75,7 @@ static struct watch *watch_create(struct curl_loop *l, curl_socket_t fd)
     w->owner = l;
     w->fd = fd;
     int status = uv_poll_init_socket(l->loop, &w->poll, fd);
-    MU_ASSERT(status == 0); /* a socket that nobody else watches can be polled */
+    MU_ASSERT(status == 0); /* no other handle watches this socket */
     w->poll.data = w;
     l->open_handles++;
     return w;
@@ -104,7 +104,7 @@ on_socket(CURL *easy, curl_socket_t fd, int what, void *loop_arg, void *watch_ar
     events |= (what & CURL_POLL_OUT) != 0 ? UV_WRITABLE : 0;
     /* If the handle is active already, libuv only changes the events. */
     int status = uv_poll_start(&w->poll, events, on_poll);
-    MU_ASSERT(status == 0); /* -1 here would break the multi handle for good */
+    MU_ASSERT(status == 0); /* returning -1 would break the multi handle */
     return 0;
 }
 
@@ -128,7 +128,7 @@ static int on_timer_wish(CURLM *multi, long timeout_ms, void *arg)
         (void)uv_timer_stop(&l->timer); /* always 0 */
     } else {
         /* A time-out of 0 means "at once". But libcurl must not be called inside this
-         * callback, so the timer does it in the next loop turn. */
+         * callback, so the timer calls libcurl in the next loop iteration. */
         (void)uv_timer_start(&l->timer, on_timeout, (uint64_t)timeout_ms, 0);
     }
     return 0;
@@ -189,10 +189,10 @@ void curl_loop_close(struct curl_loop *l, mu_cb cb, void *arg)
     l->closing = true;
     l->close_cb = cb;
     l->close_arg = arg;
-    /* This closes the idle connections. libuv does not watch them. */
+    /* This closes the idle connections. libuv does not watch idle connections. */
     CURLMcode status = curl_multi_cleanup(l->multi);
     MU_ASSERT(status == CURLM_OK);
-    /* The callback of the timer also comes if no socket was watched. */
+    /* The timer is counted in open_handles, so cb runs even if no socket is watched. */
     uv_close((uv_handle_t *)&l->timer, on_timer_closed);
 }
 

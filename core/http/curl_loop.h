@@ -13,7 +13,7 @@
 
 struct curl_loop;
 
-/* The loop calls turn(arg) when transfers may have ended. The owner then asks
+/* The loop calls turn(arg) when transfers may have ended. The owner then calls
  * curl_multi_info_read(). max_idle is the number of idle connections that libcurl keeps
  * for later requests. Errors: -ENOMEM, and those of curl_library_start(). */
 MU_NODISCARD int curl_loop_create(struct uv_loop_s *loop,
@@ -23,7 +23,7 @@ MU_NODISCARD int curl_loop_create(struct uv_loop_s *loop,
                                   struct curl_loop **out,
                                   struct mu_error *err);
 CURLM *curl_loop_multi(const struct curl_loop *l);
-/* A text for people that says why a transfer failed. details is the content of
+/* Return an error message for a failed transfer. details is the content of
  * CURLOPT_ERRORBUFFER and may be empty. */
 const char *curl_loop_explain(CURLcode result, const char *details);
 /* Close the idle connections, free l, then call cb from the loop. The owner must have

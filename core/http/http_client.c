@@ -1,9 +1,10 @@
-/* The loop's side of the client.
+/* See http_client.h. This file starts and ends the calls, and client/http_call.c handles
+ * a single call.
  *
- * libcurl forbids calls of its multi interface from its own callbacks, but users call the
- * client from there. So starting, cancelling and closing only set a mark and start the
- * idle handle. pump() does the work later. It only runs from callbacks of libuv.
- */
+ * libcurl forbids calls of its multi interface from its own callbacks, but users call
+ * this client from inside these callbacks. So the functions that start, cancel and close
+ * only set a flag and start the idle handle. pump() does the work later, and runs only
+ * from callbacks of libuv. */
 #include "http/http_client.h"
 
 #include <errno.h>
@@ -21,11 +22,11 @@
 struct http_client {
     struct curl_loop *curl; /* NULL: already closing */
     char *user_agent;
-    const struct tls_context *tls; /* for requests to members; NULL: they are plain */
+    const struct tls_context *tls; /* for requests to members; NULL: no TLS */
     size_t max_header_bytes;
     struct mu_list calls; /* queued and running, oldest first */
     size_t queued_count, cancelled_count;
-    uv_idle_t idle;      /* active while there is something to pump */
+    uv_idle_t idle;      /* active while pump() has work */
     unsigned parts_open; /* idle and curl, until both are closed */
     bool closing;
     mu_cb close_cb;
@@ -39,7 +40,7 @@ static struct mu_http_call *call_of(struct mu_list *node)
     return mu_list_entry(node, struct mu_http_call, link);
 }
 
-/* Take the call out of libcurl and tell its owner. */
+/* Take the call out of libcurl and call its on_done. */
 static void end_call(struct http_client *c, struct mu_http_call *call, CURLcode result)
 {
     /* http_call_end() frees the easy handle, which must have left the multi handle
@@ -180,7 +181,7 @@ static void wake(struct http_client *c)
     }
 }
 
-/* ---- the user asks ---- */
+/* ---- the public functions ---- */
 
 int http_client_create(uv_loop_t *loop,
                        const struct http_client_config *cfg,

@@ -1,11 +1,10 @@
 /* The HTTP client. It runs libcurl's multi interface in the process's libuv loop.
  *
  * <muster/http.h> describes requests and answers. Connections, also those to unix
- * sockets, are kept open and used again. The client follows redirects and uses the
- * proxies of the environment only for requests that ask for it. It never waits for "100
- * Continue". Loop thread only. All callbacks come from the loop, never inside a call to
- * one of these functions.
- */
+ * sockets, are kept open and used again. The client follows redirects only if the request
+ * has MU_HTTP_FOLLOW, and uses the proxies from the environment only if the request has
+ * MU_HTTP_PROXY. The client never waits for "100 Continue". Loop thread only. All
+ * callbacks come from the loop, never inside a call to one of these functions. */
 #ifndef MU_HTTP_HTTP_CLIENT_H
 #define MU_HTTP_HTTP_CLIENT_H
 
@@ -16,17 +15,17 @@ struct http_client;
 struct tls_context;
 struct uv_loop_s;
 
-/* A further bit for mu_http_ask.bits that only the core uses. If the other side closes
- * the connection before the answer is complete, the status is then -EPIPE. -ECONNRESET
- * then always means a reset, which a firewall may have sent as well. */
+/* A further bit for mu_http_ask.bits that only the core uses. With this bit, the status
+ * is -EPIPE if the other side closes the connection before the answer is complete.
+ * -ECONNRESET then always means a TCP reset, which may also come from a firewall. */
 #define HTTP_ASK_TELLS_CLOSED (UINT64_C(1) << 63)
 
 struct http_client_config {
     const char *user_agent;  /* copied; NULL: "muster" */
     size_t max_idle;         /* idle connections to keep; 0: 64 */
     size_t max_header_bytes; /* of an answer; 0: 256 KiB */
-    /* For requests with MU_HTTP_TO_MEMBER. It stays valid as long as the client. NULL:
-     * they are plain. */
+    /* For requests with MU_HTTP_TO_MEMBER. The context must stay valid as long as the
+     * client exists. NULL: these requests use no TLS. */
     const struct tls_context *tls;
 };
 
@@ -45,8 +44,8 @@ MU_NODISCARD int http_client_request(struct http_client *c,
 /* Cancel a call. on_done follows with -ECANCELED, and no other callback does. call may be
  * NULL, and cancelling twice is allowed. */
 void http_client_cancel(struct mu_http_call *call);
-/* Cancel all calls, whose on_done still runs. Then close all connections, free c and call
- * cb. */
+/* Cancel all calls. The on_done of each call still runs. Then close all connections, free
+ * c and call cb. */
 void http_client_close(struct http_client *c, mu_cb cb, void *arg);
 
 #endif

@@ -6,9 +6,8 @@
  * that we notice at once when a client disconnects.
  *
  * http_conn_close() may be called at any time, because it only starts to close the
- * connection. The exchange is told in the close callback. libuv calls that from the loop,
- * when no other function of ours is running.
- */
+ * connection. The request's handler is notified in the close callback. libuv runs that
+ * callback from the loop, when no other function of ours is running. */
 #include "http/http_conn.h"
 
 #include <errno.h>
@@ -42,8 +41,8 @@ static uint64_t now_ms(const struct http_conn *c)
 
 static void on_timer(uv_timer_t *t);
 
-/* Make sure that the timer fires at that time or earlier. An earlier timer is left alone,
- * which saves restarting it for every request. on_timer() sets it again. */
+/* Make the timer fire no later than `at`. A timer that is set to an earlier time stays,
+ * which saves a restart for every request. on_timer() then sets the timer again. */
 static void arm(struct http_conn *c, uint64_t at)
 {
     if (at == MU_NEVER_MS || (c->timer_due <= at && c->timer_due != MU_NEVER_MS)) {
@@ -105,8 +104,8 @@ void http_conn_set_keeper(struct http_conn *c, uint64_t keeper)
 
 static void on_deadline(struct http_conn *c)
 {
-    /* A client that is in the middle of a request gets an answer. An idle one does not
-     * expect any. */
+    /* A client that is in the middle of a request gets an answer. An idle client expects
+     * no answer. */
     if (c->state == CONN_HEAD || c->state == CONN_BODY) {
         c->server->stats.timeouts++;
         c->events->refuse(c, 408,
@@ -197,9 +196,9 @@ static void on_handle_closed(uv_handle_t *h)
     }
 }
 
-/* Returns whether the client would take an incomplete answer for a complete one. This
- * happens if closing the connection marks the end of the answer. Then only a TCP reset
- * tells the client that something is missing. */
+/* Returns whether the client would mistake an incomplete answer for a complete answer.
+ * This happens if closing the connection marks the end of the answer. Then only a TCP
+ * reset tells the client that something is missing. */
 static bool is_cut_by_close(const struct http_conn *c)
 {
     return c->until_close && c->has_io && c->io.handle.type == UV_TCP &&
@@ -207,7 +206,8 @@ static bool is_cut_by_close(const struct http_conn *c)
 }
 
 /* Tell a TLS client that we close the connection on purpose (close_notify). Do not send
- * it while older bytes wait for the socket, because the client will miss them. */
+ * it while older bytes wait for the socket, because the close will discard those
+ * bytes. */
 static void say_goodbye(struct http_conn *c)
 {
     if (c->tls == NULL || !c->has_io || c->is_broken ||
@@ -307,8 +307,8 @@ static void on_written(struct http_conn *c, int status)
         c->stall_at = MU_NEVER_MS;
     }
     check_flushed(c);
-    /* The connection takes no requests while too many bytes are unsent. This may have
-     * changed now. */
+    /* The connection processes no requests while too many bytes are unsent. After this
+     * write, it may be able to continue. */
     resume(c);
     c->events->sent(c);
 }
@@ -318,7 +318,7 @@ static int queue_rest(
 {
     int status = http_writes_add(c, bufs, count, skip, rest, on_written);
     if (status == 0 && c->stall_at == MU_NEVER_MS) {
-        /* The cached time is old after a large answer was made. */
+        /* The loop's cached time is stale if building a large answer took long. */
         uv_update_time(c->server->loop);
         c->stall_sent = c->queued_total - uv_stream_get_write_queue_size(&c->io.stream);
         c->stall_at = now_ms(c) + c->server->cfg.send_timeout_ms;
@@ -392,8 +392,8 @@ int http_conn_write(struct http_conn *c, const uv_buf_t *bufs, size_t count)
     }
     mu_buf_clear(&c->out);
     /* The client of a kept connection (http_crowd_keep()) does not wait for answers, and
-     * may have exited after its last request. That request still counts. The connection
-     * closes when all input is read. */
+     * may have exited after its last request. That request must still be served, so
+     * ignore the failed write. The connection closes when all input is read. */
     if (c->keeper != 0 && (status == -EPIPE || status == -ECONNRESET)) {
         return 0;
     }
@@ -416,7 +416,7 @@ int http_conn_release(struct http_conn *c, struct byte_socket *k)
         return -ECONNRESET;
     }
     int status = uv_fileno(&c->io.handle, &fd);
-    /* libuv always closes its descriptor, so the next owner gets a second one. */
+    /* libuv always closes its descriptor, so the next owner gets a duplicate. */
     fd = status == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
     if (fd < 0) {
         status = status < 0 ? status : -errno;
@@ -424,8 +424,8 @@ int http_conn_release(struct http_conn *c, struct byte_socket *k)
         return status;
     }
     byte_socket_init(k, fd);
-    /* A handler that runs inside process() finds the input behind its request in `rest`.
-     * It is not in `pending` yet. */
+    /* If the handler runs inside process(), the input that follows its request is in
+     * `rest`, and not yet in `pending`. */
     uv_buf_t input =
         c->processing ? c->rest : uv_buf_init(c->pending.data, (unsigned)c->pending.len);
     (void)mu_buf_append(&k->early, input.base, input.len);
@@ -468,7 +468,7 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
         http_conn_feed(c, s->opened.data, s->opened.len);
     }
     if (c->state == CONN_CLOSED) {
-        return; /* or a handler has taken it over */
+        return; /* closed, or taken over by a handler */
     }
     if (news == HTTP_TLS_FAILED) {
         /* Closing at once could destroy the alert that tells the client why. */
@@ -479,7 +479,7 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
         (void)uv_read_stop(&c->io.stream); /* always 0 */
         http_conn_feed_eof(c);
     } else {
-        /* The session may have kept the last answer until now. */
+        /* The TLS session may have held back the last answer until now. */
         check_flushed(c);
     }
 }
@@ -496,7 +496,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         http_conn_feed_eof(c);
     } else if (n < 0) {
         c->is_broken = true;
-        /* The waiting requests of a kept connection still count. */
+        /* A kept connection (http_crowd_keep()) still serves its pending requests. */
         if (c->keeper != 0) {
             http_conn_feed_eof(c);
         } else {
@@ -557,7 +557,7 @@ static void note_progress(struct http_conn *c)
     }
 }
 
-/* Process input as far as the connection may. Returns the number of bytes used. */
+/* Parse and dispatch requests while may_process() allows. Returns the bytes used. */
 static size_t process(struct http_conn *c, const char *data, size_t len)
 {
     size_t used = 0;
@@ -602,9 +602,10 @@ void http_conn_feed(struct http_conn *c, const char *data, size_t len)
 }
 
 /* The client may have shut only its sending side, and still wait for the answer. So a
- * finite stream continues. If the client has really gone, the next write fails. An answer
- * that has not begun continues unless the handler wants to know about disconnects. An
- * endless stream ends, because it is of use only while the client is there. */
+ * finite stream continues. If the client has really gone, the next write fails. If the
+ * answer has not begun, the exchange continues unless the handler has set on_close to
+ * learn about disconnects. An endless stream ends, because it is of use only while the
+ * client is there. */
 bool http_conn_outlives_eof(const struct http_conn *c)
 {
     const struct mu_http_exchange *x = &c->x;
@@ -657,7 +658,7 @@ void http_conn_finish(struct http_conn *c)
     move(c, CONN_FLUSH);
     (void)http_conn_flush(c); /* a failure closes the connection */
     if (c->tls != NULL && c->state != CONN_CLOSED) {
-        /* Queue the goodbye behind the answer, so that the answer counts as complete. */
+        /* close_notify behind the answer shows the client that the answer is complete. */
         mu_buf_clear(&c->server->sealed);
         tls_session_finish(c->tls, &c->server->sealed);
         if (http_conn_write_wire(c, c->server->sealed.data, c->server->sealed.len) < 0) {
@@ -672,11 +673,11 @@ void http_conn_exchange_done(struct http_conn *c)
 {
     c->served++;
     if (c->state == CONN_FLUSH || c->state == CONN_LINGER) {
-        return; /* it was refused after its handler had begun to answer */
+        return; /* the request was refused after its answer had begun */
     }
     if (c->state == CONN_CLOSED) {
         if (c->open_handles == 0) {
-            conn_destroy(c); /* it was in the list of orphans */
+            conn_destroy(c); /* the connection was an orphan */
         }
         return;
     }
@@ -711,7 +712,7 @@ static void run_deferred(struct http_conn *c, unsigned what)
     }
     if ((what & DEFER_FLUSH) != 0) {
         (void)http_conn_flush(c); /* a failure closes the connection */
-        /* The streams of thousands of agents are idle for most of the time. Each would
+        /* The streams of thousands of agents are mostly idle, so do not let each stream
          * keep the memory of its largest burst. */
         if (c->out.len == 0 && c->out.cap > IDLE_OUT_MAX) {
             size_t max_bytes = c->out.max;
@@ -730,7 +731,7 @@ static void run_deferred(struct http_conn *c, unsigned what)
 static void on_idle(uv_idle_t *idle)
 {
     struct http_server *s = idle->data;
-    /* Work that is added during this loop waits for the next turn. */
+    /* Work that is added meanwhile waits for the next iteration of the event loop. */
     struct mu_list todo;
     mu_list_init(&todo);
     mu_list_splice(&todo, &s->deferred);
@@ -760,7 +761,7 @@ void http_conn_defer(struct http_conn *c, unsigned what)
     }
 }
 
-/* ---- birth ---- */
+/* ---- creation ---- */
 
 struct http_conn *http_conn_create(struct http_server *s,
                                    struct http_listener *l,
@@ -774,7 +775,7 @@ struct http_conn *http_conn_create(struct http_server *s,
     mu_list_init(&c->writes);
     mu_list_append(&s->conns, &c->link);
     mu_buf_init(&c->pending, HTTP_PENDING_MAX + HTTP_READ_MAX);
-    /* The head of a stream also goes through this buffer, so it needs room for both. */
+    /* This buffer holds the head of a stream as well as the collected pieces. */
     mu_buf_init(&c->out, HTTP_COALESCE_MAX + 1024 * 1024);
     c->stall_at = MU_NEVER_MS;
     c->timer_due = MU_NEVER_MS;

@@ -3,11 +3,11 @@
  * A connection embeds its parser and its single exchange (a request and its answer).
  * Every function may close the connection at any time. That is safe, because
  * http_conn_close() only asks libuv to close the handles. The memory is freed in the last
- * close callback or later, never under a running callback.
+ * close callback or later, never while another callback is running.
  *
- * If a handler has not answered by then, and has not set on_close, it may still answer.
- * So the connection waits for the answer in the server's list of orphans.
- */
+ * When the connection closes, a handler may still owe its answer. Unless the handler has
+ * set on_close, it can still answer later. So the closed connection stays allocated, as
+ * an "orphan" in a list of the server, until the handler answers. */
 #ifndef MU_HTTP_HTTP_CONN_H
 #define MU_HTTP_HTTP_CONN_H
 
@@ -96,14 +96,14 @@ enum http_first_byte {
 
 struct http_conn;
 
-/* A connection tells http_exchange.c what has happened. */
+/* The callbacks with which a connection notifies http_exchange.c. */
 struct http_conn_events {
     void (*request)(struct http_conn *c); /* a request is complete: find its handler */
     /* Refuse a request that cannot go to a handler, then finish the connection. */
     void (*refuse)(struct http_conn *c, int status, const char *text);
     void (*sent)(struct http_conn *c); /* the socket has taken bytes */
-    /* The connection is gone and the request is not answered. Returns true if that has
-     * ended the exchange. */
+    /* The connection is gone and the request is not answered. Returns true if the
+     * exchange has ended, and false if the handler may still answer. */
     bool (*gone)(struct http_conn *c);
 };
 
@@ -130,27 +130,27 @@ struct http_conn {
     void *sink_arg;
     struct tls_session *tls; /* NULL: a plain connection */
     enum http_first_byte first_byte;
-    /* One timer for all deadlines. It may fire too early, and then only checks them
-     * again. */
+    /* One timer for all deadlines. The timer may fire before any deadline is due, and is
+     * then only restarted. */
     uv_timer_t timer;
     uv_shutdown_t shutdown_req;
     unsigned open_handles;
     char peer[64];
-    struct http_share *address; /* what this address holds */
-    struct http_share *client;  /* what the sender of the current request holds */
+    struct http_share *address; /* the usage of this address: http_share.h */
+    struct http_share *client;  /* the usage of the current request's sender */
 
     /* flow */
     bool reading, eof;
     bool is_broken;  /* the socket has reported an error, so nothing can be sent */
     bool processing; /* http_conn_feed is on the stack */
-    /* While a request is dispatched: the input behind it. */
+    /* While a request is being dispatched, this is the input that follows the request. */
     uv_buf_t rest;
     bool keep_alive; /* of the current request */
     /* The client may still be sending when the last answer is written, so close with
      * CONN_LINGER. */
     bool linger;
-    bool counted;         /* it counts towards max_connections */
-    bool is_adopted;      /* it counts in stats.adopted_open */
+    bool counted;         /* counted towards max_connections */
+    bool is_adopted;      /* counted in stats.adopted_open */
     bool in_reserve;      /* only some requests are served: http_crowd.h */
     bool is_event_stream; /* counted in the listener */
     /* Closing the connection marks the end of a finite answer (HTTP/1.0). */
@@ -163,7 +163,7 @@ struct http_conn {
     struct mu_buf pending; /* input that waits until the current request is done */
     struct mu_buf out;     /* gathered stream pieces */
     uint64_t queued_total; /* bytes ever given to uv_write */
-    uint64_t stall_sent;   /* how many of them were sent when stall_at was set */
+    uint64_t stall_sent;   /* bytes sent when stall_at was set */
     uint64_t deadline_at;  /* of the state; MU_NEVER_MS: none */
     /* When to check that the client still takes bytes. MU_NEVER_MS: nothing is unsent. */
     uint64_t stall_at;
@@ -186,7 +186,7 @@ struct http_conn {
     struct mu_http_header *headers;
     size_t header_count, header_cap;
     struct mu_buf body, inflated;
-    size_t body_held; /* their share of server->bodies_held */
+    size_t body_held; /* the part of server->bodies_held for these two */
     struct mu_buf params_text;
     struct mu_buf principal; /* request.principal; empty: none */
     const char *params[HTTP_ROUTE_HOLES_MAX];
@@ -215,7 +215,7 @@ struct http_server {
     struct byte_streams streams; /* connections that handlers have taken over */
     size_t unsent_held;          /* bytes of answers that clients have yet to read */
     size_t bodies_held;          /* size of all large bodies, see cfg.max_bodies */
-    struct mu_strings origins;   /* whose pages may send changes */
+    struct mu_strings origins;   /* web origins that may send changes */
     char *hostname;              /* NULL: unknown */
     struct http_gate gate;
     uint64_t crowd_told_until;
@@ -246,7 +246,7 @@ struct http_server {
 struct http_conn *http_conn_create(struct http_server *s,
                                    struct http_listener *l,
                                    const struct http_conn_events *events);
-/* Read from the socket, or do not, as the state and the waiting input require. */
+/* Start or stop reading from the socket, as the state and the waiting input require. */
 void http_conn_update_reading(struct http_conn *c);
 void http_conn_feed(struct http_conn *c, const char *data, size_t len);
 void http_conn_feed_eof(struct http_conn *c);
@@ -256,11 +256,13 @@ void http_conn_close(struct http_conn *c);
 int http_conn_write(struct http_conn *c, const uv_buf_t *bufs, size_t count);
 int http_conn_flush(struct http_conn *c);
 size_t http_conn_unsent(const struct http_conn *c);
-/* Take the socket away from the connection, with the input and output that wait, and
- * close the connection. Returns 0, or a negative code if there is no socket. */
+/* Take the socket away from the connection, together with the unprocessed input and the
+ * unsent output, and close the connection. Returns 0, or a negative code if there is no
+ * socket. */
 int http_conn_release(struct http_conn *c, struct byte_socket *k);
-/* Send bytes that the last owner of the socket had for it. They are encrypted already, if
- * the connection uses TLS. Returns 0 or a negative code. */
+/* Send bytes without encrypting them. On a TLS connection, they must be encrypted
+ * already, like the unsent bytes of the socket's previous owner. Returns 0 or a negative
+ * code. */
 int http_conn_write_wire(struct http_conn *c, const char *data, size_t len);
 /* The answer is complete. Go on with the next request, or end the connection. */
 void http_conn_exchange_done(struct http_conn *c);
@@ -268,11 +270,13 @@ void http_conn_exchange_done(struct http_conn *c);
 void http_conn_finish(struct http_conn *c);
 /* Free a connection whose handler never answered. Only for http_server_destroy(). */
 void http_conn_destroy_orphan(struct http_conn *c);
-/* Do this work at the end of the loop turn: a set of enum http_deferred. */
+/* Schedule work for the idle callback of the loop. `what` is a combination of the bits of
+ * enum http_deferred. */
 void http_conn_defer(struct http_conn *c, unsigned what);
 /* The client has shut its sending side. Returns whether the exchange may continue. */
 bool http_conn_outlives_eof(const struct http_conn *c);
-/* A connection with a keeper has no time-out while it is idle. 0: none. */
+/* Set the keeper, which is the id of a client for which this connection stays open (see
+ * http_crowd_keep()). A connection with a keeper has no idle time-out. 0: no keeper. */
 void http_conn_set_keeper(struct http_conn *c, uint64_t keeper);
 
 #endif

@@ -54,10 +54,11 @@ void http_crowd_warn(struct http_server *s)
              s->cfg.max_connections, s->cfg.max_files);
 }
 
-/* Close a connection that waits for a request. An incomplete request counts as waiting,
- * because slow clients could otherwise use up the reserve. Prefer a client that has at
- * least as many connections as the client of `newest`. Each examined connection goes to
- * the end of the list, so that the next call continues with the others. */
+/* Close a connection that waits for a request. A connection with an incomplete request
+ * head is also treated as waiting, because slow clients could otherwise use up the
+ * reserve. Prefer a client that has at least as many connections as the client of
+ * `newest`. Each examined connection moves to the end of the list, so that the next call
+ * examines other connections. */
 static bool close_an_idle_one(struct http_conn *newest)
 {
     struct http_server *s = newest->server;
@@ -87,10 +88,11 @@ static bool close_an_idle_one(struct http_conn *newest)
     return spare != NULL;
 }
 
-/* The connection of this keeper, if that is another one than c. */
+/* Return the kept connection of this keeper, or NULL if there is none or if it is c. */
 static struct http_conn *find_kept(const struct http_conn *c, uint64_t keeper)
 {
-    /* Most requests come on the connection of the last one, and need no search. */
+    /* Most requests use the same connection as the keeper's previous request, and need no
+     * search. */
     if (c->keeper == keeper) {
         return NULL;
     }
@@ -135,7 +137,7 @@ void http_crowd_on_accept(struct http_conn *c)
     bool is_short = is_short_of_files(c) || is_short_of_connections(c->server);
     if (is_short) {
         http_crowd_warn(c->server);
-        /* The closed connection makes room for this one, which then needs no place of the
+        /* If an idle connection was closed, c takes its place and does not use the
          * reserve. */
         c->in_reserve = !close_an_idle_one(c);
     }
@@ -153,8 +155,8 @@ const char *http_crowd_refuse(struct http_conn *c, const char *path)
     if (!c->in_reserve || http_share_is_exempt(path)) {
         return NULL;
     }
-    /* A shortage of files is not charged to any client. Only important clients are served
-     * then. */
+    /* A shortage of files is not charged to any client. While files run short, only the
+     * exempt requests above are served. */
     return http_share_refuse(c, is_short ? NULL : c->address, HTTP_GOOD_CONNECTIONS,
                              count_connections(s), 0,
                              is_short ? 0 : max - max / RESERVE / 2);
@@ -168,7 +170,7 @@ void http_crowd_attribute(struct http_conn *c, const char *principal)
         bool is_free = http_share_is_exempt(c->x.request.path);
         c->client = is_free ? NULL : http_share_hold(c->address);
     } else if (old != NULL) {
-        /* No address looks like this. */
+        /* The prefix keeps the name distinct from all addresses. */
         (void)snprintf(name, sizeof(name), "principal:%s", principal);
         c->client = http_share_get(c->server, name);
     }
@@ -177,8 +179,8 @@ void http_crowd_attribute(struct http_conn *c, const char *principal)
 
 /* ---- streams ---- */
 
-/* Count one more connection that may stay open for days. Returns NULL, or why there are
- * too many. */
+/* Count one more connection that may stay open for days. Returns NULL, or the error
+ * message if there are too many such connections. */
 static const char *enter(struct http_conn *c)
 {
     struct http_listener *l = c->listener;
@@ -200,8 +202,8 @@ static const char *enter(struct http_conn *c)
 
 const char *http_crowd_enter(struct http_conn *c)
 {
-    /* The links of agents and of other masters are endless, too. The cluster needs them,
-     * so this limit is not for them. */
+    /* The links of agents and of other masters are endless, too. The cluster needs these
+     * links, so they are exempt from this limit. */
     if (http_share_is_exempt(c->x.request.path)) {
         return NULL;
     }
@@ -241,7 +243,7 @@ const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken)
     *t = (struct http_taken){.listener = c->listener,
                              .address = http_share_hold(c->address),
                              .client = http_share_hold(c->client)};
-    /* It stays a connection of this address. */
+    /* The stream is still charged to the address as a connection. */
     http_share_add(t->address, HTTP_GOOD_CONNECTIONS, 1);
     *out_taken = t;
     return NULL;

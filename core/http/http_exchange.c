@@ -1,13 +1,13 @@
-/* An exchange: a request on its way to the handler, and the answer on its way back.
+/* An exchange is a request and its answer. This file passes requests to their handlers,
+ * and sends the answers.
  *
  * The exchange is a part of its connection, which serves one request at a time. Its
  * states:
  *   none -> open (the handler has the request) -> none (it has replied)
  *           open -> streaming (it has begun a stream) -> none (the stream has ended)
  *           open or streaming -> dying (the client has gone, on_close runs) -> none
- * Calls on a dying exchange are ignored. So the code that on_close runs to clean up may
- * also end the stream.
- */
+ * Calls on a dying exchange are ignored. So the clean-up code in on_close may safely call
+ * a function that ends the stream. */
 #include "http/http_exchange.h"
 
 #include <errno.h>
@@ -79,7 +79,8 @@ static bool has_body(int status)
     return status != 204 && status != 304;
 }
 
-/* Returns whether to compress this answer. Sets h->vary if that depends on the client. */
+/* Returns whether to compress this answer. Sets h->vary if the decision depends on the
+ * client's Accept-Encoding. */
 static bool may_gzip(const struct http_conn *c, struct http_head *h, size_t len)
 {
     if (len < HTTP_GZIP_MIN || len > HTTP_GZIP_MAX || h->header_count == 0) {
@@ -142,7 +143,7 @@ write_answer(struct http_conn *c, struct http_head *h, const void *body, size_t 
     uv_buf_t bufs[2] = {buf_of(s->scratch.data, s->scratch.len), buf_of(body, len)};
     /* The answer to HEAD has the Content-Length of the answer to GET, but no body. */
     bool send_body = with_body && len > 0 && !c->x.head_only;
-    (void)http_conn_write(c, bufs, send_body ? 2 : 1); /* a failure closes it */
+    (void)http_conn_write(c, bufs, send_body ? 2 : 1); /* a failure closes c */
     /* Do not keep the memory that only a large answer needs. */
     if (s->packed.cap > 256 * 1024) {
         size_t max = s->packed.max;
@@ -156,9 +157,9 @@ static void answer_error(struct http_conn *c,
                          const char *text,
                          const struct mu_http_header *more);
 
-/* Returns NULL, or why to refuse an answer, because too many bytes wait for slow clients.
- * Only large answers to GET are refused. After a change, the client must learn whether it
- * has worked. */
+/* Returns the error message if the answer must be refused because too many bytes wait for
+ * slow clients, else NULL. Only large answers to GET are refused, because a client that
+ * has asked for a change must learn whether the change has worked. */
 static const char *refuse_answer(struct http_conn *c, size_t len)
 {
     const struct http_server *s = c->server;
@@ -195,8 +196,8 @@ void http_exchange_reply(struct mu_http_exchange *x,
         return;
     }
     count_answer(c, status);
-    /* The client may have gone while the handler worked. Then only the exchange must
-     * end. */
+    /* The client may have disconnected while the handler worked. In that case, send
+     * nothing and only end the exchange. */
     if (c->state != CONN_CLOSED) {
         struct http_head h = {
             .status = status, .headers = headers, .header_count = header_count};
@@ -235,7 +236,7 @@ error_body(struct http_conn *c, int status, const char *text, struct mu_buf *out
     return type;
 }
 
-/* more is one more header, or NULL. */
+/* `more` is an additional header, or NULL. */
 static void answer_error(struct http_conn *c,
                          int status,
                          const char *text,
@@ -284,8 +285,8 @@ static bool split_target(struct http_conn *c)
 {
     struct mu_http_request *r = &c->x.request;
     char *at = c->head.data + c->url.at;
-    /* RFC 9110, section 7.1: a fragment is for the client only. If one arrives, ignore
-     * it. */
+    /* RFC 9110, section 7.1: a fragment is for the client only. If the target has a
+     * fragment, ignore it. */
     at[strcspn(at, "#")] = '\0';
     /* RFC 9112, section 3.2.2: a server must also accept an absolute URL as the
      * target. */
@@ -313,12 +314,12 @@ static int decode_params(struct http_conn *c, const struct http_route_match *m)
     for (size_t i = 0; i < m->hole_count; i++) {
         need += m->holes[i].len + 1;
     }
-    /* Reserve the room for all parameters at once, so that the buffer does not move while
-     * c->params points into it. */
+    /* Reserve the space for all parameters at once, so that the buffer does not move
+     * while c->params points into it. */
     mu_buf_clear(b);
     char *at = need > 0 ? mu_buf_reserve(b, need) : NULL;
     for (size_t i = 0; i < m->hole_count; i++) {
-        size_t cap = m->holes[i].len + 1; /* decoding never grows a text */
+        size_t cap = m->holes[i].len + 1; /* decoding never makes it longer */
         int n = mu_http_decode(m->holes[i].at, m->holes[i].len, false, at, cap);
         if (n < 0) {
             return n;
@@ -332,8 +333,8 @@ static int decode_params(struct http_conn *c, const struct http_route_match *m)
 }
 
 /* Decompress the body if needed, and give it to the request. Returns 0, or the HTTP
- * status with which to refuse the request. The body is counted again, because it may have
- * become large. */
+ * status with which to refuse the request. After decompression, the body is counted
+ * against max_bodies again, because it may have become large. */
 static int prepare_body(struct http_conn *c, const char **out_why)
 {
     struct mu_buf *body = &c->body;
@@ -398,8 +399,8 @@ static void call_handler(struct http_conn *c, const struct http_route_match *m)
     m->handler(m->arg, &c->x, &c->x.request);
 }
 
-/* Refuse a change or an upgrade if a page of another site has sent it. Returns whether it
- * was refused. */
+/* Refuse a request for a change or a protocol upgrade if a web page of another site has
+ * sent the request. Returns whether the request was refused. */
 static bool refuse_foreign(struct http_conn *c)
 {
     const struct http_server *s = c->server;
@@ -429,7 +430,8 @@ static bool refuse_foreign(struct http_conn *c)
     return true;
 }
 
-/* Ask the gate who has sent the request. Returns whether it was refused. */
+/* Let the gate (http_gate.h) check the sender and its permission. Returns whether the
+ * request was refused. */
 static bool refuse_visitor(struct http_conn *c)
 {
     const struct http_gate *gate = &c->server->gate;
@@ -462,7 +464,8 @@ static void dispatch(struct http_conn *c)
     struct mu_http_request *r = &c->x.request;
     c->server->stats.requests++;
     c->x.action = MU_ACTION_NONE;
-    /* The guard comes first, because it can change what the handler answers. */
+    /* The guard (a callback that runs before each request, see http_server.h) runs first,
+     * because it can change what the handler answers. */
     if (l->guard != NULL) {
         l->guard(l->guard_arg);
     }
@@ -538,7 +541,7 @@ void http_exchange_stream_begin(struct mu_http_exchange *x,
     MU_PRE(has_body(status));
     x->state = EXCHANGE_STREAMING;
     x->bounded = bounded;
-    (void)http_parse_count_body(c); /* the body does not count during an endless stream */
+    (void)http_parse_count_body(c); /* release the body's part of max_bodies */
     const char *full = NULL;
     if (c->state != CONN_CLOSED && !bounded && (full = http_crowd_enter(c)) != NULL) {
         /* For the handler, this looks as if the client had disconnected. */
@@ -569,8 +572,8 @@ void http_exchange_stream_begin(struct mu_http_exchange *x,
     http_head_format(c->server, &h, &c->server->scratch);
     (void)mu_buf_append(&c->out, c->server->scratch.data, c->server->scratch.len);
     bool dead = c->eof ? !http_conn_outlives_eof(c) : c->server->stopping && !bounded;
-    /* Send the head at the end of this loop turn, so that the first piece can go with
-     * it. */
+    /* Send the head at the end of this loop iteration, so that the first piece can share
+     * the write. */
     http_conn_defer(c, dead ? DEFER_CLOSE : DEFER_FLUSH);
 }
 
@@ -609,7 +612,8 @@ static bool has_room(struct http_conn *c, size_t len)
     return unsent == 0 || (unsent <= bound && len <= bound - unsent);
 }
 
-/* The bytes for a client that reads too slowly would take more and more memory. */
+/* Disconnect a client that reads too slowly, because its unsent bytes would take more and
+ * more memory. */
 static int cut_slow_reader(struct http_conn *c)
 {
     c->server->stats.slow_readers++;
@@ -685,7 +689,7 @@ static void maybe_drain(struct http_conn *c)
         return;
     }
     mu_cb cb = x->drain_cb;
-    /* The callback may ask for the next one. */
+    /* Clear drain_cb first, because the callback may set it again. */
     x->drain_cb = NULL;
     cb(x->drain_arg);
 }
@@ -705,7 +709,7 @@ static void end_body(struct http_conn *c)
         return;
     }
     if (packed->len > 0) {
-        (void)send_piece(c, packed->data, packed->len); /* a failure closes it */
+        (void)send_piece(c, packed->data, packed->len); /* a failure closes c */
     }
     if (x->chunked) {
         uv_buf_t last = buf_of("0\r\n\r\n", 5);
@@ -735,11 +739,11 @@ void http_exchange_stream_abort(struct mu_http_exchange *x)
         return;
     }
     MU_PRE(x->state == EXCHANGE_STREAMING);
-    http_conn_close(c); /* the last chunk is missing, or the client gets a reset */
+    http_conn_close(c); /* the client sees no last chunk, or gets a reset */
     http_exchange_finish(&c->x);
 }
 
-/* ---- the client's end ---- */
+/* ---- disconnects ---- */
 
 void http_exchange_on_close(struct mu_http_exchange *x, mu_http_closed_cb cb, void *arg)
 {
@@ -777,7 +781,8 @@ static bool abandon(struct http_conn *c)
 
 void http_exchange_terminate(struct http_conn *c)
 {
-    /* A finite answer may still be completed within the grace time of the stop. */
+    /* A finite answer may still be completed within the grace period of the server's
+     * shutdown. */
     if (c->x.state == EXCHANGE_STREAMING && !c->x.bounded) {
         end_body(c);
         http_conn_close(c);

@@ -25,7 +25,7 @@ void http_exchange_stream_begin(struct mu_http_exchange *x,
                                 size_t header_count,
                                 bool bounded);
 /* If nothing is unsent, a piece of any length is accepted. Small pieces are collected and
- * sent together at the end of the loop turn. */
+ * sent together at the end of the loop iteration. */
 int http_exchange_stream_write(struct mu_http_exchange *x, const void *data, size_t len);
 void http_exchange_stream_drain(struct mu_http_exchange *x,
                                 size_t low_bytes,
@@ -42,14 +42,16 @@ const struct mu_http_request *http_exchange_request(const struct mu_http_exchang
 extern const struct http_conn_events http_exchange_events;
 /* Refuse a request that cannot go to a handler, then close the connection. */
 void http_exchange_reject(struct http_conn *c, int status, const char *text);
-/* Tell the gate that the request has its answer. */
+/* Notify the gate (http_gate.h) that the request was answered with this status. */
 void http_exchange_tell_gate(const struct http_conn *c, int status);
-/* The exchange is over. The connection goes on, unless it is closed. */
+/* End the exchange. Unless the connection is closed, it continues with the next
+ * request. */
 void http_exchange_finish(struct mu_http_exchange *x);
 /* End an endless stream properly, because the server stops. */
 void http_exchange_terminate(struct http_conn *c);
 
-/* Return the key that the path of this request had, or "". See http_router_take_key(). */
+/* Return the key that was removed from the path of this request, or "". See
+ * http_router_take_key(). */
 const char *http_exchange_path_key(struct mu_http_exchange *x);
 
 #endif

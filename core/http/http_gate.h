@@ -1,10 +1,11 @@
-/* The place where the HTTP server asks who sent a request, and whether he may send it.
- * Without a gate, everybody may do everything. core/access has the gate that reads
- * credentials and rules.
+/* A gate is a set of callbacks that the HTTP server uses to find out who sent a request,
+ * and whether the request is allowed. Without a gate, everybody may do everything.
+ * core/access has the gate that reads credentials and rules.
  *
- * The server asks after it has found the route, and before it decompresses the body or
- * calls a handler. Paths without a route count as MU_ACTION_READ or MU_ACTION_CHANGE, so
- * that nobody can explore the routes. */
+ * The server calls the gate after it has found the route, and before it decompresses the
+ * body or calls a handler. Paths without a route are checked as MU_ACTION_READ or
+ * MU_ACTION_CHANGE, so that a client without permission cannot find out which routes
+ * exist. */
 #ifndef MU_HTTP_HTTP_GATE_H
 #define MU_HTTP_HTTP_GATE_H
 
@@ -12,7 +13,7 @@
 
 struct http_server;
 
-/* A request on its way to a handler, or its answer on the way back. */
+/* The request that the server passes to the callbacks of the gate. */
 struct http_visit {
     const struct mu_http_request *request;
     enum mu_action action;
@@ -21,13 +22,13 @@ struct http_visit {
     bool is_adopted;
 };
 
-/* Why a request is refused. text is one phrase for users. It must stay valid until the
- * next call. */
+/* Why a request is refused. text is one phrase for users. text must stay valid until the
+ * next call of check(). */
 struct http_refusal {
     int status; /* 401, 403 or 429 */
     const char *text;
     const char *challenge;   /* the header WWW-Authenticate; NULL: none */
-    const char *retry_after; /* that header, in seconds; NULL: none */
+    const char *retry_after; /* the header Retry-After; NULL: none */
 };
 
 struct http_gate {
@@ -37,7 +38,7 @@ struct http_gate {
                   const struct http_visit *visit,
                   const char **out_principal,
                   struct http_refusal *out_refusal);
-    /* The request has its answer, also if it was refused. May be NULL. */
+    /* Called when the request is answered, even if it was refused. May be NULL. */
     void (*answered)(void *arg, const struct http_visit *visit, int status);
     void *arg;
 };
@@ -45,7 +46,8 @@ struct http_gate {
 /* The gate is copied. NULL: none. */
 void http_server_set_gate(struct http_server *s, const struct http_gate *gate);
 
-/* The action of a route that names none, and of a path without a route. */
+/* Return the action for a route that specifies no action, and for a path without a
+ * route. */
 enum mu_action http_gate_default_action(const char *method);
 
 #endif

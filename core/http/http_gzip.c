@@ -13,8 +13,8 @@
 #include "base/alloc.h"
 #include "base/check.h"
 
-/* 15 is the largest window. With 16 more, zlib uses the format of gzip instead of its
- * own. */
+/* 15 is the largest window. Adding 16 selects the gzip format instead of the zlib
+ * format. */
 enum { GZIP_WINDOW_BITS = 15 + 16, PIECE = 16 * 1024 };
 
 struct http_deflater {
@@ -100,7 +100,7 @@ struct http_deflater *http_deflater_create(void)
     struct http_deflater *d = MU_NEW(struct http_deflater);
     int status = deflateInit2(&d->z, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW_BITS, 8,
                               Z_DEFAULT_STRATEGY);
-    MU_ASSERT(status == Z_OK); /* only memory can fail here */
+    MU_ASSERT(status == Z_OK); /* fails only if memory runs out */
     return d;
 }
 
@@ -162,8 +162,8 @@ static int inflate_all(z_stream *z, struct mu_buf *out)
     for (;;) {
         size_t left = out->max - out->len;
         size_t want = left < PIECE ? left : PIECE;
-        /* If out is full, zlib may write one byte here. That shows that the data is too
-         * long. */
+        /* If out is full, zlib may write one byte here. If zlib does so, the decompressed
+         * data is too long. */
         unsigned char spare;
         char *room = want > 0 ? mu_buf_reserve(out, want) : NULL;
         z->next_out = room != NULL ? (Bytef *)room : &spare;
@@ -181,7 +181,7 @@ static int inflate_all(z_stream *z, struct mu_buf *out)
         if (status == Z_STREAM_END && z->avail_in == 0) {
             return 0;
         }
-        if (status == Z_STREAM_END) { /* several members are one text: RFC 1952, 2.2 */
+        if (status == Z_STREAM_END) { /* another member follows: RFC 1952, 2.2 */
             (void)inflateReset(z);    /* fails only for streams that are not set up */
             continue;
         }

@@ -1,10 +1,9 @@
 /* gzip for HTTP bodies: decides when to use it, compresses, and decompresses up to a
  * limit.
  *
- * All functions work synchronously. A deflater takes about 270 KB. So the server has one
- * deflater for all answers that it sends in one piece, and only each compressed stream
- * has its own. Loop thread only.
- */
+ * All functions work synchronously. A deflater takes about 270 KB. So the server shares
+ * one deflater among all answers that it sends in one piece. Only a compressed stream
+ * gets a deflater of its own. Loop thread only. */
 #ifndef MU_HTTP_HTTP_GZIP_H
 #define MU_HTTP_HTTP_GZIP_H
 
@@ -25,13 +24,13 @@ struct http_deflater;
 /* Returns whether the value of Accept-Encoding allows gzip. NULL: there is no such
  * header. */
 bool http_gzip_accepted(const char *accept_encoding);
-/* Returns whether this Content-Type is a text, which gzip makes much smaller. NULL: there
- * is no such header. */
+/* Returns whether this Content-Type is a text format, which gzip makes much smaller.
+ * NULL: there is no such header. */
 bool http_gzip_is_textual(const char *content_type);
 
 struct http_deflater *http_deflater_create(void);
 void http_deflater_destroy(struct http_deflater *d);
-/* Drop the last stream and begin a new one. */
+/* Discard the state of the previous gzip stream, and begin a new stream. */
 void http_deflater_reset(struct http_deflater *d);
 /* Compress data and append the result to out. zlib may keep some output back until finish
  * is true. Errors: -E2BIG (out is full). */
@@ -42,8 +41,8 @@ int http_deflater_run(struct http_deflater *d,
                       struct mu_buf *out);
 
 /* Decompress data into out. The maximum size of out limits the result. Errors: -E2BIG
- * (the result is larger), MU_E_INVALID (data is damaged, cut, or followed by something
- * else). */
+ * (the result is larger), MU_E_INVALID (data is damaged, truncated, or followed by
+ * something else). */
 MU_NODISCARD int http_gzip_inflate(const void *data, size_t len, struct mu_buf *out);
 
 #endif

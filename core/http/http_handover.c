@@ -21,8 +21,8 @@ static void on_counted_end(void *arg)
     http_crowd_give_back(arg);
 }
 
-/* Get the socket of the exchange. If the client cannot be served, it gets an answer.
- * Returns 0, or a negative code with its reason in out_why. */
+/* Get the socket of the exchange. If the server is stopping or has too many streams,
+ * answer with 503. Returns 0, or a negative code with its reason in out_why. */
 static int take_socket(struct http_conn *c,
                        struct byte_socket *k,
                        struct http_taken **out_taken,
@@ -72,7 +72,7 @@ struct mu_stream *http_exchange_take(struct mu_http_exchange *x,
     int status = take_socket(c, &k, &taken, &why);
     if (status < 0) {
         /* The handler gets a stream in any case, and learns of the failure from closed().
-         * So it needs no other code for this case. */
+         * So the handler needs no separate error path. */
         s = byte_stream_wait(set, MU_NEVER_MS, events, arg, NULL, NULL);
         byte_stream_fail(s, status, why);
     } else {
@@ -133,8 +133,8 @@ int http_server_adopt(struct http_server *s,
     if (status == 0) {
         status = http_conn_write_wire(c, k.unsent.data, k.unsent.len);
     }
-    /* The caller has read its data from the stream, so it comes before the bytes that the
-     * stream still had. */
+    /* The caller has already read `data` from the stream, so `data` precedes the unread
+     * bytes in k.early. */
     if (status == 0 && (mu_buf_append(&c->pending, data, len) < 0 ||
                         mu_buf_append(&c->pending, k.early.data, k.early.len) < 0)) {
         status = -E2BIG;

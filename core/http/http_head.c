@@ -42,7 +42,7 @@ static void two_digits(char *at, int n)
 
 /* Convert days since 1970 to a date of the Gregorian calendar, which repeats every 400
  * years (an era). In this calculation, a year begins in March. So a leap day is the last
- * day of its year, and all months before it keep their places. */
+ * day of its year, and the other days have the same position in every year. */
 static void civil_from_days(int64_t days, int *out_year, int *out_month, int *out_day)
 {
     days += 719468;
@@ -130,8 +130,9 @@ static void put_clean(struct mu_buf *b, const char *text, size_t len)
 }
 
 /* Returns whether the value is the address of a member of this cluster, with http://.
- * Handlers do not know whether the client uses TLS. If it does, the other members speak
- * TLS too. */
+ * Handlers write http://, because they do not know whether the client uses TLS. If the
+ * client uses TLS, the other members speak TLS too, so the caller changes the scheme to
+ * https://. */
 static bool is_plain_address(const char *name, size_t len, const char *value)
 {
     bool is_address = (len == 8 && strncasecmp(name, "location", 8) == 0) ||
@@ -190,7 +191,7 @@ void http_head_format(struct http_server *s,
                       struct mu_buf *out)
 {
     mu_buf_clear(out);
-    /* Most answers have this status, so its line is ready. */
+    /* Most answers have this status, so its status line is a literal. */
     if (h->status == 200) {
         PUT_LITERAL(out, "HTTP/1.1 200 OK\r\n");
     } else {

@@ -25,7 +25,7 @@ struct http_head {
     bool vary;        /* other clients may get it compressed: send Vary */
     bool close;       /* Connection: close */
     bool keep_alive;  /* Connection: keep-alive (HTTP/1.0) */
-    bool is_secure;   /* the client uses TLS, so tell it addresses with https:// */
+    bool is_secure;   /* the client uses TLS: rewrite our URLs to https:// */
 };
 /* Write the head to out, with the blank line at its end. The old content of out is
  * replaced. */

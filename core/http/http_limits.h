@@ -16,12 +16,13 @@ struct http_server_config {
     size_t max_connections;   /* 1024; 503 */
     /* A third of max_connections, for each listener; 503. */
     size_t max_event_streams;
-    size_t max_files;        /* that this process may open; 0: not checked */
+    size_t max_files;        /* the limit of open files; 0: not checked */
     size_t max_header_bytes; /* 64 KiB: names and values, also of trailers; 431 */
     size_t max_headers;      /* 128; 431 */
     size_t max_url;          /* 16 KiB; 414 */
     size_t max_body;         /* MU_HTTP_BODY_MAX, also when decompressed; 413 */
-    /* 64 MiB: a body of an agent, which reports all of its tasks to a new leader; 413. */
+    /* 64 MiB: the body of a request from an agent. It can be large, because an agent
+     * reports all its tasks to a new leader; 413. */
     size_t max_agent_body;
     size_t max_bodies; /* 128 MiB: sum of all bodies over 16 KiB; 503 */
     /* 256 MiB: unsent bytes of all answers. Beyond that, GET requests with large answers
@@ -31,8 +32,8 @@ struct http_server_config {
     /* Wall clock for the Date header; NULL: no Date is sent. */
     int64_t (*wall_ms)(void *arg);
     void *wall_arg;
-    /* message is a fixed text, pairs is "key=value ..." or NULL. The function may be
-     * NULL. */
+    /* The log function, or NULL. message is a constant string, and pairs is "key=value
+     * ..." or NULL. */
     void (*log)(void *arg, int level, const char *message, const char *pairs);
     void *log_arg;
 };

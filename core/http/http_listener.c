@@ -18,8 +18,8 @@
 /* After a failover, all agents connect at the same time. */
 enum { BACKLOG = 1024 };
 
-/* How many connections beyond the limit can get a 503 at the same time. Further ones are
- * closed without an answer. */
+/* How many connections beyond the limit can get a 503 at the same time. Further
+ * connections are closed without an answer. */
 enum { REFUSED_LINGER_MAX = 64 };
 
 /* A listening socket. */
@@ -54,15 +54,15 @@ struct http_listener *http_listener_get(struct http_server *s, const char *name)
 
 /* ---- accept ---- */
 
-/* Store the client's address as a text, for handlers and log lines. */
+/* Store the client's address as a string, for handlers and log lines. */
 static void find_peer(struct http_conn *c)
 {
     struct sockaddr_storage addr;
     int len = sizeof(addr);
     char ip[INET6_ADDRSTRLEN];
     bool is_tcp = c->io.handle.type == UV_TCP;
-    /* A unix socket has no address. A TCP client that has disconnected at once has none
-     * any more. */
+    /* A unix socket has no address. A TCP client that has disconnected at once has no
+     * address either. */
     (void)snprintf(c->peer, sizeof(c->peer), "%s", is_tcp ? "disconnected" : "unix");
     if (!is_tcp || uv_tcp_getpeername(&c->io.tcp, (struct sockaddr *)&addr, &len) < 0) {
         return;
@@ -117,9 +117,9 @@ static void accept_one(const struct http_socket *sock, uv_stream_t *listening)
         return;
     }
     if (listening->type == UV_TCP) {
-        /* Otherwise TCP holds a small packet back until the client has confirmed the last
-         * one. */
-        (void)uv_tcp_nodelay(&c->io.tcp, 1); /* if this fails, it is only slower */
+        /* Otherwise TCP holds a small packet back until the client has acknowledged the
+         * previous packet. */
+        (void)uv_tcp_nodelay(&c->io.tcp, 1); /* a failure only adds latency */
         /* Find out if the client's host has vanished, even if nothing is sent. */
         (void)uv_tcp_keepalive(&c->io.tcp, 1, 60);
     }
@@ -139,7 +139,7 @@ static void accept_one(const struct http_socket *sock, uv_stream_t *listening)
 static void on_connection(uv_stream_t *listening, int status)
 {
     struct http_socket *sock = listening->data;
-    /* This concerns one connection. libuv goes on listening. */
+    /* The error affects only one connection. libuv goes on listening. */
     if (status < 0) {
         http_log(sock->server, MU_WARN, "http accept failed, continuing",
                  "listener=%s error=%s", sock->listener->name, uv_strerror(status));
@@ -257,7 +257,8 @@ int http_server_listen_tls(struct http_server *s,
     sock->io.handle.data = sock;
     status = bind_tcp(sock, ip, port);
     if (status < 0) {
-        /* The loop knows the handle already, so libuv has to close it. */
+        /* The handle is already registered with the loop, so it must be closed through
+         * libuv. */
         close_socket(sock);
         return fail_listen(err, status, where);
     }

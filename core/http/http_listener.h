@@ -1,6 +1,6 @@
 /* A listener has a name, its routes, and any number of listening sockets. This module
- * accepts connections. http_server.h declares http_server_listen() and
- * http_server_listen_unix(), which are also here. */
+ * accepts connections. It also implements the http_server_listen*() functions, which
+ * http_server.h declares. */
 #ifndef MU_HTTP_HTTP_LISTENER_H
 #define MU_HTTP_HTTP_LISTENER_H
 
@@ -9,8 +9,8 @@
 /* Return the listener with this name. Create it if it does not exist. */
 struct http_listener *http_listener_get(struct http_server *s, const char *name);
 void http_listener_close_sockets(struct http_server *s);
-/* Begin to serve a connected client. If there are too many, it gets a 503 or is closed at
- * once. */
+/* Begin to serve a connected client. If there are too many connections, the client gets a
+ * 503 or is closed at once. */
 void http_listener_welcome(struct http_conn *c);
 /* Create a connection without a socket, for tests. Its answers go to sink. */
 struct http_conn *http_listener_open_detached(struct http_server *s,

@@ -6,7 +6,7 @@
 
 struct http_server;
 
-/* message is a fixed text. fmt gives its fields, "key=value ...". */
+/* message is a constant string. fmt formats the fields of the line, "key=value ...". */
 void http_log(const struct http_server *s,
               int level,
               const char *message,

@@ -30,9 +30,10 @@ static bool is_below(const char *name, const char *domain)
     return n > d && name[n - d - 1] == '.' && strcasecmp(name + n - d, domain) == 0;
 }
 
-/* libpsl knows below which domains the public can register names (co.uk, dyndns.org).
- * libcurl needs it too, so it is always there. It is loaded for the first name that needs
- * it, because most processes never see one. */
+/* Return the registered domain of the name, or NULL. libpsl has the list of domains below
+ * which the public can register names (co.uk, dyndns.org). libcurl depends on libpsl, so
+ * the library is always installed. It is loaded on first use, because most processes
+ * never need it. */
 static const char *registered_domain(const char *name)
 {
     static const void *(*builtin)(void);
@@ -62,7 +63,7 @@ static void to_lower(char *text)
 static bool is_registered_with(const char *name, const char *hostname)
 {
     char a[NAME_MAX_LEN + 1], b[NAME_MAX_LEN + 1];
-    /* libpsl compares bytes. */
+    /* libpsl is case-sensitive, so pass copies in lower case. */
     (void)snprintf(a, sizeof(a), "%s", name);
     if (snprintf(b, sizeof(b), "%s", hostname) >= (int)sizeof(b)) {
         return false;

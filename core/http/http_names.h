@@ -1,9 +1,9 @@
-/* Tells whether a host name can belong to somebody outside.
+/* Decides whether an outside attacker could control a host name.
  *
- * The owner of a site can point its name at 127.0.0.1, or at a master, after a browser
- * has loaded a page from it (DNS rebinding). For the browser, this server is then the
- * same site as the page. Only the name in the request shows the trick. So a page may send
- * changes only if its name cannot be a stranger's. */
+ * After a browser has loaded a page from a site, the owner of the site can point the
+ * site's name at 127.0.0.1 or at a master (DNS rebinding). For the browser, this server
+ * is then the same site as the page. Only the host name in the request reveals the
+ * attack. So a page may send changes only if an attacker cannot control its host name. */
 #ifndef MU_HTTP_HTTP_NAMES_H
 #define MU_HTTP_HTTP_NAMES_H
 
@@ -13,7 +13,8 @@
 /* authority is HOST or HOST:PORT, of len bytes. hostname is the name of this process'
  * host, or NULL. These names are ours: IP addresses, names without a dot, names that do
  * not exist in the public DNS (localhost, *.internal ...), the host's own name, and all
- * names that are registered together with it: m1.example.org and muster.example.org. */
+ * names in the same registered domain as the host. For example, muster.example.org is
+ * ours if the host is m1.example.org. */
 bool http_name_is_ours(const char *authority, size_t len, const char *hostname);
 
 #endif

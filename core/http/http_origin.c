@@ -7,10 +7,10 @@
 
 #include "http/http_names.h"
 
-/* A master sets this header when it forwards a request to the leader. It has already
- * checked the origin. A page of another site cannot set the header, because the browser
- * would first ask this server for permission. A page with an unknown name could, so its
- * name is checked first. */
+/* A master sets this header when it forwards a request to the leader. That master has
+ * already checked the origin. A page of another site cannot set the header, because the
+ * browser would first ask this server for permission. A page that uses DNS rebinding
+ * (http_names.h) could set the header, so the name of the page is checked first. */
 #define PASSED_BY "X-Muster-Passed-By"
 
 static const char *header(const struct mu_http_request *req, const char *name)
@@ -18,9 +18,10 @@ static const char *header(const struct mu_http_request *req, const char *name)
     return mu_http_header_get(req->headers, req->header_count, name);
 }
 
-/* An upgraded connection can do anything, for example open a terminal. The browser does
- * not protect it as it protects the answer to a GET: every page may open a WebSocket to
- * any site and read from it. */
+/* Returns whether the request only reads. A request for an upgrade is not a read, because
+ * an upgraded connection can do anything, for example open a terminal. Browsers hide the
+ * answer to a GET from pages of other sites, but every page may open a WebSocket to any
+ * site and read from it. */
 static bool is_read(const struct mu_http_request *req)
 {
     return (strcmp(req->method, "GET") == 0 || strcmp(req->method, "HEAD") == 0 ||
@@ -28,7 +29,7 @@ static bool is_read(const struct mu_http_request *req)
            header(req, "Upgrade") == NULL;
 }
 
-/* HOST or HOST:PORT, in a longer text. */
+/* HOST or HOST:PORT, as a part of a longer string. */
 struct authority {
     const char *at;
     size_t len;
@@ -90,8 +91,9 @@ static bool is_allowed(const struct mu_strings *allowed, const char *site)
     return false;
 }
 
-/* Returns whether a stranger may have pointed the name of this page at this server. That
- * does not work with https, because this server has no certificate for that name. */
+/* Returns whether an attacker may have pointed the host name of this page at this server.
+ * This attack does not work with https, because this server has no certificate for that
+ * name. */
 static bool has_unknown_name(const char *site, const char *hostname)
 {
     static const char http[] = "http://";

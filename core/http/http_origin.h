@@ -15,14 +15,14 @@
 enum http_origin_verdict {
     HTTP_ORIGIN_OK,
     HTTP_ORIGIN_FOREIGN, /* a page of another site */
-    /* The page has the same name as this server, but the name may be a stranger's: see
-     * http_names.h. */
+    /* The page has the same name as this server, but an attacker may control the name:
+     * see http_names.h. */
     HTTP_ORIGIN_UNKNOWN_NAME,
 };
 
-/* allowed lists the origins whose pages may do this, "*" means all. hostname is the name
- * of this host, or NULL. If the request is refused, *out_site is the site as the browser
- * names it. It is borrowed from the request. */
+/* allowed lists the origins whose pages may send changes, and "*" means all origins.
+ * hostname is the name of this host, or NULL. If the request is refused, *out_site is the
+ * site as the browser names it. The string is borrowed from the request. */
 enum http_origin_verdict http_origin_judge(const struct mu_http_request *req,
                                            const struct mu_strings *allowed,
                                            const char *hostname,

@@ -1,5 +1,5 @@
-/* Parses requests with llhttp, enforces the limits, and makes those checks that llhttp
- * does not.
+/* Parses requests with llhttp, enforces the limits, and adds the checks that llhttp
+ * lacks.
  *
  * llhttp runs in its strict mode. It stops after each complete request, because
  * on_message_complete() returns HPE_PAUSED. So a handler never runs inside a callback of
@@ -47,7 +47,7 @@ static bool is_counted(const struct http_conn *c)
     return c->x.state != EXCHANGE_STREAMING || c->x.bounded;
 }
 
-/* Ask whether the body may have `more` bytes. */
+/* Returns NULL if the body may grow by `more` bytes, or else the message for a 503. */
 static const char *refuse_body(struct http_conn *c, size_t more)
 {
     const struct http_server *s = c->server;
@@ -88,7 +88,7 @@ static int on_message_begin(llhttp_t *p)
 static int on_url(llhttp_t *p, const char *at, size_t len)
 {
     struct http_conn *c = conn_of(p);
-    /* Comparing with the room that is left cannot overflow, unlike a sum. */
+    /* Comparing with the remaining space cannot overflow, unlike a sum. */
     if (len > c->server->cfg.max_url - c->url.len) {
         return refuse(c, 414, "the request target is too long");
     }
@@ -113,7 +113,7 @@ static struct http_span *new_span(struct http_conn *c)
         c->fields = mu_xrealloc_array(c->fields, c->field_cap, sizeof(c->fields[0]));
     }
     struct http_span *span = &c->fields[c->field_count++];
-    (void)mu_buf_putc(&c->head, '\0'); /* ends the previous text; there is room */
+    (void)mu_buf_putc(&c->head, '\0'); /* ends the previous string; cannot fail */
     *span = (struct http_span){.at = (uint32_t)c->head.len};
     return span;
 }
@@ -125,8 +125,8 @@ static int on_header_field(llhttp_t *p, const char *at, size_t len)
     if (status != 0 || c->head_done) {
         return status; /* trailers are counted, not kept */
     }
-    /* llhttp may pass a name in several parts. With an even number of texts, a new name
-     * begins. */
+    /* llhttp may pass a name in several parts. Names and values alternate in c->fields,
+     * so an even count means that a new name begins. */
     if (c->field_count % 2 == 0) {
         if (c->field_count / 2 >= c->server->cfg.max_headers) {
             return refuse(c, 431, "the request has too many headers");
@@ -175,8 +175,8 @@ static void trim_value(struct http_conn *c, struct http_span *value)
 
 static void build_headers(struct http_conn *c)
 {
-    /* new_span() ends each text when the next one begins. Nothing follows the last
-     * one. */
+    /* new_span() terminates each string when the next string begins. So the last string
+     * has no NUL yet. */
     (void)mu_buf_putc(&c->head, '\0');
     size_t count = c->field_count / 2;
     if (count > c->header_cap) {
@@ -250,7 +250,8 @@ static int refuse_long_body(struct http_conn *c)
                            : "the messages of this agent are too large");
 }
 
-/* An agent that cannot report its tasks would lose them. */
+/* Agents get a higher limit. An agent must report all its tasks to a new leader, and
+ * would lose the tasks if its report were refused. */
 static size_t max_body(const struct http_conn *c)
 {
     const char *target = mu_buf_str(&c->head) + c->url.at;
@@ -265,8 +266,9 @@ static int check_framing(struct http_conn *c)
     const char *length =
         mu_http_header_get(c->headers, c->header_count, "content-length");
     if (te != NULL) {
-        /* A proxy in front of us might use the other length, and see other requests than
-         * we do. This is called request smuggling (RFC 9112, section 11.2). */
+        /* If both headers are present, a proxy in front of us might follow a different
+         * header than we do, and so split the input into different requests. This is
+         * called request smuggling (RFC 9112, section 11.2). */
         if (length != NULL) {
             return refuse(c, 400, "both Content-Length and Transfer-Encoding");
         }
@@ -288,7 +290,8 @@ static int check_framing(struct http_conn *c)
     if (length != NULL && p->content_length > c->body.max) {
         return refuse_long_body(c);
     }
-    /* Refuse it before the client sends the body. */
+    /* If the announced body does not fit into max_bodies, refuse the request before the
+     * client sends the body. */
     const char *why = length != NULL && p->content_length > HTTP_BODY_SMALL
                           ? refuse_body(c, p->content_length)
                           : NULL;
@@ -316,8 +319,8 @@ static int on_headers_complete(llhttp_t *p)
     c->head_done = true;
     build_headers(c);
     if (p->http_major != 1 || p->http_minor > 1) {
-        /* llhttp takes the results 1 and 2 for instructions (no body, upgrade). So -1
-         * stands for a refusal. */
+        /* In this callback, the results 1 and 2 have special meanings for llhttp (no
+         * body, upgrade). So return -1 to refuse the request. */
         return refuse(c, 505, "only HTTP/1.0 and HTTP/1.1 are spoken here") ? -1 : 0;
     }
     if (check_host(c) != 0 || check_expect(c) != 0 || check_framing(c) != 0 ||
@@ -348,12 +351,13 @@ static int on_message_complete(llhttp_t *p)
 {
     struct http_conn *c = conn_of(p);
     c->message_ready = true;
-    /* The parser forgets this when the next request begins. */
+    /* Save the keep-alive flag, because the parser resets it when the next request
+     * begins. */
     c->keep_alive = llhttp_should_keep_alive(p) != 0;
     if (c->is_streamed) {
-        /* The next bytes are the body, and no other request. If the handler does not take
-         * over the connection, the client may still be sending when it gets its answer.
-         */
+        /* The next bytes are the body, not another request. If the handler does not take
+         * over the connection, the client may still be sending when it gets its
+         * answer. */
         c->keep_alive = false;
         c->linger = true;
     }
@@ -397,7 +401,7 @@ void http_parse_release(struct http_conn *c)
     mu_buf_release(&c->principal);
     free(c->fields);
     free(c->headers);
-    (void)http_parse_count_body(c); /* take it off the server's count */
+    (void)http_parse_count_body(c); /* subtract the body from bodies_held */
 }
 
 static void trim_buf(struct mu_buf *b, size_t keep)
@@ -438,7 +442,7 @@ size_t http_parse_feed(struct http_conn *c, const char *data, size_t len)
     if (status == HPE_INVALID_VERSION || status == HPE_PAUSED_H2_UPGRADE) {
         (void)refuse(c, 505, "only HTTP/1.0 and HTTP/1.1 are spoken here");
     }
-    /* An earlier reason is kept. */
+    /* If a reason is already recorded, refuse() keeps that reason. */
     (void)refuse(c, 400, llhttp_get_error_reason(&c->parser));
     return len;
 }

@@ -7,11 +7,11 @@
 
 void http_parse_init(struct http_conn *c);
 void http_parse_release(struct http_conn *c);
-/* Free the memory that only large requests need. The texts of the last request become
+/* Free the memory that only large requests need. The strings of the last request become
  * invalid. */
 void http_parse_trim(struct http_conn *c);
-/* Update the count of bytes in large bodies. Returns NULL, or why this body is too much,
- * which is a 503. */
+/* Update the count of bytes in large bodies. Returns NULL, or the message for a 503 if
+ * this body exceeds the limit for all bodies together (max_bodies). */
 const char *http_parse_count_body(struct http_conn *c);
 /* Feed the parser until it needs more bytes, a request is complete (message_ready), or a
  * request must be refused (reject_status). Returns the number of bytes used. */

@@ -1,4 +1,4 @@
-/* Routes are sorted by priority, so the first one that matches is the answer.
+/* Routes are sorted by priority, so the first route that matches wins.
  *
  * A listener has a few dozen routes. For so few, a linear search is faster than a tree,
  * because one memcmp of the literal prefix excludes nearly all of them. This comparison
@@ -158,7 +158,7 @@ static int parse_pattern(struct route *r, struct mu_error *err)
         }
         at += len + 1;
     }
-    /* Each connection has room for this number of parameters. */
+    /* struct http_conn has a fixed array for the values of the holes. */
     if (holes > HTTP_ROUTE_HOLES_MAX) {
         return mu_fail(err, MU_E_INVALID, "more than %d holes",
                        (int)HTTP_ROUTE_HOLES_MAX);
@@ -190,7 +190,7 @@ static bool same_shape(const struct route *a, const struct route *b)
 static bool wins(const struct route *a, const struct route *b)
 {
     /* The more fixed text a pattern has, the fewer paths it matches. The narrower pattern
-     * wins, so that a wide one can serve the other paths. */
+     * wins, so that a wider pattern can serve the remaining paths. */
     if (a->prefix_len != b->prefix_len) {
         return a->prefix_len > b->prefix_len;
     }
@@ -237,7 +237,8 @@ int http_router_add(struct http_router *router,
     const char *method = route->method;
     const char *pattern = route->pattern;
     int m = method_index(method);
-    /* A plugin's author must not forget who may use the route. */
+    /* The action determines who may use the route. It is required, so that a plugin's
+     * author cannot forget it. */
     if (route->action == MU_ACTION_NONE) {
         return mu_fail(err, MU_E_INVALID, "route '%s %s': it names no action", method,
                        pattern);
@@ -259,8 +260,7 @@ int http_router_add(struct http_router *router,
     if (known != NULL) {
         route_destroy(r);
         r = known;
-        /* Usually two plugins claim the same requests, and only one of them can get
-         * them. */
+        /* A conflict usually means that two plugins have registered the same route. */
         if (r->targets[m].handler != NULL) {
             return mu_fail(err, -EEXIST, "route '%s %s': taken already", method, pattern);
         }
@@ -285,7 +285,7 @@ void http_router_remove(struct http_router *router, const void *arg)
             }
             used = used || r->targets[m].handler != NULL;
         }
-        /* A pattern goes with its last handler. */
+        /* Remove the route if it has no handler left for any method. */
         if (used) {
             router->routes[kept++] = r;
         } else {
@@ -304,7 +304,8 @@ static bool literal_matches(const struct segment *seg, const char *at, size_t le
     if (len == seg->len && (len == 0 || memcmp(at, seg->text, len) == 0)) {
         return true;
     }
-    /* An escape takes three bytes for one, so only a longer text can still match. */
+    /* A percent escape encodes one byte as three. So the segment can match after decoding
+     * only if it is longer than the literal. */
     if (len <= seg->len || len > seg->len * 3 || memchr(at, '%', len) == NULL) {
         return false;
     }
@@ -320,7 +321,8 @@ static bool matches(const struct route *r,
                     struct http_route_match *out)
 {
     const char *at = path + 1;
-    /* A pattern that has matched only at its beginning may have left holes. */
+    /* out may still hold the hole values of an earlier pattern that matched only in part,
+     * so discard them. */
     out->hole_count = 0;
     for (size_t i = 0; i < r->segment_count; i++) {
         const struct segment *seg = &r->segments[i];
@@ -452,5 +454,5 @@ void http_router_take_key(char *path, char out_key[HTTP_PATH_KEY_LEN + 1])
     memcpy(out_key, key, HTTP_PATH_KEY_LEN);
     out_key[HTTP_PATH_KEY_LEN] = '\0';
     const char *rest = key + HTTP_PATH_KEY_LEN;
-    memmove(key - 1, rest, strlen(rest) + 1); /* the hyphen goes too */
+    memmove(key - 1, rest, strlen(rest) + 1); /* also removes the hyphen */
 }

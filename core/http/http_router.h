@@ -1,5 +1,6 @@
-/* Finds the handler for a path. A pattern consists of literal segments and holes: {one}
- * matches one segment, {tail...} matches the rest of the path.
+/* Finds the handler for a path. A pattern consists of literal segments and placeholders,
+ * which are called holes. The hole {one} matches one segment, {tail...} matches the rest
+ * of the path.
  *
  * Paths are matched as the client sent them. Slashes are never merged, so
  * "/v2/apps//ubuntu" matches "/v2/apps/{id...}" with "/ubuntu". Escapes are decoded in
@@ -7,8 +8,8 @@
  *
  * If several patterns match, the one with the longest literal prefix wins, then the one
  * with the most literal bytes, then {one} before {tail...}. If no pattern matches and the
- * path ends with a slash, it is tried again without that slash. No I/O. Loop thread only.
- */
+ * path ends with a slash, the router tries the path again without that slash. No I/O.
+ * Loop thread only. */
 #ifndef MU_HTTP_HTTP_ROUTER_H
 #define MU_HTTP_HTTP_ROUTER_H
 
@@ -16,7 +17,7 @@
 
 enum { HTTP_ROUTE_HOLES_MAX = 8 };
 
-struct http_router; /* NULL is an empty one */
+struct http_router; /* http_router_match() accepts NULL */
 
 struct http_route_match {
     mu_http_handler_cb handler;
@@ -27,8 +28,8 @@ struct http_route_match {
         const char *at; /* points into the path, not decoded */
         size_t len;
     } holes[HTTP_ROUTE_HOLES_MAX];
-    /* The methods that the path has, for http_router_format_allow(). Set if the result is
-     * HTTP_ROUTE_NO_METHOD. */
+    /* The methods that have a handler for the path, for http_router_format_allow(). Set
+     * if the result is HTTP_ROUTE_NO_METHOD. */
     uint32_t allow;
 };
 
@@ -36,8 +37,8 @@ enum http_route_result { HTTP_ROUTE_FOUND, HTTP_ROUTE_NO_PATH, HTTP_ROUTE_NO_MET
 
 struct http_router *http_router_create(void);
 void http_router_destroy(struct http_router *r);
-/* The listener of the route does not count here. Errors: -EEXIST (this method and pattern
- * have a handler), MU_E_INVALID (action, method or pattern). */
+/* Add a route. route->listener is ignored. Errors: -EEXIST (this method and pattern
+ * already have a handler), MU_E_INVALID (action, method or pattern). */
 MU_NODISCARD int http_router_add(struct http_router *r,
                                  const struct mu_http_route *route,
                                  struct mu_error *err);
@@ -51,16 +52,17 @@ enum http_route_result http_router_match(const struct http_router *r,
 
 enum { HTTP_ALLOW_TEXT_MAX = 64 };
 /* Format the value of an Allow header, such as "GET, HEAD, POST, OPTIONS". GET implies
- * HEAD, and OPTIONS is always there. out has room for HTTP_ALLOW_TEXT_MAX bytes and is
- * returned. */
+ * HEAD, and OPTIONS is always listed. out must hold HTTP_ALLOW_TEXT_MAX bytes. Returns
+ * out. */
 const char *http_router_format_allow(uint32_t allow, char *out);
 /* Every method a route can have, for "OPTIONS *". */
 uint32_t http_router_all_methods(void);
 
-/* Mesos' driver library cannot send a password to an agent. But it begins each path with
- * the name that the agent has given it, so that name can contain a secret key:
- * "/slave(1)-KEY/api/v1". The server takes the key out before anything else sees the
- * path. So the usual routes and rules apply, and no log has the key. */
+/* Mesos' driver library cannot send a password to an agent. But the library begins each
+ * path with a process name that the agent has chosen. So the agent can put a secret key
+ * into this name: "/slave(1)-KEY/api/v1". The server removes the key before any other
+ * code sees the path. So the usual routes and rules apply, and the key appears in no
+ * log. */
 enum { HTTP_PATH_KEY_LEN = 32 }; /* hexadecimal digits, in lower case */
 /* Remove the key from the path, in place. out_key is "" if the path has none. */
 void http_router_take_key(char *path, char out_key[HTTP_PATH_KEY_LEN + 1]);

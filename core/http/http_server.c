@@ -41,7 +41,8 @@ struct http_server *http_server_create(uv_loop_t *loop,
     byte_streams_init(&s->streams, loop, s->cfg.send_timeout_ms, on_stream_gone, s);
     mu_buf_init(&s->scratch, 1024 * 1024);
     mu_buf_init(&s->packed, 256 * 1024 * 1024);
-    /* The callers of http_conn.c limit what these hold. */
+    /* These buffers need no limit, because the sizes of reads and writes are limited
+     * elsewhere. */
     mu_buf_init(&s->opened, SIZE_MAX / 4);
     mu_buf_init(&s->sealed, SIZE_MAX / 4);
     mu_buf_init(&s->record, SIZE_MAX / 4);
@@ -63,7 +64,8 @@ void http_server_destroy(struct http_server *s)
     }
     MU_PRE(s->stopped);
     struct mu_list *node;
-    /* Their handlers never answered, and cannot answer any more. */
+    /* Orphans are closed connections whose handlers never answered. These handlers cannot
+     * answer any more. */
     while ((node = mu_list_first(&s->orphans)) != NULL) {
         http_conn_destroy_orphan(mu_list_entry(node, struct http_conn, link));
     }
@@ -234,8 +236,8 @@ void http_server_stop(struct http_server *s, uint64_t grace_ms, mu_cb cb, void *
     s->stopping = true;
     s->stop_cb = cb;
     s->stop_arg = arg;
-    /* First close the listening sockets, so that clients that are sent away do not come
-     * back. */
+    /* First close the listening sockets, so that disconnected clients cannot connect
+     * again. */
     http_listener_close_sockets(s);
     mu_list_foreach_safe (conn_node, &s->conns) {
         stop_conn(mu_list_entry(conn_node, struct http_conn, link));

@@ -26,7 +26,8 @@ struct http_server;
 struct tls_context;
 struct uv_loop_s;
 
-/* What clients can have too much of: see http_share.h. */
+/* The limited resources of the server ("goods"), which clients share: see
+ * http_share.h. */
 enum http_good {
     HTTP_GOOD_CONNECTIONS,
     HTTP_GOOD_STREAMS, /* endless answers, and connections that handlers took over */
@@ -38,9 +39,9 @@ enum http_good {
 struct http_server_stats {
     uint64_t connections_open, connections_total;
     uint64_t refused[HTTP_GOOD_COUNT]; /* answered with 503, or closed */
-    uint64_t connections_max;          /* the limit of open ones */
+    uint64_t connections_max;          /* the limit of open connections */
     uint64_t streams_open; /* those open connections that handlers have taken over */
-    uint64_t adopted_open; /* those open connections that came by http_server_adopt() */
+    uint64_t adopted_open; /* open connections from http_server_adopt() */
     uint64_t requests;
     uint64_t responses[6]; /* by status / 100; [0] unused */
     uint64_t bytes_in, bytes_out;
@@ -61,7 +62,8 @@ MU_NODISCARD int http_server_listen(struct http_server *s,
                                     uint16_t port,
                                     uint16_t *out_port,
                                     struct mu_error *err);
-/* The same with TLS. tls stays valid until the server has stopped. NULL: plain HTTP. */
+/* Like http_server_listen(), with TLS. tls must stay valid until the server has stopped.
+ * NULL: plain HTTP. */
 MU_NODISCARD int http_server_listen_tls(struct http_server *s,
                                         const char *listener,
                                         const char *ip,
@@ -80,7 +82,7 @@ MU_NODISCARD int http_server_listen_unix(struct http_server *s,
 MU_NODISCARD int http_server_serve(struct http_server *s,
                                    const struct mu_http_route *route,
                                    struct mu_error *err);
-/* The same, with the action of http_gate_default_action(). */
+/* Like http_server_serve(), with the action of http_gate_default_action(). */
 MU_NODISCARD int http_server_route(struct http_server *s,
                                    const char *listener,
                                    const char *method,
@@ -97,19 +99,20 @@ void http_server_set_fallback(struct http_server *s,
                               mu_http_handler_cb handler,
                               void *arg);
 /* Set a function that runs before each request on that listener is handled, even if the
- * server answers it itself. NULL: none. */
+ * server answers the request without a handler. NULL: none. */
 void http_server_set_guard(struct http_server *s,
                            const char *listener,
                            mu_cb cb,
                            void *arg);
 /* Allow pages of these origins to send changes, on every listener. An origin is
  * "http://HOST:PORT", or "*" for all. Without this call, only the server's own pages may
- * send changes: see http_origin.h. The texts are copied. */
+ * send changes: see http_origin.h. The strings are copied. */
 void http_server_allow_origins(struct http_server *s,
                                const char *const *origins,
                                size_t count);
-/* The name of this host. Its own pages may use this name and its neighbours: see
- * http_names.h. The text is copied. */
+/* Set the name of this host. Web pages that were loaded under this name, or under another
+ * name in the same registered domain, may send changes: see http_names.h. The string is
+ * copied. */
 void http_server_set_hostname(struct http_server *s, const char *hostname);
 /* Set the function that writes the bodies of the server's own error answers. NULL: plain
  * text such as "404 Not Found.". */
@@ -120,8 +123,8 @@ void http_server_stats(const struct http_server *s, struct http_server_stats *ou
 /* Serve requests that arrive on a stream, as if its other side had connected to the
  * listener. Handlers see peer as the client's address, for example "channel 10.0.0.1".
  * data holds bytes that the caller has already read from the stream. The stream ends
- * without an event, also after an error. Errors: -ECANCELED (the server is stopping), or
- * the socket cannot be used. */
+ * without an event, even if this function fails. Errors: -ECANCELED (the server is
+ * stopping), or the socket cannot be used. */
 MU_NODISCARD int http_server_adopt(struct http_server *s,
                                    const char *listener,
                                    struct mu_stream *stream,
@@ -131,10 +134,11 @@ MU_NODISCARD int http_server_adopt(struct http_server *s,
 /* The connections that handlers have taken over. byte_stream.h has functions for streams
  * that wait for such a connection. */
 struct byte_streams *http_server_streams(struct http_server *s);
-/* Stop the server. It accepts no new connections, closes idle ones, and ends endless
- * streams, whose on_close is called. Connections that handlers have taken over end with
- * closed(), after their unsent bytes. All other requests have grace_ms to finish. cb
- * comes from the loop when all handles of the server are closed. Call this only once. */
+/* Stop the server. It accepts no new connections, closes idle connections, and ends
+ * endless streams, whose on_close is called. Connections that handlers have taken over
+ * end with closed(), and their unsent bytes are still sent. All other requests have
+ * grace_ms to finish. cb runs from the loop when all handles of the server are closed.
+ * Call this only once. */
 void http_server_stop(struct http_server *s, uint64_t grace_ms, mu_cb cb, void *arg);
 /* Call this in or after the callback of http_server_stop(). s may be NULL. */
 void http_server_destroy(struct http_server *s);

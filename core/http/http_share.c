@@ -24,7 +24,8 @@ struct http_share {
     char client[]; /* its key in server->shares */
 };
 
-/* Why a request gets 503: because of all clients, or because of this one. */
+/* The messages for a 503. `all` is used if the server as a whole is at its limit, and
+ * `own` if this client holds too much. */
 static const struct {
     const char *name, *all, *own;
 } texts[HTTP_GOOD_COUNT] = {
@@ -64,8 +65,8 @@ bool http_share_is_exempt(const char *target)
     if (strncmp(target, executors, strlen(executors)) == 0) {
         return true;
     }
-    /* The masters keep the replicated log on these connections. Without them, no change
-     * can be stored. */
+    /* The masters replicate their log over these connections. Without the connections, no
+     * change can be stored. */
     return strncmp(target, "/api/v1/log/", 12) == 0;
 }
 
@@ -95,7 +96,7 @@ struct http_share *http_share_get(struct http_server *s, const char *client)
         h = mu_xcalloc(1, sizeof(*h) + size);
         h->server = s;
         memcpy(h->client, client, size);
-        (void)mu_map_put(&s->shares, client, h); /* it was not there */
+        (void)mu_map_put(&s->shares, client, h); /* the key is new */
     }
     h->refs++;
     return h;
@@ -112,7 +113,7 @@ struct http_share *http_share_hold(struct http_share *h)
 void http_share_drop(struct http_share *h)
 {
     if (h != NULL && --h->refs == 0) {
-        (void)mu_map_remove(&h->server->shares, h->client); /* it is h */
+        (void)mu_map_remove(&h->server->shares, h->client); /* returns h */
         free(h);
     }
 }

@@ -1,14 +1,17 @@
-/* What each client holds of the server's connections, open streams, request bodies and
- * unread answers. This is an internal part of the HTTP server.
+/* Counts how many connections, open streams, bytes of request bodies and bytes of unread
+ * answers each client holds. These counts are the client's "share". This is an internal
+ * part of the HTTP server.
  *
- * A client is the person who has signed in, or else an address. While there is enough for
- * all, nobody has a limit: a proxy brings the requests of a whole company with one
- * address. The last eighth of each resource is for clients that hold less than a
- * fifteenth of it. So the others always find room, whatever one client does.
+ * A client is identified by its principal if it has signed in, and otherwise by its
+ * address. While a resource is plentiful, no client has a limit of its own, because a
+ * proxy may send the requests of a whole company from one address. The last eighth of
+ * each resource is reserved for clients that hold at most a fifteenth of the resource. So
+ * one client cannot lock out the other clients.
  *
- * Health checks, agents and other masters belong to no client. Neither do unix sockets,
- * and connections that this process has opened itself. Their share is NULL, which all
- * functions accept: only the limit for all clients together holds for them. */
+ * Health checks, agents and other masters belong to no client. The same is true for unix
+ * sockets, and for connections that this process has opened itself. For these
+ * connections, the share is NULL, which all functions accept. Only the limit for all
+ * clients together applies to them. */
 #ifndef MU_HTTP_HTTP_SHARE_H
 #define MU_HTTP_HTTP_SHARE_H
 
@@ -27,18 +30,20 @@ bool http_share_is_exempt(const char *target);
  * network. */
 void http_share_address(const char *peer, char *out);
 
-/* The share of this client, which http_share_drop() gives back. */
+/* Return a reference to the share of this client, and create the share if needed. Release
+ * the reference with http_share_drop(). */
 struct http_share *http_share_get(struct http_server *s, const char *client);
-struct http_share *http_share_hold(struct http_share *h); /* once more */
+struct http_share *http_share_hold(struct http_share *h); /* adds a reference */
 void http_share_drop(struct http_share *h);
 /* Add `amount` to what the client holds, or subtract it. */
 void http_share_add(struct http_share *h, enum http_good good, size_t amount);
 void http_share_sub(struct http_share *h, enum http_good good, size_t amount);
 size_t http_share_held(const struct http_share *h, enum http_good good);
 
-/* Ask whether the client may have `more`, while all clients together hold `all` of `max`.
- * Returns NULL, or the reason for a 503, which is then counted. The log names the client,
- * once a minute for each resource. */
+/* Decide whether the client may get `more` units of a resource. All clients together hold
+ * `all` units, and the limit is `max`. Returns NULL if the client may. Otherwise, counts
+ * the refusal and returns the message for a 503. The log names the client, once a minute
+ * for each resource. */
 const char *http_share_refuse(struct http_conn *c,
                               const struct http_share *h,
                               enum http_good good,

@@ -14,7 +14,8 @@ static void on_own_handle_closed(uv_handle_t *h)
 
 void http_stop_check(struct http_server *s)
 {
-    /* More than two handles mean that a listening socket is still closing. */
+    /* The idle handle and the stop timer are two handles. A higher count means that a
+     * listening socket is still closing. */
     if (!s->stopping || s->own_handles_closed || s->open_handles > 2 ||
         !mu_list_empty(&s->conns) || !byte_streams_are_gone(&s->streams)) {
         return;

@@ -8,10 +8,11 @@
 #include "tls/tls_session.h"
 
 enum {
-    /* Smaller answers become one record, so their head and body are encrypted together.
-     */
+    /* Up to this size, the head and the body of an answer are joined into one TLS
+     * record. */
     RECORD_BYTES = 16 * 1024,
-    /* Anybody can cause these log lines, so their number per second has a limit. */
+    /* Any client can cause log lines about TLS errors, so at most TELL_MAX lines are
+     * written per second. */
     TELL_MAX = 10,
     TELL_EVERY_MS = 1000,
 };
@@ -38,7 +39,8 @@ static void tell(struct http_conn *c, const char *reason)
     }
 }
 
-/* The client speaks no TLS. It gets the answers that wait for it, if there are any. */
+/* The client does not speak TLS, so drop the session. If an answer waits in the session,
+ * the client gets that answer unencrypted. */
 static enum http_tls_news become_plain(struct http_conn *c, bool is_allowed)
 {
     struct http_server *s = c->server;
@@ -62,7 +64,7 @@ enum http_tls_news http_tls_receive(struct http_conn *c, const char *data, size_
         return become_plain(c, expected == FIRST_BYTE_ANY);
     }
     if (tls_session_state(c->tls) == TLS_FAILED) {
-        return HTTP_TLS_DATA; /* the rest of a client that is refused already */
+        return HTTP_TLS_DATA; /* TLS has already failed, so ignore further input */
     }
     if (tls_session_receive(c->tls, data, len, &s->opened, &s->sealed) < 0) {
         tell(c, tls_session_error(c->tls));

@@ -1,7 +1,8 @@
 /* The TLS side of one connection of the HTTP server. http_conn.c moves the bytes.
  *
- * The connection has a session from its beginning. The first byte of the client tells
- * whether it speaks TLS at all. Until then, answers wait in the session. */
+ * The connection gets a TLS session as soon as it is accepted. The first byte from the
+ * client shows whether the client speaks TLS at all. If the server answers before this
+ * byte arrives (a 503, for example), the answer waits in the session. */
 #ifndef MU_HTTP_HTTP_TLS_H
 #define MU_HTTP_HTTP_TLS_H
 
@@ -14,11 +15,12 @@ void http_tls_begin(struct http_conn *c, const struct tls_context *tls);
 
 enum http_tls_news {
     HTTP_TLS_DATA,   /* server->opened has bytes for the parser, perhaps none */
-    HTTP_TLS_PLAIN,  /* the client speaks no TLS, and may do so */
-    HTTP_TLS_WRONG,  /* the client speaks no TLS, and gets a plain refusal */
-    HTTP_TLS_FAILED, /* the client has been refused, and the log says why */
+    HTTP_TLS_PLAIN,  /* plain HTTP: allowed, or already answered */
+    HTTP_TLS_WRONG,  /* plain HTTP, which this port refuses */
+    HTTP_TLS_FAILED, /* TLS has failed; the reason is logged */
 };
-/* Bytes have arrived for c->tls. server->sealed has bytes for the socket. */
+/* Pass received bytes to c->tls. Afterwards, server->opened holds the decrypted input,
+ * and server->sealed holds the bytes that the caller must send. */
 enum http_tls_news http_tls_receive(struct http_conn *c, const char *data, size_t len);
 /* Encrypt the parts. The result is server->sealed. Returns 0 or a negative code. */
 int http_tls_seal(struct http_conn *c, const uv_buf_t *parts, size_t count);

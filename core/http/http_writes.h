@@ -1,5 +1,5 @@
 /* Bytes that the socket of a connection could not take at once. libuv sends them when the
- * socket is writable. http_conn.c decides what follows. */
+ * socket is writable. http_conn.c decides what happens after a write. */
 #ifndef MU_HTTP_HTTP_WRITES_H
 #define MU_HTTP_HTTP_WRITES_H
 
@@ -8,7 +8,8 @@
 typedef void (*http_written_cb)(struct http_conn *c, int status);
 
 /* Copy `rest` bytes of bufs, after the first `skip` bytes, and let libuv send the copy.
- * cb follows, also after http_conn_close(). After an error, it never comes. */
+ * cb runs later, even after http_conn_close(). If this function returns an error, cb
+ * never runs. */
 int http_writes_add(struct http_conn *c,
                     const uv_buf_t *bufs,
                     size_t count,

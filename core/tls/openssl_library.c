@@ -30,7 +30,7 @@ load(const char *file, const struct row *rows, size_t count, struct mu_error *er
         if (function == NULL) {
             handle = NULL;
         }
-        /* ISO C cannot convert a pointer to data into one to a function. */
+        /* ISO C cannot convert a data pointer into a function pointer. */
         memcpy((char *)&openssl_library + rows[i].offset, &function, sizeof(function));
     }
     if (handle == NULL) {

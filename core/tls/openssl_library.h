@@ -1,9 +1,10 @@
-/* Loads OpenSSL when a process first uses TLS. Loading it takes longer than most commands
- * of the command line, and a process without TLS saves two megabytes of memory.
+/* Loads OpenSSL when a process first uses TLS. Loading the library takes longer than most
+ * CLI commands run, and a process without TLS saves two megabytes of memory.
  *
- * Files in this folder and in core/access include this header instead of those of
- * OpenSSL, and call OpenSSL's functions as usual. If you need a further one, add it to
- * both lists. The linker reports a function that is missing here. */
+ * Files in this folder and in core/access include this header instead of OpenSSL's
+ * headers, and call OpenSSL's functions as usual. To use another function, add it to
+ * OPENSSL_SSL or OPENSSL_CRYPTO, and add a #define for it at the end of this file. The
+ * linker reports a function that is missing here. */
 #ifndef MU_TLS_OPENSSL_LIBRARY_H
 #define MU_TLS_OPENSSL_LIBRARY_H
 
@@ -145,7 +146,7 @@ struct openssl_library {
 extern struct openssl_library openssl_library;
 
 /* Call this before any function of OpenSSL. It may be called again. Main thread.
- * MU_E_UNAVAILABLE: the library is missing, and the text says so. */
+ * MU_E_UNAVAILABLE: the library is missing, and err has the loader's message. */
 MU_NODISCARD int openssl_library_start(struct mu_error *err);
 
 #ifndef OPENSSL_LIBRARY_ONLY_TYPES

@@ -15,8 +15,8 @@
 #include "tls/tls_words.h"
 
 #define DAY_MS (INT64_C(24) * 60 * 60 * 1000)
-/* Warn this many days before a certificate expires. Renewal often starts 30 days before,
- * so it has failed several times by then. */
+/* Warn this many days before a certificate expires. Automatic renewal often starts 30
+ * days before the expiry, so by this time the renewal must have failed several times. */
 #define WARN_DAYS 14
 
 /* Forward secrecy and authenticated encryption, as RFC 9325, section 4.2 recommends. */
@@ -32,7 +32,7 @@ struct stamp {
 
 enum { WATCHED = 4 };
 
-/* All that is read from the files. It is replaced as a whole. */
+/* Everything that is built from the files. A reload replaces the whole struct. */
 struct material {
     struct tls_identity identity;
     X509_STORE *trusted;
@@ -40,10 +40,10 @@ struct material {
 };
 
 struct tls_context {
-    struct tls_settings settings; /* the texts are copies */
+    struct tls_settings settings; /* the strings are copies */
     struct material now;
     struct stamp used[WATCHED]; /* the files as they were last read */
-    struct stamp seen[WATCHED]; /* as the last refresh has seen them */
+    struct stamp seen[WATCHED]; /* the files at the last refresh */
     int64_t warned_ms;
 };
 
@@ -63,7 +63,7 @@ static void look_at_files(const struct tls_settings *s, struct stamp out[WATCHED
     const char *const paths[WATCHED] = {s->cert_file, s->key_file, s->ca_file, s->ca_dir};
     for (size_t i = 0; i < WATCHED; i++) {
         struct stat st;
-        /* The padding is compared too. */
+        /* Clear the padding too, because the stamps are compared with memcmp(). */
         memset(&out[i], 0, sizeof(out[i]));
         if (paths[i] != NULL && stat(paths[i], &st) == 0) {
             out[i].device = st.st_dev;
@@ -79,7 +79,7 @@ static int
 read_trusted(const struct tls_settings *s, X509_STORE **out, struct mu_error *err)
 {
     X509_STORE *store = X509_STORE_new();
-    MU_ASSERT(store != NULL); /* only memory can fail here */
+    MU_ASSERT(store != NULL); /* fails only without memory */
     bool done = true;
     const char *path = "the system's list";
     if (s->ca_file == NULL && s->ca_dir == NULL) {
@@ -90,7 +90,8 @@ read_trusted(const struct tls_settings *s, X509_STORE **out, struct mu_error *er
         done = X509_STORE_load_file(store, path) == 1;
     }
     if (done && s->ca_dir != NULL) {
-        /* OpenSSL looks into the directory only when it needs a certificate. */
+        /* OpenSSL reads the directory only when it needs a certificate, and would not
+         * notice a wrong path now. So check the path here. */
         struct stat st;
         path = s->ca_dir;
         done = stat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
@@ -114,7 +115,8 @@ static int set_rules(const struct tls_settings *s, SSL_CTX *ctx, struct mu_error
     off |= s->no_tls_1_3 ? SSL_OP_NO_TLSv1_3 : 0;
     (void)SSL_CTX_set_options(ctx, off);
     (void)SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION); /* it is a known version */
-    /* Idle connections then need little memory. A master has one for each agent. */
+    /* This mode frees the buffers of idle connections. The saving matters, because a
+     * master has a connection for each agent. */
     (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
     if (SSL_CTX_set_cipher_list(ctx, s->ciphers != NULL ? s->ciphers : DEFAULT_CIPHERS) !=
         1) {
@@ -143,7 +145,7 @@ make_server(const struct tls_settings *s, struct material *m, struct mu_error *e
 {
     static const unsigned char name[] = "muster";
     m->server = SSL_CTX_new(TLS_server_method());
-    MU_ASSERT(m->server != NULL); /* only memory can fail here */
+    MU_ASSERT(m->server != NULL); /* fails only without memory */
     int status = set_rules(s, m->server, err);
     if (status == 0) {
         status = dress(m, m->server, err);
@@ -164,7 +166,7 @@ static int
 make_client(const struct tls_settings *s, struct material *m, struct mu_error *err)
 {
     m->client = SSL_CTX_new(TLS_client_method());
-    MU_ASSERT(m->client != NULL); /* only memory can fail here */
+    MU_ASSERT(m->client != NULL); /* fails only without memory */
     int status = set_rules(s, m->client, err);
     if (status == 0) {
         status = dress(m, m->client, err);
@@ -197,7 +199,7 @@ static int load(const struct tls_settings *s, struct material *out, struct mu_er
     return 0;
 }
 
-/* ---- life ---- */
+/* ---- create, refresh, destroy ---- */
 
 static void
 say(const struct tls_context *c, int level, const char *message, const char *pairs)
@@ -254,7 +256,7 @@ void tls_context_destroy(struct tls_context *c)
     free(c);
 }
 
-/* Once a day, remind people of a certificate that will expire soon. */
+/* Once a day, log a warning if the certificate has expired or will expire soon. */
 static void check_end(struct tls_context *c, int64_t wall_ms)
 {
     if (c->warned_ms != 0 && wall_ms - c->warned_ms < DAY_MS) {

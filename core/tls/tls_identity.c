@@ -70,9 +70,10 @@ static int read_pem_certs(const char *path,
     X509 *next;
     while ((next = PEM_read_bio_X509(bio, NULL, on_password, NULL)) != NULL) {
         id->chain = id->chain != NULL ? id->chain : sk_X509_new_null();
-        (void)sk_X509_push(id->chain, next); /* only memory can fail here */
+        (void)sk_X509_push(id->chain, next); /* fails only without memory */
     }
-    /* The loop ends with the error that there is no further certificate. */
+    /* The last read of the loop always fails, because no certificate is left. Clear that
+     * error. */
     ERR_clear_error();
     BIO_free(bio);
     return 0;
@@ -184,7 +185,7 @@ int tls_identity_read(const char *cert_file,
         status = mu_fail(err, MU_E_INVALID, "the key in '%s' does not belong to '%s'",
                          key_file != NULL ? key_file : cert_file, cert_file);
     }
-    /* The key must not stay in free memory. */
+    /* The key must not stay in freed memory. */
     if (key.data != NULL) {
         OPENSSL_cleanse(key.data, key.len);
     }

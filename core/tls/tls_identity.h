@@ -1,7 +1,7 @@
-/* A certificate with its private key, as files hold them.
+/* Reads a certificate and its private key from files.
  *
- * A file is in PEM or PKCS#12 form, and its content tells which. Loop thread only,
- * because the calls block. */
+ * The format of a file, PEM or PKCS#12, is detected from its content. Loop thread only.
+ * The calls block while they read. */
 #ifndef MU_TLS_TLS_IDENTITY_H
 #define MU_TLS_TLS_IDENTITY_H
 
@@ -17,7 +17,7 @@ struct tls_identity {
 
 /* Load OpenSSL if that has not been done, and read the files. key_file is NULL if
  * cert_file also holds the key. password may be NULL. Errors: errno codes, MU_E_INVALID,
- * and those of openssl_library_start(). The text names the file. */
+ * and those of openssl_library_start(). The error text names the file. */
 MU_NODISCARD int tls_identity_read(const char *cert_file,
                                    const char *key_file,
                                    const char *password,

@@ -1,6 +1,6 @@
 /* See tls_session.h.
  *
- * OpenSSL reads and writes through a BIO. Ours reads the bytes of the current call of
+ * OpenSSL reads and writes through a BIO. Our BIO reads the bytes of the current call of
  * tls_session_receive(), and appends to the `wire` of the current call. So OpenSSL keeps
  * no copies of its own, except for an incomplete record. */
 #include "tls/tls_session.h"
@@ -17,7 +17,7 @@
 #include "tls/openssl_library.h"
 #include "tls/tls_words.h"
 
-/* RFC 8446, section 5.1: a record holds at most so many bytes. */
+/* RFC 8446, section 5.1: a record holds at most this many bytes. */
 enum { RECORD_MAX = 16 * 1024 };
 
 struct tls_session {
@@ -68,7 +68,7 @@ static long on_bio_control(BIO *bio, int command, long number, void *pointer)
 static BIO *make_bio(struct tls_session *s)
 {
     s->method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "muster");
-    MU_ASSERT(s->method != NULL);                    /* only memory can fail here */
+    MU_ASSERT(s->method != NULL);                    /* fails only without memory */
     (void)BIO_meth_set_read(s->method, on_bio_read); /* these cannot fail */
     (void)BIO_meth_set_write(s->method, on_bio_write);
     (void)BIO_meth_set_ctrl(s->method, on_bio_control);
@@ -79,16 +79,18 @@ static BIO *make_bio(struct tls_session *s)
     return bio;
 }
 
-/* ---- life ---- */
+/* ---- create, destroy ---- */
 
-/* OpenSSL asks about each certificate of the other side. ok is 0 if it is refused. */
+/* OpenSSL calls this for each certificate in the chain of the other side. ok is 0 if
+ * OpenSSL refuses the certificate. */
 static int on_verify(int ok, X509_STORE_CTX *store)
 {
     const SSL *ssl =
         X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
     struct tls_session *s = SSL_get_app_data(ssl);
     if (ok == 0 && s->error[0] == '\0') {
-        /* OpenSSL forgets the certificate, so describe it now. */
+        /* The certificate is not available after a failed handshake, so describe it
+         * now. */
         tls_words_refused(store, s->error, sizeof(s->error));
     }
     return ok;
@@ -98,10 +100,10 @@ static struct tls_session *session_create(SSL_CTX *ctx)
 {
     struct tls_session *s = MU_NEW(struct tls_session);
     s->ssl = SSL_new(ctx);
-    MU_ASSERT(s->ssl != NULL); /* only memory can fail here */
+    MU_ASSERT(s->ssl != NULL); /* fails only without memory */
     BIO *bio = make_bio(s);
     SSL_set_bio(s->ssl, bio, bio);
-    (void)SSL_set_app_data(s->ssl, s); /* only memory can fail here */
+    (void)SSL_set_app_data(s->ssl, s); /* fails only without memory */
     if (SSL_get_verify_mode(s->ssl) != SSL_VERIFY_NONE) {
         SSL_set_verify(s->ssl, SSL_get_verify_mode(s->ssl), on_verify);
     }
@@ -118,8 +120,8 @@ struct tls_session *tls_session_accept(SSL_CTX *ctx)
 
 static void advance(struct tls_session *s);
 
-/* Ask for a certificate with this name. An address must be in the certificate as an
- * address, not as a name (RFC 9110, section 4.3.5). */
+/* Require the server's certificate to be valid for this host. An IP address must appear
+ * in the certificate as an address entry, not as a DNS name (RFC 9110, section 4.3.5). */
 static void expect_host(struct tls_session *s, const char *host)
 {
     unsigned char ip[sizeof(struct in6_addr)];
@@ -134,7 +136,7 @@ static void expect_host(struct tls_session *s, const char *host)
         done = X509_VERIFY_PARAM_set1_host(param, host, 0) == 1 &&
                SSL_set_tlsext_host_name(s->ssl, name) == 1;
     }
-    MU_ASSERT(done == 1); /* only memory can fail here */
+    MU_ASSERT(done == 1); /* fails only without memory */
 }
 
 struct tls_session *
@@ -203,7 +205,7 @@ static void seal(struct tls_session *s, const char *data, size_t len)
 {
     while (len > 0 && s->state != TLS_FAILED) {
         int part = len < INT_MAX ? (int)len : INT_MAX;
-        /* `wire` takes everything, so OpenSSL never writes only a part. */
+        /* `wire` accepts any number of bytes, so OpenSSL never writes only a part. */
         int n = SSL_write(s->ssl, data, part);
         if (n <= 0) {
             fail(s);
@@ -233,7 +235,7 @@ static void advance(struct tls_session *s)
 
 static void open_records(struct tls_session *s, struct mu_buf *plain)
 {
-    /* Each call takes one whole record. An incomplete one stays in OpenSSL. */
+    /* Each SSL_read() returns one whole record. OpenSSL keeps an incomplete record. */
     while (s->state == TLS_OPEN && s->in_len > 0) {
         char *out = mu_buf_reserve(plain, RECORD_MAX);
         int n = out != NULL ? SSL_read(s->ssl, out, RECORD_MAX) : -1;

@@ -11,7 +11,7 @@
 #include "base/alloc.h"
 #include "tls/openssl_library.h"
 
-/* OpenSSL names these errors for people who know the protocol. */
+/* OpenSSL's own messages for these errors are clear only to TLS experts. */
 static const struct {
     int reason;
     const char *text;
@@ -38,7 +38,8 @@ static const struct {
 
 void tls_words_failure(char *out, size_t size)
 {
-    /* The first error is the cause. Later ones only say that callers have failed too. */
+    /* The first error is the cause. Later errors only report that callers have failed
+     * too. */
     unsigned long code = ERR_get_error();
     const char *text = code != 0 ? ERR_reason_error_string(code) : NULL;
     for (size_t i = 0; i < MU_COUNT_OF(meanings); i++) {
@@ -62,7 +63,8 @@ static void add_address(const ASN1_OCTET_STRING *ip, struct mu_buf *out)
     }
 }
 
-/* Add the host names and addresses of a certificate. The text may be cut. */
+/* Add the host names and addresses of a certificate. The list is truncated if out is
+ * full. */
 static void add_hosts(const X509 *cert, struct mu_buf *out)
 {
     GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
@@ -81,7 +83,7 @@ static void add_hosts(const X509 *cert, struct mu_buf *out)
     GENERAL_NAMES_free(names);
 }
 
-/* Control characters of a foreign certificate must not reach a log or a terminal. */
+/* Control characters in a peer's certificate must not reach a log or a terminal. */
 static void make_printable(char *text)
 {
     for (; *text != '\0'; text++) {
@@ -104,8 +106,8 @@ static bool is_untrusted(int error)
 void tls_words_refused(X509_STORE_CTX *store, char *out, size_t size)
 {
     int error = X509_STORE_CTX_get_error(store);
-    /* If the CA is not trusted, name the peer's own certificate. People know it better
-     * than the certificates of its CA. */
+    /* If the CA is not trusted, name the peer's own certificate. Operators recognize that
+     * name more easily than the names of the CA's certificates. */
     const X509 *cert = is_untrusted(error) ? X509_STORE_CTX_get0_cert(store)
                                            : X509_STORE_CTX_get_current_cert(store);
     char name[64] = "";

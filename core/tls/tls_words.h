@@ -1,4 +1,5 @@
-/* Says in plain words why OpenSSL refuses a certificate or ends a connection. */
+/* Writes readable error messages that explain why OpenSSL refuses a certificate or ends a
+ * connection. */
 #ifndef MU_TLS_TLS_WORDS_H
 #define MU_TLS_TLS_WORDS_H
 
@@ -6,9 +7,10 @@
 
 struct x509_store_ctx_st;
 
-/* The certificate that the verification is looking at is refused. */
+/* Write to out why the certificate that `store` is verifying was refused. */
 void tls_words_refused(struct x509_store_ctx_st *store, char *out, size_t size);
-/* The last error of this thread. This removes all errors from OpenSSL's queue. */
+/* Write to out a message for the oldest error in OpenSSL's error queue of this thread,
+ * and clear the queue. */
 void tls_words_failure(char *out, size_t size);
 
 #endif

@@ -1,10 +1,9 @@
-/* One request as libcurl's easy interface sees it: sets its options, collects the answer,
+/* Runs one request with libcurl's easy interface: sets its options, collects the answer,
  * and translates libcurl's errors.
  *
  * libcurl calls the callbacks in this file, and they call the user's on_headers and
- * on_data. The multi interface must not be used there. So this file never uses it, and
- * http_client.c does so later, from the loop.
- */
+ * on_data. libcurl forbids calls of its multi interface inside these callbacks. So only
+ * http_client.c uses the multi interface, later and from the loop. */
 #include "http/client/http_call.h"
 
 #include <errno.h>
@@ -23,7 +22,7 @@
 enum { CONNECT_TIMEOUT_MS = 5000, REDIRECTS_MAX = 10 };
 
 /* libcurl refuses an option only if there is a bug here. The oldest libcurl that the
- * build accepts has all of them, and values from users are checked before. */
+ * build accepts has all these options, and values from users are checked earlier. */
 #define SET(call, option, value)                                                         \
     do {                                                                                 \
         CURLcode set_status = curl_easy_setopt((call)->easy, option, value);             \
@@ -104,7 +103,8 @@ static int keep_header(struct mu_http_call *call, const char *line, size_t len)
 
 static void build_headers(struct mu_http_call *call)
 {
-    /* A redirect that was followed has left its own list. */
+    /* If a redirect was followed, call->headers still holds the headers of the
+     * redirect. */
     free(call->headers);
     call->headers = mu_xcalloc(call->header_count, sizeof(call->headers[0]));
     for (size_t i = 0; i < call->header_count; i++) {
@@ -133,8 +133,8 @@ static bool is_followed(const struct mu_http_call *call, int status)
 static void end_head(struct mu_http_call *call)
 {
     int status = status_of(call);
-    /* Other 1xx answers come before the real one, but 101 (Switching Protocols) is the
-     * last. */
+    /* A 1xx answer is followed by the final answer. The exception is 101 (Switching
+     * Protocols), which is final itself. */
     if (status < 200 && status != 101) {
         forget_head(call); /* an interim answer; the real one follows */
         return;
@@ -197,7 +197,7 @@ static size_t on_body(char *data, size_t size, size_t count, void *arg)
     return n;
 }
 
-/* ---- asking ---- */
+/* ---- building the request ---- */
 
 static bool has_control(const char *text)
 {
@@ -218,7 +218,8 @@ static int check_ask(const struct mu_http_ask *ask, struct mu_error *err)
     }
     if (strncasecmp(ask->url, "http://", 7) != 0 &&
         strncasecmp(ask->url, "https://", 8) != 0) {
-        return mu_fail(err, MU_E_INVALID, "the url '%s' is not one of http", ask->url);
+        return mu_fail(err, MU_E_INVALID,
+                       "the url '%s' must begin with http:// or https://", ask->url);
     }
     if (ask->method == NULL || ask->method[0] == '\0' ||
         strspn(ask->method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ-") != strlen(ask->method)) {
@@ -246,7 +247,7 @@ static int check_ask(const struct mu_http_ask *ask, struct mu_error *err)
 static void add_header(struct mu_http_call *call, const char *line)
 {
     struct curl_slist *grown = curl_slist_append(call->headers_out, line);
-    MU_ASSERT(grown != NULL); /* only memory can fail here */
+    MU_ASSERT(grown != NULL); /* fails only if memory runs out */
     call->headers_out = grown;
 }
 
@@ -266,7 +267,8 @@ static void set_headers(struct mu_http_call *call, const struct mu_http_ask *ask
     if (mu_http_header_get(ask->headers, ask->header_count, "expect") == NULL) {
         add_header(call, "Expect:");
     }
-    /* Without this, libcurl would call every body a web form. */
+    /* Without this, libcurl would label every body as
+     * application/x-www-form-urlencoded. */
     if (mu_http_header_get(ask->headers, ask->header_count, "content-type") == NULL) {
         add_header(call, "Content-Type:");
     }
@@ -327,8 +329,8 @@ static void set_policy(struct mu_http_call *call, const char *user_agent)
     SET(call, CURLOPT_NOSIGNAL, 1L);
     /* Send the path as the caller wrote it. libcurl would remove "/../". */
     SET(call, CURLOPT_PATH_AS_IS, 1L);
-    /* A stream can be silent for long. TCP then finds out whether the server's host has
-     * vanished. */
+    /* A stream can be silent for long. Keep-alive probes detect whether the server's host
+     * has vanished. */
     SET(call, CURLOPT_TCP_KEEPALIVE, 1L);
     SET(call, CURLOPT_USERAGENT, user_agent);
     SET(call, CURLOPT_ERRORBUFFER, call->curl_error);
@@ -357,7 +359,7 @@ static long timeout_of(uint64_t ms)
 static void call_destroy(struct mu_http_call *call)
 {
     mu_list_remove(&call->link);
-    curl_easy_cleanup(call->easy); /* takes NULL */
+    curl_easy_cleanup(call->easy); /* accepts NULL */
     curl_slist_free_all(call->headers_out);
     mu_buf_release(&call->head);
     mu_buf_release(&call->body);
@@ -441,8 +443,9 @@ static const struct curl_meaning meanings[] = {
 };
 
 /* The error code of a failed transfer. The system's errno is more precise, so it is used
- * if libcurl has kept it. Only the system reports -ECONNREFUSED. leader_watch.c relies on
- * this, because a refused connection is its proof that the leader's process has ended. */
+ * if libcurl has kept it. The result is -ECONNREFUSED only if the kernel has reported
+ * that error. leader_watch.c relies on this, because a refused connection is its proof
+ * that the leader's process has ended. */
 static int meaning_of(const struct mu_http_call *call, CURLcode result)
 {
     long os_errno = 0;

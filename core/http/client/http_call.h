@@ -1,6 +1,7 @@
 /* One request of the HTTP client: its libcurl handle, the parts of the answer that have
- * arrived, and how it ends. Only http_client.c (the loop's side) and http_call.c
- * (libcurl's side) use this header. */
+ * arrived, and how it ends. This header is internal to the HTTP client: http_client.c
+ * starts and ends the calls from the loop, and http_call.c handles libcurl's
+ * callbacks. */
 #ifndef MU_HTTP_CLIENT_HTTP_CALL_H
 #define MU_HTTP_CLIENT_HTTP_CALL_H
 
@@ -21,7 +22,7 @@ enum http_call_state {
 };
 
 struct http_call_header {
-    size_t name, value; /* offsets in text, which may move while it grows */
+    size_t name, value; /* offsets into `head`, which moves when it grows */
 };
 
 struct mu_http_call {
@@ -30,7 +31,7 @@ struct mu_http_call {
     enum http_call_state state;
     bool cancelled;
     bool may_be_plain; /* http_member.h */
-    /* Only the callbacks, limits and flags are used. The pointers to texts and headers
+    /* Only the callbacks, limits and flags are used. The pointers to strings and headers
      * may be stale. */
     struct mu_http_ask ask;
     char *method;
@@ -52,7 +53,7 @@ struct mu_http_call {
     struct mu_buf body;
 };
 
-/* tls is NULL if the cluster does not use it. */
+/* tls is NULL if the cluster does not use TLS. */
 MU_NODISCARD int http_call_create(struct http_client *client,
                                   const struct tls_context *tls,
                                   const char *user_agent,
@@ -61,7 +62,7 @@ MU_NODISCARD int http_call_create(struct http_client *client,
                                   struct mu_http_call **out,
                                   struct mu_error *err);
 /* Call on_done with the answer or with the error that result stands for, then free the
- * call. The caller has removed it from the multi handle. */
+ * call. The caller has already removed the call from the multi handle. */
 void http_call_end(struct mu_http_call *call, CURLcode result);
 
 #endif

@@ -47,7 +47,7 @@ void http_member_secure(struct mu_http_call *call, const struct tls_context *tls
     status = status != 0 ? status : curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     status =
         status != 0 ? status : curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, verifies);
-    /* 2 stands for a check of the host name or address. */
+    /* The value 2 makes libcurl check the host name or address in the certificate. */
     status = status != 0 ? status
                          : curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 2 * verifies);
     status = status != 0 ? status
@@ -59,8 +59,9 @@ void http_member_secure(struct mu_http_call *call, const struct tls_context *tls
 
 bool http_member_tries_plain(struct mu_http_call *call, CURLcode result)
 {
-    /* OpenSSL's text for a first message that does not belong to TLS. Other errors may
-     * come from an attacker, or from a wrong certificate. */
+    /* OpenSSL reports "wrong version number" if the server's first message is not TLS.
+     * Only this error leads to a retry without TLS, because other errors may come from an
+     * attacker or from a wrong certificate. */
     if (!call->may_be_plain || call->cancelled || result != CURLE_SSL_CONNECT_ERROR ||
         strstr(call->curl_error, "wrong version number") == NULL) {
         return false;
