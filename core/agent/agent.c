@@ -36,8 +36,8 @@ struct agent *agent_create(const struct agent_config *cfg)
     a->info.id = (struct mu_agent_id){0};
     a->work_dir = mu_xstrdup(cfg->work_dir);
     mu_prng_seed(&a->prng, cfg->seed);
-    /* Draw the process id from a separate generator, so that it does not change the
-     * numbers that a.prng gives for a seed. */
+    /* Draw the random id of this process from a separate generator, so that the draw does
+     * not change the sequence that a->prng produces for a seed. */
     struct mu_prng own;
     mu_prng_seed(&own, ~cfg->seed);
     mu_uuid_draw(&own, &a->process);
@@ -76,9 +76,10 @@ static void on_journalled(struct agent *a, const struct agent_event *ev)
         agent_disk_blame(a, ev->status);
         reservations_on_journal_failed(a);
     }
-    /* The records of the journal are durable in their order, so one token stands for all
-     * records up to it. If the journal has failed, running tasks go on. Their updates are
-     * sent too, although a crash of the agent would lose them. */
+    /* Records become durable in the order of their tokens, so one token covers all
+     * earlier records too. This loop also runs if the journal has failed. Running tasks
+     * then continue and their updates are sent, although a crash of the agent would lose
+     * these updates. */
     struct pending_record p;
     while (agent_journal_take(a, ev->token, &p)) {
         struct task *t = p.key == NULL ? NULL : mu_omap_get(&a->tasks, p.key);
@@ -106,7 +107,8 @@ static void on_compacted(struct agent *a, const struct agent_event *ev)
     }
 }
 
-/* The framework has acknowledged an update. After its last one, the task can go. */
+/* The framework has acknowledged an update. After the terminal update is acknowledged,
+ * the agent may forget the task. */
 static void on_acknowledged(struct agent *a, const struct mu_msg *m)
 {
     struct task *ended = agent_update_on_acknowledged(a, m);
@@ -231,9 +233,11 @@ static void settle_volumes(struct agent *a)
     }
 }
 
-/* Do everything that is due, and settle the consequences of the event. The order matters:
- * the disk counts as full only if no sandbox can be removed, a full disk or a failed
- * journal takes the resources out of the offers, and a retirement waits for all of it. */
+/* Do everything that is due, and handle the consequences of the event. The order matters.
+ * Sandboxes are removed before the disk is checked, because the disk is full only if no
+ * sandbox can be removed. The offers come after the disk and the journal, because a
+ * failure of either withdraws the resources. The retirement depends on all other steps,
+ * so it comes last. */
 static void settle(struct agent *a)
 {
     agent_registration_settle(a);
@@ -349,7 +353,7 @@ static uint64_t earlier(uint64_t x, uint64_t y)
 
 uint64_t agent_deadline_ms(const struct agent *a)
 {
-    /* During the recovery, only events move the agent on. */
+    /* During the recovery, the agent runs no timers. It only waits for events. */
     if (a->state != AGENT_RUNNING) {
         return MU_NEVER_MS;
     }

@@ -1,21 +1,21 @@
 /* The agent as a pure state machine: events go in, effects come out. It decides what runs
- * on this host. Tasks run on while the agent restarts.
+ * on this host. Tasks keep running while the agent restarts.
  *
  * The agent starts in REPLAYING, where it reads its journal. In RECOVERING the
- * containerizers find the containers that still run. In RUNNING it registers with the
- * master and takes tasks. Each task is one container. Unlike Mesos, there is no executor
- * process in between, unless the framework brings an executor of its own: see
+ * containerizers find the containers that still run. In RUNNING the agent registers with
+ * the master and accepts tasks. Each task is one container. Unlike Mesos, there is no
+ * executor process in between, unless the framework brings an executor of its own: see
  * executors/README.md.
  *
- * The agent writes to its journal first: a task before it starts, a status update before
- * it is sent, and an acknowledgement before the task is forgotten. It sends the updates
- * of a task one by one, and repeats each until it is acknowledged (after 10 s, then at
- * doubled intervals of up to 10 min).
+ * The agent journals each change before it acts on the change. It journals a task before
+ * the task starts, a status update before the update is sent, and an acknowledgement
+ * before the task is forgotten. The agent sends the updates of a task one by one, and
+ * repeats each update until it is acknowledged (after 10 s, then at doubled intervals of
+ * up to 10 min).
  *
- * While the journal cannot be written, the agent takes no new tasks and reports that it
- * is unwell. Running tasks go on. It tries to write a snapshot of its whole state until
- * this works. The snapshot then replaces the journal.
- */
+ * While the journal cannot be written, the agent accepts no new tasks and reports that it
+ * is unwell (offers.h). Running tasks continue. The agent tries to write a snapshot of
+ * its whole state until a write succeeds. The snapshot then replaces the journal. */
 #ifndef MU_AGENT_MACHINE_H
 #define MU_AGENT_MACHINE_H
 
@@ -35,8 +35,9 @@ struct agent_room {
 };
 
 struct agent_config {
-    /* agent_create() copies this. The id is empty, because it comes from the journal. The
-     * agent runs health checks only if the abilities contain MU_CAN_CHECK. */
+    /* agent_create() copies this struct but ignores its id, because the agent's id comes
+     * from the journal or from the master. The agent runs health checks only if the
+     * abilities contain MU_CAN_CHECK. */
     struct mu_agent_info info;
     const char *work_dir; /* absolute; sandboxes are below it */
     uint64_t seed;
@@ -51,9 +52,10 @@ struct agent_config {
      * disk is free, all sandboxes of ended tasks are removed. In millionths. */
     uint32_t gc_disk_headroom_ppm;
     uint64_t disk_watch_ms; /* how often the disk is measured; 0: never */
-    /* Custom executors: the time to subscribe after the start of the container, the time
-     * to subscribe after a restart of the agent, and the time from the event SHUTDOWN to
-     * the removal of the container. Usually 60000, 2000 and 5000. */
+    /* Three time limits for custom executors. The first is the time to subscribe after
+     * the start of the container, usually 60000. The second is the time to subscribe
+     * after a restart of the agent, usually 2000. The third is the time from the event
+     * SHUTDOWN to the removal of the container, usually 5000. */
     uint64_t executor_registration_ms, executor_reregistration_ms, executor_shutdown_ms;
 };
 
@@ -62,8 +64,8 @@ struct agent_config {
 enum agent_record_type {
     AGENT_REC_ID = 1, /* agent_id: a master has given this id to the agent */
     /* framework, task, container_id, containerizer, sandbox, kind, executor: the agent
-     * has accepted the task, but has not started it. containerizer is empty if none takes
-     * the task. */
+     * has accepted the task, but has not started it. containerizer is empty if no
+     * containerizer accepts the task. */
     AGENT_REC_TASK,
     /* status, results, data: send this update until it is acknowledged */
     AGENT_REC_UPDATE,
@@ -73,12 +75,13 @@ enum agent_record_type {
     /* framework_id, task_id, sandbox: the task has ended, its end is acknowledged and its
      * container is removed. In a snapshot only the sandbox is set. */
     AGENT_REC_FORGET,
-    AGENT_REC_RESET,  /* a snapshot begins: ignore all earlier records */
-    AGENT_REC_EPOCH,  /* epoch: from here on, the agent obeys the leader of this epoch */
-    AGENT_REC_CHECKS, /* framework_id, task_id, checks: they replace those of the task */
-    /* made, and framework_id, operation, operation_status: the operation has changed the
-     * reservations, or has ended. A snapshot begins with a record without an operation.
-     */
+    AGENT_REC_RESET, /* a snapshot begins: ignore all earlier records */
+    AGENT_REC_EPOCH, /* epoch: from here on, the agent obeys the leader of this epoch */
+    /* framework_id, task_id, checks: these checks replace the task's checks. */
+    AGENT_REC_CHECKS,
+    /* made, framework_id, operation, operation_status: the operation has changed the
+     * reservations, or has ended. In a snapshot, the first record of this type contains
+     * only `made`. */
     AGENT_REC_OPERATION,
     AGENT_REC_OPERATION_ACK, /* uuid: the end of this operation needs no more reports */
     AGENT_REC_ATTACHED,      /* attached: all external volumes that may be on this host */
@@ -103,8 +106,9 @@ struct agent_record {
     uint64_t grace_ms, epoch;
     char *sandbox;
     struct mu_checks checks;
-    /* UPDATE: the check results at that time. In a snapshot, running_wall_ms says when
-     * the task started to run, because the update that said so may have been replaced. */
+    /* For UPDATE: the check results when the record was written. In a snapshot,
+     * running_wall_ms is the time when the task started to run. It is stored separately,
+     * because a later update may have replaced the first TASK_RUNNING. */
     struct mu_check_results results;
     int64_t running_wall_ms;
     struct mu_resources made; /* all reservations and persistent volumes */
@@ -115,7 +119,7 @@ struct agent_record {
     struct mu_container_id executor; /* the container of the task's executor */
     char *data;                      /* the TaskStatus of a custom executor */
     size_t data_len;
-    bool is_overdue; /* KILL: max_completion_ms was over */
+    bool is_overdue; /* KILL: the task has exceeded max_completion_ms */
     struct mu_external_volumes attached;
     char *executor_address, *scheduler_address; /* NULL: there is none */
 };
@@ -131,16 +135,17 @@ enum agent_event_type {
     /* token of the COMPACT, status: the journal consists of the snapshot and the records
      * that were appended since. */
     AGENT_EV_COMPACTED,
-    /* link: the agent is connected to the master. 0: no master is known, or the link has
-     * closed. */
+    /* link: the number of the new connection to the master. It is 0 if no master is
+     * known, or if the link has closed. */
     AGENT_EV_MASTER,
     AGENT_EV_MESSAGE, /* link, msg */
     /* container_id, running, container, exit: a containerizer reports this container
-     * during the recovery. If it does not run and exit is NULL, it was never started. */
+     * during the recovery. If `running` is false and exit is NULL, the container was
+     * never started. */
     AGENT_EV_CONTAINER,
     AGENT_EV_RECOVERED, /* status, text: all containerizers have recovered */
-    /* container_id, status, text: the name of the containerizer that takes the task, or
-     * why none takes it. */
+    /* container_id, status, text: text is the name of the containerizer that accepts the
+     * task. After an error, it explains why no containerizer accepts the task. */
     AGENT_EV_CHOSEN,
     /* container_id, status, text: the sandbox exists and the URIs are fetched. */
     AGENT_EV_PREPARED,
@@ -148,26 +153,27 @@ enum agent_event_type {
     AGENT_EV_EXITED,    /* container_id, exit */
     AGENT_EV_DESTROYED, /* container_id, status, text */
     AGENT_EV_PROBED,    /* probe, outcome */
-    AGENT_EV_REMOVED,   /* text (the sandbox), status, why, room: ends REMOVE_SANDBOX */
-    AGENT_EV_ROOM,      /* room: the answer to MEASURE */
-    /* container_id, text, token: what the launch does at the moment. The token changes
-     * whenever the launch has made progress. */
+    /* text (the sandbox), status, why, room: answers REMOVE_SANDBOX. */
+    AGENT_EV_REMOVED,
+    AGENT_EV_ROOM, /* room: the answer to MEASURE */
+    /* container_id, text, token: answers LOOK. text describes what the launch is doing.
+     * The token changes whenever the launch has made progress. */
     AGENT_EV_SEEN,
-    /* An operator takes this agent out of the cluster. SHUTDOWN follows when no task is
-     * left. */
+    /* An operator takes this agent out of the cluster. The effect SHUTDOWN follows when
+     * no task is left. */
     AGENT_EV_RETIRE,
     AGENT_EV_VOLUMES, /* operation, status, text: answers VOLUMES */
-    /* token, status, text: answers ATTACH. -EBUSY: the volume is attached to another
-     * host, and not to this one. After other errors, `running` says that it may be
-     * attached to this host. */
+    /* token, status, text: answers ATTACH. The status -EBUSY means that the volume is
+     * attached to another host, and not to this host. After other errors, `running` is
+     * true if the volume may be attached to this host. */
     AGENT_EV_ATTACHED,
     AGENT_EV_DETACHED, /* token, status, text: answers DETACH */
-    /* These three come from custom executors. container_id names the executor: see
-     * agent_executor_get().
+    /* The next three events come from custom executors. container_id names the executor:
+     * see agent_executor_get().
      *
      * msg.statuses: the executor has opened a stream of events. The statuses name the
-     * tasks that it has got and not reported yet. text: the address of an executor of the
-     * v0 protocol, or NULL. */
+     * tasks that the executor has received but not reported yet. text is the executor's
+     * address if it speaks the v0 protocol, and NULL otherwise. */
     AGENT_EV_SUBSCRIBED,
     AGENT_EV_UNSUBSCRIBED, /* the stream has closed */
     /* msg: a STATUS_UPDATE with `data`, or EXECUTOR_DATA */
@@ -205,9 +211,11 @@ enum agent_effect_type {
     /* container_id, task, sandbox, env: find a containerizer. CHOSEN answers, in a later
      * step. */
     AGENT_FX_CHOOSE,
-    /* As CHOOSE: create the sandbox and fetch the URIs. PREPARED answers. */
+    /* The same members as for CHOOSE: create the sandbox and fetch the URIs. PREPARED
+     * answers. */
     AGENT_FX_PREPARE,
-    AGENT_FX_LAUNCH,  /* as CHOOSE, and containerizer. LAUNCHED answers. */
+    /* The members of CHOOSE, and containerizer: start the container. LAUNCHED answers. */
+    AGENT_FX_LAUNCH,
     AGENT_FX_SIGNAL,  /* container_id, containerizer, signal */
     AGENT_FX_DESTROY, /* container_id, containerizer. DESTROYED answers. */
     /* sandbox: REMOVED answers. The agent removes one sandbox at a time. */
@@ -220,27 +228,29 @@ enum agent_effect_type {
     AGENT_FX_SHUTDOWN, /* text: the master has ended this agent, or it has retired */
     AGENT_FX_PROBE,    /* probe, containerizer: run this check once. PROBED answers. */
     AGENT_FX_UNPROBE,  /* token of a probe: stop it. No answer is needed. */
-    /* container_id, containerizer: look how far the launch is. SEEN answers if there is
-     * something to report. */
+    /* container_id, containerizer: check the progress of the launch. SEEN answers if
+     * there is something to report. */
     AGENT_FX_LOOK,
     AGENT_FX_UNPREPARE, /* container_id: stop the preparation. PREPARED may still come. */
-    /* record.operation: a CREATE or DESTROY. Make or remove the directories of its
-     * volumes. VOLUMES answers. After a restart the effect may come again, and must not
-     * remove a volume that a later CREATE has made. */
+    /* record.operation: a CREATE or DESTROY. Create or remove the directories of its
+     * volumes. VOLUMES answers. After a restart the agent may repeat the effect. A
+     * repeated DESTROY must not remove a volume that a later CREATE has created. */
     AGENT_FX_VOLUMES,
-    AGENT_FX_VOLUMES_DONE, /* record.uuid: the operation does not come again */
-    /* container_id, msg: send an event to this custom executor. RUN_TASK, KILL_TASK,
-     * ACK_UPDATE, EXECUTOR_DATA and SHUTDOWN_EXECUTOR stand for LAUNCH, KILL,
-     * ACKNOWLEDGED, MESSAGE and SHUTDOWN. */
+    /* record.uuid: the agent will not repeat VOLUMES for this operation. */
+    AGENT_FX_VOLUMES_DONE,
+    /* container_id, msg: send an event to this custom executor. The message types
+     * RUN_TASK, KILL_TASK, ACK_UPDATE, EXECUTOR_DATA and SHUTDOWN_EXECUTOR become Mesos'
+     * executor events LAUNCH, KILL, ACKNOWLEDGED, MESSAGE and SHUTDOWN. */
     AGENT_FX_TELL,
     /* container_id, containerizer, resources: change the limits of the container */
     AGENT_FX_LIMIT,
     /* token, record.attached, text: attach this external volume, for a task of the user
      * `text`. ATTACHED answers. */
     AGENT_FX_ATTACH,
-    AGENT_FX_DETACH, /* the same. DETACHED answers. */
+    /* The same members as for ATTACH: detach the volume. DETACHED answers. */
+    AGENT_FX_DETACH,
     /* container_id, text: ask the executor at this address to subscribe again. SUBSCRIBED
-     * answers if it does. */
+     * answers if the executor subscribes. */
     AGENT_FX_RECALL,
     AGENT_FX_DISMISS, /* container_id: the executor's address is not valid any more */
     AGENT_FX_FORWARD, /* text, msg: send EXECUTOR_DATA to the scheduler at this address */
@@ -271,15 +281,16 @@ void agent_destroy(struct agent *a);
 void agent_step(struct agent *a, const struct agent_event *ev, struct agent_effects *out);
 /* The monotonic time at which the agent wants a TICK. MU_NEVER_MS: it wants none. */
 uint64_t agent_deadline_ms(const struct agent *a);
-/* After all REPLAY events: check that the configured resources have room for the
- * reservations and volumes of the journal. The error names the one that does not fit. */
+/* Check that the configured resources are enough for the reservations and volumes in the
+ * journal. The error names the reservation or volume that does not fit. Call this after
+ * all REPLAY events. */
 MU_NODISCARD int agent_check_reservations(const struct agent *a, struct mu_error *err);
 /* Check the agent's data for contradictions. For tests. */
 int agent_check(const struct agent *a, struct mu_error *err);
 
-/* List the containers that may still run after a restart. Calls cb for each with the name
- * of its containerizer ("" if none was chosen yet). Returns their number. Call this only
- * while you handle AGENT_FX_RECOVER. */
+/* List the containers that may still run after a restart. Calls cb for each container,
+ * with the name of its containerizer ("" if none was chosen yet). Returns the number of
+ * containers. Call this only while you handle AGENT_FX_RECOVER. */
 size_t agent_known(const struct agent *a,
                    void (*cb)(void *arg,
                               const char *containerizer,
@@ -291,23 +302,24 @@ struct agent_executor_view {
     const struct mu_framework_info *framework;
     const struct mu_agent_info *agent;
     struct mu_container_id container_id;
-    bool has_subscribed; /* since this process of the agent runs */
-    bool is_ending;      /* it may only get the event SHUTDOWN */
-    bool is_recovering;  /* the agent takes no events about it yet */
-    const char *ip;      /* of its container; "": that of the host */
+    bool has_subscribed; /* since this agent process started */
+    bool is_ending;      /* the executor may receive no event but SHUTDOWN */
+    bool is_recovering;  /* the agent accepts no events about it yet */
+    const char *ip;      /* of its container; "" if it uses the host's address */
     /* See executors/addresses.h. NULL: there is none. */
     const char *address, *scheduler_address;
 };
-/* MU_E_AGAIN: the agent is recovering. MU_E_NOT_FOUND: it does not have this framework or
- * this executor, and err says which. */
+/* Look up an executor. Returns MU_E_UNAVAILABLE while the agent recovers. Returns
+ * MU_E_NOT_FOUND if the agent does not have this framework or this executor, and err says
+ * which of the two is missing. */
 MU_NODISCARD int agent_executor_get(const struct agent *a,
                                     const struct mu_framework_id *framework,
                                     const struct mu_executor_id *executor,
                                     struct agent_executor_view *out,
                                     struct mu_error *err);
 
-/* These two also work while the agent recovers. They return false if it has no such
- * executor, or if the executor has ended. */
+/* The next two functions also work while the agent recovers. They return false if the
+ * agent has no such executor, or if the executor has ended. */
 bool agent_executor_by_ids(const struct agent *a,
                            const struct mu_framework_id *framework,
                            const struct mu_executor_id *executor,
@@ -329,8 +341,8 @@ bool agent_container_get(const struct agent *a,
                          const char *id,
                          struct agent_container_view *out);
 
-/* Write the whole state as records. The first one is AGENT_REC_RESET, so that they can
- * replace the journal. */
+/* Write the whole state as records. The first record is AGENT_REC_RESET, so that the
+ * records can replace the journal. */
 void agent_snapshot(const struct agent *a,
                     void (*cb)(void *arg, const struct agent_record *r),
                     void *arg);

@@ -82,8 +82,8 @@ static void free_one(struct attachment *x)
 
 /* ---- the journal ---- */
 
-/* A busy volume is attached to another host. If the list contained it, a restarted agent
- * would detach it. */
+/* Return true if the journal must list the volume. A BUSY volume is attached to another
+ * host. If the journal listed that volume, a restarted agent would detach it. */
 static bool is_listed(const struct attachment *x)
 {
     return x->state != ATTACHMENT_BUSY && x->state != ATTACHMENT_GONE;
@@ -102,7 +102,7 @@ static void list(const struct agent *a, struct mu_external_volumes *out)
     }
 }
 
-/* Write the new list. Returns the token of the record. */
+/* Journal the current list of volumes. Returns the token of the record. */
 static uint64_t record(struct agent *a)
 {
     list(a, &agent_journal_add_attached(a)->attached);
@@ -192,8 +192,9 @@ static void leave(struct agent *a, struct attachment *x, size_t i)
     }
 }
 
-/* Remove the users that have ended. Call this when they need not wait for a detach: the
- * volume is not attached for them, or other tasks go on using it. */
+/* Remove the users that have ended. Call this only when the reports of their ends need
+ * not wait for a detach, because the volume is not attached or other tasks still use
+ * it. */
 static void drop_ended(struct agent *a, struct attachment *x)
 {
     for (size_t i = x->users.count; i-- > 0;) {
@@ -203,8 +204,8 @@ static void drop_ended(struct agent *a, struct attachment *x)
     }
 }
 
-/* May t use the attached volume now? If the volume is not shared, the first user has it
- * for itself. */
+/* Return true if t may use the attached volume now. The first user always may. A later
+ * user may only if it and all users before it share the volume. */
 static bool has_turn(const struct attachment *x, const struct task *t)
 {
     bool all_share = true;
@@ -217,7 +218,7 @@ static bool has_turn(const struct attachment *x, const struct task *t)
     return false;
 }
 
-/* ---- orders for the program ---- */
+/* ---- running the volume program ---- */
 
 static void order(struct agent *a, const struct attachment *x, uint32_t type)
 {
@@ -247,7 +248,7 @@ static void try_later(struct agent *a, struct attachment *x, const char *why)
     x->wait_ms = x->wait_ms * 2 > RETRY_MAX_MS ? RETRY_MAX_MS : x->wait_ms * 2;
 }
 
-/* Nothing of the volume is left on this host. */
+/* Forget a volume that is not attached to this host. */
 static void remove_one(struct agent *a, struct attachment *x)
 {
     bool was_listed = is_listed(x);
@@ -315,7 +316,7 @@ on_attached(struct agent *a, struct attachment *x, const struct agent_event *e)
         agent_log(a, MU_WARN, "external volume not attached: volume=%s error=%s",
                   volume_of(x)->name, e->text);
         fail_users(a, x, e->text);
-        /* The program may have done a part of its work. */
+        /* The failed program may have attached the volume partly, so detach it. */
         x->was_attached = e->running;
         detach(a, x);
     }
@@ -330,8 +331,9 @@ on_detached(struct agent *a, struct attachment *x, const struct agent_event *e)
                   volume_of(x)->name, e->text);
         enter(x, ATTACHMENT_STUCK);
         try_later(a, x, e->text);
-        /* If the program does not work at all, users must learn it from the failed
-         * task. */
+        /* The volume was never attached, so the program may not work at all. Report the
+         * failed tasks without waiting for the detach. Otherwise nobody would see the
+         * error. */
         if (!x->was_attached) {
             drop_ended(a, x);
         }
@@ -374,7 +376,7 @@ void attachments_want(struct agent *a, struct task *t)
         struct attachment *x = find(a, &wanted->v[i]);
         if (x == NULL) {
             x = add(a, &wanted->v[i], ATTACHMENT_RECORDING);
-            x->token = UINT64_MAX; /* until record() has chosen it */
+            x->token = UINT64_MAX; /* until record() returns the token */
             is_new = true;
         }
         join(x, t, wanted->v[i].is_shared);
@@ -440,8 +442,9 @@ void attachments_explain(const struct agent *a, const struct task *t, struct mu_
 
 /* ---- recovery and time ---- */
 
-/* Make t a user of its volumes again after a restart. t has a container, or its end is
- * not reported yet. So the volumes in the journal that t names belong to it. */
+/* Make t a user of its volumes again after a restart. t has a container, or has ended and
+ * is not forgotten yet. If t has ended, it only joins the volumes that the journal still
+ * lists, so that the report of its end waits for their detach. */
 static void take_over(struct agent *a, struct task *t)
 {
     const struct mu_external_volumes *used = &t->info->externals;
@@ -471,14 +474,14 @@ void attachments_recover(struct agent *a)
         }
     }
     for (size_t i = 0; i < a->attachments.list.count; i++) {
-        a->attachments.list.v[i]->was_attached = true; /* as far as this process knows */
+        a->attachments.list.v[i]->was_attached = true; /* this process must assume so */
     }
 }
 
 static void settle_one(struct agent *a, struct attachment *x)
 {
     bool wanted = is_wanted(a, x), is_due = a->now.mono_ms >= x->at_ms;
-    /* The others go on using the volume. */
+    /* Other tasks still use the volume, so ended tasks need not wait for a detach. */
     if (wanted) {
         drop_ended(a, x);
     }
@@ -535,8 +538,8 @@ bool attachments_are_busy(const struct agent *a)
 {
     for (size_t i = 0; i < a->attachments.list.count; i++) {
         enum attachment_state state = a->attachments.list.v[i]->state;
-        /* A volume that is BUSY or STUCK may stay so forever, so it does not count. The
-         * next start of the agent goes on with it. */
+        /* A volume may stay BUSY or STUCK forever, so the agent does not wait for it. The
+         * journal still lists a STUCK volume, so the next agent process detaches it. */
         if (state != ATTACHMENT_BUSY && state != ATTACHMENT_STUCK) {
             return true;
         }

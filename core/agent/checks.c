@@ -10,8 +10,9 @@
 #include "base/check.h"
 
 #define INTERVAL_MIN_MS 1000u
-/* A deployment waits for the first success of a check. So the first run comes within five
- * seconds after the check's delay, even if its regular time in the interval is later. */
+/* A deployment waits for the first success of a check. To shorten that wait, the first
+ * run starts within five seconds after the check's delay, even if the check's regular
+ * offset in the interval is later. */
 #define SOON_MS 5000u
 
 void checks_plan_init(struct check_plan *p, uint64_t seed)
@@ -106,7 +107,7 @@ static uint64_t first_wait(const struct task_checks *c, struct check *x)
     if (c->results.v[checks_index(x)].is_known) {
         return place; /* it has a result already, so no deployment waits for it */
     }
-    /* Marathon: only checks inside the task wait for delaySeconds. */
+    /* As in Marathon, only checks that run inside the container wait for delaySeconds. */
     bool is_delayed = m->is_inside || m->protocol == MU_CHECK_COMMAND;
     uint64_t delay = is_delayed && m->delay_ms > c->age_ms ? m->delay_ms - c->age_ms : 0;
     x->early_ms = place - place % SOON_MS;
@@ -169,7 +170,7 @@ static void plan_next(struct check *x, uint64_t now_ms)
     uint64_t interval = interval_of(&x->of->list.v[checks_index(x)]);
     uint64_t at = x->slot_ms + (x->early_ms != 0 ? x->early_ms : interval);
     x->early_ms = 0;
-    if (at <= now_ms) { /* leave out the missed runs, but keep the time in the interval */
+    if (at <= now_ms) { /* skip the missed runs, but keep the offset in the interval */
         at += ((now_ms - at) / interval + 1) * interval;
     }
     mu_heap_push(&x->of->plan->due, &x->due, at);
@@ -201,9 +202,10 @@ static bool is_good(const struct mu_check *m, const struct mu_probe_outcome *o)
     return m->status_count == 0 && o->status >= 200 && o->status < 400;
 }
 
-/* Some outcomes are neither a success nor a failure. In Marathon, ignoreHttp1xx says so
- * for answers with a status of 1xx. In Mesos, this holds for a check that the agent could
- * not run. Otherwise, a Docker engine that hangs would make healthy tasks fail. */
+/* Some outcomes are neither a success nor a failure. With Marathon's ignoreHttp1xx, an
+ * answer with a status of 1xx is such an outcome. As in Mesos, a check that the agent
+ * could not run is another one. If it counted as a failure, a Docker engine that hangs
+ * would make healthy tasks fail. */
 static bool says_nothing(const struct mu_check *m, const struct mu_probe_outcome *o)
 {
     if (o->end == MU_PROBE_NOT_MADE) {
@@ -263,8 +265,8 @@ static void write_result(struct mu_check_result *r,
     }
 }
 
-/* A failure that the grace period ignores is no result. But people want to know why the
- * task is not healthy yet, so keep the cause, and report it when it changes. */
+/* A failure during the grace period is not stored as a result. But users want to know why
+ * the task is not healthy yet, so keep the cause, and report it when it changes. */
 static enum check_news note_ignored(struct mu_check_result *r, char *cause)
 {
     bool is_new = r->cause == NULL || strcmp(r->cause, cause) != 0;
@@ -273,8 +275,9 @@ static enum check_news note_ignored(struct mu_check_result *r, char *cause)
     return is_new ? CHECK_COUNTED : CHECK_NOTHING_NEW;
 }
 
-/* Decide if the new result must be reported. Counters and times alone are no reason,
- * except for failures of health checks, which Marathon counts. */
+/* Decide if the new result must be reported. A change in the counters or times alone is
+ * not reported. The exception is a failed health check: each failure is reported, because
+ * Marathon counts them. */
 static enum check_news news_of(const struct mu_check *m,
                                const struct mu_check_result *old,
                                const struct mu_check_result *now)
@@ -305,7 +308,7 @@ enum check_news checks_probed(struct task_checks *c,
         news = note_ignored(&c->results.v[i], cause_of(m, probe, o));
     } else if (!says_nothing(m, o)) {
         struct check_health before = checks_health(c);
-        struct mu_check_result old = c->results.v[i]; /* its texts may be freed below */
+        struct mu_check_result old = c->results.v[i]; /* its strings may be freed below */
         write_result(&c->results.v[i], m, probe, o, now.wall_ms);
         news = checks_differ(before, checks_health(c))
                    ? CHECK_HEALTH

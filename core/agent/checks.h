@@ -1,15 +1,13 @@
 /* The health and readiness checks of a task. This module decides when to run each check,
  * which failures count, and which results must be reported.
  *
- * It is pure: the caller passes the time and runs the checks. All checks of an agent
- * share one plan, a heap that is sorted by their next run. So an event costs little even
- * with thousands of checks.
+ * The module has no side effects: the caller passes the time and runs the checks. All
+ * checks of an agent share one plan, a heap that is sorted by the time of each check's
+ * next run. The heap keeps each event cheap, even with thousands of checks.
  *
- * A check runs once in each interval. Its time within the interval is random. This
- * spreads the checks of tasks that have started together. A check never runs twice at the
- * same time. If a run takes longer than the interval, the runs that it has missed are
- * left out.
- */
+ * A check runs once in each interval. Its offset within the interval is random, which
+ * spreads out the checks of tasks that have started together. Two runs of one check never
+ * overlap. If a run takes longer than the interval, the missed runs are skipped. */
 #ifndef MU_AGENT_CHECKS_H
 #define MU_AGENT_CHECKS_H
 
@@ -30,8 +28,8 @@ struct check {
     struct task_checks *of;
     uint64_t slot_ms; /* when the newest run was due */
     uint64_t token;   /* of the current run; 0: the check does not run */
-    /* The first run can be earlier than the check's regular time in the interval. This is
-     * the difference. 0: the run was at the regular time. */
+    /* The first run can be earlier than the check's regular offset in the interval.
+     * early_ms is the difference, or 0 if the run is at the regular offset. */
     uint64_t early_ms;
 };
 
@@ -40,14 +38,14 @@ struct task_checks {
     struct check_plan *plan; /* NULL: the checks are stopped */
     struct mu_checks list;
     struct mu_check_results results; /* one for each check, in the order of `list` */
-    struct check *v;                 /* likewise */
+    struct check *v;                 /* one schedule for each check, in the same order */
     /* When the checks were started, and how long the task had run by then. */
     uint64_t started_ms, age_ms;
 };
 
 /* The result of all health checks of a task together. */
 struct check_health {
-    bool is_known, is_good; /* if is_known is false, so is is_good */
+    bool is_known, is_good; /* is_good is false while is_known is false */
 };
 static inline bool checks_differ(struct check_health a, struct check_health b)
 {
@@ -56,19 +54,19 @@ static inline bool checks_differ(struct check_health a, struct check_health b)
 
 enum check_news {
     CHECK_NOTHING_NEW,
-    CHECK_COUNTED, /* report it, but the report may get lost */
+    CHECK_COUNTED, /* a minor change: its report need not be reliable */
     CHECK_READY,   /* a readiness check has succeeded */
     CHECK_HEALTH   /* the result of checks_health() has changed */
 };
 
 void checks_plan_init(struct check_plan *p, uint64_t seed);
-/* Release all struct task_checks that use the plan before this. */
+/* Before you call this, release every struct task_checks that uses the plan. */
 void checks_plan_release(struct check_plan *p);
 /* When the next check is due. MU_NEVER_MS: no run is planned. */
 uint64_t checks_deadline_ms(const struct check_plan *p);
 
-/* Replace the checks with a copy of list. They must be stopped. A check that was also in
- * the old list keeps its result. */
+/* Replace the checks with a copy of list. The old checks must be stopped. A check that
+ * was also in the old list keeps its result. */
 void checks_set(struct task_checks *c, const struct mu_checks *list);
 /* Set the results from before a restart. They are ignored if their number does not match
  * the number of checks. */
@@ -89,8 +87,8 @@ void checks_stop(struct task_checks *c,
  * NULL: none is due. */
 struct check *checks_take_due(struct check_plan *p, uint64_t now_ms);
 uint32_t checks_index(const struct check *x);
-/* A run has ended with this outcome. It is ignored if the checks were stopped or replaced
- * in the meantime. */
+/* Record the outcome of a run. The outcome is ignored if the checks were stopped or
+ * replaced in the meantime. */
 enum check_news checks_probed(struct task_checks *c,
                               const struct mu_probe *probe,
                               const struct mu_probe_outcome *outcome,

@@ -9,10 +9,10 @@
 
 #define PPM 1000000u
 /* A task needs space for its output, and the journal needs space for its records. The
- * agent requires 1 % of the disk, but no more than this. */
+ * agent requires 1 % of the disk, but no more than these limits. */
 #define SCARCE_BYTES (64ull << 20)
 #define SCARCE_FILES 1000u
-#define FULL_WATCH_MS 5000u /* how often to measure while the agent takes no tasks */
+#define FULL_WATCH_MS 5000u /* how often to measure while the disk is full */
 
 void agent_disk_look(struct agent *a)
 {
@@ -34,8 +34,8 @@ static uint32_t used_ppm(uint64_t left, uint64_t all)
                                    : (uint32_t)(PPM - (double)left / (double)all * PPM);
 }
 
-/* Return true if there is too little space. To end this state, twice as much space must
- * be free. Otherwise the state would change back and forth. */
+/* Return true if there is too little space. Once space is scarce, twice the minimum must
+ * be free to end that state. Otherwise the state would switch back and forth. */
 static bool is_scarce(const struct agent *a, uint64_t left, uint64_t all, uint64_t most)
 {
     uint64_t least = all / 100 < most ? all / 100 : most;
@@ -85,7 +85,8 @@ static void tell(struct agent *a)
 void agent_disk_settle(struct agent *a, bool may_get_room)
 {
     struct disk *d = &a->disk;
-    /* A removal that has only begun may free no space. So it does not end is_full. */
+    /* A running removal keeps is_full from being set. But it does not clear is_full,
+     * because the removal may free no space. */
     bool is_full = d->is_scarce && (d->is_full || !may_get_room);
     if (is_full != d->is_full) {
         d->is_full = is_full;
@@ -94,7 +95,8 @@ void agent_disk_settle(struct agent *a, bool may_get_room)
     }
     if (is_full && d->measure_at_ms != MU_NEVER_MS &&
         d->measure_at_ms > a->now.mono_ms + FULL_WATCH_MS) {
-        /* The interval began before the disk was full. */
+        /* The next measurement was planned before the disk became full. Bring it
+         * forward. */
         d->measure_at_ms = a->now.mono_ms + FULL_WATCH_MS;
     }
     if (a->now.mono_ms >= d->measure_at_ms) {

@@ -44,8 +44,8 @@ void agent_effects_release(struct agent_effects *fx)
 struct agent_effect *agent_emit(struct agent *a, enum agent_effect_type type)
 {
     MU_VEC_PUSH_ZERO(a->out);
-    /* The next effect may move the array. So callers fill in the result at once, and do
-     * not keep it. */
+    /* The next effect may move the array. So callers fill in the returned effect at once,
+     * and do not keep the pointer. */
     struct agent_effect *e = &a->out->v[a->out->count - 1];
     e->type = type;
     return e;

@@ -10,6 +10,7 @@
 /* Wait this long after a failed removal. The usual causes, a mount point in the sandbox
  * or a read-only disk, do not go away by themselves. */
 #define RETRY_MS 3600000u
+/* The agent logs early removals at most once in this time. */
 #define TOLD_MS 3600000u
 
 /* Insert g so that the list stays sorted by due time. */
@@ -28,8 +29,8 @@ void agent_garbage_add(struct agent *a, const char *sandbox, int64_t forgotten_w
     if (sandbox == NULL || sandbox[0] == '\0') {
         return;
     }
-    /* Compute the age from wall time, because the agent may have restarted since. The due
-     * time is monotonic. */
+    /* Compute the age from wall time, because the agent may have restarted since it
+     * forgot the task. The due time is monotonic. */
     int64_t age = a->now.wall_ms - forgotten_wall_ms;
     uint64_t left = age <= 0 ? a->cfg.gc_delay_ms
                     : (uint64_t)age >= a->cfg.gc_delay_ms
@@ -43,7 +44,8 @@ void agent_garbage_add(struct agent *a, const char *sandbox, int64_t forgotten_w
 void agent_garbage_on_removed(struct agent *a, const struct agent_event *ev)
 {
     a->is_removing = false;
-    /* Other sandboxes may have been inserted in front of this one since. */
+    /* Search for the sandbox, because others may have been inserted before it during the
+     * removal. */
     size_t i = 0;
     while (i < a->garbage.count && strcmp(a->garbage.v[i].sandbox, ev->text) != 0) {
         i++;
@@ -57,8 +59,8 @@ void agent_garbage_on_removed(struct agent *a, const struct agent_event *ev)
                       "sandbox not removed, trying again in an hour: dir=%s "
                       "error=%s",
                       ev->text, ev->why);
-            /* hurry_ms is subtracted again when the agent looks for sandboxes that are
-             * due. */
+            /* Add hurry_ms, because agent_garbage_deadline_ms() subtracts it. The retry
+             * must wait for the full time even if the disk is nearly full. */
             g.due_ms = a->now.mono_ms + a->disk.hurry_ms + RETRY_MS;
             insert(a, g);
         } else {

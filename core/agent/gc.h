@@ -1,6 +1,7 @@
-/* Removes the sandboxes of forgotten tasks, one at a time. A sandbox stays for
- * cfg.gc_delay_ms, so that users can read the task's output. disk.h describes when it is
- * removed sooner. */
+/* Removes the sandboxes of forgotten tasks, one at a time. The agent forgets a task when
+ * its container is gone and its end is acknowledged. A sandbox stays for cfg.gc_delay_ms,
+ * so that users can read the task's output. disk.h describes when a sandbox is removed
+ * sooner. */
 #ifndef MU_AGENT_GC_H
 #define MU_AGENT_GC_H
 

@@ -10,8 +10,9 @@
 
 #define HEAL_MIN_MS 1000u
 #define HEAL_MAX_MS 10000u
-/* If the journal fails again within this time, the cause is probably the same. The
- * waiting time then goes on growing. */
+/* If the journal fails again within this time after a repair, the cause is probably the
+ * same. The wait between repair attempts then keeps growing instead of starting again at
+ * HEAL_MIN_MS. */
 #define CALM_MS 60000u
 #define COMPACT_MIN_RECORDS 2000u
 
@@ -186,7 +187,8 @@ void agent_journal_on_compacted(struct agent *a, const struct agent_event *ev)
 
 void agent_journal_heal_soon(struct agent *a)
 {
-    /* heal_at_ms is off if the journal works, or if a snapshot is being written. */
+    /* heal_at_ms is MU_NEVER_MS if the journal works, or if a snapshot is being
+     * written. */
     if (a->journal.heal_at_ms != MU_NEVER_MS) {
         a->journal.heal_at_ms = a->now.mono_ms;
     }
@@ -197,7 +199,8 @@ void agent_journal_settle(struct agent *a)
     struct journal *j = &a->journal;
     /* Replace the journal if it has at least four times as many records as the snapshot
      * needs. */
-    /* RESET, ID and EPOCH, about four records for each task, and one for each sandbox. */
+    /* A snapshot has the records RESET, ID and EPOCH, about four records for each task,
+     * and one for each sandbox. */
     uint64_t needed = 3 + a->tasks.count * 4 + a->garbage.count;
     bool is_long = !j->has_failed && j->record_count >= COMPACT_MIN_RECORDS &&
                    j->record_count >= 4 * needed;

@@ -40,7 +40,7 @@ static void resource_metrics(const struct agent *a,
     }
 }
 
-/* As in Mesos, a task without an executor of its own counts as one. */
+/* As in Mesos, a task without an executor of its own also counts as an executor. */
 static void executor_metrics(const struct agent *a, const struct out *o)
 {
     size_t by_state[EXECUTOR_STATE_COUNT] = {0};
@@ -62,7 +62,8 @@ static void executor_metrics(const struct agent *a, const struct out *o)
     o->cb(o->arg, "slave/executors_running", (double)by_state[EXECUTOR_RUNNING]);
     o->cb(o->arg, "slave/executors_terminating", (double)by_state[EXECUTOR_TERMINATING]);
     o->cb(o->arg, "slave/executors_terminated", (double)a->ended_executors);
-    /* Mesos ends executors with revocable resources early. */
+    /* Mesos preempts only executors with revocable resources, and Muster has no such
+     * resources. */
     o->cb(o->arg, "slave/executors_preempted", 0);
     mu_map_release(&frameworks);
 }
@@ -107,7 +108,7 @@ void agent_metrics(const struct agent *a,
     cb(arg, "slave/executor_directory_max_allowed_age_secs",
        (double)(a->cfg.gc_delay_ms - a->disk.hurry_ms) / 1000);
     cb(arg, "slave/work_dir_free_bytes", (double)a->disk.room.free_bytes);
-    /* An error ends the process, so a running agent has had none. */
+    /* A recovery error ends the process, so the count of a running agent is always 0. */
     cb(arg, "slave/recovery_errors", 0);
     if (a->state == AGENT_RUNNING) {
         cb(arg, "slave/recovery_time_secs", (double)a->recovery_ms / 1000);

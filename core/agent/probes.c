@@ -36,7 +36,7 @@ void agent_probes_end(struct agent *a, struct task *t)
 /* ---- running the checks ---- */
 
 /* The address to connect to. Marathon's MESOS_* checks connect from inside the container.
- * Others connect from the host, as a client of the task does. */
+ * Other checks connect from the host, as a client of the task does. */
 static const char *
 address_of(const struct agent *a, const struct task *t, const struct mu_check *m)
 {
@@ -90,8 +90,9 @@ static void log_health(struct agent *a, const struct task *t, const char *cause)
     }
 }
 
-/* Frameworks of Mesos' API get every failure and every new result as an update that they
- * acknowledge. But failures in the grace period are no results. */
+/* Return true if the news needs a reliable update, which is journalled and acknowledged.
+ * Frameworks that use Mesos' API get such an update for every failure and every new
+ * result, except for failures in the grace period. */
 static bool is_worth_an_update(const struct task *t,
                                enum check_news news,
                                const struct mu_check_result *r)
@@ -100,7 +101,9 @@ static bool is_worth_an_update(const struct task *t,
     return news != CHECK_COUNTED || (is_mesos && r->is_known);
 }
 
-/* The app scheduler decides itself which tasks it kills. */
+/* Return true if the agent must kill the task for its failed health checks. This applies
+ * only to frameworks that use Mesos' API. The app scheduler kills its unhealthy tasks
+ * itself. */
 static bool
 must_end(const struct task *t, const struct mu_check *m, const struct mu_check_result *r)
 {
@@ -125,7 +128,7 @@ struct task *agent_probes_on_probed(struct agent *a, const struct agent_event *e
     const char *reason =
         m->purpose == MU_CHECK_HEALTH ? AGENT_REASON_HEALTH : AGENT_REASON_CHECK;
     const char *message = r->is_good ? NULL : r->cause;
-    /* This report may get lost, so it is not journalled. */
+    /* A minor change is sent only once and is not journalled. Its loss does no harm. */
     if (!is_worth_an_update(t, news, r)) {
         agent_update_tell(a, t, reason, message);
         return NULL;
@@ -148,7 +151,7 @@ void agent_probes_on_set(struct agent *a, const struct mu_msg *m)
     if (!mu_checks_equal(&t->checks.list, &m->checks)) {
         agent_probes_end(a, t);
         checks_set(&t->checks, &m->checks);
-        t->has_own_checks = true; /* so that snapshots contain them */
+        t->has_own_checks = true; /* so that snapshots contain the new checks */
         mu_checks_copy(&agent_journal_add(a, AGENT_REC_CHECKS, t)->checks, &m->checks);
         if (t->phase == PHASE_RUNNING && !t->kill_asked) {
             agent_probes_begin(a, t);
@@ -158,8 +161,8 @@ void agent_probes_on_set(struct agent *a, const struct mu_msg *m)
     if (t->state == MU_TASK_RUNNING && checks_differ(before, after)) {
         agent_update_add(a, t, MU_TASK_RUNNING, AGENT_REASON_HEALTH, NULL);
     } else {
-        /* The master sent the checks because it had no results. Tell it that the agent
-         * has the checks. */
+        /* The master sent the checks because it had no check results for the task. This
+         * report shows the master that the agent has the checks. */
         agent_update_tell(a, t, AGENT_REASON_CHECK, NULL);
     }
 }

@@ -38,7 +38,8 @@ void agent_progress_end(struct agent *a, struct task *t)
     agent_timer_set(a, t, TIMER_STARTING, MU_NEVER_MS);
 }
 
-/* The driver does not know which tasks wait for a volume. */
+/* The driver does not know which tasks wait for a volume, so the machine creates the SEEN
+ * event for such a task itself. */
 static void look_at_volumes(struct agent *a, const struct task *t)
 {
     struct mu_buf text;
@@ -78,7 +79,8 @@ void agent_progress_on_seen(struct agent *a, const struct agent_event *ev)
     if (t == NULL || !is_starting(t)) {
         return; /* the launch ended before the answer came */
     }
-    /* Always report the first look: users want to know what the task waits for. */
+    /* Always report the result of the first poll: users want to know what the task waits
+     * for. */
     if (!t->has_mark || t->mark != ev->token) {
         t->has_mark = true;
         t->mark = ev->token;

@@ -23,7 +23,8 @@ void agent_recovery_begin(struct agent *a)
 {
     a->state = mu_sm_move(&agent_states, a->state, AGENT_RECOVERING);
     a->recovery_began_ms = a->now.mono_ms;
-    a->master.epoch_heard_ms = a->now.mono_ms; /* the real time is not in the journal */
+    /* The journal does not store when the leader's last message arrived. */
+    a->master.epoch_heard_ms = a->now.mono_ms;
     if (a->tasks.count > 0) {
         agent_log(a, MU_INFO, "agent recovered from the journal: agent=%s tasks=%zu",
                   a->info.id.s, a->tasks.count);
@@ -42,7 +43,7 @@ size_t agent_known(const struct agent *a,
     mu_omap_foreach (e, &a->tasks) {
         const struct task *t = e->value;
         if (t->terminal || t->kind == KIND_GUEST) {
-            continue; /* the containerizer removes containers that it is not told about */
+            continue; /* containerizers remove the containers that are not listed */
         }
         const struct mu_container_known k = {
             .spec = {.struct_size = sizeof(k.spec),
@@ -80,8 +81,8 @@ void agent_recovery_on_container(struct agent *a, const struct agent_event *ev)
     } /* else it was never started: go_on() starts it */
 }
 
-/* All containerizers have answered. Go on with a task that has not ended and whose
- * container does not run. */
+/* All containerizers have answered. Resume a task that has not ended and whose container
+ * does not run. */
 static void start_again(struct agent *a, struct task *t)
 {
     static const struct mu_container_exit unknown = {
@@ -102,13 +103,13 @@ static void start_again(struct agent *a, struct task *t)
     }
 }
 
-/* Go on with a task that the journal contains. */
+/* Resume a task that the journal contains. */
 static void go_on(struct agent *a, struct task *t)
 {
     if (t->terminal) {
         agent_task_maybe_forget(a, t);
     } else if (t->kind == KIND_GUEST) {
-        return; /* agent_executors_recover() knows what became of its executor */
+        return; /* agent_executors_recover() handles it together with its executor */
     } else if (t->phase == PHASE_RECOVERING) {
         start_again(a, t);
     } else if (t->kill_asked) {

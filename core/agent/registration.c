@@ -18,9 +18,10 @@
 #define RETRY_MIN_MS 500u /* the master needs time to write the admission */
 #define REFUSED_WAIT_MS 5000u
 /* A master that has lost the leadership may not know this until its ZooKeeper session
- * ends. So the agent ignores a leader with an older epoch. If the newer leader has been
- * silent for this long, it does not exist any more. The epochs then start again, because
- * ZooKeeper was emptied. */
+ * ends. So the agent ignores a leader with an older epoch. But the epochs start again at
+ * a low number if ZooKeeper's data is deleted. So if the newest known leader has been
+ * silent for this long, the agent assumes that this has happened, and accepts an older
+ * epoch. */
 #define OLD_LEADER_MS 120000u
 
 /* A random time between 0 and f * 2^n, where f is the configured back-off and n the
@@ -68,7 +69,7 @@ void agent_reconnect(struct agent *a)
 }
 
 /* Report t in a REREGISTER message. The record contains the update that the framework has
- * not acknowledged yet, or else the newest one. */
+ * not acknowledged yet, or the newest update if all are acknowledged. */
 static void add_record(struct mu_msg *m, const struct task *t)
 {
     const struct mu_task_status *newest = agent_update_newest_told(t);
@@ -76,7 +77,8 @@ static void add_record(struct mu_msg *m, const struct task *t)
                                .state = newest != NULL ? newest->state : MU_TASK_STAGING,
                                .terminal_acknowledged = t->terminal_acknowledged,
                                .results = t->checks.results};
-    /* An update that waits for the volumes of its task is not told yet. */
+    /* Leave out a terminal update that is held back until the task's volumes are
+     * detached. */
     bool is_told = t->updates.count > 1 || (newest != NULL && newest->state == t->state);
     if (t->updates.count > 0 && is_told) {
         r.status = t->updates.v[0].status;
@@ -156,8 +158,8 @@ void agent_master_heard(struct agent *a)
     }
 }
 
-/* The master lists tasks that it expects on this agent. Report those that the agent does
- * not have as gone. Otherwise the master would wait for them forever. */
+/* The master lists tasks that it expects on this agent. Report TASK_GONE for each such
+ * task that the agent does not have. Otherwise the master would wait for them forever. */
 static void report_unknown(struct agent *a, const struct mu_msg *m)
 {
     for (size_t i = 0; i < m->status_count; i++) {
@@ -170,8 +172,8 @@ static void report_unknown(struct agent *a, const struct mu_msg *m)
     }
 }
 
-/* Obey the leader of this epoch from now on. The epoch is in the journal before anything
- * that this leader orders. */
+/* Obey the leader of this epoch from now on. The journal gets the epoch before any record
+ * that results from this leader's commands. */
 static void obey(struct agent *a, uint64_t epoch)
 {
     if (a->master.epoch != epoch) {
@@ -238,7 +240,7 @@ void agent_on_registered(struct agent *a, const struct mu_msg *m)
     } else {
         a->master.reregistered_wall_ms = a->now.wall_ms;
     }
-    /* This may be another master, so it gets all open updates again. */
+    /* The master may have changed, so send all unacknowledged updates again. */
     if (first) {
         agent_drain_forget(a);
         agent_log(a, MU_INFO, "%s with the master: agent=%s",

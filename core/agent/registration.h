@@ -1,8 +1,8 @@
 /* Registers the agent with the master, and registers it again on each new link. Failed
  * attempts are repeated after random, growing times.
  *
- * The master accepts a change of the agent's resources only on a new link. So a change
- * ends with agent_reconnect(). */
+ * The master accepts a change of the agent's resources only on a new link. So code that
+ * changes the resources must then call agent_reconnect(). */
 #ifndef MU_AGENT_REGISTRATION_H
 #define MU_AGENT_REGISTRATION_H
 
@@ -16,9 +16,10 @@ void agent_reconnect(struct agent *a);
 void agent_want_registration(struct agent *a);
 /* The master has sent something on the current link. */
 void agent_master_heard(struct agent *a);
-/* Return true if the sender of m may give orders before the agent is registered. If it
- * was replaced, look for the newest leader. Masters of older versions do not tell their
- * epoch, and are trusted. */
+/* Return true if the agent may obey the sender of m, even before it is registered. If a
+ * newer leader has replaced the sender, connect again to find that leader. Masters of
+ * older versions do not send their epoch (the number of their term as leader), and are
+ * trusted. */
 bool agent_master_is_newest(struct agent *a, const struct mu_msg *m);
 void agent_on_registered(struct agent *a, const struct mu_msg *m);
 void agent_on_refused(struct agent *a, const struct mu_msg *m);

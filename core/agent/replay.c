@@ -23,8 +23,9 @@ static void forget_all(struct agent *a)
 }
 
 /* The work_dir may have been moved or copied since the record was written. So take only
- * the last names of the stored path, slaves/ID/frameworks/ID/executors/ID/runs/ID, and
- * put the current work_dir before them. A task of a group has tasks/ID after that. */
+ * the last components of the stored path, slaves/ID/frameworks/ID/executors/ID/runs/ID,
+ * and put the current work_dir before them. For a task of a group, the path ends with an
+ * additional tasks/ID. */
 static char *find_sandbox(const struct agent *a, const char *stored)
 {
     if (stored == NULL) {
@@ -52,7 +53,7 @@ find_executor(struct agent *a, const struct agent_record *r, const char *sandbox
     }
     struct executor *e = mu_omap_get(&a->executors, r->executor.s);
     if (e == NULL) {
-        /* The sandbox of a task of a group is <that of the executor>/tasks/<id>. */
+        /* The sandbox of a task of a group is <executor's sandbox>/tasks/<id>. */
         mu_auto_free char *own = mu_xstrdup(sandbox);
         char *tail = r->kind == KIND_MEMBER ? strstr(own, r->executor.s) : NULL;
         if (tail != NULL) {
@@ -67,7 +68,7 @@ static void replay_task(struct agent *a, const struct agent_record *r)
 {
     struct task *t = agent_task_find(a, &r->framework_id, &r->task_id);
     if (r->task == NULL || (t != NULL && t->terminal)) {
-        return; /* terminal: a snapshot before this record contains the task already */
+        return; /* an earlier snapshot may contain the ended task already */
     }
     if (t == NULL) {
         mu_auto_free char *sandbox = find_sandbox(a, r->sandbox);
@@ -78,8 +79,8 @@ static void replay_task(struct agent *a, const struct agent_record *r)
         t = agent_task_add(a, r->task, &r->framework, &place, PHASE_RECOVERING);
         t->accepted_wall_ms = r->wall_ms;
     }
-    /* A task without a containerizer has a second TASK record if the agent chose again
-     * after a restart. */
+    /* A task can have two TASK records. If the first one names no containerizer, a
+     * restarted agent chooses again and writes a second one. */
     memcpy(t->containerizer, r->containerizer, sizeof(t->containerizer));
 }
 

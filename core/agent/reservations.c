@@ -102,7 +102,7 @@ check_unused(const struct agent *a, const struct mu_operation *o, struct mu_erro
     return status;
 }
 
-/* Change the totals as the operation says, or back. */
+/* Apply the operation to the totals. If `back` is true, undo the operation instead. */
 static int
 convert(struct agent *a, const struct mu_operation *o, bool back, struct mu_error *err)
 {
@@ -140,7 +140,7 @@ static int apply(struct agent *a, const struct mu_operation *o, struct mu_error 
 
 static void report(struct agent *a, struct open_operation *o)
 {
-    /* Masters of older versions close the link when they read this type. */
+    /* Masters of older versions close the link when they receive OPERATION_STATUS. */
     if (!a->master.is_registered || (a->master.abilities & MU_CAN_RESERVE) == 0) {
         o->retry_at_ms = MU_NEVER_MS;
         return;
@@ -178,7 +178,7 @@ static void journal_operation(struct agent *a, struct open_operation *o)
     mu_resources_copy(&r->made, &a->reservations.made);
 }
 
-/* The operation has ended. The framework hears of it when the record is durable. */
+/* The operation has ended. The framework is notified when the record is durable. */
 static void
 end(struct agent *a, struct open_operation *o, uint32_t state, const char *message)
 {
@@ -204,7 +204,7 @@ end(struct agent *a, struct open_operation *o, uint32_t state, const char *messa
 void reservations_on_apply(struct agent *a, const struct mu_msg *m)
 {
     if (m->operation_count == 0 || find(a, &m->operations[0].uuid) != NULL) {
-        return; /* it came twice */
+        return; /* the operation arrived twice */
     }
     struct open_operation o = {.framework_id = m->framework_id,
                                .retry_at_ms = MU_NEVER_MS,
@@ -227,7 +227,8 @@ void reservations_on_acknowledged(struct agent *a, const struct mu_msg *m)
 {
     for (size_t i = 0; i < a->reservations.open.count; i++) {
         struct open_operation *o = &a->reservations.open.v[i];
-        /* Without a uuid, the master asks for nothing that this agent could know. */
+        /* An acknowledgement names the uuid of the final status, not the uuid of the
+         * operation. */
         if (o->is_ready && strcmp(o->status.uuid.s, m->uuid.s) == 0) {
             agent_journal_add(a, AGENT_REC_OPERATION_ACK, NULL)->uuid = o->operation.uuid;
             drop(a, o);
@@ -289,7 +290,8 @@ void reservations_on_journalled(struct agent *a, const struct mu_uuid *operation
         emit_volumes(a, o);
         return;
     }
-    /* If the journal has failed, a restarted agent does not know of the end. */
+    /* If the journal has failed, it lacks the end of the operation. A restarted agent
+     * would then repeat VOLUMES, so the driver must not forget the operation. */
     if (is_about_volumes(o) && !a->journal.has_failed) {
         agent_emit(a, AGENT_FX_VOLUMES_DONE)->record.uuid = o->operation.uuid;
     }
@@ -335,8 +337,9 @@ void reservations_on_volumes(struct agent *a, const struct agent_event *ev)
     if (ev->status == 0) {
         end(a, o, MU_OPERATION_FINISHED, NULL);
     } else if (!undo(a, o, ev->text)) {
-        /* The master and the framework believe that the volume is destroyed, and its
-         * space is in use again. Only this agent can still remove the data. */
+        /* The undo has failed. After a DESTROY, the master and the framework believe that
+         * the volume is destroyed, and its space is in use again. Only this agent can
+         * still remove the data. */
         if (o->operation.type == MU_OPERATION_DESTROY) {
             agent_log(a, MU_WARN,
                       "a volume could not be destroyed, trying again: operation=%s "
@@ -365,7 +368,7 @@ void reservations_replay(struct agent *a, const struct agent_record *r)
     }
     mu_resources_copy(&s->made, &r->made);
     if (MU_ID_EMPTY(r->operation.uuid)) {
-        return; /* a snapshot begins with all reservations */
+        return; /* the first such record of a snapshot contains only `made` */
     }
     struct open_operation *o = find(a, &r->operation.uuid);
     if (o == NULL) {
@@ -400,13 +403,15 @@ void reservations_recover(struct agent *a)
         agent_log(a, MU_ERROR, "the reservations do not fit: error=%s", err.text);
     }
     mu_resources_release(&made);
-    /* An operation without an id has ended if its last record says so. */
+    /* No framework acknowledges an operation without an id, so drop it if it has
+     * ended. */
     for (size_t i = r->open.count; i-- > 0;) {
         if (has_ended(&r->open.v[i]) && r->open.v[i].operation.id == NULL) {
             drop(a, &r->open.v[i]);
         }
     }
-    /* The driver continues in the same order, and knows what it has done already. */
+    /* Repeat the unfinished operations in their original order. The driver remembers
+     * which steps it has done already. */
     for (size_t i = 0; i < r->open.count; i++) {
         if (!has_ended(&r->open.v[i])) {
             emit_volumes(a, &r->open.v[i]);

@@ -1,13 +1,15 @@
-/* Reservations and persistent volumes of this host, and the operations that make them.
+/* Reservations and persistent volumes of this host, and the operations that create and
+ * remove them.
  *
- * The master has changed its own totals before it sends an operation. The agent journals
- * the operation with all reservations and volumes that there are after it. Only then does
- * the driver make or remove the directories of volumes. The end of an operation is
- * journalled too. If the operation has an id, its framework hears of the end until it
- * acknowledges it.
+ * The "totals" are all resources of the agent, with their reservations and volumes. The
+ * master changes its copy of the totals before it sends an operation. The agent journals
+ * the operation together with all reservations and volumes that exist after the
+ * operation. Only then does the driver create or remove the directories of volumes. The
+ * agent journals the end of an operation too. If the operation has an id, the agent
+ * repeats the final status until the framework acknowledges it.
  *
- * An operation that fails changes nothing. The agent then registers again, because the
- * master learns the right totals from a registration. */
+ * An operation that fails changes nothing on the agent, so the master's totals are wrong.
+ * The agent then registers again, because a registration corrects the master's totals. */
 #ifndef MU_AGENT_RESERVATIONS_H
 #define MU_AGENT_RESERVATIONS_H
 
@@ -15,18 +17,18 @@
 
 /* ---- the journal ---- */
 
-/* OPERATION and OPERATION_ACK */
+/* Replay a record of the type OPERATION or OPERATION_ACK. */
 void reservations_replay(struct agent *a, const struct agent_record *r);
 void reservations_forget_all(struct agent *a);
-/* All records are replayed. Add the reservations and volumes to the resources of the
- * flags, and go on with operations that have not ended. */
+/* All records are replayed. Add the reservations and volumes to the configured resources,
+ * and resume the operations that have not ended. */
 void reservations_recover(struct agent *a);
 void reservations_snapshot(const struct agent *a,
                            void (*cb)(void *arg, const struct agent_record *r),
                            void *arg);
 /* The latest record of this operation is durable, or the journal has failed. */
 void reservations_on_journalled(struct agent *a, const struct mu_uuid *operation);
-/* The journal fails from here on. Undo all operations that it does not contain. */
+/* The journal has just failed. Undo all operations that it does not contain. */
 void reservations_on_journal_failed(struct agent *a);
 
 /* ---- the master ---- */
@@ -35,7 +37,8 @@ void reservations_on_apply(struct agent *a, const struct mu_msg *m);
 void reservations_on_acknowledged(struct agent *a, const struct mu_msg *m);
 /* Add the statuses of all open operations to a registration. */
 void reservations_add_statuses(const struct agent *a, struct mu_msg *m);
-/* The agent is registered on a new link, so report all ends again. */
+/* The agent is registered on a new link, so send the status of each ended operation
+ * again. */
 void reservations_report_anew(struct agent *a);
 
 /* ---- the driver ---- */

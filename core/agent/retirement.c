@@ -20,7 +20,7 @@
 static const struct mu_sm_state phases[RETIREMENT_COUNT] = {
     [RETIREMENT_NONE] = {"none", MU_SM_INITIAL, TO(WITHDRAWING) | TO(EXPELLED)},
     [RETIREMENT_WITHDRAWING] = {"withdrawing", 0, TO(STOPPING) | TO(EXPELLED)},
-    /* Without a master, there is nothing to leave. */
+    /* Without a master, the agent cannot unregister, so it skips LEAVING. */
     [RETIREMENT_STOPPING] = {"stopping", 0, TO(LEAVING) | TO(EXPELLED) | TO(RETIRED)},
     [RETIREMENT_LEAVING] = {"leaving", 0, TO(EXPELLED) | TO(RETIRED)},
     [RETIREMENT_EXPELLED] = {"expelled", 0, TO(RETIRED)},
@@ -29,7 +29,7 @@ static const struct mu_sm_state phases[RETIREMENT_COUNT] = {
 const struct mu_sm agent_retirement_phases = {"agent's retirement", phases,
                                               RETIREMENT_COUNT};
 
-/* Begin the next phase. It ends after wait_ms at the latest. */
+/* Begin the next phase. It ends after wait_ms at the latest. 0 means no limit. */
 static void enter(struct agent *a, enum retirement next, uint64_t wait_ms)
 {
     a->retirement = mu_sm_move(&agent_retirement_phases, a->retirement, next);
@@ -97,7 +97,7 @@ void agent_on_shutdown(struct agent *a, const struct mu_msg *m)
 }
 
 /* Unregister. The master then reports all tasks of this agent id as lost, so the next
- * start must get a new id. For this, the journal gets an empty id. */
+ * start must get a new id. To force this, the agent journals an empty id. */
 static void leave(struct agent *a)
 {
     if (!a->master.is_registered) {

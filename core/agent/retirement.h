@@ -1,5 +1,5 @@
-/* An operator takes the agent out of the cluster for good. Its tasks end here and start
- * again on other agents. The phases are:
+/* An operator takes the agent out of the cluster permanently. The agent's tasks end here
+ * and start again on other agents. The phases are:
  *
  * - WITHDRAWING: the agent registers again without resources, so it gets no new tasks.
  * - STOPPING: the agent kills all tasks, each with its own grace period, and reports
@@ -9,10 +9,11 @@
  *
  * If the master does not answer, each phase ends after a time limit.
  *
- * An operator can also tell the master that the agent must go. Then the phase is:
+ * An operator can also ask the master to remove the agent. The master then sends
+ * SHUTDOWN, which leads to this phase:
  *
  * - EXPELLED: the master has forgotten the agent, and frameworks have replaced its tasks.
- *   So the agent registers no more. It kills all tasks, and the process ends. */
+ *   So the agent does not register again. It kills all tasks, and the process ends. */
 #ifndef MU_AGENT_RETIREMENT_H
 #define MU_AGENT_RETIREMENT_H
 

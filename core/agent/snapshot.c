@@ -6,8 +6,8 @@
 #include "agent/reservations.h"
 #include "agent/structs.h"
 
-/* Find the newest acknowledged update of t. A snapshot contains only this one of them,
- * followed by its ACK. NULL: there is none. */
+/* Find the newest acknowledged update of t. A snapshot contains this update and its ACK,
+ * but no older acknowledged update. Returns NULL if no update is acknowledged. */
 static const struct mu_task_status *newest_acknowledged(const struct task *t)
 {
     for (size_t i = t->history.count; i-- > 0;) {
@@ -24,8 +24,8 @@ static const struct mu_task_status *newest_acknowledged(const struct task *t)
     return NULL;
 }
 
-/* Write an UPDATE record for u. It contains the current check results, which are newer
- * than u. */
+/* Write an UPDATE record for u. The record contains the current check results, which may
+ * be newer than u. */
 static void snapshot_update(const struct task *t,
                             const struct update *u,
                             const struct agent_record *task,
@@ -69,8 +69,8 @@ static void snapshot_task(const struct task *t,
     r.containerizer[0] = '\0';
     r.kind = 0;
     r.executor = (struct mu_container_id){0};
-    /* The checks come before the updates, because the results in the updates belong to
-     * them. */
+    /* The checks come before the updates, because the results in the updates refer to
+     * these checks. */
     if (t->has_own_checks) {
         r.type = AGENT_REC_CHECKS;
         r.checks = t->checks.list;

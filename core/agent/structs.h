@@ -18,16 +18,17 @@
  * which. The state of the task, such as TASK_RUNNING, is separate: it is the state in the
  * task's newest update. */
 enum task_phase {
-    PHASE_CHOOSING,  /* the agent looks for a containerizer that takes the task */
+    PHASE_CHOOSING,  /* the agent looks for a containerizer that accepts the task */
     PHASE_ACCEPTED,  /* the journal writes the task and the choice */
     PHASE_PREPARING, /* the sandbox is created, URIs are fetched */
     PHASE_LAUNCHING, /* the containerizer starts the container */
-    /* The agent was restarted. The containerizer has not said yet what became of the
+    /* The agent was restarted. The containerizer has not reported yet what became of the
      * container. */
     PHASE_RECOVERING,
     PHASE_RUNNING,    /* the container runs, or the custom executor has the task */
     PHASE_DESTROYING, /* the containerizer removes what is left of the container */
-    PHASE_GONE,       /* nothing is left; the agent forgets the acknowledged task */
+    /* No container is left. The agent forgets the task once its end is acknowledged. */
+    PHASE_GONE,
     PHASE_COUNT
 };
 
@@ -48,7 +49,7 @@ enum retirement {
 struct update {
     struct mu_task_status status;
     bool durable;
-    /* The custom executor that has sent this update knows that the journal has it. */
+    /* The agent has acknowledged this update to the custom executor that sent it. */
     bool is_confirmed;
     char *data; /* the TaskStatus of a custom executor, in protobuf; NULL: none */
     size_t data_len;
@@ -57,10 +58,11 @@ struct update {
 /* The kinds of tasks, by what runs them. See executors/README.md. */
 enum task_kind {
     KIND_COMMAND, /* it has a container of its own */
-    KIND_MEMBER,  /* the same, and it belongs to a group of tasks */
+    KIND_MEMBER,  /* it has its own container and belongs to a group of tasks */
     KIND_GUEST,   /* it runs in the container of a custom executor */
-    /* This is no task of a framework, but the container of a custom executor. So it has
-     * the same phases as other containers, and the same records in the journal. */
+    /* This is not a task of a framework, but the container of a custom executor. It is
+     * stored as a task so that it has the same phases and journal records as other
+     * containers. */
     KIND_EXECUTOR,
     KIND_COUNT
 };
@@ -69,7 +71,7 @@ enum task_kind {
 enum task_timer {
     TIMER_KILL,     /* the grace period of the kill is over: destroy the container */
     TIMER_DESTROY,  /* the container could not be removed: try again */
-    TIMER_STARTING, /* the launch is slow: report it, or look at it again */
+    TIMER_STARTING, /* the launch is slow: report it, or poll it again */
     TIMER_RETRY,    /* repeat the oldest update; off if it was not sent yet */
     TIMER_LATEST,   /* max_completion_ms is over: end the task */
     /* KIND_EXECUTOR: the executor has not subscribed in time */
@@ -81,9 +83,9 @@ struct task {
     /* task_list.c: these stay the same as long as the task exists. */
     const struct mu_task_info *info;
     enum task_kind kind;
-    struct executor *executor; /* NULL: KIND_COMMAND, or the task is completed */
+    struct executor *executor; /* NULL for KIND_COMMAND and for completed tasks */
     struct mu_framework_info framework;
-    struct mu_container_id container_id; /* KIND_GUEST: that of the executor */
+    struct mu_container_id container_id; /* KIND_GUEST: the executor's container */
     char *sandbox;
     struct mu_pairs env; /* the environment of the container */
     int64_t accepted_wall_ms;
@@ -97,13 +99,13 @@ struct task {
     bool answered; /* the containerizer has reported the container during the recovery */
     bool kill_asked;
     bool is_overdue;   /* the task was killed because of its max_completion_ms */
-    bool is_prepared;  /* KIND_MEMBER: its sandbox is ready, the others may not be */
+    bool is_prepared;  /* KIND_MEMBER: its sandbox and volumes are ready */
     uint64_t grace_ms; /* from the kill to the removal of the container */
 
     /* attachments.c */
-    bool awaits_volumes;   /* its container starts when they are attached */
-    char *volume_error;    /* why one could not be attached */
-    uint32_t volume_count; /* external volumes on this host that are still its own */
+    bool awaits_volumes;   /* the launch waits until the volumes are attached */
+    char *volume_error;    /* why a volume could not be attached */
+    uint32_t volume_count; /* external volumes that still list the task as a user */
 
     /* updates.c */
     uint32_t state; /* of the newest update; TASK_STAGING before the first */
@@ -127,8 +129,8 @@ struct task {
     bool has_own_checks; /* SET_CHECKS has replaced the checks in info */
 
     /* progress.c */
-    uint64_t look_ms; /* time between two looks at the launch */
-    uint64_t mark;    /* the progress at the last look; valid if has_mark */
+    uint64_t look_ms; /* time between two polls of the launch */
+    uint64_t mark;    /* the progress at the last poll; valid if has_mark */
     bool has_mark;
 };
 
@@ -141,25 +143,27 @@ enum executor_state {
     EXECUTOR_STATE_COUNT
 };
 
-/* executors/: a custom executor, or the common part of groups of tasks. */
+/* An executor, changed by the files in executors/. It is either a custom executor (a
+ * program of the framework), or only the data that the groups of tasks with this executor
+ * id have in common. */
 struct executor {
     const struct mu_executor_info *info;
     struct mu_framework_info framework;
     struct mu_container_id container_id;
     char *sandbox;
     enum executor_state state;
-    /* The container of a custom executor. NULL: there is none yet or any more, or these
-     * are groups. */
+    /* The container of a custom executor. It is NULL before the container is created,
+     * after the container is forgotten, and for an executor of groups. */
     struct task *container;
     MU_VEC(struct task *) tasks; /* in the order of their arrival, without `container` */
     bool is_connected;           /* its stream of events is open */
-    bool was_used;               /* it has got a task */
+    bool was_used;               /* it has received a task */
     bool was_running;            /* it was started by an earlier process of the agent */
     bool is_marked;              /* it is in agent.marked */
-    bool is_reported;            /* the master was told that the executor has ended */
+    bool is_reported;            /* its end was reported to the master */
     int32_t exit_status;         /* as from waitpid */
-    /* Why the agent has ended the executor. Its tasks end with this. reason NULL: the
-     * executor has ended by itself. */
+    /* Why the agent has ended the executor. Its tasks end with this state, reason and
+     * message. end_reason is NULL if the executor has ended by itself. */
     uint32_t end_state;
     const char *end_reason;
     char *end_message;
@@ -185,20 +189,21 @@ enum attachment_state {
 
 struct attachment_user {
     struct mu_container_id id;
-    bool is_shared; /* it shares the volume with others that do so */
+    bool is_shared; /* the task allows other sharing tasks to use the volume */
 };
 
 /* attachments.c: an external volume on this host. */
 struct attachment {
-    uint64_t number;                   /* names it in orders and answers */
-    struct mu_external_volumes volume; /* this one only */
-    char *user;                        /* of the newest task; NULL: that of the agent */
+    uint64_t number;                   /* the token in its effects and events */
+    struct mu_external_volumes volume; /* a list with this one volume */
+    /* The Unix user of the newest task. NULL means the agent's user. */
+    char *user;
     enum attachment_state state;
-    /* Oldest first. When the last container has ended, its task stays here until the
-     * volume is detached. */
+    /* The tasks that use the volume or wait for it, oldest first. When the last container
+     * has ended, its task stays here until the volume is detached. */
     MU_VEC(struct attachment_user) users;
     bool was_attached;       /* the volume is, or may be, attached to this host */
-    uint64_t token;          /* RECORDING: of the record */
+    uint64_t token;          /* RECORDING: the token of the journal record */
     uint64_t at_ms, wait_ms; /* when to try again; MU_NEVER_MS: not planned */
     char *why;               /* why the last run has failed */
 };
@@ -206,7 +211,7 @@ struct attachment {
 struct attachments {
     MU_VEC(struct attachment *) list;
     uint64_t last_number;
-    bool has_news; /* a task that waits for volumes may go on */
+    bool has_news; /* a task's wait for volumes may be over */
 };
 
 /* The next step of the agent when a journal record is durable. */
@@ -224,7 +229,7 @@ struct pending_record {
     uint64_t token;
     enum when_durable next;
     char *key;           /* of the task in agent.tasks, or NULL */
-    struct mu_uuid uuid; /* of the update that can be sent then, or of the operation */
+    struct mu_uuid uuid; /* of the record's update or operation */
 };
 
 /* journal.c */
@@ -233,7 +238,7 @@ struct journal {
     uint64_t last_token;
     uint64_t record_count; /* about how many records it contains */
     bool has_failed;
-    char text[160]; /* for people: why it has failed */
+    char text[160]; /* a message that explains the failure */
     /* failed_token: the newest record that could not be written. whole_token: the newest
      * record that is part of a written snapshot. */
     uint64_t failed_token, whole_token;
@@ -249,15 +254,15 @@ struct open_operation {
     struct mu_operation operation;
     struct mu_operation_status status;
     bool is_kept;                        /* its first record is durable */
-    bool is_ready;                       /* it has ended, and the master may hear of it */
+    bool is_ready;                       /* it has ended, and the end may be reported */
     uint64_t retry_at_ms, retry_wait_ms; /* for the report of the end */
 };
 
 /* reservations.c */
 struct reservations {
-    struct mu_resources made;           /* all that operations have made */
+    struct mu_resources made;           /* all reservations and persistent volumes */
     MU_VEC(struct open_operation) open; /* oldest first */
-    bool must_tell_totals;              /* the master may have other totals */
+    bool must_tell_totals;              /* the master's totals may be wrong */
 };
 
 /* A sandbox that will be removed. */
@@ -275,7 +280,7 @@ struct disk {
     uint64_t hurry_ms; /* sandboxes are removed earlier by this time */
     bool is_scarce;    /* there is too little space for a task */
     bool is_full;      /* is_scarce, and no sandbox can be removed */
-    char text[256];    /* for people: why the agent takes no tasks */
+    char text[256];    /* a message that explains why the agent accepts no tasks */
 };
 
 /* registration.c: the link to the master. */
@@ -285,7 +290,7 @@ struct master_link {
     unsigned attempts;
     uint64_t register_at_ms; /* MU_NEVER_MS: not planned */
     uint64_t silence_ms;     /* how long the master may be silent */
-    uint64_t silence_at_ms;  /* if the master says nothing until then, connect again */
+    uint64_t silence_at_ms;  /* connect again if no message arrives by this time */
     uint32_t abilities;      /* of the master */
     /* The epoch of the newest known leader, and the time of its last message. */
     uint64_t epoch, epoch_heard_ms;
@@ -305,7 +310,8 @@ struct agent {
     struct mu_agent_info info; /* the id is empty until the master has given one */
     char *work_dir;
     struct mu_prng prng;
-    struct mu_uuid process; /* random: the master sees if another process registers */
+    /* A random id, by which the master can tell two agent processes apart. */
+    struct mu_uuid process;
     enum agent_state state;
     int64_t start_wall_ms;
     struct mu_now now;         /* of the current event */
@@ -315,14 +321,15 @@ struct agent {
     struct mu_omap tasks;            /* "<framework>/<task>" -> struct task */
     struct mu_omap containers;       /* container id -> struct task, without guests */
     MU_VEC(struct task *) completed; /* oldest first, at most cfg.max_completed_tasks */
-    /* The sum of the resources of all tasks that have not ended. A start adds to it.
-     * After a task has ended, the next start computes it again. */
+    /* The sum of the resources of all tasks that have not ended. A new task is added to
+     * the sum. The end of a task invalidates the sum, and the next launch computes it
+     * again. */
     struct mu_resources used;
     bool is_used_known;
 
     /* executors/ */
     struct mu_omap executors;         /* container id -> struct executor */
-    MU_VEC(struct executor *) marked; /* something has changed: settle them */
+    MU_VEC(struct executor *) marked; /* changed in this step, not yet settled */
 
     struct mu_heap wakes;   /* timers.c: tasks with a timer */
     struct check_plan plan; /* probes.c */
@@ -334,7 +341,7 @@ struct agent {
 
     /* gc.c */
     MU_VEC(struct garbage) garbage; /* sorted: the first one is removed next */
-    /* The first sandbox in garbage is being removed. It stays there until it is gone. */
+    /* A sandbox is being removed. It stays in `garbage` until the removal has ended. */
     bool is_removing;
     uint64_t hurry_told_ms; /* log no early removal before this time */
 
@@ -347,7 +354,7 @@ struct agent {
     /* retirement.c */
     enum retirement retirement;
     uint64_t retirement_at_ms; /* the time limit of the phase; MU_NEVER_MS: none */
-    char *expelled_why;        /* for people; NULL: not expelled */
+    char *expelled_why;        /* the master's reason; NULL: not expelled */
 
     /* For metrics. Each is counted where it happens. */
     uint64_t ended[MU_TASK_STATE_COUNT];

@@ -200,9 +200,11 @@ void agent_task_maybe_forget(struct agent *a, struct task *t)
         return;
     }
     struct agent_record *r = agent_journal_add(a, AGENT_REC_FORGET, t);
-    /* The sandbox of a guest is that of its executor, which may run on. */
+    /* A guest (a task in a custom executor) uses the sandbox of its executor, and the
+     * executor may still run. */
     if (t->kind != KIND_GUEST) {
-        /* The record also keeps the path of the sandbox for the next process. */
+        /* The record also keeps the path of the sandbox so that a restarted agent still
+         * removes it. */
         r->sandbox = mu_xstrdup(t->sandbox);
         agent_garbage_add(a, t->sandbox, a->now.wall_ms);
     }

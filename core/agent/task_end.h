@@ -1,5 +1,5 @@
-/* Ends tasks: kills, exits of containers, the removal of containers, and the time when
- * the agent forgets a task. */
+/* Ends tasks. This module kills tasks, handles the exit of their containers, removes the
+ * containers, and decides when the agent forgets a task. */
 #ifndef MU_AGENT_TASK_END_H
 #define MU_AGENT_TASK_END_H
 

@@ -13,10 +13,9 @@
 
 #define TO(phase) MU_SM_TO(PHASE_##phase)
 
-/* Each phase of a start can also lead to the end, because the start can fail and the task
- * can be killed. The container is then GONE at once if it was not launched, and
- * DESTROYING otherwise. After a restart, the journal and the containerizers say how to go
- * on. */
+/* A start can fail, and a task can be killed while it starts. The next phase is then GONE
+ * if the container was not launched, and DESTROYING otherwise. After a restart, the next
+ * phase depends on the journal and on the reports of the containerizers. */
 /* clang-format off */
 static const struct mu_sm_state phases[PHASE_COUNT] = {
     [PHASE_CHOOSING] = {"choosing", MU_SM_INITIAL, TO(ACCEPTED)},
@@ -102,7 +101,8 @@ void agent_used_resources(const struct agent *a, struct mu_resources *out)
         a->is_used_known ? mu_resources_add(out, &a->used, NULL) : add_tasks(a, out);
     MU_ASSERT(status == 0); /* task_start.c has checked the types */
     (void)status;
-    /* Custom executors have a container, which is among the tasks. */
+    /* Add only the executors of groups. A custom executor is counted already, because its
+     * container is in agent.tasks. */
     mu_omap_foreach (e, &a->executors) {
         const struct executor *x = e->value;
         if (x->info->type == MU_EXECUTOR_GROUP && x->state != EXECUTOR_TERMINATED) {
@@ -132,7 +132,7 @@ char *agent_sandbox_path(const struct agent *a,
                         a->info.id.s, f->s, executor, container->s);
 }
 
-/* Only a custom executor connects to the agent. */
+/* Set the variables that a custom executor needs for its connection to the agent. */
 static void set_executor_env(const struct agent *a, struct task *t)
 {
     const struct {
@@ -155,8 +155,8 @@ static void set_executor_env(const struct agent *a, struct task *t)
     mu_pairs_set(&t->env, "MESOS_HTTP_COMMAND_EXECUTOR", "0");
 }
 
-/* Build the environment of the container. The variables in the task's definition replace
- * those of the agent. */
+/* Build the environment of the container. The variables in the task's definition override
+ * the variables that the agent sets. */
 static void build_env(const struct agent *a, struct task *t)
 {
     char endpoint[128], pid[160];

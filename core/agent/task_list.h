@@ -1,5 +1,6 @@
-/* The tasks of this agent: those whose container or last update still needs work, and the
- * completed ones, which only the API shows. Also the table of a container's phases. */
+/* The lists of this agent's tasks. A task is active until its container is gone and its
+ * last update is acknowledged. After that it is "completed", and is kept only for the
+ * API. This module also has the table of a container's phases. */
 #ifndef MU_AGENT_TASK_LIST_H
 #define MU_AGENT_TASK_LIST_H
 
@@ -24,7 +25,7 @@ bool agent_task_is_completed(const struct agent *a,
 
 /* Call this when a task has reached a terminal state. It invalidates agent.used. */
 void agent_task_ended(struct agent *a);
-/* Compute agent.used unless it is valid. It then stays valid until a task ends. */
+/* Compute agent.used unless it is valid. The sum then stays valid until a task ends. */
 void agent_sum_used(struct agent *a);
 /* Add the resources of all tasks and executors that have not ended to out. */
 void agent_used_resources(const struct agent *a, struct mu_resources *out);
@@ -36,13 +37,13 @@ struct task_place {
     struct mu_container_id container_id;
     const char *sandbox;
 };
-/* Return the path of a sandbox, as in Mesos. The caller frees it. A task without an
- * executor has its own id as executor. */
+/* Return the path of a sandbox, as in Mesos. The caller frees it. For a task without an
+ * executor, pass the task's id as `executor`. */
 char *agent_sandbox_path(const struct agent *a,
                          const struct mu_framework_id *f,
                          const char *executor,
                          const struct mu_container_id *container);
-/* Add a task. Its first phase is an initial one of the table. */
+/* Add a task. `first` must be a phase that the table marks as MU_SM_INITIAL. */
 struct task *agent_task_add(struct agent *a,
                             const struct mu_task_info *info,
                             const struct mu_framework_info *f,
@@ -51,7 +52,7 @@ struct task *agent_task_add(struct agent *a,
 /* Draw the id of a new container. Tasks do not use their own ids for this, because a
  * framework may use the id of an ended task again. */
 void agent_container_id_draw(struct agent *a, struct mu_container_id *out);
-/* Move t to the completed tasks. This may free the oldest one of them. */
+/* Move t to the completed tasks. This may free the oldest completed task. */
 void agent_task_complete(struct agent *a, struct task *t);
 /* Remove t and free it. */
 void agent_task_remove(struct agent *a, struct task *t);

@@ -52,7 +52,7 @@ static int resources_fit(const struct agent *a,
     return rc;
 }
 
-/* Return the reason why the agent cannot take the tasks. NULL: it can. */
+/* Return the reason why the agent cannot accept the tasks, or NULL if it can. */
 static const char *refusal(const struct agent *a,
                            const struct mu_msg *m,
                            const struct mu_resources *extra,
@@ -106,9 +106,9 @@ bool agent_task_can_take(struct agent *a,
     agent_sum_used(a);
     const char *why = refusal(a, m, extra, &err);
     if (why != NULL) {
-        /* After REASON_INVALID_OFFERS, schedulers try again at once. This is right only
-         * if the agent retires, because then the master rescinds its offers at the same
-         * time. */
+        /* After REASON_INVALID_OFFERS, schedulers try again at once. So use this reason
+         * only if the agent retires. In that case the master rescinds the agent's offers,
+         * and the next try goes to another agent. */
         agent_task_refuse(a, m,
                           a->retirement != RETIREMENT_NONE ? "REASON_INVALID_OFFERS"
                           : agent_unwell(a) != NULL ? "REASON_CONTAINER_LAUNCH_FAILED"
@@ -161,16 +161,16 @@ bool agent_task_end_killed_start(struct agent *a, struct task *t)
     return true;
 }
 
-/* Find the containerizer before the task is journalled. So one record contains all that
- * the agent must know after a restart. */
+/* Find the containerizer before the task is journalled, so that one record contains
+ * everything that the agent must know after a restart. */
 void agent_task_choose(struct agent *a, struct task *t)
 {
     MU_PRE(t->phase == PHASE_CHOOSING);
     agent_emit_container(a, AGENT_FX_CHOOSE, t);
 }
 
-/* Journal the task even if no containerizer takes it. Its end is then reported until it
- * is acknowledged, like any other end. */
+/* Journal the task even if no containerizer accepts it. The agent then repeats the
+ * terminal update until it is acknowledged, as for any other task. */
 void agent_task_on_chosen(struct agent *a, const struct agent_event *ev)
 {
     struct task *t = mu_omap_get(&a->containers, ev->container_id->s);
@@ -212,7 +212,7 @@ static void go_on_prepared(struct agent *a, struct task *t)
 {
     t->is_prepared = true;
     if (t->kind == KIND_MEMBER) {
-        agent_executor_mark(a, t->executor); /* groups.c waits for the others */
+        agent_executor_mark(a, t->executor); /* groups.c waits for the whole group */
     } else {
         agent_task_launch(a, t);
     }
@@ -231,7 +231,7 @@ void agent_task_on_prepared(struct agent *a, const struct agent_event *ev)
         return;
     }
     if (t->info->externals.count > 0) {
-        attachments_want(a, t); /* agent_task_on_volumes() goes on */
+        attachments_want(a, t); /* continued in agent_task_on_volumes() */
     } else {
         go_on_prepared(a, t);
     }
@@ -286,7 +286,7 @@ void agent_task_on_launched(struct agent *a, const struct agent_event *ev)
     }
     agent_task_started(t, ev->container);
     agent_progress_end(a, t);
-    /* Mesos' executors always report both states. */
+    /* Mesos' executors always report TASK_STARTING before TASK_RUNNING. */
     if ((t->framework.capabilities & MU_CAP_MESOS) != 0 && t->state == MU_TASK_STAGING) {
         agent_update_add(a, t, MU_TASK_STARTING, NULL, NULL);
     }
@@ -298,7 +298,8 @@ void agent_task_watch(struct agent *a, struct task *t)
 {
     agent_probes_begin(a, t);
     if (t->info->max_completion_ms != 0) {
-        /* The task may have started before this process, so only wall time can tell. */
+        /* The task may have started before this process, so compute its age from wall
+         * time. */
         int64_t age_ms = a->now.wall_ms - t->running_wall_ms;
         uint64_t past = age_ms > 0 ? (uint64_t)age_ms : 0;
         uint64_t max = t->info->max_completion_ms;

@@ -1,6 +1,7 @@
 /* The timers of all tasks. One heap holds the earliest timer of each task, so an event
  * costs little even with thousands of tasks. Setting a timer replaces its old time, and
- * MU_NEVER_MS turns it off. A timer that was taken is off too. */
+ * MU_NEVER_MS turns it off. agent_timer_take() also turns off the timer that it
+ * returns. */
 #ifndef MU_AGENT_TIMERS_H
 #define MU_AGENT_TIMERS_H
 

@@ -43,8 +43,8 @@ static void fill_status(struct agent *a,
     task_status_set_message(s, message == NULL ? "" : message);
 }
 
-/* In Mesos, an executor reports these states of a task with a command. Others come from
- * the agent, which then gives its reason. */
+/* Return true if, in Mesos, the command executor would send this update. All other
+ * updates come from the Mesos agent, and have one of the agent's reasons. */
 static bool is_from_executor(enum mu_task_state state, const char *reason)
 {
     static const char *const reasons[] = {AGENT_REASON_HEALTH, AGENT_REASON_CHECK,
@@ -75,7 +75,7 @@ static void fill_task_status(struct agent *a,
         s->source = MU_SOURCE_EXECUTOR;
     }
     /* The last check result of an ended task says nothing about why it has ended, unless
-     * the agent has killed it for this reason. */
+     * the agent has killed the task for being unhealthy. */
     struct check_health health = checks_health(&t->checks);
     if (!mu_task_state_is_terminal(state) || t->is_unhealthy) {
         s->has_healthy = health.is_known;
@@ -98,7 +98,8 @@ void agent_update_remove(struct task *t, size_t i)
 static void add_to_queue(struct agent *a, struct task *t, const struct update *u)
 {
     size_t n = t->updates.count;
-    /* A custom executor wants to know about each of its updates. */
+    /* The updates of a custom executor are never replaced, because it expects an
+     * acknowledgement for each of them. */
     if (n > 0 && t->kind != KIND_GUEST && is_about_checks(&u->status) &&
         is_about_checks(&t->updates.v[n - 1].status)) {
         /* Replace the older update, even if it was sent already. Its acknowledgement then
@@ -108,7 +109,7 @@ static void add_to_queue(struct agent *a, struct task *t, const struct update *u
             agent_timer_set(a, t, TIMER_RETRY, MU_NEVER_MS);
         }
     }
-    /* The updates of an executor's container only tell the journal what became of it. */
+    /* Updates about an executor's container are only journalled. They are never sent. */
     if (t->kind != KIND_EXECUTOR) {
         MU_VEC_PUSH(&t->updates, *u);
     }
@@ -156,7 +157,8 @@ static void add(struct agent *a, struct task *t, const struct update *u)
     if (t->kind != KIND_EXECUTOR) {
         a->valid_updates++;
         a->ended[state] += t->terminal;
-        /* A task without an executor of its own counts as one. */
+        /* As in Mesos, a task without an executor of its own also counts as an
+         * executor. */
         a->ended_executors += t->terminal && t->kind == KIND_COMMAND;
     }
     agent_journal_add_update(a, t, u);
@@ -213,8 +215,8 @@ static bool is_known(struct agent *a, struct task *t, const struct mu_task_statu
     for (size_t i = 0; i < t->updates.count; i++) {
         struct update *u = &t->updates.v[i];
         if (strcmp(u->status.uuid.s, uuid->s) == 0) {
-            /* The executor did not get the answer. If the journal does not have the
-             * update yet, the answer follows. */
+            /* The executor has missed the acknowledgement. Send it again now, or as soon
+             * as the journal has the update. */
             u->is_confirmed = false;
             if (u->durable && !a->journal.has_failed) {
                 confirm(a, t, u);
@@ -231,8 +233,9 @@ static bool is_known(struct agent *a, struct task *t, const struct mu_task_statu
     return false;
 }
 
-/* True if t has no room for another update. A terminal update is always accepted: a task
- * has only one, and the executor repeats it only when it subscribes again. */
+/* Return true if the queue of t is too full for another update. A terminal update is
+ * always accepted: a task has only one, and the executor repeats it only when it
+ * subscribes again. */
 static bool is_full(const struct task *t, const struct mu_msg *m)
 {
     size_t bytes = m->data_len;
@@ -249,7 +252,8 @@ bool agent_update_pass(struct agent *a, struct task *t, const struct mu_msg *m)
     if (is_known(a, t, s)) {
         return false;
     }
-    /* A task ends once. The executor gets its answer, so that it does not repeat this. */
+    /* A task ends only once. Acknowledge the update anyway, so that the executor does not
+     * repeat it. */
     if (t->terminal) {
         a->invalid_updates++;
         agent_log(a, MU_WARN, "update ignored, because the task has ended: task=%s",
@@ -307,7 +311,7 @@ void agent_update_remember(struct task *t, const struct mu_uuid *uuid)
 /* ---- sending ---- */
 
 /* A task that has ended may still have external volumes on this host. Until they are
- * detached, the master must not hear of the end: see attachments.h. */
+ * detached, the agent must not report the end to the master: see attachments.h. */
 static bool is_end_secret(const struct task *t)
 {
     return t->terminal && t->volume_count > 0;
@@ -369,7 +373,7 @@ void agent_update_durable(struct agent *a, struct task *t, const struct mu_uuid 
             if (t->executor != NULL) {
                 agent_executor_mark(a, t->executor);
             }
-            if (i == 0) { /* the others wait for the acknowledgement of the first one */
+            if (i == 0) { /* later updates wait until the first is acknowledged */
                 t->retry_interval_ms = RETRY_MIN_MS;
                 send_head(a, t);
             }
@@ -391,7 +395,7 @@ struct task *agent_update_on_acknowledged(struct agent *a, const struct mu_msg *
     struct task *t = agent_task_find(a, &m->framework_id, &m->task_id);
     if (t == NULL || t->updates.count == 0 ||
         strcmp(t->updates.v[0].status.uuid.s, m->uuid.s) != 0) {
-        return NULL; /* it came twice, or the update was replaced or not journalled */
+        return NULL; /* a repeat, or the update was replaced or never journalled */
     }
     bool terminal =
         mu_task_state_is_terminal((enum mu_task_state)t->updates.v[0].status.state);
@@ -408,7 +412,7 @@ void agent_update_resend_all(struct agent *a)
 {
     mu_omap_foreach (e, &a->tasks) {
         struct task *t = e->value;
-        /* The waits have grown on the old link, so they start again. */
+        /* The retry interval may have grown on the old link, so reset it. */
         t->retry_interval_ms = RETRY_MIN_MS;
         send_head(a, t);
     }
@@ -462,7 +466,8 @@ void agent_update_unkept(struct agent *a,
                          const char *reason,
                          const char *message)
 {
-    /* When the agent registers again, the master asks about tasks that it misses. */
+    /* Without a link, drop the update. When the agent registers again, the master asks
+     * about each task that the registration lacks. */
     if (a->master.id == 0) {
         return;
     }

@@ -1,4 +1,5 @@
-/* Answers queries of the API plugins with rows. */
+/* Answers the queries of the API plugins. An answer is a series of rows: structs that
+ * describe the agent or one task. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +8,8 @@
 #include "domain/resource_forms.h"
 #include "domain/task.h"
 
-/* For people: what the agent waits for. NULL: nothing. */
+/* Return a message that explains what the agent waits for, or NULL if it does not
+ * wait. */
 static const char *waiting_for(const struct agent *a)
 {
     const char *unwell = agent_unwell(a);
@@ -60,9 +62,10 @@ static int agent_row(const struct agent *a, mu_row_cb cb, void *arg)
     return 1;
 }
 
-/* The statuses of one task. Mesos shows the address of the host for a container without
- * one of its own. The history does not have it, because the journal restores the
- * container's own address from there. */
+/* Return a copy of the statuses of t, which the caller frees. As in Mesos, the copy shows
+ * the host's address for a container without its own address. t->history must not contain
+ * the host's address, because a restarted agent reads the container's own address from
+ * the journalled statuses. */
 static struct mu_task_status *statuses_of(const struct agent *a, const struct task *t)
 {
     struct mu_task_status *all = mu_xcalloc(t->history.count, sizeof(*all));

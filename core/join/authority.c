@@ -70,7 +70,7 @@ int authority_make_key(char **out_key, char **out_public, struct mu_error *err)
     if (status < 0) {
         return status;
     }
-    /* P-256 is quick, and every TLS library of the last ten years knows it. */
+    /* P-256 is quick, and every TLS library of the last ten years supports it. */
     EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
     if (key == NULL) {
         return fail(err, "no key can be made");
@@ -99,8 +99,8 @@ static bool add_extension(X509 *cert, X509 *issuer, int nid, const char *value)
     return is_added;
 }
 
-/* Fill in what all certificates have. Clocks of hosts may differ, so a certificate is
- * valid from yesterday. */
+/* Fill in the fields that all certificates have. Clocks of hosts may differ, so a
+ * certificate is valid from yesterday. */
 static bool fill(X509 *cert, EVP_PKEY *key, const char *subject)
 {
     uint64_t serial = 0;
@@ -159,7 +159,8 @@ static bool is_address(const char *name)
            inet_pton(AF_INET6, name, &address) == 1;
 }
 
-/* Another character could have a meaning of its own in write_names(). */
+/* Allow only these characters. Others, such as a comma, could have a special meaning in
+ * the list that write_names() builds for OpenSSL. */
 bool authority_is_name(const char *name)
 {
     static const char allowed[] =
@@ -208,8 +209,8 @@ int authority_issue(const char *ca_cert,
     EVP_PKEY *issuer_key = read_key(ca_key, false);
     EVP_PKEY *key = read_key(public_key, true);
     X509 *cert = X509_new();
-    /* The subject has room for 64 characters (RFC 5280, appendix A). A longer name may be
-     * cut here, because clients check the alternative names. */
+    /* The subject can have at most 64 characters (RFC 5280, appendix A). A longer name
+     * may be cut here, because clients check the alternative names. */
     char subject[65];
     (void)snprintf(subject, sizeof(subject), "%s", names[0]);
     bool is_made =

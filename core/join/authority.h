@@ -1,23 +1,25 @@
-/* A certificate authority for one cluster. `muster init` makes it, and it signs the
- * certificate of each host. Texts are in PEM form. No I/O.
+/* A certificate authority for one cluster. `muster init` creates the authority, which
+ * signs the certificate of each host. Keys and certificates are strings in PEM form.
+ * These functions do no I/O.
  *
- * Every certificate is valid for ten years, as the authority itself: a cluster must not
- * stop because nobody thought of a date. A new certificate can replace one at any time,
- * without a restart. */
+ * Every certificate is valid for ten years, including the authority's own certificate.
+ * The time is long so that a cluster does not stop because of a forgotten expiry date. A
+ * certificate can be replaced at any time, without a restart. */
 #ifndef MU_JOIN_AUTHORITY_H
 #define MU_JOIN_AUTHORITY_H
 
 #include <muster/error.h>
 
-/* Make a private key. The caller frees both texts. */
+/* Create a private key and its public key. The caller frees both strings. */
 MU_NODISCARD int
 authority_make_key(char **out_key, char **out_public, struct mu_error *err);
-/* Make the certificate of a new authority, for the key in PEM form. */
+/* Create the self-signed certificate of a new authority from its private key. */
 MU_NODISCARD int authority_create(const char *key, char **out_cert, struct mu_error *err);
 
 /* Sign a certificate for a server that is also a client. public_key belongs to the host.
- * names are the host's names and IP addresses, as others use them; the first one is also
- * shown as the subject. MU_E_INVALID: a name or a key is not valid. */
+ * names are the host's names and IP addresses, by which other hosts reach it. The first
+ * name also becomes the certificate's subject. MU_E_INVALID: a name or a key is not
+ * valid. */
 MU_NODISCARD int authority_issue(const char *ca_cert,
                                  const char *ca_key,
                                  const char *public_key,

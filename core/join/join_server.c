@@ -54,8 +54,9 @@ static char *address_of(const char *peer)
     return has_brackets ? mu_xstrndup(peer + 1, n - 2) : mu_xstrndup(peer, n);
 }
 
-/* Sign a certificate for the host. Its names are the one that the administrator gave to
- * the token, and the address from which the host has come, so it cannot choose any. */
+/* Sign a certificate for the host. The host cannot choose the names in the certificate.
+ * They are the name that the administrator gave to the token, the address from which the
+ * request came, and the loopback names. */
 static int sign(struct join_server *s,
                 const struct join_invitation *who,
                 const char *peer,
@@ -115,7 +116,8 @@ static int add_route(struct join_server *s,
                      mu_http_handler_cb handler,
                      struct mu_error *err)
 {
-    /* The token shows who may join. */
+    /* The route needs no authentication, because the token proves that the host may
+     * join. */
     const struct mu_http_route route = {
         .struct_size = sizeof(route),
         .action = MU_ACTION_OPEN,
@@ -139,8 +141,8 @@ int join_server_create(const struct mu_host *host,
     s->dir = mu_xstrdup(dir);
     s->tokens = mu_xasprintf("%s/tokens", dir);
     s->master = mu_xstrdup(master);
-    /* Read a file at once, so that a master with the flag but without the folder fails at
-     * its start. */
+    /* Read a file at once, so that a master fails at its start if the folder of
+     * --secure_dir is missing. */
     mu_auto_free char *cert = NULL;
     int status = secure_dir_read(s->dir, "ca.pem", &cert, err);
     status = status < 0 ? status : add_route(s, "GET", on_get, err);

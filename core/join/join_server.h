@@ -1,13 +1,13 @@
 /* The master's end of `muster agent join` and `muster master join`: GET and POST
- * /muster/join on the listener "master". A master without a folder of secure_dir.h has no
- * such route.
+ * /muster/join on the listener "master". Only a master of a secure cluster (secure_dir.h)
+ * has this route.
  *
- *   GET   {"authority": the certificate of the authority}. The token tells the client
- *         whether it is the right one, so this works before the client can check the
- *         server.
- *   POST  {"token", "key": the host's public key} is answered with {"certificate",
- *         "files": {NAME: TEXT}, "master": the value for the agent's flag --master,
- *         "is_master"}
+ *   GET   The answer is {"authority": the certificate of the authority}. The client
+ *         cannot verify the server yet. It checks this certificate against the
+ *         fingerprint in its token (join_tokens.h).
+ *   POST  The request is {"token", "key": the host's public key}. The answer is
+ *         {"certificate", "files": {NAME: TEXT}, "master": the value for the agent's
+ *         flag --master, "is_master"}.
  */
 #ifndef MU_JOIN_JOIN_SERVER_H
 #define MU_JOIN_JOIN_SERVER_H
@@ -16,8 +16,9 @@
 
 struct join_server;
 
-/* master is what the agent needs for its flag --master. The texts are copied. Errors: the
- * folder lacks a file, or a route is taken. */
+/* `master` is the value that a new agent gets for its flag --master. The strings are
+ * copied. The call fails if dir has no readable ca.pem, or if a route is already
+ * registered. */
 MU_NODISCARD int join_server_create(const struct mu_host *host,
                                     const char *dir,
                                     const char *master,

@@ -14,7 +14,8 @@
 #include "base/parse.h"
 #include "system/file.h"
 
-/* The hexadecimal digits of an id and of a secret. The secret has 160 random bits. */
+/* The lengths of a token's parts, in hexadecimal digits. The secret has 160 random
+ * bits. */
 enum { ID_LEN = 12, SECRET_LEN = 40, PRINT_LEN = 64, FILE_MAX = 1024 };
 
 static const char digits[] = "0123456789abcdef";

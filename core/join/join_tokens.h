@@ -1,10 +1,10 @@
-/* Tokens with which a new host joins a secure cluster. Each works once, for one host, and
- * for a day.
+/* Tokens with which a new host joins a secure cluster. A token works once, is for one
+ * host, and expires after a day.
  *
- * A master keeps a small file for each token in a folder of its own. The file has only a
- * digest of the secret, so nobody can join with a copy of it. Taking a token deletes the
- * file, and only one of two requests at the same time can do that. The calls block for a
- * moment. */
+ * A master keeps a small file for each token in the folder `dir`. The file contains only
+ * a digest of the secret, so a copy of the file is not enough to join. Using a token
+ * deletes its file. If two requests use a token at the same time, only one of them can
+ * delete the file, and the other fails. The calls block briefly on file I/O. */
 #ifndef MU_JOIN_JOIN_TOKENS_H
 #define MU_JOIN_JOIN_TOKENS_H
 
@@ -18,17 +18,17 @@ struct join_invitation {
     bool is_master;
 };
 
-/* Make a token for this host. out is ID.SECRET.FINGERPRINT, in which the
- * last part is the fingerprint of the cluster's authority: with it, the new host knows
- * that it talks to the right master. now is in seconds since 1970. */
+/* Create a token for the invited host. out receives ID.SECRET.FINGERPRINT. The last part
+ * is the fingerprint of the cluster's certificate authority. The new host uses it to
+ * verify that it talks to the right master. now is in seconds since 1970. */
 MU_NODISCARD int join_token_make(const char *dir,
                                  const struct join_invitation *invitation,
                                  const char *fingerprint,
                                  int64_t now,
                                  char out[JOIN_TOKEN_TEXT_SIZE],
                                  struct mu_error *err);
-/* Use up the token that begins with ID.SECRET. The caller frees out->host.
- * MU_E_NOT_FOUND: there is no such token, or it is used or too old. */
+/* Check the token `text` and use it up. Only its ID and SECRET are compared. The caller
+ * frees out->host. MU_E_NOT_FOUND: there is no such token, or it is used or too old. */
 MU_NODISCARD int join_token_take(const char *dir,
                                  const char *text,
                                  int64_t now,

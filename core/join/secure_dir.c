@@ -18,7 +18,8 @@
 
 enum { FILE_MAX = 1024 * 1024, SECRET_LEN = 24, OPEN = 0644, SECRET = 0600 };
 
-/* The files that travel to other hosts. A host takes no others, whatever it is sent. */
+/* The files that a master sends to a joining host. The host ignores all other files in
+ * the answer. */
 static const struct {
     const char *name;
     unsigned mode;
@@ -33,8 +34,8 @@ static const struct {
 };
 
 /* Agents run other people's programs, so an agent's credential must not be enough to
- * control the cluster. It allows none of the actions in this list, only the
- * registration. */
+ * control the cluster. The ACLs deny it all actions in this list, but let it register.
+ * Each entry is an action and the name of the rule's object field. */
 static const char *const denied_to_agents[][2] = {
     {"view_apps", "apps"},
     {"change_apps", "apps"},
@@ -68,8 +69,8 @@ static int write_one(const char *dir,
     return file_write_text(path, text, mode, err);
 }
 
-/* host.pem is written last. Without it, the folder is from an attempt that broke off, and
- * is used again. */
+/* host.pem is written last. A folder without host.pem is left over from an interrupted
+ * attempt, and may be used again. */
 int secure_dir_check(const char *dir, struct mu_error *err)
 {
     mu_auto_free char *last = mu_xasprintf("%s/host.pem", dir);
@@ -115,7 +116,8 @@ static int make_secret(char out[SECRET_LEN + 1], struct mu_error *err)
     return 0;
 }
 
-/* Write a credentials file with some of these, in the form of Mesos. */
+/* Write a credentials file in the format of Mesos. Each pair is a principal and its
+ * secret. */
 static int write_credentials(const char *dir,
                              const char *name,
                              const char *const (*pairs)[2],
@@ -229,7 +231,8 @@ int secure_dir_export(const char *dir,
         if (!is_master && !shared[i].for_agents) {
             continue;
         }
-        /* An agent signs in with a credential that can do less. */
+        /* An agent signs in with a credential that has fewer rights, so it gets
+         * agent.json as its member.json. */
         bool is_credential = strcmp(name, "member.json") == 0;
         char *text = NULL;
         int status = secure_dir_read(
@@ -262,8 +265,9 @@ int secure_dir_import(const char *dir,
         }
     }
     /* All agents share a credential, and only this credential can sign in at an agent's
-     * own port. These rules deny it access to the tasks there. The administrator's own
-     * rules stay with the masters, because they name people. */
+     * own port. So write ACLs that deny this credential access to the agent's tasks. The
+     * masters' acls.json is not sent to agents, because the administrator's rules in it
+     * name people. */
     if (status == 0 && json_object_get(files, "acls.json") == NULL) {
         status = write_acls(dir, err);
     }
@@ -311,8 +315,9 @@ static bool has_line_with(const char *text, const char *start, size_t len)
     return false;
 }
 
-/* Add flags to a file that an administrator may have changed. Lines with the same flags
- * go, because they are from another cluster, and would be given twice. */
+/* Add flags to a file that an administrator may have changed. Remove the old lines that
+ * set one of these flags. Such lines are left over from another cluster, and the flag
+ * would otherwise be set twice. */
 static void merge(const char *before, const char *flags, struct mu_buf *out)
 {
     for (const char *line = before; *line != '\0';) {

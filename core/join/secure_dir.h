@@ -1,14 +1,15 @@
-/* The folder with which a host belongs to a secure cluster. `muster init` makes the first
- * one, and `muster agent join` and `muster master join` make those of other hosts.
+/* The folder with the keys, certificates and credentials that make a host a member of a
+ * secure cluster. `muster init` creates the folder on the first host. `muster agent join`
+ * and `muster master join` create it on the other hosts.
  *
  *   host.pem, host.key   the certificate and the private key of this host
  *   ca.pem               the certificate of the cluster's authority
- *   member.json          the credential with which this host signs in to others
+ *   member.json          the credential with which this host signs in to other hosts
  *
  * Masters also have:
  *
- *   credentials.json     who may sign in
- *   acls.json            what each of them may do
+ *   credentials.json     the principals that may sign in, with their secrets
+ *   acls.json            what each principal may do
  *   ca.key               the private key of the authority
  *   agent.json           the credential that new agents get
  *   tokens/              invitations, see join_tokens.h
@@ -21,10 +22,11 @@
 
 struct json_t;
 
-/* -EEXIST: the folder belongs to a secure cluster already. */
+/* Check that dir may be set up. Returns -EEXIST if it belongs to a secure cluster
+ * already. */
 MU_NODISCARD int secure_dir_check(const char *dir, struct mu_error *err);
-/* Make the folder of a first master. names are the names and addresses of this host. The
- * caller frees *out_password, which belongs to the principal "admin". */
+/* Create the folder of the first master. names are the names and addresses of this host.
+ * The caller frees *out_password, which belongs to the principal "admin". */
 MU_NODISCARD int secure_dir_create(const char *dir,
                                    const char *const *names,
                                    size_t name_count,
@@ -45,24 +47,24 @@ MU_NODISCARD int secure_dir_export(const char *dir,
                                    bool is_master,
                                    struct json_t **out_files,
                                    struct mu_error *err);
-/* Make the folder of a host that joins. files is from secure_dir_export(). Names that
- * this version does not know are ignored. */
+/* Create the folder of a host that joins. `files` comes from secure_dir_export(). File
+ * names that this version does not know are ignored. */
 MU_NODISCARD int secure_dir_import(const char *dir,
                                    const char *key,
                                    const char *cert,
                                    const struct json_t *files,
                                    struct mu_error *err);
 
-/* Write client.json into config_dir: how the commands of the root user reach the masters
- * of this host (core/cli/connection/profile.h). */
+/* Write client.json into config_dir. The file tells the root user's `muster` commands how
+ * to reach the master on this host (core/cli/connection/profile.h). */
 MU_NODISCARD int secure_dir_write_profile(const char *dir,
                                           const char *config_dir,
                                           const char *password,
                                           struct mu_error *err);
 
-/* Append the flags that use the folder to the files master.conf and agent.conf in
- * config_dir, for the services of the package. master is the value for the agent's
- * --master, or NULL. */
+/* Add the flags that refer to the folder's files to agent.conf in config_dir, and to
+ * master.conf if is_master is true. The services of the installed package read these
+ * files. `master` is the value for the agent's --master, or NULL. */
 MU_NODISCARD int secure_dir_configure(const char *dir,
                                       const char *config_dir,
                                       bool is_master,

@@ -1,4 +1,5 @@
-/* The loop's side of the journal: a queue of batches (see journal.h).
+/* The part of the journal that runs in the event loop: a queue of batches (see
+ * journal.h).
  *
  * The journal has a worker thread of its own. With a shared thread pool, slow jobs of
  * other modules would delay every change. A batch is one job for the worker: a group of
@@ -11,11 +12,11 @@
  *
  * After the first error the journal has failed: all waiting batches and all later appends
  * get the same error. The exception is a rewrite that failed before its file took the
- * journal's place. Only that rewrite fails.
+ * journal's place. In that case only the rewrite fails.
  *
  * A rewrite repairs a failed journal, because it creates a new file with all records that
- * the caller needs. Appends are accepted behind it. If the rewrite fails, they fail too.
- */
+ * the caller needs. Appends are accepted as soon as the rewrite is queued. If the rewrite
+ * fails, these appends fail too. */
 #include "journal/journal.h"
 
 #include <errno.h>
@@ -60,17 +61,18 @@ struct batch {
 struct mu_journal {
     uint32_t magic;
     uv_loop_t *loop;
-    uv_thread_t thread; /* the loop's */
+    uv_thread_t thread; /* the thread of the event loop */
     uv_thread_t worker;
     uv_sem_t go;     /* posted when the worker has to run `running` */
     uv_async_t done; /* sent by the worker when `running` is done */
-    /* libuv makes the worker's writes visible to the callback. But it uses assembler
-     * code, which ThreadSanitizer does not see. This atomic shows it the same order. */
+    /* libuv makes the worker's writes visible to the callback. But libuv uses assembler
+     * code for that, which ThreadSanitizer does not see. This atomic makes the ordering
+     * visible to ThreadSanitizer. */
     atomic_bool has_run;
     uv_timer_t look;   /* checks regularly that the file still exists */
     uv_prepare_t turn; /* active while batches wait and none runs */
     unsigned open_handles;
-    struct journal_file file; /* only for the worker while running is set */
+    struct journal_file file; /* owned by the worker while `running` is set */
     struct batch *running;
     struct mu_list waiting; /* batches */
     size_t queued_bytes;    /* of appends, running and waiting */
@@ -111,7 +113,7 @@ static struct batch *batch_add(struct mu_journal *j, enum batch_kind kind)
     return b;
 }
 
-/* Put one record behind the others. The caller has reserved the room. */
+/* Append one record to the batch. The caller has reserved the space. */
 static void batch_put(struct batch *b, const void *data, size_t len)
 {
     journal_frame_begin(JOURNAL_RECORD, (uint32_t)len, b->data + b->len);
@@ -163,7 +165,7 @@ static void work(void *arg)
         is_last = j->running->kind == BATCH_CLOSE;
         run_batch(j, j->running);
         atomic_store_explicit(&j->has_run, true, memory_order_release);
-        (void)uv_async_send(&j->done); /* fails only for other handles */
+        (void)uv_async_send(&j->done); /* cannot fail for an async handle */
     }
 }
 
@@ -189,10 +191,10 @@ static void on_turn(uv_prepare_t *turn)
     }
 }
 
-/* Start the worker at the end of this loop turn, not at once. Otherwise the first
- * record of a turn would be written alone, and the others would have to wait for it.
- * This way, all records of a turn become one batch. Messages that the turn sends also
- * leave first. */
+/* Start the worker at the end of this loop iteration, not at once. Otherwise the first
+ * record of the iteration would be written alone, and the others would have to wait for
+ * that write. With the delay, all records of an iteration become one batch. Also, the
+ * iteration's network messages are sent before the write begins. */
 static void start_soon(struct mu_journal *j)
 {
     if (j->running == NULL) {
@@ -200,7 +202,8 @@ static void start_soon(struct mu_journal *j)
     }
 }
 
-/* Let all waiting batches fail, except for the close: move them to the end of done. */
+/* Fail all waiting batches except for the close, and move them to the end of the list
+ * `done`. */
 static void fail_waiting(struct mu_journal *j, struct mu_list *done)
 {
     mu_list_foreach_safe (node, &j->waiting) {
@@ -262,8 +265,8 @@ static void tell_missing(struct mu_journal *j)
  * waiting batches are added to done. */
 static void settle(struct mu_journal *j, const struct batch *b, struct mu_list *done)
 {
-    /* A rewrite that leaves the old file intact does not make the journal fail. But if
-     * the journal has failed before, it has not been repaired. */
+    /* A rewrite that leaves the old file intact does not make the journal fail. But a
+     * journal that had already failed stays failed after such a rewrite. */
     bool is_failed = b->status < 0 && (!b->is_intact || j->status < 0);
     if (is_failed) {
         j->status = b->status;
@@ -320,7 +323,7 @@ static void on_batch_done(uv_async_t *done_handle)
     }
     /* Start the next batch first, so that the disk is busy while the callbacks run. The
      * callbacks may append to the journal or close it. j stays valid, because it is freed
-     * in a later loop turn. */
+     * in a later loop iteration. */
     start_next(j);
     struct mu_list *node;
     while ((node = mu_list_pop(&done)) != NULL) {
@@ -428,8 +431,8 @@ int journal_append(
     if (need > JOURNAL_QUEUE_MAX - j->queued_bytes) {
         return -ENOBUFS;
     }
-    /* Add the record to the last waiting batch, if that is a group of appends with room
-     * for it. An earlier group would break the order of the callbacks. */
+    /* Add the record to the last waiting batch, if that is a group of appends with enough
+     * space. Adding it to an earlier group would break the order of the callbacks. */
     struct batch *b = NULL;
     if (!mu_list_empty(&j->waiting)) {
         b = mu_list_entry(j->waiting.prev, struct batch, link);

@@ -2,10 +2,10 @@
  * records with group commit, replay and atomic rewrite.
  *
  * Only journal_open() blocks. All other I/O runs on the journal's own thread, one job at
- * a time, so that no other work can delay it. Appends that arrive during a job wait
- * together. They then become one write and one fdatasync. The caller of journal_open()
- * owns the handle until the callback of journal_close(). Loop thread only.
- */
+ * a time, so that no other work can delay it. Appends that arrive during a job are
+ * collected, and then become one write and one fdatasync. The caller of journal_open()
+ * owns the handle until the callback of journal_close(). Call these functions only from
+ * the thread of the event loop. */
 #ifndef MU_JOURNAL_JOURNAL_H
 #define MU_JOURNAL_JOURNAL_H
 
@@ -28,12 +28,13 @@ MU_NODISCARD int journal_open(struct uv_loop_s *loop,
                               void *arg,
                               struct mu_journal **out,
                               struct mu_error *err);
-/* Somebody deleted, replaced or cut the file while the journal was open. status 0: the
- * file was missing and the journal has written it again. Negative: appends fail with this
- * code (see journal_file_keep). Called once per change. */
+/* Reports that another program has deleted, replaced or truncated the file while the
+ * journal was open. Status 0 means that the file was missing and the journal has written
+ * it again. A negative status is the code with which appends fail from now on (see
+ * journal_file_keep()). The callback runs once per change. */
 typedef void (*journal_missing_cb)(void *arg, const char *path, int status);
 /* Set the callback for a missing file. The journal checks the file every JOURNAL_LOOK_MS
- * while it is idle, and at each append. cb comes from the loop. */
+ * while it is idle, and at each append. cb is called from the event loop. */
 void journal_on_missing(struct mu_journal *j, journal_missing_cb cb, void *arg);
 /* Append one record.
  * Ownership: data is copied.
@@ -46,14 +47,14 @@ void journal_on_missing(struct mu_journal *j, journal_missing_cb cb, void *arg);
  * journal has failed. cb never runs after an error. */
 MU_NODISCARD int journal_append(
     struct mu_journal *j, const void *data, size_t len, mu_journal_done_cb cb, void *arg);
-/* Replace all records by these. Records of earlier appends are replaced too, even if they
- * still wait for the disk.
+/* Replace all records of the journal with `records`. Records of earlier appends are
+ * replaced too, even if they still wait for the disk.
  * Ownership: records are copied.
- * Callback: as for journal_append(). Negative: the old records usually stay, and later
- * appends continue behind them. If the error came too late for that, the journal has
- * failed and those appends fail too.
- * A rewrite is also allowed after the journal has failed, and repairs it. Appends behind
- * it are accepted again. They fail if the rewrite fails.
+ * Callback: as for journal_append(). After a negative status, the old records usually
+ * stay, and later appends follow them. But if the error came after the new file had
+ * replaced the old file, the journal has failed and later appends fail too.
+ * A rewrite is also allowed after the journal has failed, and repairs it. Appends are
+ * accepted again as soon as the rewrite is queued. They fail if the rewrite fails.
  * Errors: -E2BIG and -ECANCELED as for journal_append(), -ENOMEM. */
 MU_NODISCARD int journal_rewrite(struct mu_journal *j,
                                  const struct mu_slice *records,
@@ -67,8 +68,8 @@ uint64_t journal_size(const struct mu_journal *j);
 uint64_t journal_torn_bytes(const struct mu_journal *j);
 /* How long appends took; rewrites do not count. See struct mu_journal_stats. */
 void journal_stats(const struct mu_journal *j, struct mu_journal_stats *out);
-/* Finish all work that was asked for and run its callbacks. Then free j and call
- * closed_cb, always from the loop. */
+/* Finish all queued work and run its callbacks. Then free j and call closed_cb, always
+ * from the loop. */
 void journal_close(struct mu_journal *j, mu_cb closed_cb, void *arg);
 
 #endif

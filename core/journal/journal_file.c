@@ -27,8 +27,9 @@
 #include "base/check.h"
 
 #define READ_BYTES (256u * 1024)
-/* Bytes that are reserved after a small group. With more, the journal would notice a full
- * disk late. A file that is shorter than this gets no reserve. */
+/* The number of zero bytes that reserve() writes after a small group. With a larger
+ * reserve, the journal would notice a full disk late. A file that is shorter than this
+ * gets no reserve. */
 #define RESERVE_BYTES (32u * 1024)
 #define OPEN_ROUNDS 16 /* a try fails if another process renames its file */
 
@@ -151,7 +152,8 @@ static void drop_tmp(const struct journal_file *f, int fd)
 }
 
 /* Write a header and the frames in data to tmp_path, and sync the file. Returns its
- * locked descriptor or an error. The id, size and next number of the file go to *to. */
+ * locked descriptor or an error. The id, size and next frame number of the file are
+ * stored in *to. */
 static int write_tmp(const struct journal_file *f,
                      uint8_t *data,
                      size_t len,
@@ -208,8 +210,8 @@ static int install(struct journal_file *f, int fd, const struct journal_file *ne
  * the file `at` itself.
  *
  * Every append calls this function, so it must not ask for the file's times. Since Linux
- * 6.13, the next write after such a question stores a new time in the inode, however soon
- * it comes. That makes a commit a fifth slower. */
+ * 6.13, a query of the times makes the next write store a new time in the inode, however
+ * soon that write follows. The extra metadata change makes a commit about 20 % slower. */
 static int identify(int at, const char *path, struct stat *out)
 {
     struct statx x;
@@ -253,7 +255,7 @@ static int copy_to(const struct journal_file *f, int fd)
         size_t want = f->end - at < READ_BYTES ? (size_t)(f->end - at) : READ_BYTES;
         ssize_t n = read_all(f->fd, buf, want, at);
         if (n >= 0 && (size_t)n < want) {
-            return -ENODATA; /* somebody has also cut the file */
+            return -ENODATA; /* the file was also truncated */
         }
         int rc = n < 0 ? (int)n : write_all(fd, buf, want, at);
         if (rc < 0) {
@@ -314,13 +316,13 @@ int journal_file_rewrite(struct journal_file *f,
         was_missing = true;
         rc = journal_place_make(&f->place);
     } else if (rc == -ENODATA) {
-        rc = 0; /* the new content replaces the file that was cut */
+        rc = 0; /* the new content replaces the truncated file */
     }
     int fd = rc < 0 ? rc : write_tmp(f, data, len, &next);
     rc = fd < 0 ? fd : install(f, fd, &next);
     if (rc < 0) {
         /* If the file was renamed but its directory could not be synced, a power loss may
-         * bring the old file back. Records that were appended to the new one would then
+         * bring the old file back. Records that were appended to the new file would then
          * be lost. */
         *out_is_intact = f->fd == old;
         return rc;
@@ -330,14 +332,17 @@ int journal_file_rewrite(struct journal_file *f,
     return 0;
 }
 
-/* Write zeros behind a group that ends at `end`, so that the next groups overwrite them.
+/* Write zeros after a group that ends at `end`. The next groups then overwrite the zeros
+ * and do not make the file longer.
  *
- * When a write makes the file longer, its sync must also store the new length. On ext4
- * this is a commit of the file system's own journal, which takes a fifth of the time and
- * waits for the changes of other programs. Blocks that are reserved without being written
- * (fallocate) do not help: their first write changes the metadata, too.
+ * When a write makes the file longer, its sync must also store the new length. On ext4,
+ * storing the length needs a commit of the file system's own journal. That commit takes
+ * about a fifth of the sync's time, and also waits for the changes of other programs.
+ * Blocks that are reserved without being written (fallocate) do not help: their first
+ * write changes the metadata, too.
  *
- * A large group costs more than its metadata, and zeros would double that cost. */
+ * No zeros are written after a large group. For large groups, writing the data takes
+ * longer than updating the metadata, and writing zeros first would double the data. */
 static void reserve(struct journal_file *f, size_t len, uint64_t end)
 {
     if (end <= f->reserved || end < RESERVE_BYTES || len > RESERVE_BYTES / 4) {
@@ -346,8 +351,8 @@ static void reserve(struct journal_file *f, size_t len, uint64_t end)
     mu_auto_free uint8_t *zeros = mu_xcalloc(1, RESERVE_BYTES);
     f->reserved = end + RESERVE_BYTES;
     if (write_all(f->fd, zeros, RESERVE_BYTES, end) < 0) {
-        /* The disk is nearly full. The group itself has its room. If the zeros cannot be
-         * cut off either, the next groups overwrite them. */
+        /* The disk is nearly full. The group itself was written, so this is not an error.
+         * If the zeros cannot be cut off either, the next groups overwrite them. */
         f->reserved = ftruncate(f->fd, (off_t)end) == 0 ? end : f->reserved;
     }
 }
@@ -374,8 +379,9 @@ static int append(struct journal_file *f, uint8_t *data, size_t len, bool reserv
         rc = journal_file_keep(f);
     }
     if (rc < 0) {
-        /* None of these records was acknowledged, so they can be cut off. If that fails
-         * too, the next open does it. */
+        /* None of these records was acknowledged, so they can be cut off. If the
+         * truncation fails too, the next open cuts off an incomplete record, but replays
+         * the complete ones. */
         if (f->end > before) {
             f->end = before;
             f->next_seq -= count;
@@ -398,7 +404,7 @@ void journal_file_seal(struct journal_file *f)
     if (f->is_sealed || f->next_seq == 1) { /* 1: the file has no record */
         return;
     }
-    /* A file that is closed in order ends with its seal. */
+    /* Cut off the reserved zeros, so that a cleanly closed file ends with its seal. */
     if (f->reserved > f->end && ftruncate(f->fd, (off_t)f->end) == 0) {
         f->reserved = f->end;
     }
@@ -452,12 +458,13 @@ int journal_file_scan(int fd,
     return 0;
 }
 
-/* Cut off everything behind good_end, and sync the file. The replayed records may have
+/* Cut off everything after good_end, and sync the file. The replayed records may have
  * been only in the page cache, if the process that wrote them was killed. */
 static int settle(struct journal_file *f, const struct journal_scan *scan)
 {
     f->id = scan->id;
-    /* This includes reserved room. A write there may have been lost as a whole. */
+    /* `rest` includes the reserved zeros. Frames may have been written there even if a
+     * crash has left no trace of them, so their numbers must not be used again. */
     uint64_t rest = scan->offset - scan->good_end;
     f->end = f->reserved = scan->good_end;
     f->torn_bytes = journal_scan_torn_bytes(scan);
@@ -554,7 +561,7 @@ int journal_file_open(struct journal_file *f,
     } else if (rc < 0) {
         (void)mu_fail(err, rc, "open journal '%s': %s", path, mu_strerror(rc));
     } else if (rc == 0) {
-        /* A process that was killed during a rewrite has left this file. */
+        /* A process that was killed during a rewrite may have left this file. */
         (void)unlink(f->tmp_path);
         struct journal_scan scan;
         rc = journal_file_scan(f->fd, &scan, on_record, arg, err);

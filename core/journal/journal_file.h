@@ -1,4 +1,5 @@
-/* The journal's file: all functions that block.
+/* All blocking operations on the journal's file. journal_format.h explains frames. A
+ * "group" is the set of frames that one write and one fdatasync store.
  *
  * The loop thread opens the file at start-up. After that, only the journal's worker
  * thread uses the struct. While the journal is open, it always holds the lock (flock) on
@@ -17,10 +18,10 @@ struct journal_file {
     int fd;
     struct journal_id id;
     uint64_t end;        /* size of the durable content */
-    uint64_t reserved;   /* the file has zeros from `end` up to here, if this is higher */
+    uint64_t reserved;   /* if above `end`: the end of the zeros that follow `end` */
     uint64_t next_seq;   /* of the next frame */
     uint64_t torn_bytes; /* cut off at open */
-    bool is_sealed;      /* the last frame marks an orderly close */
+    bool is_sealed;      /* the last frame marks a clean close */
     struct journal_place place;
     uint64_t put_back; /* how often a missing file was written again */
     int missing;       /* 0 or the last error of journal_file_keep() */
@@ -37,20 +38,19 @@ MU_NODISCARD int journal_file_scan(int fd,
 /* Create the file or lock the existing one, replay its records, and cut off an incomplete
  * write at its end. All replayed records are durable when this returns. After an error,
  * nothing is left open.
- * Errors: -EWOULDBLOCK (another process has it), MU_E_CORRUPT, MU_E_UNSUPPORTED, errno
- * codes. */
+ * Errors: -EWOULDBLOCK (another process has locked the file), MU_E_CORRUPT,
+ * MU_E_UNSUPPORTED, errno codes. */
 MU_NODISCARD int journal_file_open(struct journal_file *f,
                                    const char *path,
                                    mu_journal_record_cb on_record,
                                    void *arg,
                                    struct mu_error *err);
-/* Check that the file still exists at its path and is complete. People and programs
- * that clean /tmp delete files that are in use. This process could still write to such
- * a file, but the next start would not find the records. So a missing file is copied
- * back to its path from the open descriptor, and missing directories are created.
- * Errors (also in f->missing): -EEXIST (another file has taken its place, and is left
- * alone), -ENODATA (the file was cut), or the reason why it could not be written
- * again. */
+/* Check that the file still exists at its path and is complete. A user, or a program that
+ * cleans /tmp, may delete the file while it is in use. This process could still write to
+ * such a file, but the next start would not find the records. So a missing file is copied
+ * back to its path from the open descriptor, and missing directories are created. Errors
+ * (also in f->missing): -EEXIST (another file has taken its place, and is left alone),
+ * -ENODATA (the file was truncated), or the reason why it could not be written again. */
 int journal_file_keep(struct journal_file *f);
 /* Append the frames in data with one fdatasync, then call journal_file_keep(). The frames
  * come from journal_frame_begin(). Returns 0 only if the next open will find them. After
@@ -58,16 +58,16 @@ int journal_file_keep(struct journal_file *f);
  * be appended to the file. */
 MU_NODISCARD int journal_file_append(struct journal_file *f, uint8_t *data, size_t len);
 /* Replace the whole content by the frames in data, which come from journal_frame_begin().
- * *out_is_intact is written only after an error. True: the old content is unchanged, and
- * appends may continue. False: after a crash the file may have the old or the new
- * content, so nothing more may be appended to it. */
+ * *out_is_intact is written only after an error. If it is true, the old content is
+ * unchanged, and appends may continue. If it is false, a crash could leave either the old
+ * or the new content, so nothing more may be appended. */
 MU_NODISCARD int journal_file_rewrite(struct journal_file *f,
                                       uint8_t *data,
                                       size_t len,
                                       bool *out_is_intact);
-/* Write a mark that the file was closed in order. With this mark, the next open can tell
+/* Write a seal: a frame that marks a clean close. With the seal, the next open can tell
  * damage in the last group from a write that a crash interrupted. Errors are ignored,
- * because no record is lost without the mark. */
+ * because a missing seal loses no record. */
 void journal_file_seal(struct journal_file *f);
 /* f may be zeroed. */
 void journal_file_close(struct journal_file *f);

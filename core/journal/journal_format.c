@@ -9,7 +9,7 @@
  *  - Every frame contains the offset at which its group begins. A group is written with
  *    one write and one fdatasync, and the writer starts the next group only after that.
  *    So all bytes before that offset were durable when the frame was written. If the
- *    reader finds an invalid frame, and behind it a valid frame of a later group, then
+ *    reader finds an invalid frame, and after it a valid frame of a later group, then
  *    the invalid frame was durable once: the file is damaged. Without such a later frame,
  *    a crash has interrupted the last write: a torn tail.
  */
@@ -148,7 +148,7 @@ void journal_scan_init(struct journal_scan *s, const struct journal_id *id)
 }
 
 /* Read a frame header. Returns whether it was written at this offset of this file, and
- * has a higher number than all frames before it. */
+ * has a higher number than all good frames before it. */
 static bool read_frame(const struct journal_scan *s,
                        const uint8_t *p,
                        uint64_t offset,
@@ -210,7 +210,7 @@ static bool is_blank(const uint8_t *data, size_t len)
 }
 
 /* Search for a frame that proves that the bytes at good_end were durable once. Frames may
- * begin at any byte, because the length of the invalid one is unknown. *out_consumed is
+ * begin at any byte, because the length of the invalid frame is unknown. *out_consumed is
  * the number of bytes that need not be searched again. */
 static int seek_proof(struct journal_scan *s,
                       const uint8_t *data,

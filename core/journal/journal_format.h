@@ -1,8 +1,9 @@
-/* The journal's file format: encodes it, and decides which bytes of a file are valid.
+/* Encodes the journal's file format, and decides which bytes of a file are valid.
  *
- * No I/O, no allocation, any thread. docs/protocols/journal.md describes the format. It
- * also explains how a reader tells a torn tail (a write that a crash interrupted) from
- * damage. All integers are little-endian.
+ * These functions do no I/O and no allocation, and any thread may call them.
+ * docs/protocols/journal.md describes the format. It also explains how a reader tells a
+ * torn tail (a write that a crash interrupted) from damage. All integers are
+ * little-endian.
  *
  *   file   = header, frame...
  *   header = magic[8] version:u32 header_bytes:u32 id[16] zero[28] crc:u32
@@ -29,8 +30,8 @@ struct journal_id {
 
 enum journal_frame_kind {
     JOURNAL_RECORD = 1,
-    /* Has no payload. It is written when the file is closed in order, and after a torn
-     * tail was cut off. */
+    /* A seal has no payload. It is written when the file is closed cleanly, and after a
+     * torn tail was cut off. */
     JOURNAL_SEAL,
 };
 
@@ -66,9 +67,9 @@ struct journal_scan {
     /* The frame at good_end is not valid. The scanner looks for a later frame that proves
      * damage. */
     bool is_damaged;
-    bool is_blank;  /* all bytes after good_end are zero: reserved room, or none */
+    bool is_blank;  /* all bytes after good_end are zero: reserved space, or none */
     bool is_sealed; /* the last good frame is a seal */
-    size_t want;    /* bytes that it needs from offset on to continue */
+    size_t want;    /* bytes from `offset` on that the scanner needs next */
 };
 /* After this call, feed the bytes that follow the file's header. */
 void journal_scan_init(struct journal_scan *s, const struct journal_id *id);
@@ -85,10 +86,10 @@ MU_NODISCARD int journal_scan_feed(struct journal_scan *s,
                                    void *arg,
                                    struct mu_error *err);
 /* The bytes after good_end that belong to an interrupted write. 0 if there is only
- * reserved room. */
+ * reserved space (zeros). */
 uint64_t journal_scan_torn_bytes(const struct journal_scan *s);
-/* The number for the first record that is written at good_end, after torn_bytes were cut
- * off there. */
+/* Return the frame number for the first record that is written at good_end, after
+ * torn_bytes were cut off there. */
 uint64_t journal_scan_next_seq(const struct journal_scan *s, uint64_t torn_bytes);
 
 #endif

@@ -1,6 +1,6 @@
 /* See journal_read.h. A writer holds an exclusive lock on the file (journal_file.h). A
- * reader takes the same lock as a shared one. That needs no write permission, and several
- * readers can work at the same time. */
+ * reader takes a shared lock on the same file. A shared lock needs no write permission,
+ * and several readers can work at the same time. */
 #include "journal/journal_read.h"
 
 #include <errno.h>
@@ -16,7 +16,8 @@
 #include "base/alloc.h"
 #include "journal/journal_file.h"
 
-/* A try fails if a process replaces the file and ends between our open and flock. */
+/* How often to try. An attempt fails if, between our open() and flock(), another process
+ * replaces the file. */
 #define OPEN_ROUNDS 16
 
 struct visit {
@@ -33,10 +34,10 @@ static void on_scanned(void *arg, const void *data, size_t len)
     v->on_record(v->arg, v->scan->offset, data, len);
 }
 
-/* Find the process that has locked a file. Returns 0 if /proc/locks does not show it,
- * because it runs in another container or the file system reports other numbers. A line
- * looks like this:
- * "1: FLOCK  ADVISORY  WRITE 4711 fd:01:1234 0 EOF". */
+/* Find the process that has locked a file. Returns 0 if /proc/locks does not show the
+ * process. This happens if the process runs in another container, or if the file system
+ * reports different device or inode numbers there. A line of /proc/locks looks like this:
+ * "1: FLOCK ADVISORY WRITE 4711 fd:01:1234 0 EOF". */
 static uint64_t find_holder(const struct stat *st)
 {
     FILE *f = fopen("/proc/locks", "re");

@@ -8,8 +8,8 @@
 /* Pass all good records to on_record, in order, inside this call. No process can open the
  * journal meanwhile. A damaged file is not an error: *out says where the damage is, as
  * journal_open() does. An incomplete write at the end is not cut off.
- * Errors: -EWOULDBLOCK (a process has the journal open, and the text names it),
- * MU_E_INVALID (not a regular file), errno codes. */
+ * Errors: -EWOULDBLOCK (a process has the journal open, and the error text names that
+ * process), MU_E_INVALID (not a regular file), errno codes. */
 MU_NODISCARD int journal_read(const char *path,
                               mu_journal_visit_cb on_record,
                               void *arg,

@@ -1,5 +1,5 @@
-/* See event_stream.h. A stream is freed when its answer has ended, or when the client
- * has gone. */
+/* See event_stream.h. A stream is freed when its answer has ended, or when the client has
+ * disconnected. */
 #include "link/event_stream.h"
 
 #include <stdlib.h>
@@ -10,8 +10,8 @@
 #include "mesos/json_write.h"
 #include "mesos/wire.h"
 
-/* The server has at most about this many bytes of the stream. It would cut the connection
- * at 4 MiB. */
+/* The HTTP server holds at most about this many unsent bytes of the stream. At 4 MiB, the
+ * server would close the connection. */
 #define PART_BYTES (1024u * 1024)
 #define LOW_BYTES (128u * 1024)
 /* The offers of 10,000 agents need about 10 MB. */
@@ -28,7 +28,7 @@ struct event_stream {
     struct mu_buf queue; /* whole records; the bytes before `sent` have been sent */
     size_t max;          /* of the queue */
     size_t sent;
-    size_t handed;        /* bytes that the server got since it had sent everything */
+    size_t handed;        /* bytes passed to the server since the last on_drain() */
     bool is_paused;       /* on_drain will run */
     bool is_over;         /* the queue was full, or the client has gone */
     struct mu_timer *cut; /* will end a stream whose queue was full */
@@ -66,8 +66,8 @@ static void on_drain(void *arg)
     pump(s);
 }
 
-/* Hand over the next part. After the last one, end the answer if the owner has ended the
- * stream. */
+/* Pass the next part of the queue to the HTTP server. After the last part, end the answer
+ * if the owner has ended the stream. */
 static void pump(struct event_stream *s)
 {
     size_t waiting = s->queue.len - s->sent;
@@ -123,8 +123,8 @@ struct event_stream *event_stream_open(const struct mu_host *host,
         {"Cache-Control", "no-cache"},
         {"Mesos-Stream-Id", id},
     };
-    /* The server can refuse the stream in http_stream_begin(). It then calls on_gone(),
-     * which must be set by then. */
+    /* The server can refuse the stream in http_stream_begin(). The server then calls
+     * on_gone(), so register that callback first. */
     host->http_on_close(x, on_gone, s);
     host->http_stream_begin(x, 200, headers, id != NULL ? 3 : 2, false);
     return s;
@@ -184,7 +184,7 @@ void event_stream_share(struct event_stream *s, struct event_record *r)
         s->host->log(s->host, MU_WARN,
                      "a client reads its events too slowly, ending its stream",
                      "waiting_bytes=%zu", s->queue.len - s->sent);
-        /* The owner may be in the middle of a step, so tell it later. */
+        /* The owner may be in the middle of a step, so notify the owner later. */
         s->cut = s->host->timer_start(s->host, 0, on_too_slow, s);
         return;
     }

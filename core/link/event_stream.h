@@ -1,10 +1,11 @@
 /* The stream of events to one client of Mesos' v1 APIs, which may read slowly. Loop
  * thread only.
  *
- * The HTTP server allows few unsent bytes for each stream, because most streams are for
- * people. A framework can get offers of 10,000 agents at once, and an operator the state
- * of the whole cluster. So this stream hands the server a part at a time and keeps the
- * rest. If more than 64 MB wait behind the first event, the stream ends. */
+ * The HTTP server buffers only a few MB of unsent data for each stream, which is enough
+ * for most streams. But a framework can get the offers of 10,000 agents at once, and an
+ * operator can get the state of the whole cluster. So this module passes the data to the
+ * server in parts, and queues the rest. The stream ends if the queue exceeds the size of
+ * the first event by more than 64 MB. */
 #ifndef MU_LINK_EVENT_STREAM_H
 #define MU_LINK_EVENT_STREAM_H
 
@@ -25,8 +26,9 @@ struct event_stream *event_stream_open(const struct mu_host *host,
                                        void *arg);
 /* Append an event. closed() never runs during the call. */
 void event_stream_send(struct event_stream *s, const ProtobufCMessage *event);
-/* One event for several streams. It is encoded once for each form, when the first stream
- * needs it. Begin with {.event = event}. */
+/* One event for several streams. The event is encoded at most once as JSON and once as
+ * protobuf, when the first stream needs that form. Initialise the struct with {.event =
+ * event}. */
 struct event_record {
     const ProtobufCMessage *event;
     struct mu_buf forms[2]; /* index 1: protobuf */

@@ -7,15 +7,15 @@
 #include "base/alloc.h"
 #include "link/link_client.h"
 
-/* How long to try one master. That is enough time for it to redirect the agent, and for
- * the leader to register the agent. */
+/* How long to try one master. That is enough time for the master to redirect the agent,
+ * and for the leader to register the agent. */
 #define NEXT_MS 2000u
 
 struct fixed_masters {
     const struct mu_host *host;
     struct link_client *link;
     char *list;
-    size_t at; /* where in the list the current one begins */
+    size_t at; /* the offset of the current address in `list` */
     struct mu_timer *next;
 };
 
@@ -52,8 +52,8 @@ bool fixed_masters_are_several(const struct fixed_masters *f)
 
 void fixed_masters_link_down(struct fixed_masters *f)
 {
-    /* The link client retries within NEXT_MS. The first failure starts the timer, and the
-     * next ones do not restart it. */
+    /* The link client retries within NEXT_MS. The first failure starts the timer, and
+     * later failures do not restart the timer. */
     if (fixed_masters_are_several(f) && f->next == NULL) {
         f->next = f->host->timer_start(f->host, NEXT_MS, on_next, f);
     }

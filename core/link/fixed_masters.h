@@ -1,8 +1,8 @@
-/* Finds the leading master when the agent has a fixed list of them, as in
+/* Finds the leading master when the agent has a fixed list of masters, as in
  * --master=A:5050,B:5050. A master that does not lead redirects the agent to the leader,
  * so the agent only needs one master that answers. The link client tries the same master
- * again and again. This module gives it the next address of the list when that does not
- * help. Loop thread. */
+ * again and again. If these attempts keep failing, this module gives the link client
+ * (link_client.h) the next address of the list. Loop thread only. */
 #ifndef MU_LINK_FIXED_MASTERS_H
 #define MU_LINK_FIXED_MASTERS_H
 

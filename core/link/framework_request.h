@@ -9,7 +9,7 @@
 
 struct framework_request {
     Mesos__V1__Scheduler__Call *call;
-    bool wants_protobuf; /* SUBSCRIBE: the form of the events; false: JSON */
+    bool wants_protobuf; /* for SUBSCRIBE: send events as protobuf, not JSON */
     const char *stream;  /* the header Mesos-Stream-Id, or NULL; borrowed */
 };
 

@@ -35,7 +35,7 @@ struct framework_server {
     struct mu_map by_number; /* struct framework_link */
 };
 
-/* The map has texts as keys. */
+/* A link number as a string, because the keys of a mu_map are strings. */
 struct key {
     char s[24];
 };
@@ -139,8 +139,8 @@ static struct framework_link *find_sender(const struct framework_server *s,
     return l;
 }
 
-/* All other calls are answered before they have an effect. This one tells whether the
- * master takes the new description. */
+/* Answer an UPDATE_FRAMEWORK. Other calls get 202 before the master handles them, but the
+ * answer to this call says whether the master accepts the new FrameworkInfo. */
 static bool
 update(struct framework_server *s, struct mu_http_exchange *x, const struct mu_msg *msg)
 {

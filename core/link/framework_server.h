@@ -2,8 +2,10 @@
  * schedulers.
  *
  * SUBSCRIBE opens a stream of events. All other calls come in requests of their own,
- * which name the stream, and are answered with 202. Their effects are events. The master
- * sees the same messages as from the app scheduler. A link is a number of link_server.h.
+ * which name the stream, and are answered with 202. Their results arrive as events on the
+ * stream. This module converts the calls into the same messages (domain/message.h) that
+ * the master gets from the app scheduler. Each stream is a "link", and is named by a
+ * number that link_server.h assigns.
  *
  * A scheduler that reads slowly gets its events later. If more than 64 MB wait for it,
  * the stream ends, and the scheduler has to subscribe again. Loop thread.
@@ -31,18 +33,19 @@ struct framework_server_events {
     bool (*gate)(void *arg,
                  struct mu_http_exchange *x,
                  const struct mu_http_request *req);
-    /* False: there is no such framework. */
+    /* Look up a framework. Returns false if there is no such framework. */
     bool (*find)(void *arg, const char *framework_id, struct framework_contact *out);
-    /* Check an UPDATE_FRAMEWORK. The framework waits for the answer. -EACCES: it may not
-     * do this. */
+    /* Check an UPDATE_FRAMEWORK. The framework waits for the answer. Returns -EACCES if
+     * the framework is not allowed to make this change. */
     int (*check_update)(void *arg, const struct mu_msg *msg, struct mu_error *err);
-    /* valid during the call */
+    /* A message has arrived. msg is valid only during the call. */
     void (*message)(void *arg, uint64_t link, const struct mu_msg *msg);
     /* The scheduler has disconnected. Not called after framework_server_close. */
     void (*closed)(void *arg, uint64_t link);
 };
 
-/* links gives the numbers. self is this master. Both must outlive the server. */
+/* `links` assigns the link numbers, and `self` describes this master. Both must outlive
+ * the server. */
 struct framework_server *
 framework_server_create(const struct mu_host *host,
                         struct link_server *links,
@@ -53,7 +56,7 @@ framework_server_create(const struct mu_host *host,
 int framework_server_start(struct framework_server *s, struct mu_error *err);
 /* Call this after the HTTP server has stopped or all links are closed. */
 void framework_server_destroy(struct framework_server *s);
-/* Returns false if the link is not one of a framework. */
+/* Returns false if the link does not belong to a framework. */
 bool framework_server_send(struct framework_server *s,
                            uint64_t link,
                            const struct mu_msg *msg);

@@ -1,13 +1,12 @@
 /* See link_client.h.
  *
  * The states are IDLE (no master is known), OFFERED (`up` was called, nothing was sent
- * yet), OPENING (the request for the stream is out), OPEN (the stream's id is known) and
- * WAITING (the pause before the next OFFERED).
+ * yet), OPENING (the request for the stream was sent), OPEN (the stream's id is known)
+ * and WAITING (the pause before the next OFFERED).
  *
  * There are at most two HTTP calls, one for the stream and one that posts messages. Both
- * are cancelled when the link is dropped. Their on_done comes later. It then finds that
- * its call is not the current one and does nothing else.
- */
+ * are cancelled when the link is dropped. The on_done callback of a cancelled call still
+ * runs later. It finds that its call is not the current one, and only frees the call. */
 #include "link/link_client.h"
 
 #include <errno.h>
@@ -21,8 +20,9 @@
 #define BACKOFF_MIN_MS 20u /* a new leader may not know yet that it leads */
 #define BACKOFF_MAX_MS 2000u
 #define POST_TIMEOUT_MS 30000u
-/* How long to wait for a leader that a redirect has named. It may be frozen, and then
- * nobody tells this client when another master leads. */
+/* How long to wait for a leader that a redirect has named. That leader may be frozen.
+ * Without a time limit the client would wait forever, because it may get no notice of the
+ * next leader. */
 #define FOLLOW_TIMEOUT_MS 10000u
 /* How long a new leader may need to learn that it leads. */
 #define UNAWARE_MS 1000u
@@ -61,9 +61,10 @@ struct link_client {
     char stream_id[64];
     struct recordio_decoder decoder;
     struct mu_buf queue; /* encoded messages for the next calls */
-    size_t queue_at;     /* where the first one that was not sent begins */
-    /* How many messages were queued and sent, and the number of the last one that the
-     * master must not get twice. */
+    size_t queue_at;     /* the offset of the first unsent message in `queue` */
+    /* Messages are numbered from 1 as they are queued. `queued` is the number of the last
+     * queued message, and `sent` is the number of the last sent message. last_once is the
+     * number of the last message that the master must not get twice. */
     uint64_t queued, sent, last_once;
     bool stopping;
     mu_cb stopped_cb;
@@ -168,8 +169,8 @@ static void drop(struct link_client *c, const char *why)
         bool follows = c->redirect != NULL && c->backoff_ms == BACKOFF_MIN_MS;
         c->state = LINK_WAITING;
         try_after_backoff(c);
-        /* Follow a redirect at once, but only the first one. If two masters name each
-         * other, the pauses must grow. */
+        /* Follow the first redirect without a pause. Later redirects wait, because if two
+         * masters redirect to each other, the pauses must grow. */
         if (follows) {
             try_in(c, 0);
         }
@@ -198,9 +199,9 @@ static bool is_at(const char *address, const char *host_port)
     return address != NULL && host_port != NULL && strcmp(address, host_port) == 0;
 }
 
-/* A new leader that does not know yet that it leads redirects to the old one, which may
- * be frozen. Ignore such a redirect for a while, so that the agent asks the new leader
- * again. */
+/* A new leader that does not know yet that it leads redirects to the old leader, which
+ * may be frozen. Ignore such a redirect for a while, so that the agent asks the new
+ * leader again. */
 static void take_redirect(struct link_client *c, const char *location)
 {
     const char *at = strstr(location, "//");
@@ -224,7 +225,8 @@ static int on_record(void *arg, const char *data, size_t len)
                      err.text);
         return rc;
     }
-    /* The codec returns this for a type that it does not know, from a newer master. */
+    /* The decoder returns MU_MSG_NONE for an unknown message type, which a newer master
+     * may send. */
     if (m.type == MU_MSG_NONE) {
         mu_msg_release(&m);
         return 0;
@@ -264,7 +266,7 @@ static void on_stream_data(void *arg, const char *data, size_t len)
     struct call *call = arg;
     struct link_client *c = call->client;
     if (call == c->stream && c->state == LINK_OPENING) {
-        /* a text that is too long is left out */
+        /* Keep the body of an error answer. Data beyond the limit is dropped. */
         (void)mu_buf_append(&call->refusal, data, len);
     }
     if (call != c->stream || c->state != LINK_OPEN) {
@@ -345,8 +347,8 @@ static void on_post_done(void *arg, const struct mu_http_answer *answer)
     maybe_stopped(c);
 }
 
-/* The body of the next call: all messages that wait, or only the first one without its
- * length. */
+/* Return the body of the next call: all waiting messages, or with has_single_calls only
+ * the first message without its length prefix. The result points into the queue. */
 static struct mu_buf next_body(struct link_client *c)
 {
     struct mu_buf body = c->queue;
@@ -366,8 +368,9 @@ static struct mu_buf next_body(struct link_client *c)
     return body;
 }
 
-/* Remove the messages that were sent from the queue. Move the others only when they are
- * the smaller part, so that a long queue costs little. */
+/* Remove the messages that were sent from the queue. The unsent messages must then be
+ * moved to the front. To keep a long queue cheap, do this only when they are the smaller
+ * part of the buffer. */
 static void forget_sent(struct link_client *c)
 {
     size_t left = c->queue.len - c->queue_at;
@@ -415,8 +418,8 @@ static void start_call(struct link_client *c, bool is_stream)
         .on_done = is_stream ? on_stream_done : on_post_done,
         .arg = call,
         .bits = MU_HTTP_AS_MEMBER,
-        /* A connection that is used again can break before the answer. The HTTP client
-         * then sends the call a second time, unless we forbid it. */
+        /* A reused connection can break before the answer arrives. The HTTP client then
+         * sends the call a second time, unless we forbid it. */
         .at_most_once = c->sent <= c->last_once,
     };
     struct mu_error err;
@@ -471,8 +474,9 @@ void link_client_set_dialect(struct link_client *c, const struct link_dialect *d
     c->dialect = dialect;
 }
 
-/* The election has named the same address again. An open stream stays: if its process is
- * gone, it ends by itself. If the client waits for the next attempt, it tries at once. */
+/* The election has named the same address again. An open stream stays: if the master's
+ * process has died, the stream ends by itself. If the client waits for the next attempt,
+ * it tries at once. */
 static void renew(struct link_client *c)
 {
     if (c->state == LINK_WAITING && !c->stopping) {
@@ -564,7 +568,7 @@ void link_client_stop(struct link_client *c, mu_cb cb, void *arg)
     c->stopped_cb = cb;
     c->stopped_arg = arg;
     drop(c, "stopping");
-    if (c->calls == 0) { /* never inline */
+    if (c->calls == 0) { /* cb must not run inside this call */
         c->timer = c->host->timer_start(c->host, 0, on_stop_turn, c);
     }
 }

@@ -1,9 +1,8 @@
 /* See link_http.h.
  *
  * A connection serves one call at a time. The parser's callbacks only collect the answer
- * and pass on its parts. on_data() looks at the result after the parser has returned, and
- * it alone ends calls whose answer is complete.
- */
+ * and pass on its parts. They never end a call. on_data() or on_closed() checks the
+ * result after the parser has returned, and ends the call if its answer is complete. */
 #include "link/link_http.h"
 
 #include <errno.h>
@@ -24,7 +23,7 @@ struct connection {
     char *address;
     struct link_call *call; /* NULL: none */
     llhttp_t parser;
-    bool is_open;    /* the connection is made */
+    bool is_open;    /* the connection is established */
     bool is_old;     /* it has served another call before */
     bool may_stay;   /* the server accepts another request after this one */
     bool is_parsing; /* the parser is on the stack, so on_data() frees the connection */
@@ -72,7 +71,8 @@ static void call_free(struct link_call *call)
     free(call);
 }
 
-/* The connection does not serve the call any more. status: of the answer, or an error. */
+/* Report the result and free the call, which has no connection any more. status is the
+ * HTTP status of the answer, or a negative error. */
 static void call_end(struct link_call *call, int status, const char *why)
 {
     const struct mu_http_answer answer = {.status = status, .error_text = why};
@@ -146,17 +146,17 @@ static int on_text_end(llhttp_t *parser)
     return mu_buf_putc(&call_of(parser)->head, '\0') < 0 ? -1 : 0;
 }
 
-/* Blanks behind a value do not belong to it (RFC 9110, section 5.5). */
+/* Blanks after a header value do not belong to it (RFC 9110, section 5.5). */
 static int on_value_end(llhttp_t *parser)
 {
     struct mu_buf *head = &call_of(parser)->head;
     while (head->data[head->len - 1] == ' ' || head->data[head->len - 1] == '\t') {
-        head->len--; /* in front of the value is the NUL byte of its name */
+        head->len--; /* the NUL byte after the header's name stops this loop */
     }
     return on_text_end(parser);
 }
 
-/* The answers 100 to 199 come before the real one (RFC 9110, section 15.2). */
+/* The answers 100 to 199 come before the final answer (RFC 9110, section 15.2). */
 static bool is_interim(const llhttp_t *parser)
 {
     return parser->status_code < 200;
@@ -228,7 +228,8 @@ static void on_data(void *arg, const char *data, size_t len)
 {
     struct connection *n = arg;
     if (n->call == NULL) {
-        /* Nobody has asked for these bytes. */
+        /* No request is open, so the server must not send anything. Close the
+         * connection. */
         n->http->idle = NULL;
         connection_close(n);
         return;
@@ -243,7 +244,7 @@ static void on_data(void *arg, const char *data, size_t len)
     if (n->call == NULL) {
         connection_close(n); /* the owner has cancelled the call */
     } else if (n->call->is_complete) {
-        /* Nobody has asked for bytes that follow the answer. */
+        /* Do not reuse the connection if unexpected bytes follow the answer. */
         n->may_stay = n->may_stay && llhttp_get_error_pos(&n->parser) == data + len;
         call_complete(n->call);
     } else if (status != HPE_OK) {
@@ -253,8 +254,9 @@ static void on_data(void *arg, const char *data, size_t len)
 
 static int dial(struct link_call *call, const char *address, struct mu_error *err);
 
-/* The server may close an idle connection at the moment when a request is sent. It has
- * not read the request then, so send it on a new connection. */
+/* The server may close an idle connection at the moment when a request is sent. In that
+ * case the server has not read the request, so send the request again on a new
+ * connection. */
 static void send_again(struct link_call *call)
 {
     struct connection *n = mu_steal(&call->connection);

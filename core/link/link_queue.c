@@ -86,7 +86,8 @@ void link_queue_add(struct link_queue *q,
                     struct mu_http_exchange *x,
                     const struct mu_http_request *req)
 {
-    /* Requests wait only while turn_bytes is at its limit, so this one overtakes none. */
+    /* Requests wait only while turn_bytes is at its limit, so a request that is handled
+     * at once never overtakes a waiting request. */
     if (q->turn_bytes < LINK_QUEUE_TURN_BYTES) {
         handle(q, x, req);
     } else if (q->waiting_bytes >= LINK_QUEUE_MAX_BYTES) {

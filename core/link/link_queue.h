@@ -1,9 +1,10 @@
-/* Spreads the requests that open links over the turns of the loop.
+/* Spreads the requests that open links over several turns (iterations) of the event loop.
  *
- * After a failover all agents come at once, and each request contains all tasks of its
- * agent. In one turn, they would keep the leader busy for seconds. It would then answer
- * neither clients nor standbys, and lose its leadership. So a turn handles only
- * LINK_QUEUE_TURN_BYTES of requests, and the others wait in their order. Loop thread. */
+ * After a failover all agents connect at once, and each request contains all tasks of its
+ * agent. If one turn handled all these requests, the leader would be busy for seconds.
+ * The leader would then answer neither clients nor standbys, and would lose its
+ * leadership. So a turn handles only LINK_QUEUE_TURN_BYTES of requests, and the other
+ * requests wait in the order of their arrival. Loop thread only. */
 #ifndef MU_LINK_LINK_QUEUE_H
 #define MU_LINK_LINK_QUEUE_H
 
@@ -16,7 +17,7 @@ enum link_queue_limits {
     LINK_QUEUE_TURN_BYTES = 2 * 1024 * 1024,
     /* Added to the size of each request's body, for the work of creating an agent. */
     LINK_QUEUE_REQUEST_BYTES = 4 * 1024,
-    /* If so much waits, further agents get 503. They try again by themselves. */
+    /* If this many bytes wait, further agents get 503. They try again by themselves. */
     LINK_QUEUE_MAX_BYTES = 32 * 1024 * 1024,
 };
 

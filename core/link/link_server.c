@@ -32,7 +32,7 @@ struct link_server {
     struct link_queue opening;          /* requests for new links */
 };
 
-/* The maps have texts as keys. */
+/* Format a link number as a string, because the keys of a mu_map are strings. */
 static void number_text(uint64_t number, char *out, size_t size)
 {
     (void)snprintf(out, size, "%" PRIu64, number);
@@ -130,8 +130,8 @@ static struct link *link_open(struct link_server *s, struct mu_http_exchange *x)
         {"Mesos-Stream-Id", l->stream.s},
         {"Cache-Control", "no-cache"},
     };
-    /* The server can refuse the stream in http_stream_begin(). It then calls
-     * on_agent_gone(), which must be set by then. */
+    /* The server can refuse the stream in http_stream_begin(). The server then calls
+     * on_agent_gone(), so register that callback first. */
     s->host->http_on_close(x, on_agent_gone, l);
     s->host->http_stream_begin(x, 200, headers, 3, false);
     return l;
@@ -152,7 +152,8 @@ deliver(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     }
     const char *stream = stream_of(req);
     struct link *l = stream == NULL ? NULL : mu_map_get(&s->by_stream, stream);
-    /* The link was closed, or the agent had opened it to an earlier process. */
+    /* The link was closed, or the agent had opened it to an earlier process of this
+     * master. */
     if (stream != NULL && l == NULL) {
         reply_text(s, x, 404, "this master has no such stream: open a new one");
         return;
@@ -237,7 +238,7 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
     int rc = mu_buf_ok(&body) && mu_buf_ok(&frame)
                  ? s->host->http_stream_write(l->exchange, frame.data, frame.len)
                  : -E2BIG;
-    if (rc < 0) { /* the core ends the exchange, and on_agent_gone follows */
+    if (rc < 0) { /* after a failed write, the server calls on_agent_gone() */
         s->host->log(s->host, MU_WARN,
                      "agent link: message not sent, the agent will come back",
                      "link=%" PRIu64 " type=%s error=%s", link,

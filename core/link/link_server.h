@@ -3,9 +3,8 @@
  * A call without the header `Mesos-Stream-Id` opens a link. Its body is in RecordIO
  * format, and the first message registers the agent. The answer is a stream of messages
  * in the same format. Later calls carry the stream's id and any number of messages. They
- * are answered with 202. A link is a number that this process never uses twice. Loop
- * thread.
- */
+ * are answered with 202. Each link is named by a number that this process never uses
+ * twice. Loop thread. */
 #ifndef MU_LINK_LINK_SERVER_H
 #define MU_LINK_LINK_SERVER_H
 
@@ -21,7 +20,7 @@ struct link_server_events {
     bool (*gate)(void *arg,
                  struct mu_http_exchange *x,
                  const struct mu_http_request *req);
-    /* valid during the call */
+    /* A message has arrived. msg is valid only during the call. */
     void (*message)(void *arg, uint64_t link, const struct mu_msg *msg);
     /* The agent has disconnected. Not called after link_server_close. */
     void (*closed)(void *arg, uint64_t link);

@@ -11,7 +11,7 @@
 #include "mesos/scheduler_client_calls.h"
 #include "mesos/scheduler_client_events.h"
 
-/* Mesos tells schedulers to take a master for dead after this many heartbeats. */
+/* Mesos tells schedulers to treat a master as dead after this many missed heartbeats. */
 #define MISSED_BEATS 5u
 /* How long a master may take to answer SUBSCRIBE. It may have to ask its registry. */
 #define SUBSCRIBE_MAX_MS 30000u
@@ -24,7 +24,7 @@ struct scheduler_client {
     struct fixed_masters *fixed; /* NULL: the election names the master */
     struct link_dialect dialect;
     uint64_t number; /* of the current link */
-    bool has_asked;  /* SUBSCRIBE was sent on it */
+    bool has_asked;  /* SUBSCRIBE was sent on the current link */
     struct mu_framework_id framework_id;
     uint64_t beat_ms; /* 0: not subscribed */
     struct mu_timer *silence;
@@ -71,7 +71,8 @@ decode(void *arg, const char *data, size_t len, struct mu_msg *out, struct mu_er
 {
     const struct scheduler_client *c = arg;
     if (mesos_event_read(data, len, &c->framework_id, out, err) < 0) {
-        /* The master would send the same event again after a new subscription. */
+        /* Skip the event and keep the link. Subscribing again would not help, because the
+         * master would send the same event again. */
         c->host->log(c->host, MU_ERROR, "an event of the master is left out", "error=%s",
                      err->text);
         mu_msg_init(out, MU_MSG_NONE);
@@ -79,9 +80,9 @@ decode(void *arg, const char *data, size_t len, struct mu_msg *out, struct mu_er
     return 0;
 }
 
-/* Mesos checks the form of a call before anything else, and refuses a wrong one with 400
- * and one of these texts. To connect again would not help, because the same call could
- * follow. All other refusals mean that the subscription has ended. */
+/* Mesos checks the form of a call before anything else, and refuses a malformed call with
+ * 400 and one of these texts. Connecting again would not help, because the same call
+ * could follow. All other refusals mean that the subscription has ended. */
 static bool is_only_refused(void *arg, int status, const char *text)
 {
     const struct scheduler_client *c = arg;
@@ -94,8 +95,9 @@ static bool is_only_refused(void *arg, int status, const char *text)
     return is_form;
 }
 
-/* The second SUBSCRIBE would make another framework. The second ACCEPT would name offers
- * that are used up, and the master would report its running tasks as lost. */
+/* A repeated SUBSCRIBE would create a second framework. A repeated ACCEPT would name
+ * offers that are used up, so the master would report the tasks of that ACCEPT as lost
+ * although they run. */
 static bool is_once(const struct mu_msg *msg)
 {
     return msg->type == MU_MSG_SUBSCRIBE || msg->type == MU_MSG_ACCEPT;
@@ -147,7 +149,8 @@ static void on_subscribed(struct scheduler_client *c, const struct mu_msg *msg)
                  link_client_master(c->link), msg->text);
 }
 
-/* Agents of Muster make the checks of their tasks themselves. */
+/* Remember which agents are Muster agents, because they run the checks of their tasks
+ * themselves. */
 static void note_agents(struct scheduler_client *c, const struct mu_msg *msg)
 {
     for (size_t i = 0; i < msg->offer_count; i++) {
@@ -223,8 +226,9 @@ const char *scheduler_client_master(const struct scheduler_client *c)
 void scheduler_client_send(struct scheduler_client *c, const struct mu_msg *msg)
 {
     bool is_first = msg->type == MU_MSG_SUBSCRIBE;
-    /* The scheduler may not know yet that a new link has replaced the one for which this
-     * message was meant. */
+    /* Each link begins with exactly one SUBSCRIBE, so drop a message that breaks this
+     * rule. Such a message was meant for an old link, because the scheduler may not know
+     * yet about the new link. */
     if (!mesos_call_exists((enum mu_msg_type)msg->type) || is_first == c->has_asked) {
         return;
     }

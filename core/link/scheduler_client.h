@@ -1,10 +1,10 @@
-/* The connection of an app scheduler that runs without a master, to any master that
- * speaks Mesos' v1 scheduler API, POST /api/v1/scheduler.
+/* Connects an app scheduler whose process has no master to a remote master. The remote
+ * master can be any master that speaks Mesos' v1 scheduler API, POST /api/v1/scheduler.
  *
  * Events become the messages of domain/message.h, and messages become calls.
  * link_client.h finds the leading master, keeps the stream open and sends the calls in
- * order. This module adds what is special about Mesos: the id of the framework belongs to
- * each call, and a master that misses five heartbeats is dead. Loop thread. */
+ * order. This module adds what is special about Mesos: each call carries the id of the
+ * framework, and a master counts as dead after five missed heartbeats. Loop thread. */
 #ifndef MU_LINK_SCHEDULER_CLIENT_H
 #define MU_LINK_SCHEDULER_CLIENT_H
 
@@ -15,7 +15,7 @@
 struct scheduler_client;
 
 struct scheduler_client_events {
-    /* Send SUBSCRIBE, now or later. */
+    /* A new link is ready. The receiver must send SUBSCRIBE, now or later. */
     void (*up)(void *arg);
     void (*down)(void *arg);
     /* msg is valid during the call. The receiver may change it. */
@@ -29,11 +29,11 @@ struct scheduler_client *scheduler_client_create(
 void scheduler_client_set_master(struct scheduler_client *c, const char *host_port);
 /* Try the masters of a list, "host:port,host:port,...", until one of them works. */
 void scheduler_client_try_masters(struct scheduler_client *c, const char *list);
-/* Close the connection, and make no other one. */
+/* Close the connection, and do not connect again. */
 void scheduler_client_leave(struct scheduler_client *c);
-/* The master that this client talks to, or wants to. NULL: none. */
+/* The master that this client is connected to, or tries to connect to. NULL: none. */
 const char *scheduler_client_master(const struct scheduler_client *c);
-/* Mesos has no call for some types. Those are ignored. */
+/* Send a message as a call. Message types for which Mesos has no call are ignored. */
 void scheduler_client_send(struct scheduler_client *c, const struct mu_msg *msg);
 void scheduler_client_stop(struct scheduler_client *c, mu_cb cb, void *arg);
 void scheduler_client_destroy(struct scheduler_client *c);

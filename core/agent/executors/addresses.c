@@ -81,8 +81,9 @@ void agent_address_on_framework(struct agent *a, const struct mu_framework_info 
 
 const char *agent_address_of_scheduler(const struct agent *a, const struct executor *e)
 {
-    /* The address may be old unless a master keeps it up to date. An older master does
-     * not. A restarted agent knows no abilities of a master until it has registered. */
+    /* Use the address only if the master keeps it up to date, which masters of older
+     * versions do not do. A restarted agent learns the master's abilities only when it
+     * registers, so until then it does not use the address. */
     bool is_current = (a->master.abilities & a->info.abilities & MU_CAN_V0) != 0;
     return is_current ? e->framework.driver : NULL;
 }
@@ -105,8 +106,9 @@ void agent_addresses_report(const struct agent *a, struct mu_msg *m)
         if (!is_alive(e) || (a->info.abilities & MU_CAN_V0) == 0) {
             continue;
         }
-        /* Report the executor's copy of the scheduler's address. The copy in a task is as
-         * old as its launch, and an executor may have no task at the moment. */
+        /* Report the executor's copy of the scheduler's address. The copy in a task is
+         * not updated after the launch, and an executor may have no task at the
+         * moment. */
         struct mu_framework_info *listed = find_listed(m, &e->framework.id);
         if (listed != NULL) {
             replace(&listed->driver, e->framework.driver);

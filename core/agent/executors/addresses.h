@@ -1,20 +1,21 @@
 /* The addresses of executors and schedulers that speak the v0 protocol (core/v0).
  *
- * Such an executor does not look for a restarted agent. The agent has to call it, so the
- * journal has the executor's address before the executor gets a task.
+ * Such an executor does not look for a restarted agent. The agent has to contact the
+ * executor. So the agent journals the executor's address before the executor gets a task.
  *
- * The messages of an executor go directly to its scheduler if the master has named an
- * address for that. All executors of a framework have the same one. */
+ * The messages of an executor go directly to its scheduler if the master has sent the
+ * scheduler's address. All executors of a framework use the same scheduler address. */
 #ifndef MU_AGENT_ADDRESSES_H
 #define MU_AGENT_ADDRESSES_H
 
 #include "agent/structs.h"
 
-/* e has subscribed from this address. NULL: it uses the v1 API. */
+/* e has subscribed from this address. The address is NULL if e uses the v1 API. */
 void agent_address_set(struct agent *a, struct executor *e, const char *address);
-/* e has ended. */
+/* e has ended. Tell the driver that the address of e is not valid any more. */
 void agent_address_dismiss(struct agent *a, const struct executor *e);
-/* The agent was restarted, and the container of e still runs. */
+/* The agent was restarted, and the container of e still runs. Ask e to subscribe
+ * again. */
 void agent_address_recall(struct agent *a, const struct executor *e);
 
 /* The master has sent this info, which has the newest address of the scheduler. */
@@ -26,7 +27,8 @@ const char *agent_address_of_scheduler(const struct agent *a, const struct execu
 void agent_addresses_report(const struct agent *a, struct mu_msg *m);
 
 void agent_addresses_replay(struct agent *a, const struct agent_record *r);
-/* Call this after the records of the tasks, because those bring the executors back. */
+/* Write these records after the records of the tasks, because the replay of the task
+ * records creates the executors. */
 void agent_addresses_snapshot(const struct agent *a,
                               void (*cb)(void *arg, const struct agent_record *r),
                               void *arg);

@@ -25,7 +25,7 @@ struct executor *agent_executor_find(const struct agent *a,
                                      const struct mu_executor_id *id);
 /* Remove e and free it. No task may belong to it. */
 void agent_executor_remove(struct agent *a, struct executor *e);
-/* Free all executors. Their tasks must have gone. */
+/* Free all executors. Their tasks must have been freed before. */
 void agent_executors_clear(struct agent *a);
 
 /* The task t, or the container of a custom executor, belongs to e. e may be NULL. */
@@ -36,7 +36,7 @@ void agent_executor_leave(struct agent *a, struct task *t);
 /* Something has changed for e: settle it at the end of the step. */
 void agent_executor_mark(struct agent *a, struct executor *e);
 void agent_executors_mark_all(struct agent *a);
-/* Returns a marked executor, which is not marked any more. NULL: there is none. */
+/* Return a marked executor and clear its mark. Returns NULL if no executor is marked. */
 struct executor *agent_executor_take_marked(struct agent *a);
 
 #endif

@@ -1,4 +1,5 @@
-/* Shows custom executors to the driver. agent.h declares these functions. */
+/* Gives the driver read-only views of custom executors. agent.h declares these
+ * functions. */
 #include <string.h>
 
 #include "agent/executors/addresses.h"

@@ -30,7 +30,8 @@ static struct mu_task_info *
 describe_container(const struct agent *a, const struct executor *e, const char *role)
 {
     struct mu_task_info *t = mu_task_info_create();
-    /* This id is unique, so it differs from those of the framework's tasks. */
+    /* This id is unique, so it cannot collide with the id of one of the framework's
+     * tasks. */
     memcpy(t->id.s, e->container_id.s, sizeof(e->container_id.s));
     t->framework_id = e->framework.id;
     t->agent_id = a->info.id;
@@ -47,8 +48,8 @@ describe_container(const struct agent *a, const struct executor *e, const char *
     return t;
 }
 
-/* The executor's resources are from the offer of its first task, so it has the role of
- * that task. */
+/* The executor's resources are from the offer of its first task, so the container gets
+ * the role of that task. */
 static void start_container(struct agent *a, struct executor *e, const char *role)
 {
     struct mu_task_info *info = describe_container(a, e, role);
@@ -78,7 +79,9 @@ static struct executor *start_executor(struct agent *a,
     return e;
 }
 
-/* Tell the master that the executor does not run. It then offers the resources. */
+/* Tell the master that the executor does not run. The master can then offer the
+ * executor's resources again. Returns false if the report must wait for a
+ * registration. */
 static bool report_exit(struct agent *a,
                         const struct mu_framework_id *f,
                         const struct mu_executor_id *id,
@@ -96,7 +99,7 @@ static bool report_exit(struct agent *a,
     return true;
 }
 
-/* Return the reason why this executor cannot take tasks. NULL: it can. */
+/* Return the reason why this executor cannot accept the tasks of m, or NULL if it can. */
 static const char *refusal(const struct executor *e, const struct mu_msg *m)
 {
     const struct mu_executor_info *info = m->tasks[0]->executor;
@@ -129,7 +132,7 @@ void agent_executor_on_run(struct agent *a, const struct mu_msg *m)
             a, m, is_late ? "REASON_EXECUTOR_TERMINATED" : "REASON_TASK_INVALID", why);
     }
     if (why != NULL || !agent_task_can_take(a, m, e == NULL ? &info->resources : NULL)) {
-        if (e == NULL) { /* the master has counted its resources */
+        if (e == NULL) { /* the master has booked the executor's resources */
             (void)report_exit(a, &f->id, &info->id, 0);
         }
         return;
@@ -157,7 +160,8 @@ static bool is_listed(const struct mu_msg *m, const struct task *t)
     return false;
 }
 
-/* Compare our tasks with those that the executor knows. */
+/* Compare the agent's tasks with the tasks that the subscribing executor lists. Repeat
+ * the kills, which the executor may have missed. */
 static void reconcile(struct agent *a, struct executor *e, const struct mu_msg *m)
 {
     for (size_t i = 0; i < e->tasks.count; i++) {
@@ -190,7 +194,7 @@ static void
 on_subscribed(struct agent *a, struct executor *e, const struct agent_event *ev)
 {
     if (e->container == NULL || e->state >= EXECUTOR_TERMINATING) {
-        return; /* agent_executor_get() has told the driver */
+        return; /* the driver knows this state from the executor's view */
     }
     e->is_connected = true;
     agent_address_set(a, e, ev->text);
@@ -209,9 +213,10 @@ void agent_executor_on_address_durable(struct agent *a, struct executor *e)
     agent_guests_deliver(a, e);
 }
 
-/* An executor of the v0 protocol reads each connection by itself. So it can find a task
- * on an old connection after it has subscribed again without that task. The framework
- * has then heard that the task was dropped, and may run it elsewhere. */
+/* An executor of the v0 protocol reads its connections independently of each other. So it
+ * can read a task from an old connection after it has subscribed again without listing
+ * that task. By then the agent has reported the task as dropped, and the framework may
+ * run it elsewhere. Tell the executor to kill such a stray task. */
 static void stop_if_stray(struct agent *a,
                           const struct executor *e,
                           const struct task *t,
@@ -235,8 +240,8 @@ static void on_update(struct agent *a, struct executor *e, const struct mu_msg *
         agent_guest_on_update(a, t, m);
         return;
     }
-    /* The framework has acknowledged the end of the task, or the task never existed. The
-     * answer ends the repetitions. */
+    /* The framework has acknowledged the end of the task, or the task never existed.
+     * Acknowledge the update anyway, so that the executor stops repeating it. */
     a->invalid_updates++;
     agent_log(a, MU_INFO,
               "update ignored, because the executor has no such task: task=%s",
@@ -244,7 +249,8 @@ static void on_update(struct agent *a, struct executor *e, const struct mu_msg *
     agent_update_confirm(a, e, &m->statuses[0]);
 }
 
-/* Messages for the framework may get lost. */
+/* Forward a message from the executor to its framework. Delivery is not guaranteed, so
+ * the message is dropped if there is no route. */
 static void on_message(struct agent *a, const struct executor *e, const struct mu_msg *m)
 {
     const char *scheduler = agent_address_of_scheduler(a, e);
@@ -301,7 +307,8 @@ void agent_executor_on_data(struct agent *a, const struct mu_msg *m)
 
 /* ---- end ---- */
 
-/* The tasks end with this state when the container has ended. */
+/* Store the state, reason and message that the tasks of e get when its container has
+ * ended. e takes ownership of message. */
 static void
 set_end(struct executor *e, enum mu_task_state state, const char *reason, char *message)
 {
@@ -360,8 +367,9 @@ void agent_executor_on_silence(struct agent *a, struct task *container)
     agent_task_destroy(a, container);
 }
 
-/* Find out with which state the tasks of an ended container end. As in Mesos, the agent's
- * own reason comes first, then a limit or a failed start. */
+/* Choose the terminal state for the tasks of an executor whose container has ended. As in
+ * Mesos, the agent's own reason for ending the executor has priority. The next choice is
+ * an exceeded memory limit or a failed launch. */
 static void explain_end(struct executor *e)
 {
     static const char *const passed_on[] = {"REASON_CONTAINER_LIMITATION_MEMORY",
@@ -406,10 +414,11 @@ static void settle_custom(struct agent *a, struct executor *e)
         if (e->state != EXECUTOR_TERMINATED) {
             end_guests(a, e);
         }
-        /* The journal now has the ends of all tasks, so the container may go. */
+        /* The terminal updates of all tasks are appended to the journal now, so the agent
+         * may forget the container. */
         agent_task_maybe_forget(a, c);
     } else if (!e->was_used && !has_live_tasks(e)) {
-        shut_down(a, e); /* its tasks were killed before it got one */
+        shut_down(a, e); /* its tasks were killed before it received any */
     } else if (c->phase == PHASE_RUNNING && e->state == EXECUTOR_REGISTERING &&
                c->at_ms[TIMER_SUBSCRIBE] == MU_NEVER_MS) {
         agent_timer_set(a, c, TIMER_SUBSCRIBE,
@@ -428,7 +437,9 @@ static void settle_group(struct agent *a, struct executor *e)
     }
 }
 
-/* The master hears of the end when it has heard of the ends of all tasks. */
+/* The master must learn that the tasks have ended before it learns that their executor
+ * has ended. Return false while the next update of a task still waits for the journal.
+ * Each sent update also carries the task's newest state. */
 static bool has_told_tasks(const struct executor *e)
 {
     for (size_t i = 0; i < e->tasks.count; i++) {
@@ -442,7 +453,9 @@ static bool has_told_tasks(const struct executor *e)
 
 static void forget(struct agent *a, struct executor *e)
 {
-    /* The FORGET record of its container has the sandbox of a custom executor. */
+    /* The sandbox of a custom executor is handled when the agent forgets the executor's
+     * container. An executor of groups has no container, so it needs its own FORGET
+     * record. */
     if (!is_custom(e)) {
         agent_journal_add(a, AGENT_REC_FORGET, NULL)->sandbox = mu_xstrdup(e->sandbox);
         agent_garbage_add(a, e->sandbox, a->now.wall_ms);
@@ -474,7 +487,7 @@ void agent_executors_settle(struct agent *a)
 
 /* ---- recovery ---- */
 
-/* The containerizer has told what became of the container of e. */
+/* The containerizer has reported what became of the container of e. */
 static void recover_guests(struct agent *a, struct executor *e)
 {
     bool is_running = e->container->phase == PHASE_RUNNING;
@@ -487,8 +500,8 @@ static void recover_guests(struct agent *a, struct executor *e)
         if (t->phase != PHASE_RECOVERING) {
             continue;
         }
-        /* If the container runs, the executor may have the task. It tells so when it
-         * subscribes. */
+        /* If the container runs, the executor may have the task. The executor lists its
+         * tasks when it subscribes. */
         if (is_running) {
             agent_task_enter(t, PHASE_RUNNING);
         } else {
@@ -506,7 +519,8 @@ void agent_executors_recover(struct agent *a)
         struct executor *e = entry->value;
         agent_executor_mark(a, e);
         if (!is_custom(e)) {
-            /* REREGISTER leaves out an executor that has ended. That tells the master. */
+            /* REREGISTER leaves out an executor that has ended. The master learns of the
+             * end from that omission. */
             e->is_reported = !has_live_tasks(e);
             agent_executor_enter(e,
                                  e->is_reported ? EXECUTOR_TERMINATED : EXECUTOR_RUNNING);
@@ -517,7 +531,8 @@ void agent_executors_recover(struct agent *a)
             start_container(a, e, e->tasks.v[0]->info->role);
         }
         if (e->container == NULL) {
-            agent_executor_enter(e, EXECUTOR_TERMINATED); /* ends wait for their answer */
+            /* The ended tasks only wait for their acknowledgements. */
+            agent_executor_enter(e, EXECUTOR_TERMINATED);
             e->is_reported = true;
         } else if (e->container->terminal) {
             set_end(e, agent_update_state_for(&e->framework, MU_TASK_GONE),

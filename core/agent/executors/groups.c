@@ -47,7 +47,7 @@ void agent_groups_settle(struct agent *a, struct executor *e)
 {
     for (size_t i = 0; i < e->tasks.count; i++) {
         struct task *t = e->tasks.v[i];
-        /* A finished task waits for its acknowledgement only. */
+        /* An ended task only waits for the acknowledgement of its end. */
         if (t->terminal) {
             continue;
         }

@@ -19,8 +19,9 @@ void agent_guest_add(struct agent *a,
                                      .container_id = e->container_id,
                                      .sandbox = e->sandbox};
     struct task *t = agent_task_add(a, info, f, &place, PHASE_CHOOSING);
-    /* The record names no containerizer. So an agent of an older version, which does not
-     * know guests, tries to start the task, and reports that it has no command. */
+    /* The record names no containerizer. After a downgrade, an agent version without
+     * guests therefore tries to start the task itself, and reports that the task has no
+     * command. */
     agent_task_enter(t, PHASE_ACCEPTED);
     agent_journal_add_task(a, t);
 }
@@ -126,7 +127,7 @@ void agent_guest_queue(struct agent *a, struct task *t)
 static void enter_gone(struct task *t)
 {
     if (t->phase == PHASE_RUNNING) {
-        agent_task_enter(t, PHASE_DESTROYING); /* the executor does that */
+        agent_task_enter(t, PHASE_DESTROYING); /* the executor does the clean-up */
     }
     agent_task_enter(t, PHASE_GONE);
 }
@@ -141,7 +142,7 @@ void agent_guest_end(struct agent *a,
     agent_update_add(a, t, state, reason, message);
 }
 
-/* End a task that the executor never got. The others of its group end too. */
+/* End a task that the executor never received. The other tasks of its group end too. */
 static void end_undelivered(struct agent *a, struct task *t)
 {
     const struct executor *e = t->executor;
@@ -162,7 +163,8 @@ void agent_guest_kill(struct agent *a, struct task *t, const uint64_t *grace_ms)
         end_undelivered(a, t);
         return;
     }
-    /* The executor gets every kill, because it decides what a second one means. */
+    /* Forward every kill, because the executor decides what a repeated kill means.
+     * Journal a kill only if it is the first one or changes the grace period. */
     if (!t->kill_asked || (grace_ms != NULL && *grace_ms != t->grace_ms)) {
         t->kill_asked = true;
         t->grace_ms = grace_ms != NULL ? *grace_ms : 0;

@@ -1,9 +1,9 @@
-/* Tasks in custom executors. The agent passes them on to the executor, which reports
- * their states.
+/* A "guest" is a task that runs in a custom executor. The agent passes guests on to the
+ * executor, which reports their states.
  *
  * A guest uses the phases of a container as follows: PREPARING while it waits for its
- * executor, RUNNING as soon as the executor was told to launch it, and GONE when it has
- * ended. Guests of one group are passed on together. */
+ * executor, RUNNING as soon as the agent has sent it to the executor, and GONE when it
+ * has ended. Guests of one group are passed on together. */
 #ifndef MU_AGENT_GUESTS_H
 #define MU_AGENT_GUESTS_H
 
@@ -14,9 +14,9 @@ void agent_guest_add(struct agent *a,
                      struct executor *e,
                      const struct mu_task_info *info,
                      const struct mu_framework_info *f);
-/* The task's record is durable, so the executor may get it. */
+/* The task's record is durable, so the agent may send the task to the executor. */
 void agent_guest_queue(struct agent *a, struct task *t);
-/* Pass on all tasks that wait for e, if its stream is open. */
+/* Pass on all tasks that wait for e, if e's stream of events is open. */
 void agent_guests_deliver(struct agent *a, struct executor *e);
 /* End a task on behalf of its executor. */
 void agent_guest_end(struct agent *a,
@@ -24,7 +24,7 @@ void agent_guest_end(struct agent *a,
                      enum mu_task_state state,
                      const char *reason,
                      const char *message);
-/* grace_ms is NULL if the framework has named none. */
+/* Kill a guest. grace_ms is NULL if the framework has not set a grace period. */
 void agent_guest_kill(struct agent *a, struct task *t, const uint64_t *grace_ms);
 /* The executor reports the state of its task t. */
 void agent_guest_on_update(struct agent *a, struct task *t, const struct mu_msg *m);
