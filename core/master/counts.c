@@ -10,8 +10,8 @@
 #include "base/check.h"
 #include "master/number_key.h"
 
-/* How many combinations of state, source and reason are counted. Mesos has about 50
- * reasons, but agents and executors could send any text. */
+/* The master counts at most this many combinations of state, source and reason. Mesos has
+ * about 50 reasons, but agents and executors could send any string as a reason. */
 #define ENDS_MAX 1000u
 
 /* ---- calls and events ---- */
@@ -44,8 +44,9 @@ void master_count_operation(struct master_framework *f, uint32_t type)
 
 /* ---- ends of tasks ---- */
 
-/* Write "task_lost/source_slave/reason_slave_removed". The names are those of Mesos,
- * where an agent is a slave. */
+/* Write the name of the metric for s, such as
+ * "task_lost/source_slave/reason_slave_removed". The names are those of Mesos, where an
+ * agent is a slave. */
 static void end_name(const struct mu_task_status *s, char *out, size_t size)
 {
     static const char *const sources[] = {[MU_SOURCE_MASTER] = "master",

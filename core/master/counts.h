@@ -1,5 +1,6 @@
-/* Counts what frameworks do, for the metrics. Each call counts one thing, so it costs the
- * same however many tasks and frameworks there are. */
+/* Counts the calls, events and operations of frameworks, and the ends of their tasks, for
+ * the metrics. The cost of each function does not depend on the number of tasks and
+ * frameworks. */
 #ifndef MU_MASTER_COUNTS_H
 #define MU_MASTER_COUNTS_H
 
@@ -7,10 +8,11 @@
 
 /* f has sent a message of this type. */
 void master_count_call(struct master_framework *f, uint32_t type);
-/* A message of this type is being sent on the link. It counts if the link belongs to a
- * framework. */
+/* A message of this type is being sent on the link. Count the message if the link belongs
+ * to a framework. */
 void master_count_event(struct master *m, uint64_t link, uint32_t type);
-/* f has accepted an offer with this operation, and it had an effect. */
+/* f has accepted an offer with this operation, and the operation has used or changed
+ * resources. */
 void master_count_operation(struct master_framework *f, uint32_t type);
 /* A task has ended with this status. */
 void master_count_end(struct master *m, const struct mu_task_status *s);

@@ -40,8 +40,8 @@ void master_effects_release(struct master_effects *fx)
 struct master_effect *master_effect(struct master *m, enum master_effect_type type)
 {
     MU_VEC_PUSH_ZERO(m->out);
-    /* The next effect may move the array. So callers fill in the result at once, and do
-     * not keep it. */
+    /* The next effect may move the array. So callers fill in the returned effect at once,
+     * and do not keep the pointer. */
     struct master_effect *fx = &m->out->v[m->out->count - 1];
     fx->type = type;
     return fx;

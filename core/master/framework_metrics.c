@@ -7,7 +7,8 @@
 
 #include "master/offers/allocator/seats.h"
 
-/* Names are cut here. The id that follows tells the frameworks apart. */
+/* Longer names of frameworks are truncated. The metrics still differ, because the
+ * framework's id follows the name. */
 #define NAME_MAX_BYTES 255
 
 struct type_name {
@@ -61,7 +62,8 @@ struct report {
     void *arg;
     size_t count;                        /* names so far */
     char name[3 * NAME_MAX_BYTES + 100]; /* a framework, its id and a role */
-    size_t prefix;                       /* the part of `name` that all metrics share */
+    /* Length of the part of `name` that the current metrics share. */
+    size_t prefix;
 };
 
 static void put(struct report *r, const char *a, const char *b, double value)
@@ -71,8 +73,8 @@ static void put(struct report *r, const char *a, const char *b, double value)
     r->count++;
 }
 
-/* Write text as Mesos does, which encodes these characters and all that are not ASCII. A
- * character that does not fit ends the text. */
+/* Percent-encode text as Mesos does: encode the characters in `reserved` and all bytes
+ * that are not printable ASCII. If out is too small, the result is truncated. */
 static void encode(const char *text, const char *reserved, char *out, size_t size)
 {
     size_t len = 0;
@@ -87,8 +89,8 @@ static void encode(const char *text, const char *reserved, char *out, size_t siz
     out[len] = '\0';
 }
 
-/* The sum of all types, and then each type. Types without a name are not part of Mesos'
- * API, and do not count. */
+/* Report the count of each type in `types`, and then the sum of these counts. Types that
+ * are missing from `types` are not part of Mesos' API, so the sum leaves them out. */
 static void put_types(struct report *r,
                       const char *group,
                       const struct type_name *types,
@@ -155,14 +157,15 @@ static void put_framework(struct report *r, const struct master_framework *f)
 }
 
 /* Every message that reaches the master is processed at once, so both counts are equal.
- * Messages above --rate_limits do not reach it. */
+ * Messages above --rate_limits do not reach the master. */
 static void put_principals(struct report *r, const struct leadership *l)
 {
     mu_map_foreach (e, &l->principals) {
         const struct master_principal *p = e->value;
         char name[NAME_MAX_BYTES + 1];
         encode(p->name, "", name, sizeof(name));
-        /* Two long names could look the same after the cut. */
+        /* Skip a name that encode() may have truncated, because two truncated names could
+         * be equal. Encoding turns one byte into at most three. */
         if (strlen(p->name) <= NAME_MAX_BYTES / 3 && r->count < FRAMEWORK_METRICS_MAX) {
             r->prefix =
                 (size_t)snprintf(r->name, sizeof(r->name), "frameworks/%s/", name);

@@ -1,16 +1,16 @@
-/* The metrics of single frameworks and principals, under the names of Mesos:
+/* The metrics of each framework and each principal, under the names of Mesos:
  * "master/frameworks/NAME/ID/calls/accept" and "frameworks/PRINCIPAL/messages_received".
- * They disappear when the master forgets the framework. */
+ * These metrics disappear when the master forgets the framework. */
 #ifndef MU_MASTER_FRAMEWORK_METRICS_H
 #define MU_MASTER_FRAMEWORK_METRICS_H
 
 #include "master/structs.h"
 
-/* When there are so many names, no more frameworks are reported. The oldest frameworks
- * come first, and the removed ones last. */
+/* When this many metrics have been reported, the remaining frameworks are left out. The
+ * oldest frameworks are reported first, and completed frameworks last. */
 #define FRAMEWORK_METRICS_MAX 100000u
 
-/* This costs the same however many tasks there are. */
+/* Call cb for each metric. The cost does not depend on the number of tasks. */
 void master_framework_metrics(const struct master *m,
                               void (*cb)(void *arg, const char *name, double value),
                               void *arg);

@@ -58,7 +58,7 @@ static bool can_add(struct mu_resources *sum, const struct mu_resources *part)
 }
 
 /* Check that `used` is the sum of the tasks and executors, and `offered` the sum of the
- * offers, and that both and `free` add up to the agent's total. */
+ * offers, and that `used`, `offered` and `free` add up to the agent's total. */
 static int check_sums(const struct master_agent *a, struct mu_error *err)
 {
     struct mu_resources used = {0};
@@ -100,9 +100,9 @@ static int check_sums(const struct master_agent *a, struct mu_error *err)
     return status;
 }
 
-/* Check that no agent is forgotten. If its state is temporary, a timer, a place in the
- * removal queue or a commit must exist that ends this state. Agents that are unreachable
- * or gone must be in the lists of old_records.h. */
+/* Check that the agent is not stuck. If its state is temporary, something must end that
+ * state: a timer, an entry in the unreachable queue or a write to the registry. Agents
+ * that are unreachable or gone must be in the lists of old_records.h. */
 static bool is_waited_for(const struct master *m, const struct master_agent *a)
 {
     const struct leadership *l = m->leadership;
@@ -129,8 +129,8 @@ static bool is_waited_for(const struct master *m, const struct master_agent *a)
     return !mu_list_linked(&a->queued) && !mu_list_linked(&a->by_age);
 }
 
-/* Check that the executors are on an agent that can run them, and that those which have
- * ended still have tasks. */
+/* Check that the executors are on an agent that can run them, and that each executor that
+ * has exited still has a task. */
 static int check_executors(const struct master_agent *a, struct mu_error *err)
 {
     mu_list_foreach (node, &a->executors) {

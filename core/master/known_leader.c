@@ -42,7 +42,7 @@ void master_on_leader(struct master *m, const struct mu_member *leader)
         master_log(m, MU_INFO, "no leading master is known");
         return;
     }
-    /* One block holds all texts, so that one free() releases them. */
+    /* One block holds all strings, so that one free() releases them. */
     m->leader_texts =
         mu_xalloc(size_of(leader->id) + size_of(leader->hostname) + size_of(leader->ip) +
                   size_of(leader->version) + size_of(leader->znode));

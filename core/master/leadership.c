@@ -39,7 +39,7 @@ static const struct mu_sm_state mode_states[MASTER_MODES] = {
 
 const struct mu_sm master_mode_sm = {"master", mode_states, MASTER_MODES};
 
-/* A new leadership begins. Nothing is kept from an earlier one. */
+/* A new leadership begins. Nothing is kept from an earlier leadership. */
 static void begin(struct master *m, uint64_t epoch)
 {
     struct leadership *l = MU_NEW(struct leadership);
@@ -63,7 +63,8 @@ static void begin(struct master *m, uint64_t epoch)
                              &l->commits,      &l->machines.scheduled,
                              &l->machines.down};
     for (size_t i = 0; i < MU_COUNT_OF(maps); i++) {
-        /* A random seed, because peers choose some keys and could make them collide. */
+        /* Use a random hash seed, because agents and frameworks choose some of the keys
+         * and could make them collide. */
         mu_map_init(maps[i], mu_prng_next(&m->prng));
     }
     mu_map_init(&l->principals, m->cfg.seed);
@@ -157,9 +158,9 @@ void master_on_entry(struct master *m, const struct master_record *record)
     if (record->remove || master_agent_find(m, &record->agent.id) != NULL) {
         return;
     }
-    /* A private registry does not know if an unreachable agent has come back while
-     * another master was leading. So such an agent gets the same time to return as the
-     * others. */
+    /* A private registry exists only in this process. It does not show whether an
+     * unreachable agent has re-registered while another master was leading. So such an
+     * agent gets the same time to re-register as the admitted agents. */
     enum master_agent_state state = AGENT_RECOVERED;
     bool is_unreachable = record->state == MASTER_AGENT_UNREACHABLE;
     bool is_stale = is_unreachable && m->cfg.registry_is_private;
@@ -191,7 +192,8 @@ void master_on_recovered(struct master *m, int status, const char *text)
     m->elected_ms = m->now.wall_ms;
     l->began_mono_ms = m->now.mono_ms;
     m->fetch_ms = (double)(l->began_mono_ms - l->elected_mono_ms);
-    /* An empty registry may be a new one, although agents are running. */
+    /* Agents may run that the registry does not list: a private registry lacks the writes
+     * of other masters, and an empty registry may have just been created. */
     l->may_lack_agents = m->cfg.registry_is_private || l->agents.count == 0;
     master_failover_begin(m);
     master_old_records_begin(m);

@@ -49,8 +49,8 @@ void master_link_bind(struct master *m,
     if (peer->link == link) {
         return;
     }
-    /* The peer may notice a broken connection before we do. So the newer link is the
-     * right one. */
+    /* The peer may notice a broken connection before we do. So the newer link replaces
+     * the old link. */
     uint64_t old = peer->link;
     if (old != 0 && last != NULL) {
         master_send(m, old, last);

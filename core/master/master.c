@@ -1,8 +1,8 @@
 /* The master's entry points: create, destroy, step, deadline.
  *
- * A step hands one event to the file that handles it. Then it settles what follows from
- * the event, always in the same order. Last, it offers the free resources to frameworks.
- */
+ * A step hands one event to the file that handles it. Then the step handles the
+ * consequences of the event, always in the same order. Last, the step offers the free
+ * resources to frameworks. */
 #include "master/master.h"
 
 #include <stdlib.h>
@@ -60,8 +60,8 @@ void master_destroy(struct master *m)
     if (m == NULL) {
         return;
     }
-    /* The functions below need a place for their effects, although nobody applies
-     * them. */
+    /* The functions below need a place for their effects, although the effects are
+     * discarded. */
     struct master_effects dropped = {0};
     m->out = &dropped;
     if (m->leadership != NULL) {
@@ -73,7 +73,7 @@ void master_destroy(struct master *m)
         free(e->value);
     }
     mu_map_release(&m->ends);
-    /* The config shows these texts as const, but master_create() has copied them. */
+    /* The config declares these strings const, but master_create() has copied them. */
     free((void *)(uintptr_t)m->cfg.hostname);
     free((void *)(uintptr_t)m->cfg.ip);
     free((void *)(uintptr_t)m->cfg.version);
@@ -128,7 +128,8 @@ static void fire(struct master *m, const struct master_timer *t, uint64_t due_ms
 
 static void on_tick(struct master *m)
 {
-    /* A timer can free others, so take the earliest one anew each time. */
+    /* Handling a timer can free other timers, so fetch the earliest timer again in each
+     * iteration. */
     while (m->leadership != NULL) {
         const struct mu_heap_node *top = mu_heap_top(&m->leadership->timers);
         if (top == NULL || top->key > m->now.mono_ms) {
@@ -241,7 +242,8 @@ void master_step(struct master *m,
     m->out = out;
     m->now = ev->now;
     m->is_own_event = ev->is_own;
-    /* The machine has no clock, so its first event tells when it started. */
+    /* The state machine has no clock, so the time of the first event serves as the start
+     * time. */
     if (m->start_ms == 0) {
         m->start_ms = ev->now.wall_ms;
     }

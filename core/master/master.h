@@ -1,14 +1,15 @@
 /* The master as a pure state machine: events go in, effects come out. It has no clock,
  * does no I/O and knows no JSON. Its random numbers come from the seed.
  *
- * The master starts in STANDBY, where it only tells who leads. When it is elected, it
- * moves to RECOVERING and reads the registry, then to LEADING. It goes back to STANDBY
- * when the leadership is lost or the recovery fails, and frees all that it knew as
- * leader.
+ * The master starts in STANDBY, where it only reports which master is the leader. When it
+ * is elected, it moves to RECOVERING and reads the registry. Then it moves to LEADING.
+ * When it loses the leadership or the recovery fails, it frees all its data about the
+ * cluster and returns to STANDBY.
  *
- * A link is the driver's number for a connection. A higher number was opened later. The
- * first message on a link (REGISTER, REREGISTER or SUBSCRIBE) binds it to an agent or a
- * framework. Each has one link at most, and a newer link replaces the older one.
+ * A link is the driver's number for a connection. A connection that was opened later has
+ * a higher number. The first message on a link (REGISTER, REREGISTER or SUBSCRIBE) binds
+ * it to an agent or a framework. Each agent or framework has one link at most, and a
+ * newer link replaces the older one.
  *
  * Effects own their memory. The driver carries them out and releases them. Only the loop
  * thread, or the simulator, calls these functions.
@@ -34,15 +35,16 @@ struct master_config {
     uint64_t agent_ping_timeout_ms;
     uint32_t max_agent_ping_timeouts;
     uint64_t agent_reregister_timeout_ms;
-    /* A framework that refuses resources gets no new offer of them before the next
-     * multiple of this time. Other free resources are offered at once. */
+    /* A framework's refusal of resources lasts at least this long, and ends at a multiple
+     * of this interval. Other free resources are offered at once. */
     uint64_t allocation_interval_ms;
-    uint64_t offer_timeout_ms; /* 0: an offer expires only if others want it */
-    /* Without offer_timeout_ms, the time after which an offer expires if other frameworks
-     * want the resources. 0: never. */
+    uint64_t offer_timeout_ms; /* 0: offers expire only through offer_share_ms */
+    /* An offer expires after this time if other frameworks want its resources. 0: never.
+     * Used only if offer_timeout_ms is 0. */
     uint64_t offer_share_ms;
-    /* The app scheduler of this process gets so many offers at a time. 0: a full message.
-     * The simulator sets less, because it has few agents. */
+    /* The app scheduler of this process gets at most this many offers at a time. The
+     * value 0 selects the default, OFFERS_PER_MESSAGE in offers/offers.c. The simulator
+     * sets a lower number, because it has few agents. */
     uint32_t own_offers_at_once;
     /* Weights of roles, in the form of domain/role_weights.h. NULL: all are 1. Copied. */
     const char *weights;
@@ -50,9 +52,9 @@ struct master_config {
     /* How many ended frameworks, and ended tasks of each framework, the master remembers.
      * 0: none. */
     uint32_t max_completed_frameworks, max_completed_tasks;
-    bool hides_framework_metrics; /* no metrics of single frameworks */
-    /* A framework that has so many ended tasks without an acknowledgement cannot launch
-     * more. 0: no limit. */
+    bool hides_framework_metrics; /* omit the per-framework metrics */
+    /* When this many ended tasks of a framework wait for its acknowledgement, the
+     * framework cannot launch more tasks. 0: no limit. */
     uint32_t max_unacknowledged_tasks;
     /* The master marks at most this many agents unreachable in agent_removal_per_ms.
      * 0: no limit. */
@@ -63,24 +65,28 @@ struct master_config {
     uint32_t recovery_returns_needed_ppm;
     bool refuses_root; /* no framework, task or executor may run as root */
     uint64_t registry_gc_interval_ms;
-    /* The master deletes older records of unreachable and gone agents. */
+    /* The master deletes the record of an agent that has been unreachable or gone for
+     * longer than this. */
     uint64_t registry_max_agent_age_ms;
-    /* The limit for the unreachable agents, and again for the gone agents. The
-     * master deletes the oldest records above it. */
+    /* The registry keeps at most this many unreachable agents, and at most this many gone
+     * agents. The master deletes the oldest records above the limit. */
     uint32_t registry_max_agent_count;
-    /* Writes into out, for people, why the registry does not answer. It writes nothing if
-     * it knows no reason. Called during a step or a query. May be NULL. */
+    /* Writes into out a human-readable text about why the registry does not answer.
+     * Writes nothing if no reason is known. Called during a step or a query. May be
+     * NULL. */
     void (*explain_registry)(void *arg, struct mu_buf *out);
     void *explain_arg;
-    /* Microseconds of a clock that never steps back. It only measures how long the
-     * allocator takes, and no decision depends on it. NULL: nobody wants to know. */
+    /* Returns the time of a monotonic clock in microseconds. The master uses it only to
+     * measure how long the allocator takes, and no decision depends on it. NULL: do not
+     * measure. */
     uint64_t (*clock_us)(void);
-    /* The registry lives in this process, so it lacks what another master wrote while
-     * that one was leading. */
+    /* The registry exists only in this process, so it lacks the records that other
+     * masters wrote while they were leading. */
     bool registry_is_private;
-    /* Returns whether the principal may do this. action is one of <muster/access.h>,
-     * which names the object. principal is NULL if the framework has none. NULL:
-     * everybody may do everything. Called during a step. */
+    /* Returns whether the principal may perform the action on the object.
+     * <muster/access.h> lists the actions and the object of each action. principal is
+     * NULL if the framework has no principal. If `may` is NULL, everything is allowed.
+     * Called during a step. */
     bool (*may)(void *arg, const char *principal, uint32_t action, const char *object);
     void *may_arg;
 };
@@ -98,7 +104,7 @@ enum master_record_state {
     MASTER_AGENT_UNREACHABLE,
     MASTER_AGENT_GONE
 };
-/* An operator takes the tasks of an agent away. */
+/* Whether and how an operator has deactivated or drained an agent: agents/drain.h. */
 struct master_drain {
     bool deactivated;          /* the agent gets no more tasks */
     uint32_t state;            /* enum mu_drain_state */
@@ -106,7 +112,7 @@ struct master_drain {
     uint64_t grace_ms;
     int64_t began_ms; /* wall clock */
 };
-/* The settings that operators have made for the whole cluster. */
+/* The settings that operators have chosen for the whole cluster. */
 struct master_settings {
     struct role_weights weights;
     struct role_quotas quotas;
@@ -131,9 +137,9 @@ enum master_event_type {
     MASTER_EV_TICK = 1, /* the time of master_deadline_ms() has come */
     MASTER_EV_ELECTED,  /* epoch */
     MASTER_EV_LOST,     /* text: the leadership is over, and why */
-    MASTER_EV_LEADER,   /* leader; NULL: no leader is known */
+    MASTER_EV_LEADER,   /* leader, which is NULL if none is known */
     /* record, epoch: one record of the registry, during the recovery. Here and in
-     * RECOVERED, epoch 0 means the latest RECOVER. */
+     * RECOVERED, epoch 0 means that the event answers the latest MASTER_FX_RECOVER. */
     MASTER_EV_ENTRY,
     /* status, text, epoch: the recovery has ended. */
     MASTER_EV_RECOVERED,
@@ -153,8 +159,8 @@ struct master_event {
     const struct master_record *record;
     const struct mu_msg *msg;
     const struct mu_order *order;
-    /* MESSAGE: the link belongs to the app scheduler of this process, which has asked for
-     * permission itself. So the master does not ask may() about it. */
+    /* Set with MESSAGE if the sender is the app scheduler of this process. That scheduler
+     * checks permissions itself, so the master does not call may() for its messages. */
     bool is_own;
 };
 
@@ -168,13 +174,14 @@ enum master_effect_type {
     MASTER_FX_COMMIT,
     MASTER_FX_LOG, /* level, text */
     /* text: the master has stepped down by itself, because it could not read the registry
-     * or another master may be writing to it. The driver must withdraw from the election
-     * and then contend again. */
+     * or another master may be writing to the registry. The driver must withdraw from the
+     * election and then contend again. */
     MASTER_FX_ABDICATE,
-    /* token, status, text: the answer to ORDER. It may come in a later step. If the
-     * leadership ends before, there is no answer. MU_E_INVALID, MU_E_NOT_FOUND,
-     * MU_E_CONFLICT, MU_E_UNAVAILABLE and -EACCES: nothing has changed, and text says
-     * why, in the words of Mesos if it has the same rule. */
+    /* token, status, text: the answer to ORDER. The answer may follow in a later step. If
+     * the leadership ends first, there is no answer. If status is MU_E_INVALID,
+     * MU_E_NOT_FOUND, MU_E_CONFLICT, MU_E_UNAVAILABLE or -EACCES, nothing has changed,
+     * and text gives the reason. Where Mesos has the same rule, the text is that of
+     * Mesos. */
     MASTER_FX_ANSWER,
     MASTER_FX_NEWS, /* news: only after master_listen() */
 };
@@ -186,15 +193,16 @@ enum master_news_type {
     MASTER_FRAMEWORK_UPDATED,
     MASTER_FRAMEWORK_REMOVED,
     MASTER_TASK_ADDED,   /* framework_id, task, state */
-    MASTER_TASK_UPDATED, /* the same, and status */
+    MASTER_TASK_UPDATED, /* framework_id, task, state, status */
 };
-/* A change that people follow. Ask master_query() for the other details. */
+/* A notification that an agent, a framework or a task has changed, for clients that
+ * subscribe to events. Ask master_query() for the other details. */
 struct master_news {
     uint32_t type; /* enum master_news_type */
     struct mu_agent_id agent_id;
     struct mu_framework_id framework_id;
     const struct mu_task_info *task;
-    uint32_t state; /* the latest of the task */
+    uint32_t state; /* the latest state of the task */
     struct mu_task_status status;
 };
 void master_news_destroy(struct master_news *n);
@@ -214,7 +222,7 @@ struct master_effects {
 };
 /* Free all effects. fx is empty afterwards and can be used again. */
 void master_effects_release(struct master_effects *fx);
-/* The same, but keep the array for the next step. */
+/* Like master_effects_release(), but keep the array for the next step. */
 void master_effects_clear(struct master_effects *fx);
 
 struct master *master_create(const struct master_config *cfg);
@@ -223,9 +231,10 @@ void master_destroy(struct master *m);
 void master_step(struct master *m,
                  const struct master_event *ev,
                  struct master_effects *out);
-/* Begin or stop to make news (MASTER_FX_NEWS). They cost a little for each task. */
+/* Turn the MASTER_FX_NEWS effects on or off. They cost a little time for each task. */
 void master_listen(struct master *m, bool is_wanted);
-/* The monotonic time at which the master wants a TICK. MU_NEVER_MS: it wants none. */
+/* The monotonic time at which the master wants a TICK. Returns MU_NEVER_MS if it needs no
+ * TICK. */
 uint64_t master_deadline_ms(const struct master *m);
 /* Check the master's data for contradictions. For every agent, used + offered + free must
  * be its total, and a task that has ended must hold no resources. For tests. */
@@ -261,14 +270,15 @@ typedef void (*master_operation_cb)(void *arg,
 void master_operations_each(const struct master *m, master_operation_cb cb, void *arg);
 /* The settings of operators. NULL: this master does not lead. */
 const struct master_settings *master_get_settings(const struct master *m);
-/* The last answer of a framework that the master asked to leave an agent. */
+/* A framework's last answer to an inverse offer, which is the master's request to leave
+ * an agent. */
 struct master_inverse_status {
     const char *framework_id, *agent_id;
     const char *hostname, *ip; /* of the agent: they name its machine */
     bool accepts;
     int64_t answered_ms; /* wall clock */
 };
-/* Call cb once for each answer. This costs one look at each agent. */
+/* Call cb once for each answer. This iterates over all agents. */
 typedef void (*master_inverse_status_cb)(void *arg,
                                          const struct master_inverse_status *s);
 void master_inverse_statuses(const struct master *m,
@@ -280,15 +290,16 @@ uint64_t
 master_agent_link(const struct master *m, const char *agent_id, uint32_t *out_abilities);
 /* True if this master leads and has loaded the registry. */
 bool master_is_open(const struct master *m);
-/* Find the scheduler of a framework. The server of Mesos' API asks before it takes a
- * call. Returns false if there is no such framework. *out_link is 0 if its scheduler is
+/* Find the scheduler of a framework. The server of Mesos' API uses this before it accepts
+ * a call. Returns false if there is no such framework. *out_link is 0 if its scheduler is
  * not connected. *out_principal is borrowed, and NULL if there is none. */
 bool master_framework_contact(const struct master *m,
                               const char *framework_id,
                               uint64_t *out_link,
                               const char **out_principal);
-/* Check an UPDATE_FRAMEWORK before it is sent, because its framework waits for the
- * answer. MU_E_INVALID, -EACCES: err has the text for the framework. */
+/* Check an UPDATE_FRAMEWORK message before it is sent to the master, because the
+ * framework waits for the result. On MU_E_INVALID or -EACCES, err has the text for the
+ * framework. */
 int master_framework_check(const struct master *m,
                            const struct mu_msg *msg,
                            struct mu_error *err);

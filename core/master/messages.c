@@ -95,8 +95,8 @@ static void from_agent(struct master *m, struct master_agent *a, const struct mu
         master_agent_remove(m, a, "the agent unregistered");
         return;
     }
-    /* An agent that is not active sends its updates again after it has registered, and
-     * then also names the executors that it still has. */
+    /* Dropping the messages of an agent that is not active loses no state. When the agent
+     * registers again, it lists its executors and then repeats its updates. */
     bool is_wanted = a->state == AGENT_ACTIVE;
     switch (is_wanted ? msg->type : MU_MSG_NONE) {
     case MU_MSG_STATUS_UPDATE:

@@ -71,7 +71,8 @@ static void put_messages(const struct master *m, const struct out *o)
     }
 }
 
-/* Both directions have the same type of message, so they are counted apart. */
+/* Messages to and from executors both have the type EXECUTOR_DATA, so m->messages cannot
+ * tell them apart. Each direction has its own counters. */
 static void put_data(const struct master *m, const struct out *o)
 {
     put(o, "messages_framework_to_executor",
@@ -102,8 +103,8 @@ static void put_tasks(const struct master *m, const struct out *o)
         put_state(o, gauges[i],
                   m->leadership != NULL ? m->leadership->by_state[gauges[i]] : 0);
     }
-    /* The master forgets old tasks that have ended, so it counts them since the process
-     * began. */
+    /* The terminal states are counters since the start of the process. They cannot be
+     * gauges, because the master forgets old tasks that have ended. */
     for (uint32_t s = 0; s < MU_TASK_STATE_COUNT; s++) {
         if (mu_task_state_is_terminal(s)) {
             put_state(o, s, (double)m->terminal[s]);
@@ -130,7 +131,8 @@ static void put_returns(const struct master *m, const struct out *o)
         l != NULL && l->failover.is_held ? l->agents_in[AGENT_RECOVERED] : 0);
 }
 
-/* Report the operations that the master knows: all, and those of one type. */
+/* Report the number of operations in each state, for all types together and for each
+ * type. */
 static void put_operations(const struct master *m, const struct out *o)
 {
     static const struct {
@@ -162,7 +164,8 @@ static void put_operations(const struct master *m, const struct out *o)
             uint32_t count = m->leadership->operations[t][s];
             counts[t][s] = count;
             totals[t] += count;
-            /* Type 0 means "not known" there, and "all" here. */
+            /* In leadership->operations, type 0 means "unknown type". In `counts` and
+             * `totals`, it means "all types". */
             counts[0][s] += t > 0 ? count : 0;
             totals[0] += t > 0 ? count : 0;
         }
@@ -183,7 +186,8 @@ static void put_operations(const struct master *m, const struct out *o)
 
 struct sums {
     uint32_t connected, deactivated, disconnected;
-    /* Not integers, because absurd claims of agents could overflow them. */
+    /* These are doubles, because absurd amounts that agents report could overflow
+     * integers. */
     double total[4], used[4], offered[4];
 };
 
@@ -203,7 +207,7 @@ static struct sums sum_up(const struct master *m)
     }
     mu_map_foreach (e, &m->leadership->agents) {
         const struct master_agent *a = e->value;
-        /* The resources of other agents are not part of the cluster. */
+        /* Only the resources of registered agents are part of the cluster. */
         for (size_t i = 0; master_agent_is_registered(a) && i < 4; i++) {
             s.total[i] +=
                 (double)mu_resources_scalar(&a->info.resources, resource_names[i]);

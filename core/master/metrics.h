@@ -5,7 +5,8 @@
 #include "domain/message.h"
 #include "domain/operation.h"
 
-/* The constant, and the metric's name without its prefix "master/". */
+/* Each entry has the name of the enum constant, and the metric's name without its prefix
+ * "master/". */
 #define MASTER_COUNTER_LIST(X)                                                           \
     X(DROPPED_MESSAGES, "dropped_messages")                                              \
     X(REGISTRATIONS, "slave_registrations")                                              \
@@ -47,10 +48,10 @@ enum master_counter {
 /* More than the largest enum mu_operation_type. */
 #define MASTER_OPERATION_TYPES ((size_t)MU_OPERATION_SHRINK + 1)
 
-/* Counts of one framework. The master has them as long as it knows the framework. */
+/* Counts of one framework. They are freed together with the framework. */
 struct framework_counts {
     uint64_t calls[MU_MSG_TYPE_COUNT], events[MU_MSG_TYPE_COUNT];
-    uint64_t operations[MASTER_OPERATION_TYPES]; /* that had an effect */
+    uint64_t operations[MASTER_OPERATION_TYPES]; /* only the successful operations */
     uint64_t offers_sent, offers_accepted, offers_declined, offers_rescinded;
     uint32_t by_state[MU_TASK_STATE_COUNT]; /* tasks that are not completed */
     uint64_t terminal[MU_TASK_STATE_COUNT]; /* tasks that have ended */

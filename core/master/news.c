@@ -11,7 +11,7 @@ void master_listen(struct master *m, bool is_wanted)
     m->has_listeners = is_wanted;
 }
 
-/* NULL: nobody listens. */
+/* Add a MASTER_FX_NEWS effect. Returns NULL if notifications are turned off. */
 static struct master_news *add(struct master *m, enum master_news_type type)
 {
     if (!m->has_listeners) {

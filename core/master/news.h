@@ -1,6 +1,6 @@
-/* News for people who follow the cluster: new, changed and removed agents, frameworks and
- * tasks. The driver gets each of them as MASTER_FX_NEWS. While nobody listens
- * (master_listen()), these functions do nothing. */
+/* Notifications ("news") about new, changed and removed agents, frameworks and tasks, for
+ * clients that subscribe to events. The driver gets each notification as MASTER_FX_NEWS.
+ * These functions do nothing unless master_listen() has turned the notifications on. */
 #ifndef MU_MASTER_NEWS_H
 #define MU_MASTER_NEWS_H
 

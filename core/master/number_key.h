@@ -1,4 +1,4 @@
-/* The text of a number, as a key for struct mu_map. */
+/* Converts a number to a string, so that it can be a key of a struct mu_map. */
 #ifndef MU_MASTER_NUMBER_KEY_H
 #define MU_MASTER_NUMBER_KEY_H
 

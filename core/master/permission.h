@@ -1,5 +1,5 @@
-/* Asks whether a framework may do something. The rules are in core/access, and the driver
- * connects them through struct master_config. */
+/* Checks whether a framework or an operator is authorized for an action. The rules are in
+ * core/access, and the driver connects them through struct master_config. */
 #ifndef MU_MASTER_PERMISSION_H
 #define MU_MASTER_PERMISSION_H
 
@@ -7,13 +7,15 @@
 
 #include "master/structs.h"
 
-/* Returns whether the framework may do this with the object, which <muster/access.h>
- * names for each action. For example, MU_ACTION_RUN_TASKS asks about the task's user. */
+/* Returns whether the framework may perform the action on the object. <muster/access.h>
+ * defines the object of each action. For example, the object of MU_ACTION_RUN_TASKS is
+ * the task's user. */
 bool master_may(const struct master *m,
                 const struct master_framework *f,
                 enum mu_action action,
                 const char *object);
-/* The same for a framework that is not subscribed yet. */
+/* Like master_may(), for the principal of an operator or of a framework that is not
+ * subscribed yet. */
 bool master_may_as(const struct master *m,
                    const char *principal,
                    enum mu_action action,

@@ -1,4 +1,4 @@
-/* Copies and releases the records of the registry, which own their texts. */
+/* Copies and releases the records of the registry, which own their strings. */
 #include "master/master.h"
 
 void master_settings_release(struct master_settings *s)

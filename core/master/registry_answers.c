@@ -64,12 +64,12 @@ commit_failed(struct master *m, struct master_agent *a, uint32_t kind, const cha
         master_on_admission_failed(m, a, text);
         break;
     case COMMIT_INFO:
-        /* The old info stays in use. The agent sends the new one again when it
+        /* The old info stays in use. The agent sends its new info again when it
          * re-registers. */
         break;
     case COMMIT_UNREACHABLE:
     case COMMIT_REMOVE:
-        /* Try again later. The agent may come back until then. */
+        /* Try again later. The agent may re-register in the meantime. */
         master_agent_move(m, a, a->came_from);
         master_timer_set(m, &a->timer, TIMER_AGENT_GRACE, m->cfg.agent_ping_timeout_ms);
         break;
@@ -77,7 +77,7 @@ commit_failed(struct master *m, struct master_agent *a, uint32_t kind, const cha
         master_on_gone_failed(m, a);
         break;
     case COMMIT_FORGET:
-        a->is_being_forgotten = false; /* the next run tries again */
+        a->is_being_forgotten = false; /* old_records.c tries again later */
         break;
     case COMMIT_DRAIN:
         master_drain_on_failed(m, a);
@@ -110,7 +110,7 @@ void master_on_committed(struct master *m, uint64_t token, int status, const cha
     if (status < 0) {
         master_count(m, COUNT_REGISTRY_FAILURES);
     }
-    /* If another master leads, this one must not decide anything any more. */
+    /* If another master leads, this master must not decide anything any more. */
     if (status < 0 && another_may_write(status)) {
         master_abdicate(m, why);
     } else if (c->kind == COMMIT_SETTINGS) {

@@ -1,9 +1,9 @@
-/* COMMITTED: the registry has answered a write (registry_writes.h).
+/* Handles MASTER_EV_COMMITTED, the registry's answer to a write (registry_writes.h).
  *
- * If the write is fenced or its outcome is unknown, another master may be writing to the
- * registry. Then this master steps down at once. After any other error, such as a full
- * disk, nothing has changed. The agent is told why and tries again.
- */
+ * If the registry rejects the write because a newer leader exists (fencing), or if the
+ * outcome is unknown, another master may be writing to the registry. Then this master
+ * steps down at once. After any other error, such as a full disk, nothing has changed.
+ * An agent that waits for its admission receives the reason and tries again. */
 #ifndef MU_MASTER_REGISTRY_ANSWERS_H
 #define MU_MASTER_REGISTRY_ANSWERS_H
 

@@ -18,14 +18,16 @@
 #define TELL_MS 60000u /* the longest time between two warnings */
 #define WHY_MAX 4096u
 
-/* Remember c until the registry answers, and begin the effect that sends it. */
+/* Remember c until the registry answers, and add the effect that sends c. The caller
+ * fills in the effect's record. */
 static struct master_effect *send_commit(struct master *m, struct master_commit *c)
 {
     c->sent_ms = m->now.mono_ms;
     uint64_t token = ++m->next_token;
     struct number_key key = number_key(token);
     (void)mu_map_put(&m->leadership->commits, key.s, c); /* tokens are new */
-    /* One timer is enough for all writes, because it looks at the oldest one. */
+    /* One timer is enough for all writes, because master_registry_warn() checks only the
+     * oldest write. */
     if (!mu_heap_has(&m->leadership->slow.timer.node)) {
         master_timer_set(m, &m->leadership->slow.timer, TIMER_REGISTRY_SLOW, SLOW_MS);
     }
@@ -50,7 +52,7 @@ void master_commit_settings(struct master *m,
     master_settings_copy(&fx->record.settings, settings);
 }
 
-/* Write a record of a. The caller fills in the rest of the effect. */
+/* Write the record of agent a. The caller fills in the rest of the effect. */
 static struct master_effect *commit_agent(struct master *m,
                                           const struct master_agent *a,
                                           enum master_commit_kind kind,

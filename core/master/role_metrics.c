@@ -12,8 +12,8 @@ struct out {
     const struct allocator *al;
 };
 
-/* The largest share of any resource that the role holds, from 0 to 1. As in Mesos, a role
- * with twice the weight has half of it. */
+/* Report the role's dominant share: the largest fraction of any resource that the role
+ * holds, from 0 to 1. As in Mesos, the share is divided by the role's weight. */
 static void put_share(const struct out *o, const struct alloc_role *role)
 {
     char name[512];

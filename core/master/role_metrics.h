@@ -1,15 +1,15 @@
 /* The allocator's metrics of each role, under the names of Mesos:
- * "allocator/mesos/roles/ROLE/shares/dominant". They disappear when nothing needs the
- * role any more. */
+ * "allocator/mesos/roles/ROLE/shares/dominant". The metrics of a role disappear when the
+ * role has no frameworks, child roles, weight, quota or reservations. */
 #ifndef MU_MASTER_ROLE_METRICS_H
 #define MU_MASTER_ROLE_METRICS_H
 
 #include "master/structs.h"
 
-/* No more roles are reported. The oldest come first. */
+/* At most this many roles are reported, the oldest first. */
 #define ROLE_METRICS_MAX 10000u
 
-/* This costs one look at each role. */
+/* Call cb for each metric. This iterates once over all roles. */
 void master_role_metrics(const struct master *m,
                          void (*cb)(void *arg, const char *name, double value),
                          void *arg);

@@ -32,13 +32,14 @@ static void add_allocated(struct mu_resources *out,
         int64_t milli = all->v[i] - quantities_get(offered, i);
         if (milli > 0) {
             int status = mu_resources_add_scalar(out, names->v[i], role, milli, NULL);
-            MU_ASSERT(status == 0); /* each name comes once for each role */
+            MU_ASSERT(status == 0); /* each name is added once for each role */
         }
     }
 }
 
-/* The allocated resources under "*" were free for all, and the others were reserved. So a
- * reader can tell what the role consumes of its quota. */
+/* Write the resources that the role's tasks and executors use. Unreserved resources get
+ * the role "*", and reserved resources get the role's name. A client needs this
+ * difference to compute how much of its quota the role consumes. */
 static void allocated(const struct role_sum *sum,
                       const struct quantity_names *names,
                       struct mu_resources *out)
@@ -64,8 +65,8 @@ static int by_name(const void *a, const void *b)
 }
 
 /* A limit of 0 means that the role gets nothing, and must not look like no limit. So this
- * list is not made by mu_resources_add(), which leaves zeros out. It borrows its texts.
- */
+ * function does not use mu_resources_add(), which leaves out zeros. The entries of `out`
+ * borrow their strings. */
 static void limits(const struct alloc_quota *q,
                    const struct quantity_names *names,
                    struct mu_resources *out)

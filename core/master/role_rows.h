@@ -1,4 +1,4 @@
-/* The rows of MU_Q_ROLES. */
+/* Answers the query MU_Q_ROLES of API plugins, with one row for each role. */
 #ifndef MU_MASTER_ROLE_ROWS_H
 #define MU_MASTER_ROLE_ROWS_H
 
@@ -6,8 +6,8 @@
 
 #include "master/structs.h"
 
-/* Call cb for each role, by name. key: the only wanted role, or NULL. Returns the number
- * of rows. */
+/* Call cb for each role, sorted by name. If key is not NULL, report only the role with
+ * this name. Returns the number of rows. */
 int master_role_rows(const struct leadership *l,
                      const char *key,
                      mu_row_cb cb,

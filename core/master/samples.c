@@ -37,7 +37,7 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* The value between the two nearest ranks, as Mesos computes it. */
+/* Interpolate linearly between the two nearest ranks, as Mesos does. */
 static double percentile(const double *sorted, size_t count, double part)
 {
     double place = part * (double)(count - 1);

@@ -1,12 +1,13 @@
-/* Measured values of a limited time, and their percentiles. Pure. */
+/* Keeps the measurements of a recent time window and reports their percentiles. The
+ * caller passes the time, so this module reads no clock. */
 #ifndef MU_MASTER_SAMPLES_H
 #define MU_MASTER_SAMPLES_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* As in Mesos. If there are more, every second one is dropped, so that the rest still
- * covers the whole time. */
+/* Mesos has the same limit. When the array is full, every second sample is dropped, so
+ * that the rest still covers the whole window. */
 #define SAMPLES_MAX 1000
 
 struct samples {

@@ -27,7 +27,7 @@ enum master_timer_kind {
     TIMER_FRAMEWORK_GRACE, /* framework: it did not come back in time */
     TIMER_OFFER,           /* offer: it has expired */
     TIMER_ANSWER,          /* framework: send more answers to its reconciliation */
-    TIMER_STALL,           /* framework: it has been busy with its offers for too long */
+    TIMER_STALL,           /* framework: it has not answered its offers in time */
     TIMER_MISSING_AGENTS,  /* leadership: the time to return after the failover is over */
     TIMER_UNREACHABLE_TURN, /* leadership: the rate limit allows the next removal */
     TIMER_OLD_RECORDS,      /* leadership: look for old records */
@@ -40,9 +40,10 @@ struct master_timer {
     void *owner;
 };
 
+enum master_peer_kind { PEER_AGENT = 1, PEER_FRAMEWORK };
+
 /* The agent or framework at the other end of a link. First member of struct master_agent
  * and struct master_framework. */
-enum master_peer_kind { PEER_AGENT = 1, PEER_FRAMEWORK };
 struct master_peer {
     uint32_t kind;
     uint64_t link; /* 0: none */
@@ -53,7 +54,7 @@ struct master_peer {
 enum master_agent_state {
     AGENT_RECOVERED,    /* the registry named it after the failover; it is not back yet */
     AGENT_ADMITTING,    /* it sent REGISTER */
-    AGENT_READMITTING,  /* it sent REREGISTER, which is kept in `waiting` */
+    AGENT_READMITTING,  /* it sent REREGISTER, which is stored in `waiting` */
     AGENT_ACTIVE,       /* registered and connected */
     AGENT_DISCONNECTED, /* registered, but its link is closed; it keeps its tasks */
     AGENT_MARKING,      /* is being marked unreachable */
@@ -66,7 +67,7 @@ enum master_agent_state {
 
 struct master_agent {
     struct master_peer peer;
-    struct mu_agent_info info; /* as the registry has it once admitted */
+    struct mu_agent_info info; /* after admission: as stored in the registry */
     uint32_t state;            /* enum master_agent_state */
     bool in_allocator;
     /* Wall clock. since_ms: when it became unreachable or gone, as its record says. */
@@ -75,7 +76,7 @@ struct master_agent {
     struct mu_list tasks, offers; /* struct master_task.on_agent, master_offer.on_agent */
     size_t task_count;
     struct mu_list executors;  /* struct master_executor.on_agent */
-    struct mu_list operations; /* whose end is not acknowledged: feedback.h */
+    struct mu_list operations; /* unacknowledged operations: offers/feedback.h */
     uint32_t operation_count;
     /* Read `free` with master_agent_free(), which updates it. */
     struct mu_resources used, offered, free;
@@ -83,19 +84,20 @@ struct master_agent {
     size_t declined;           /* used by decline.c during one call */
     bool is_irregular;         /* its tasks use more than it has, or overlap */
     struct mu_list miscounted; /* in leadership.miscounted */
-    /* Its reported tasks are being added. `used` is computed when all are there. */
+    /* The master is adding the tasks that the agent has reported. `used` is computed
+     * after the last task. */
     bool is_taking_tasks;
     struct master_timer timer; /* ACTIVE: TIMER_PING; otherwise TIMER_AGENT_GRACE */
-    bool pong_missing;         /* it has said nothing since the last ping */
+    bool pong_missing;         /* no message since the last ping */
     uint32_t missed_pongs;
     struct mu_msg waiting; /* in READMITTING: the REREGISTER message */
-    /* The state before the one that waits for the registry. READMITTING: this master did
-     * not know the agent. */
+    /* The state that the agent had before its current write to the registry. The value
+     * AGENT_READMITTING means that this master did not know the agent before. */
     uint32_t came_from;
-    char cause[128]; /* why it is being marked or removed; frameworks are told */
+    char cause[128]; /* why it is being marked or removed; sent to frameworks */
     bool is_silent;  /* the cause is that it did not answer pings */
-    /* The private registry calls it unreachable, but it may have come back to another
-     * master since. */
+    /* The registry lists the agent as unreachable, but the agent may have re-registered
+     * with another master since. Set only with master_config.registry_is_private. */
     bool is_stale;
     bool is_being_forgotten; /* its record is being deleted */
     char *trouble; /* the agent's reason for taking no tasks; NULL: it takes tasks */
@@ -104,16 +106,16 @@ struct master_agent {
     bool is_doubted;     /* another process has its address: addresses.h */
     bool shares_address; /* another live agent has the same address */
     bool gone_asked;     /* mark it gone when the registry has answered */
-    /* The orders of operators about its tasks: drain.h. drain: as the registry has them.
-     * drain_written: as the last write has them. drain_told: as its process knows them.
-     */
+    /* The agent's drain settings (agents/drain.h), in three versions. `drain` is stored
+     * in the registry. `drain_written` is in the latest write, which may be pending.
+     * `drain_told` was sent to the agent's process. */
     struct master_drain drain, drain_written, drain_told;
     struct mu_list leaving;               /* in leadership.leaving.agents */
     struct mu_unavailability unavailable; /* the maintenance of its machine */
     struct mu_list inverse;               /* struct master_inverse.on_agent */
     struct mu_list queued;                /* in leadership.unreachable_queue */
-    /* In leadership.old_records. It stays there until a returning agent is admitted
-     * again. */
+    /* In leadership.old_records. An agent that returns stays in that list until it is
+     * admitted again. */
     struct mu_list by_age;
 };
 
@@ -129,15 +131,15 @@ enum master_framework_state {
 /* The frameworks with the same principal. */
 struct master_principal {
     char *name;
-    size_t users;      /* frameworks */
-    uint64_t messages; /* that they have sent */
+    size_t users;      /* number of frameworks */
+    uint64_t messages; /* sent by these frameworks */
 };
 
 struct master_framework {
     struct master_peer peer;
     struct mu_framework_info info;
     uint32_t state; /* enum master_framework_state */
-    bool is_new;    /* this leadership gave it its id */
+    bool is_new;    /* its id was assigned during this leadership */
     bool is_own;    /* it is the app scheduler of this process */
     bool in_allocator;
     struct mu_list terminating; /* in leadership.terminating */
@@ -146,10 +148,10 @@ struct master_framework {
     struct offer_constraints *constraints; /* NULL: none */
     struct mu_map tasks;   /* by task id: all tasks that are not completed */
     struct mu_list live;   /* the same tasks: struct master_task.of_framework */
-    size_t ended_count;    /* of these tasks, which wait for an acknowledgement */
-    size_t kept_bytes;     /* data of their updates that are not acknowledged */
-    size_t to_answer;      /* reconciliation: how many of them are not answered yet */
-    struct mu_map models;  /* by the name of their tasks: the newest model */
+    size_t ended_count;    /* tasks whose end is not acknowledged yet */
+    size_t kept_bytes;     /* size of the data in unacknowledged updates */
+    size_t to_answer;      /* tasks that a reconciliation has yet to report */
+    struct mu_map models;  /* the newest master_model for each task name */
     struct mu_list offers; /* struct master_offer.of_framework */
     size_t offer_count;
     struct mu_list executors;   /* struct master_executor.of_framework */
@@ -158,7 +160,7 @@ struct master_framework {
     size_t unreachable_count;
     struct mu_list completed; /* struct master_task.by_age, oldest first */
     size_t completed_count;
-    uint64_t completed_total;      /* with the tasks that have left the history */
+    uint64_t completed_total;      /* includes tasks dropped from `completed` */
     struct mu_map completed_by_id; /* the newest task of each id */
     struct quantities used, offered;
     struct mu_msg batch; /* the OFFERS message that an allocator run is filling */
@@ -180,16 +182,17 @@ struct master_note {
 struct master_update {
     struct mu_task_status status;
     struct mu_executor_id executor_id; /* empty: the executor is part of the agent */
-    /* As in struct mu_msg. data is NULL with a length if the master has no room for it.
-     * Then only the agent can repeat the update. */
+    /* As in struct mu_msg. If the master had no space to keep the data, `data` is NULL
+     * but data_len is not 0. In that case only the agent can repeat the update. */
     char *data;
     size_t data_len;
 };
 
 /* A description that similar tasks share: tasks/descriptions.h. */
 struct master_model {
-    /* The id and the members that a patch can change are those of another task. For them,
-     * use master_task_describe(). */
+    /* The description of the first task that used this model. Other tasks differ from it
+     * in the id and in the members that their patch changes. Use master_task_describe()
+     * to read those members. */
     const struct mu_task_info *info;
     size_t users;
     struct mu_list ring; /* the models with the same name; the next one is older */
@@ -208,20 +211,21 @@ struct master_task {
     uint32_t state;              /* the latest state that the master knows */
     uint32_t sent_state;         /* of the agent's last update; valid if was_sent */
     struct alloc_seat *seat;     /* the role that its resources are charged to, or NULL */
-    bool is_booked;              /* they are booked on the agent */
+    bool is_booked;              /* its resources are booked on the agent */
     bool was_sent;
     /* Its agent is unreachable, so the state is the master's guess. */
     bool is_unreachable;
     bool is_completed;
     bool has_end; /* its history ends with a terminal state */
     bool kill_asked, has_grace;
-    bool has_patch; /* false: the model has the description of this very task */
+    bool has_patch; /* false: model->info describes exactly this task */
     uint64_t grace_ms;
     union {
-        /* While it is live: leadership.reregistrations when its agent last reported it.
-         */
+        /* For a live task: the value of leadership.reregistrations when the agent last
+         * reported the task. */
         uint64_t seen;
-        /* Once completed: framework.completed_total with this task. */
+        /* For a completed task: the value of framework.completed_total after this task
+         * was counted. */
         uint64_t completed_as;
     };
     /* The update that the framework has not acknowledged yet. The master sends it again
@@ -230,7 +234,8 @@ struct master_task {
     struct master_note *notes;
     size_t note_count;
     struct mu_check_results results; /* the latest that its agent reported */
-    /* They replace the checks of the description. NULL: those hold. */
+    /* The checks from the latest SET_CHECKS. If this is NULL, the checks in the task's
+     * description apply. */
     struct mu_checks *checks;
     char patch[];
 };
@@ -251,7 +256,7 @@ struct master_offer {
     struct mu_offer_id id;
     struct master_framework *framework;
     struct master_agent *agent;
-    struct alloc_seat *seat; /* the framework in the role that got the offer */
+    struct alloc_seat *seat; /* the framework and role that got the offer */
     struct mu_list on_agent, of_framework;
     struct mu_resources resources;
     struct master_timer timer;
@@ -264,13 +269,15 @@ struct master_inverse {
     struct master_agent *agent;
     struct mu_list on_agent, of_framework;
     struct mu_unavailability when;
-    /* The INVERSE_OFFERS that the framework has not answered. Empty: there is none. */
+    /* The id of the inverse offer that the framework has not answered yet. Empty if there
+     * is none. */
     struct mu_offer_id id;
-    struct mu_offer_id last_id; /* also if it is answered */
-    /* The last one: MU_MSG_ACCEPT_INVERSE or MU_MSG_DECLINE_INVERSE. 0: none. */
+    struct mu_offer_id last_id; /* like `id`, but kept after the answer */
+    /* The framework's last answer: MU_MSG_ACCEPT_INVERSE or MU_MSG_DECLINE_INVERSE. 0:
+     * none. */
     uint32_t answer;
     int64_t answered_ms;       /* wall clock */
-    struct master_timer timer; /* the framework does not want to be asked before */
+    struct master_timer timer; /* do not ask again until this fires */
     bool is_wanted;            /* used by drain.c during one call */
 };
 
@@ -289,13 +296,14 @@ struct master_commit {
     uint32_t kind;
     uint64_t sent_ms;          /* monotonic */
     struct mu_agent_info info; /* what was committed */
-    struct master_drain drain; /* the same, if it is about an agent */
-    uint64_t order;            /* the operator who waits for it; 0: none */
+    struct master_drain drain; /* the committed drain settings of an agent */
+    uint64_t order;            /* token of the operator's request; 0: none */
     uint32_t record;           /* SETTINGS: enum master_record_kind */
     struct master_settings settings;
 };
 
-/* An order that waits until the registry has stored an earlier one: orders.h. */
+/* An operator's request that waits until the registry has stored an earlier request:
+ * orders/orders.h. */
 struct master_waiting_order {
     uint64_t token;
     struct mu_order order;
@@ -309,7 +317,7 @@ struct leadership {
     struct mu_map agents, agents_by_address, frameworks, completed, offers, links;
     struct mu_map commits;      /* by token */
     struct mu_map principals;   /* struct master_principal */
-    struct mu_list terminating; /* the frameworks in this state */
+    struct mu_list terminating; /* frameworks in FRAMEWORK_TERMINATING */
     struct mu_list miscounted; /* agents whose `used` is counted at the end of the step */
     struct mu_heap timers;
     struct quantity_names names;
@@ -318,11 +326,12 @@ struct leadership {
         struct master_framework **v; /* frameworks whose `batch` holds offers */
         size_t count, cap;
     } batches;
-    /* failover_progress.h: agents that come back after the failover. The registry names
-     * the `known` ones, and `back` of them have returned. `unnamed` have returned
-     * without being in the registry. is_over: the time to come back is over. is_held: too
-     * many agents are missing, so none is removed. has_changed: the missing agents must
-     * be looked at. */
+    /* The agents that re-register after the failover: agents/failover_progress.h. `known`
+     * is the number of agents that the registry lists, and `back` of these have returned.
+     * `unnamed` counts returned agents that the registry did not list. is_over is set
+     * when the time to return has expired. is_held is set while so many agents are
+     * missing that the master marks none unreachable. has_changed makes missing_agents.c
+     * check that limit again. */
     struct {
         uint32_t known, back, unnamed;
         bool is_over, is_held, has_changed;
@@ -342,31 +351,32 @@ struct leadership {
         uint64_t pause_ms; /* time to the next warning; 0: there was no warning */
     } slow;
     struct master_settings settings;
-    struct { /* maintenance/machines.h: by their keys. The values are in `settings`. */
+    struct { /* maintenance/machines.h. The values point into `settings`. */
         struct mu_map scheduled, down;
     } machines;
     struct {                   /* leaving.h */
         struct mu_list agents; /* struct master_agent.leaving */
-        bool saw_all_return;   /* failover.is_over, when drain.c looked last */
+        bool saw_all_return;   /* drain.c has seen failover.is_over */
     } leaving;
     struct {             /* orders.h */
         bool is_writing; /* the registry is storing new settings */
         struct master_waiting_order *v;
         size_t count, cap;
     } orders;
-    uint64_t reregistrations;               /* count; numbers each one for task.seen */
-    uint64_t created_tasks;                 /* count; numbers each one */
+    uint64_t reregistrations;               /* counter; see master_task.seen */
+    uint64_t created_tasks;                 /* counter; see master_task.number */
     uint32_t by_state[MU_TASK_STATE_COUNT]; /* of tasks that are not completed */
     uint32_t agents_in[AGENT_STATES];
-    /* Operations whose end is not acknowledged. Type 0: not known. */
+    /* Operations whose end is not acknowledged. Index 0 counts those of unknown type. */
     uint32_t operations[MASTER_OPERATION_TYPES][MU_OPERATION_STATE_COUNT];
 };
 
 struct master {
-    struct master_config cfg;      /* owns its texts */
+    struct master_config cfg;      /* owns its strings */
     uint32_t mode;                 /* enum master_mode */
     struct leadership *leadership; /* NULL in STANDBY */
-    char *leader_texts;            /* the memory that the texts of `leader` point into */
+    /* The memory that the strings of `leader` point into. */
+    char *leader_texts;
     struct mu_member leader;
     bool has_leader;
     struct mu_prng prng;
@@ -376,8 +386,8 @@ struct master {
      * allocator took. */
     double store_ms, fetch_ms, run_ms;
     struct samples stores, runs; /* store_ms for a day, run_ms for an hour */
-    bool has_listeners;          /* somebody wants news: news.h */
-    bool is_own_event;           /* the app scheduler of this process has sent it */
+    bool has_listeners;          /* the driver wants notifications: news.h */
+    bool is_own_event;           /* the event is from this process's app scheduler */
     int64_t start_ms, elected_ms;
     /* These are never reset, so that this process uses no id or token twice. */
     uint64_t next_agent, next_framework, next_offer, next_token;

@@ -15,8 +15,8 @@
 
 #define CACHE_LINE ((size_t)64)
 
-/* The live tasks with numbers up to `last` were shown when `completed` tasks had ended.
- */
+/* One or more parts of a read. `last` is the number of the last live task that they
+ * showed. `completed` is the framework's completed_total at that time. */
 struct stretch {
     uint64_t last, completed;
 };
@@ -30,7 +30,7 @@ struct master_task_reader {
     bool is_over;
 };
 
-/* Where the rows go. `statuses` has room for the longest history so far. */
+/* Where the rows go. `statuses` has space for the longest history so far. */
 struct rows {
     mu_row_cb cb;
     void *arg;
@@ -64,16 +64,16 @@ static void show(struct rows *r, const struct master_task *t)
 
 static void prefetch(const void *p, size_t size)
 {
-    /* p need not be the start of a line. A wrong address does no harm here. */
+    /* p need not be the start of a cache line. A wrong address does no harm here. */
     uintptr_t end = (uintptr_t)p + size;
     for (uintptr_t at = (uintptr_t)p & ~(CACHE_LINE - 1); at < end; at += CACHE_LINE) {
         __builtin_prefetch((const void *)at);
     }
 }
 
-/* The tasks lie all over the memory, and most of the time of a large view is spent
- * waiting for them. So ask for the next ones while that of e is written. Each call
- * follows only those pointers of a task whose memory the previous call has asked for. */
+/* The tasks are scattered in memory, so a large query spends most of its time on cache
+ * misses. Prefetch the next three tasks while the row of e is written. A call follows
+ * only pointers in memory that the previous call has prefetched. */
 static void fetch_ahead(const struct mu_map_entry *e)
 {
     const struct master_task *next[3];
@@ -123,7 +123,8 @@ struct master_task_reader *master_task_reader_create(const struct master *m,
     }
     struct master_task_reader *r = MU_NEW(struct master_task_reader);
     r->epoch = l != NULL ? l->epoch : 0;
-    /* Without a leadership, nobody knows whether the framework has tasks. */
+    /* A master that does not lead cannot tell whether the framework has tasks. Its reader
+     * must fail in master_task_reader_next(), and not report an empty list. */
     r->is_over = l != NULL && f == NULL;
     if (f != NULL) {
         r->framework = f->info.id;
@@ -153,7 +154,8 @@ static const struct mu_map_entry *next_live(const struct master_task_reader *r,
     if (e != NULL && number_of(e) == r->last) {
         return e->next;
     }
-    /* The last one has ended since, which is rare. Look for its place. */
+    /* This is the first part, or the last task that was shown has completed since, which
+     * is rare. Search from the start. */
     e = f->tasks.first;
     while (e != NULL && number_of(e) <= r->last) {
         e = e->next;
@@ -205,14 +207,15 @@ int master_task_reader_next(const struct master *m,
     if (r->is_over) {
         return 0;
     }
-    /* A new leadership begins with other numbers, and without many tasks. */
+    /* The position is not valid in a new leadership. The tasks have other numbers there,
+     * and many are missing until their agents re-register. */
     if (l == NULL || l->epoch != r->epoch) {
         return MU_E_NOT_LEADER;
     }
     const struct master_framework *f = mu_map_get(&l->frameworks, r->framework.s);
     f = f != NULL ? f : mu_map_get(&l->completed, r->framework.s);
     if (f == NULL) {
-        r->is_over = true; /* even its history is forgotten */
+        r->is_over = true; /* the master has forgotten the framework */
         return 0;
     }
     struct rows rows = {.cb = cb, .arg = arg};

@@ -1,10 +1,12 @@
-/* The rows of a framework's tasks: first the live ones, then its history. They can be
- * read in parts, because a framework may have 100,000 tasks.
+/* Answers queries for a framework's tasks, with one row for each task: first the live
+ * tasks, then the history of completed tasks. The rows can be read in parts, because a
+ * framework may have 100,000 tasks.
  *
- * The master goes on between two parts, so a reader holds a place in the order of the
- * tasks, and no pointers. Each task has one row, with its state at that time. A task that
- * ends before its turn comes is in the history, and one that ends later is not shown
- * again. */
+ * The master handles other events between two parts. So a reader stores its position in
+ * the order of the tasks, and no pointers. Each task appears once, with the state that it
+ * has when its row is produced. A task that completes before the reader reaches it
+ * appears in the history. A task that completes after its row was produced does not
+ * appear again. */
 #ifndef MU_MASTER_TASK_ROWS_H
 #define MU_MASTER_TASK_ROWS_H
 

@@ -7,7 +7,7 @@
 #include "master/structs.h"
 
 void master_timer_init(struct master_timer *t, void *owner);
-/* Start t. If it runs already, this replaces its time. */
+/* Start t. If t is running already, it restarts with the new kind and delay. */
 void master_timer_set(struct master *m,
                       struct master_timer *t,
                       enum master_timer_kind kind,

@@ -1,10 +1,10 @@
 /* Answers queries of the API plugins with rows. A row is valid only during the callback.
  *
- * The key selects an agent by its id, or the frameworks, tasks, offers and executors that
- * belong to a framework id, or a role by its name. NULL selects all. Agents that have not
- * come back since the failover have registered_ms 0, and their row says what the master
- * waits for. Unreachable agents have no row and are only counted.
- */
+ * The key of a query is an agent id for agents, and a role name for roles. For
+ * frameworks, tasks, offers and executors, the key is a framework id. A NULL key selects
+ * all rows. Agents that have not come back since the failover have registered_ms 0, and
+ * their row says what the master waits for. Unreachable agents have no row and are only
+ * counted. */
 #include "domain/resource_forms.h"
 #include "master/agents/drain_text.h"
 #include "master/agents/failover_progress.h"
@@ -20,8 +20,8 @@
 
 #define WAITING_MAX 8192u /* bytes of a text that says what something waits for */
 
-/* Write for people what the master waits for. An empty text means that it waits for
- * nothing. */
+/* Write a human-readable text about what the master waits for. An empty text means that
+ * it waits for nothing. */
 static void waiting_text(const struct master *m, struct mu_buf *out)
 {
     char missing[128];
@@ -71,8 +71,8 @@ static int query_master(const struct master *m, mu_row_cb cb, void *arg)
     return 1;
 }
 
-/* For people: what the agent waits for. NULL: nothing. scratch is an empty buffer for the
- * text. */
+/* Return a human-readable text about what the agent waits for, or NULL if it waits for
+ * nothing. scratch is an empty buffer for the text. */
 static const char *agent_waits_for(const struct master_agent *a, struct mu_buf *scratch)
 {
     if (mu_list_linked(&a->queued)) {
@@ -211,7 +211,7 @@ struct sink {
 };
 
 /* Call each() for the framework with the id key, or for all frameworks if key is NULL:
- * first the live ones, then the completed ones. */
+ * first the live frameworks, then the completed frameworks. */
 static int each_framework(const struct sink *s,
                           const char *key,
                           int (*each)(const struct sink *s,

@@ -10,8 +10,9 @@
 #include "master/structs.h"
 #include "master/timers.h"
 
-/* The map has two keys for each agent, "NAME/IP:PORT" and "IP:PORT". The key is empty if
- * the agent does not listen on a port. */
+/* The map agents_by_address has two keys for each agent, "NAME/IP:PORT" and "IP:PORT".
+ * with_name selects the first form. The key is empty if the agent does not listen on a
+ * port. */
 static void key_of(const struct mu_agent_info *info, bool with_name, struct mu_buf *out)
 {
     mu_buf_init(out, 1024);
@@ -95,9 +96,8 @@ void master_address_doubt(struct master *m, struct master_agent *a)
     master_send(m, a->peer.link, &ping);
 }
 
-/* Every host has the loopback addresses, and Debian gives its own name to 127.0.1.1.
- * Docker gives 172.17.0.1 to every host, and older agents may advertise it.
- */
+/* Every host has the loopback addresses, and Debian resolves the host's own name to
+ * 127.0.1.1. Docker gives 172.17.0.1 to every host, and older agents may advertise it. */
 static bool is_on_every_host(const char *ip)
 {
     return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0 ||
@@ -128,7 +128,8 @@ void master_address_confirm(struct master *m, struct master_agent *a)
     /* The agent lives, although another process has its address. So both exist. */
     a->is_doubted = false;
     a->shares_address = true;
-    /* The map has the newest agent at this address, which seemed to replace a. */
+    /* The map has the newest agent at this address, which seemed to be the
+     * replacement. */
     struct master_agent *other = find(m, &a->info, false);
     if (other == NULL || other == a) {
         return;

@@ -2,9 +2,9 @@
  * second agent registers with the same address.
  *
  * Two processes cannot listen at one address. So a new agent has usually replaced the old
- * one: the host was installed again, or its work_dir was emptied. The master then removes
- * the old agent 5 s after its link has closed, and its tasks start elsewhere. An agent
- * that has only lost its connection comes back within that time.
+ * agent: the host was installed again, or its work_dir was emptied. The master then
+ * removes the old agent 5 s after its link has closed, and its tasks start elsewhere. An
+ * agent that has only lost its connection comes back within that time.
  *
  * But agents behind NAT, in containers or with a wrong --ip can advertise the same
  * address while both run. If the old agent still sends messages, both stay, and the
@@ -27,9 +27,10 @@ struct master_agent *master_address_find(const struct master *m,
 /* A new agent registers, and no agent with its host name has its address. If an agent
  * with another host name has the address, the new agent may have replaced it. */
 void master_address_on_newcomer(struct master *m, const struct mu_agent_info *newcomer);
-/* A new process has the address of a, and a is connected. Find out if a still exists. */
+/* A new process has registered with the address of the connected agent a. Ping agent a to
+ * find out whether it still exists. */
 void master_address_doubt(struct master *m, struct master_agent *a);
-/* A message has come from a, so it exists. */
+/* A message has arrived from agent a, so the agent exists. */
 void master_address_confirm(struct master *m, struct master_agent *a);
 
 #endif

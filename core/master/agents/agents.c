@@ -141,7 +141,8 @@ void master_agent_expel(struct master *m, uint64_t link, const char *text)
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_SHUTDOWN);
     mu_msg_set_text(&msg, text);
-    /* The agent ends its tasks only for the newest leader. */
+    /* The agent obeys SHUTDOWN only if it comes from the newest leader, which it
+     * recognizes by the epoch. */
     msg.epoch = m->leadership->epoch;
     master_send(m, link, &msg);
 }

@@ -1,10 +1,10 @@
 /* The link of an agent has closed, or the master closes it.
  *
  * The agent is then DISCONNECTED. The master rescinds its offers, and its tasks stay as
- * they are. The agent has as much time to come back as a silent one (timeouts.h), because
- * both may have failed: a host that shuts down closes its connections, a host that loses
- * its power does not.
- */
+ * they are. The agent has as much time to come back as an agent that stops answering
+ * pings (timeouts.h), because either sign can mean that the host has failed. A host that
+ * shuts down closes its connections, but a host that loses its power only falls
+ * silent. */
 #ifndef MU_MASTER_DISCONNECT_H
 #define MU_MASTER_DISCONNECT_H
 

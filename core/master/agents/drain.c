@@ -87,7 +87,7 @@ void master_drain_on_return(struct master *m, struct master_agent *a)
 enum way {
     WAY_MOVES, /* the framework ends its tasks itself */
     WAY_KILL,
-    WAY_WAIT /* nobody knows yet */
+    WAY_WAIT /* the framework's capabilities are not known yet */
 };
 
 static enum way way_of(const struct master *m, const struct master_framework *f)
@@ -96,7 +96,8 @@ static enum way way_of(const struct master *m, const struct master_framework *f)
         return WAY_MOVES;
     }
     /* After a failover, the capabilities come from agents and date from the launch of the
-     * tasks. The scheduler may have MU_CAP_MOVES by now, so wait for it. */
+     * tasks. The scheduler may have MU_CAP_MOVES by now, so wait until it subscribes, or
+     * until the agents' time to re-register is over. */
     bool is_known = f->state != FRAMEWORK_RECOVERED || m->leadership->failover.is_over;
     return is_known ? WAY_KILL : WAY_WAIT;
 }
@@ -120,8 +121,8 @@ static void ask(struct master *m, struct master_agent *a, struct master_framewor
     master_inverse_ask(m, f, a, is_draining ? &now : &a->unavailable)->is_wanted = true;
 }
 
-/* Make all tasks and executors of a leave it. During planned maintenance, the master only
- * asks their frameworks. */
+/* If agent a is draining, kill its tasks or ask their frameworks to move them, and shut
+ * down its idle executors. For planned maintenance, only ask the frameworks to leave. */
 static void empty(struct master *m, struct master_agent *a)
 {
     bool is_draining = a->drain.state == MU_DRAINING;
@@ -130,7 +131,7 @@ static void empty(struct master *m, struct master_agent *a)
         struct master_framework *f = t->framework;
         if (mu_task_state_is_terminal(t->state) || t->is_unreachable ||
             f->state == FRAMEWORK_TERMINATING) {
-            continue; /* its end is certain */
+            continue; /* the task has ended or is being ended already */
         }
         enum way way = is_draining ? way_of(m, f) : WAY_MOVES;
         if (way == WAY_MOVES) {
@@ -187,12 +188,13 @@ static void complete(struct master *m, struct master_agent *a)
     master_drain_store(m, a, &done, 0);
 }
 
-/* The maintenance of its machine begins. The agent must end, because it will not see when
- * its tasks are replaced. */
+/* The maintenance of the agent's machine begins. The agent must shut down, because it
+ * would not notice that frameworks replace its tasks. */
 static void take_down(struct master *m, struct master_agent *a)
 {
     if (!master_agent_is_registered(a) && a->state != AGENT_RECOVERED) {
-        return; /* the registry is storing a change, or has stored that it is away */
+        /* The registry is storing a change, or the agent is unreachable or gone. */
+        return;
     }
     master_agent_expel(m, a->peer.link, "Machine is `DOWN`");
     master_agent_remove(m, a, "its machine is down for maintenance");
@@ -205,13 +207,14 @@ static void settle(struct master *m, struct master_agent *a)
         return;
     }
     settle_offers(m, a);
-    /* An operator may be reactivating the agent at this moment. */
+    /* Read mark_gone from drain_written, because a pending write may be reactivating the
+     * agent. */
     if (a->drain.state == MU_DRAINED && a->drain_written.mark_gone) {
         master_agent_mark_gone(m, a, 0);
         return;
     }
     if (a->state != AGENT_ACTIVE) {
-        return; /* it goes on when the agent is back */
+        return; /* the drain continues when the agent is back */
     }
     tell(m, a);
     if (a->drain.state != MU_DRAINING && !a->unavailable.is_set) {
@@ -231,7 +234,7 @@ void master_drains_settle(struct master *m)
     struct leadership *l = m->leadership;
     if (l->failover.is_over && !l->leaving.saw_all_return) {
         l->leaving.saw_all_return = true;
-        /* way_of() stops waiting for frameworks, so look at all agents again. */
+        /* way_of() stops waiting for frameworks, so check all agents again. */
         mu_map_foreach (e, &l->agents) {
             master_leaving_note(m, e->value);
         }

@@ -1,4 +1,4 @@
-/* Says for people what the drain of an agent waits for. */
+/* Writes a human-readable text about what the drain of an agent waits for. */
 #ifndef MU_MASTER_DRAIN_TEXT_H
 #define MU_MASTER_DRAIN_TEXT_H
 

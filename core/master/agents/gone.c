@@ -45,7 +45,7 @@ void master_agent_mark_gone(struct master *m, struct master_agent *a, uint64_t o
     case AGENT_MARKING:
     case AGENT_REMOVING:
     case AGENT_STATES:
-        a->gone_asked = true; /* when the registry has answered */
+        a->gone_asked = true; /* master_on_committed() tries again */
         return;
     }
     a->gone_asked = false;
@@ -87,7 +87,7 @@ void master_on_gone_committed(struct master *m, struct master_agent *a)
     if (a->came_from == AGENT_RECOVERED) {
         master_failover_count_removal(m);
     }
-    /* An operator can mark an agent gone that is still connected. It must end its tasks,
+    /* An operator can mark a connected agent as gone. The agent must end its tasks,
      * because their frameworks replace them. */
     uint64_t link = a->peer.link;
     master_link_forget(m, &a->peer);

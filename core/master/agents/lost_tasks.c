@@ -30,7 +30,8 @@ void master_lose_task(struct master *m,
 
 void master_report_failure(struct master *m, const struct master_agent *a)
 {
-    /* As in Mesos, all frameworks are told, not only those with tasks on this agent. */
+    /* As in Mesos, all frameworks are notified, not only those with tasks on this
+     * agent. */
     mu_map_foreach (e, &m->leadership->frameworks) {
         const struct master_framework *f = e->value;
         struct mu_msg msg;

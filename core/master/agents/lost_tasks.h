@@ -1,11 +1,11 @@
-/* An agent is lost: it is unreachable, removed or gone. Tells the frameworks. */
+/* Notifies frameworks when an agent is lost, which means unreachable, removed or gone. */
 #ifndef MU_MASTER_LOST_TASKS_H
 #define MU_MASTER_LOST_TASKS_H
 
 #include "master/structs.h"
 
-/* Tell the framework of t that the task is lost. `state` is for partition-aware
- * frameworks. Others get TASK_LOST. */
+/* Tell the framework of t that the task is lost. Partition-aware frameworks get `state`.
+ * Other frameworks get TASK_LOST. */
 void master_lose_task(struct master *m,
                       struct master_task *t,
                       uint32_t state,

@@ -1,5 +1,5 @@
 /* Deletes the records of agents that have been unreachable or gone for too long. If there
- * are too many such agents, the oldest records go first.
+ * are too many such agents, the oldest records are deleted even before that time.
  *
  * An agent that comes back during the deletion is kept. The registry writes in order, so
  * its admission is written after the deletion. When the deletion is done, the master
@@ -14,9 +14,9 @@
 void master_old_records_begin(struct master *m);
 /* Agent a has become unreachable or gone. */
 void master_old_records_add(struct master *m, struct master_agent *a);
-/* TIMER_OLD_RECORDS: delete what is too old. */
+/* TIMER_OLD_RECORDS: delete the records that are too old or too many. */
 void master_old_records_delete(struct master *m);
-/* The registry has deleted the record of a. */
+/* The registry has deleted the record of agent a. */
 void master_on_forget_committed(struct master *m, struct master_agent *a);
 
 #endif

@@ -53,7 +53,7 @@ static bool same_info(const struct mu_agent_info *a, const struct mu_agent_info 
            mu_pairs_equal(&a->attributes, &b->attributes);
 }
 
-/* The agent tries again later. */
+/* Refuse the registration. The agent tries again later. */
 static void refuse(struct master *m, uint64_t link, const char *text)
 {
     struct mu_msg msg;
@@ -63,8 +63,8 @@ static void refuse(struct master *m, uint64_t link, const char *text)
 }
 
 /* An agent on a machine that is down for maintenance must wait until an operator brings
- * it up. If it still has tasks, they must end, because their frameworks have replaced
- * them. Returns true if the agent was refused. */
+ * the machine up. If the agent still has tasks, they must end, because their frameworks
+ * have replaced them. Returns true if the agent was refused. */
 static bool refuse_maintenance(struct master *m, uint64_t link, const struct mu_msg *msg)
 {
     if (!master_machine_is_down(m->leadership, msg->agent)) {
@@ -99,8 +99,9 @@ static void send_registered(struct master *m, const struct master_agent *a)
     master_send(m, a->peer.link, &msg);
 }
 
-/* The registry has a as admitted, so its resources may be offered. If its link has closed
- * in the meantime, the agent is only DISCONNECTED and has some time to come back. */
+/* The registry lists agent a as admitted, so its resources may be offered. If its link
+ * has closed in the meantime, the agent is only DISCONNECTED and has some time to come
+ * back. */
 static void open_for_work(struct master *m, struct master_agent *a)
 {
     master_unreachable_queue_cancel(m, a);
@@ -156,7 +157,7 @@ note_process(struct master *m, struct master_agent *a, const struct mu_msg *msg)
     }
 }
 
-/* Give a new agent its id. It gets the answer when the registry has stored it. */
+/* Give a new agent its id. The master answers when the registry has stored the agent. */
 static void admit(struct master *m, uint64_t link, const struct mu_msg *msg)
 {
     const struct mu_agent_info *info = msg->agent;
@@ -185,8 +186,8 @@ static void answer_again(struct master *m, struct master_agent *a, uint64_t link
     send_registered(m, a);
 }
 
-/* False also if one of the processes is unknown, because older agents do not identify
- * themselves. */
+/* True if msg comes from a different process than the last registration of agent a. False
+ * if either process is unknown, because older agents do not identify their process. */
 static bool is_another_process(const struct master_agent *a, const struct mu_msg *msg)
 {
     return !MU_ID_EMPTY(a->process) && !MU_ID_EMPTY(msg->uuid) &&
@@ -194,9 +195,9 @@ static bool is_another_process(const struct master_agent *a, const struct mu_msg
 }
 
 /* An agent without an id registers, and we may know an agent with its address. Either our
- * answer to the first REGISTER was lost, or it is a new agent, for example because the
- * work_dir was emptied. Returns true if the answer was lost and the agent needs no new
- * id. */
+ * answer to the first REGISTER was lost, or the sender is a new agent, for example
+ * because the work_dir was emptied. Returns true if the answer was lost and the agent
+ * needs no new id. */
 static bool try_answer_again(struct master *m, uint64_t link, const struct mu_msg *msg)
 {
     struct master_agent *old = master_address_find(m, msg->agent);
@@ -208,7 +209,8 @@ static bool try_answer_again(struct master *m, uint64_t link, const struct mu_ms
         master_address_doubt(m, old);
         return false;
     }
-    /* It repeats REGISTER while the registry still writes. Answer on the new link. */
+    /* The agent repeats REGISTER while the registry is still storing its admission.
+     * Answer on the new link. */
     if (old->state == AGENT_ADMITTING) {
         master_link_bind(m, &old->peer, link, NULL);
         return true;
@@ -293,8 +295,8 @@ static void complete_return(struct master *m,
         from == AGENT_READMITTING ? "unknown" : mu_sm_name(&master_agent_sm, from),
         msg->record_count, reply.status_count);
     master_send(m, a->peer.link, &reply);
-    /* The agent handles its messages in order, and ignores kills before it is
-     * registered. */
+    /* The agent handles its messages in order, and ignores kills before it is registered.
+     * So the following messages must come after REREGISTERED. */
     master_drain_on_return(m, a);
     master_agent_resend_kills(m, a);
     master_agent_resend_shutdowns(m, a);
@@ -303,7 +305,8 @@ static void complete_return(struct master *m,
     master_failover_count_return(m, from);
 }
 
-/* The registry has a as admitted, so its re-registration in msg can be completed. */
+/* The registry lists agent a as admitted, so its re-registration in msg can be
+ * completed. */
 static void take_back(struct master *m, struct master_agent *a, const struct mu_msg *msg)
 {
     master_agent_set_info(m, a, msg->agent);
@@ -316,7 +319,8 @@ static void take_back(struct master *m, struct master_agent *a, const struct mu_
     complete_return(m, a, msg, a->came_from);
 }
 
-/* Store a as admitted in the registry, if the record there differs, then take it back. */
+/* Admit agent a again. If its record in the registry is missing or differs, write the
+ * record first. */
 static void
 readmit(struct master *m, struct master_agent *a, uint64_t link, const struct mu_msg *msg)
 {
@@ -397,7 +401,8 @@ static void reconnect(struct master *m,
     }
     complete_return(m, a, msg, AGENT_ACTIVE);
     /* A pending write may hold an older info, such as no resources while the agent's disk
-     * was full. It would replace the current info, so compare with that write. */
+     * was full. That write will replace a->info, so compare the agent's new info with the
+     * info in the write. */
     const struct mu_agent_info *next = master_commit_info(m, a);
     if (!same_info(next != NULL ? next : &a->info, msg->agent)) {
         master_commit(m, a, COMMIT_INFO, msg->agent);
@@ -435,7 +440,7 @@ static void on_return(struct master *m,
         readmit(m, a, link, msg);
         break;
     case AGENT_READMITTING:
-        if (a->peer.link != link) { /* it connected again: the newer message counts */
+        if (a->peer.link != link) { /* a new link: use the newer message */
             mu_msg_release(&a->waiting);
             mu_msg_copy(&a->waiting, msg);
             master_link_bind(m, &a->peer, link, NULL);

@@ -2,9 +2,8 @@
  *
  * The master answers REGISTERED or REREGISTERED only when the registry has stored the
  * agent as admitted. Another master that takes over then knows which agents may run
- * tasks. If an agent repeats a request, it gets the same answer again. Only its newest
- * link counts, and the master closes the older one.
- */
+ * tasks. If an agent repeats a request, it gets the same answer again. The master uses
+ * only the agent's newest link, and closes the older link. */
 #ifndef MU_MASTER_REGISTRATION_H
 #define MU_MASTER_REGISTRATION_H
 

@@ -56,7 +56,7 @@ void master_on_remove_committed(struct master *m, struct master_agent *a)
                    a->cause);
     mu_list_foreach_safe (node, &a->tasks) {
         struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
-        /* The end of the other tasks was reported already. */
+        /* A task in a terminal state has ended already, so it is not lost. */
         if (!mu_task_state_is_terminal(t->state)) {
             master_lose_task(m, t, MU_TASK_LOST, message);
         }

@@ -8,9 +8,9 @@
 
 /* cause is a text for frameworks and the log. */
 void master_agent_remove(struct master *m, struct master_agent *a, const char *cause);
-/* Remove a, because a new agent has registered at its address. */
+/* Remove agent a, because a new agent has registered at its address. */
 void master_agent_remove_replaced(struct master *m, struct master_agent *a);
-/* The registry has deleted the record of a. */
+/* The registry has deleted the record of agent a. */
 void master_on_remove_committed(struct master *m, struct master_agent *a);
 
 #endif

@@ -10,7 +10,8 @@
 #include "master/executors/executors.h"
 #include "master/structs.h"
 
-/* The role that pays for the executor is that of its tasks. NULL: no task names one. */
+/* Return the role that the executor's resources are charged to, which is the role of its
+ * tasks. Returns NULL if no task names a role. */
 static const char *role_of(const struct mu_msg *msg, const struct mu_executor_info *info)
 {
     for (size_t i = 0; i < msg->record_count; i++) {

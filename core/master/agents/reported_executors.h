@@ -1,5 +1,6 @@
 /* Compares the executors that a returning agent reports with those that the master
- * knows. The agent is right: an executor that it does not report has ended. */
+ * knows. The master trusts the agent, so an executor that the agent does not report has
+ * ended. */
 #ifndef MU_MASTER_REPORTED_EXECUTORS_H
 #define MU_MASTER_REPORTED_EXECUTORS_H
 

@@ -9,7 +9,8 @@
 /* The description of the framework in msg, or NULL. */
 const struct mu_framework_info *master_info_in(const struct mu_msg *msg,
                                                const struct mu_framework_id *id);
-/* Find the framework, or create it as msg describes it. NULL: it is unknown. */
+/* Find the framework, or create it as msg describes it. Returns NULL if the master does
+ * not know the framework and msg has no valid description of it. */
 struct master_framework *master_reported_framework(struct master *m,
                                                    const struct mu_msg *msg,
                                                    const struct mu_framework_id *id);

@@ -34,7 +34,8 @@ take_status(struct master *m, struct master_task *t, const struct mu_task_record
     }
 }
 
-/* The agent reports a task that is not among the live tasks of f. NULL: ignore it. */
+/* The agent reports a task that is not among the live tasks of f. Create the task.
+ * Returns NULL if the report is outdated. */
 static struct master_task *take_new(struct master *m,
                                     struct master_framework *f,
                                     struct master_agent *a,
@@ -79,8 +80,8 @@ static struct master_task *take(struct master *m,
     if (guessed || !t->was_sent) {
         take_status(m, t, r);
     }
-    /* Copy them even if they are empty: then the agent runs no checks for the task, and
-     * master_agent_resend_checks() sends them. */
+    /* Copy the results even if they are empty. Empty results mean that the agent runs no
+     * checks for the task, so master_agent_resend_checks() sends the checks. */
     mu_check_results_copy(&t->results, &r->results);
     return t;
 }

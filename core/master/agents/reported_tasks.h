@@ -1,10 +1,9 @@
 /* Compares the tasks that a returning agent reports with the tasks that the master knows.
  *
- * The agent is right about tasks that the master does not know, and about tasks whose
- * state the master had to guess while the agent was unreachable. If the master has
- * followed a task all the time and the task has ended, it stays ended. Tasks that only
- * the master knows are listed in the answer. The agent then reports that they are gone.
- */
+ * The master accepts the agent's report about tasks that the master does not know, and
+ * about tasks whose state the master had to guess while the agent was unreachable. A task
+ * that the master has really seen end stays ended. The master's answer lists the tasks
+ * that the agent has not reported. The agent then reports that these tasks are gone. */
 #ifndef MU_MASTER_REPORTED_TASKS_H
 #define MU_MASTER_REPORTED_TASKS_H
 

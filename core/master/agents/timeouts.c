@@ -23,7 +23,7 @@ void master_agent_start_pings(struct master *m, struct master_agent *a)
 
 void master_agent_note_life(struct master *m, struct master_agent *a)
 {
-    /* Every message shows that the agent lives, not only a PONG. */
+    /* Every message shows that the agent is alive, not only a PONG. */
     a->pong_missing = false;
     a->missed_pongs = 0;
     master_address_confirm(m, a);

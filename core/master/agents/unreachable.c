@@ -16,7 +16,8 @@
 #include "master/structs.h"
 #include "master/tasks/tasks.h"
 
-/* The registry must store this first. master_on_unreachable_committed() goes on. */
+/* Write to the registry that the agent is unreachable. When the write is stored,
+ * master_on_unreachable_committed() continues. */
 static void mark(struct master *m, struct master_agent *a)
 {
     /* The agent returns to this state if the registry cannot store the change. */
@@ -56,7 +57,8 @@ void master_agent_give_up(struct master *m, struct master_agent *a)
     }
 }
 
-/* Limit how many unreachable tasks each framework has. The oldest go into its history. */
+/* Limit how many unreachable tasks each framework has. The oldest tasks above the limit
+ * move into the framework's history. */
 static void trim_unreachable(struct master *m)
 {
     mu_map_foreach_safe (e, &m->leadership->frameworks) {

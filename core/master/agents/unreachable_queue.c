@@ -7,8 +7,9 @@
 #include "master/timers.h"
 
 #define US_PER_MS 1000u
-/* Timers have a resolution of 1 ms. Turns that were missed by up to this time are made up
- * for. Older ones are lost, so that a late timer does not mark many agents at once. */
+/* A turn is the permission to mark one agent. Timers have a resolution of 1 ms, so a turn
+ * can still be used this long after it was due. Older turns expire, so that a late timer
+ * does not mark many agents at once. */
 #define CATCH_UP_US 1000u
 
 /* The time between two turns. */
@@ -22,7 +23,7 @@ void master_unreachable_queue_add(struct master *m, struct master_agent *a)
 {
     struct leadership *l = m->leadership;
     uint64_t now_us = m->now.mono_ms * US_PER_MS;
-    /* Turns are not saved up while nobody waits. */
+    /* Turns are not saved up while the queue is empty. */
     if (mu_list_empty(&l->unreachable_queue.agents) &&
         l->unreachable_queue.next_us < now_us) {
         l->unreachable_queue.next_us = now_us;

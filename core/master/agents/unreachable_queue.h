@@ -9,12 +9,12 @@
 
 #include "master/structs.h"
 
-/* Add a at the end of the queue. */
+/* Add agent a at the end of the queue. */
 void master_unreachable_queue_add(struct master *m, struct master_agent *a);
-/* Take a out of the queue, because it is back or is removed for another reason. */
+/* Take agent a out of the queue, because it is back or is removed for another reason. */
 void master_unreachable_queue_cancel(struct master *m, struct master_agent *a);
 /* Take the next agent whose turn has come. NULL: there is none now. If agents still wait,
- * TIMER_UNREACHABLE_TURN says when the next one may go. */
+ * TIMER_UNREACHABLE_TURN fires when the next agent may be marked. */
 struct master_agent *master_unreachable_queue_take(struct master *m);
 
 #endif

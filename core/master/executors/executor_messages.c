@@ -11,7 +11,8 @@
 #include "master/frameworks/frameworks.h"
 #include "master/structs.h"
 
-/* A message waits in the memory of the master until the receiver has read it. */
+/* The size is limited, because a message stays in the master's memory until the receiver
+ * has read it. */
 #define DATA_MAX (1024u * 1024u)
 
 /* Agents of older versions close the link when they read a type that they do not know. */

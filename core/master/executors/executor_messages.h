@@ -9,13 +9,16 @@
 void master_on_shutdown_executor(struct master *m,
                                  struct master_framework *f,
                                  const struct mu_msg *msg);
-/* End the executor and its tasks. The master repeats the message until it has ended. */
+/* End the executor and its tasks. If the agent re-registers before the executor has
+ * ended, the master repeats the message. */
 void master_executor_shut_down(struct master *m, struct master_executor *e);
-/* EXECUTOR_DATA of a framework. As in Mesos, it is dropped if the agent is away. */
+/* EXECUTOR_DATA from a framework. As in Mesos, the message is dropped if the agent is
+ * away. */
 void master_on_data_for_executor(struct master *m,
                                  struct master_framework *f,
                                  const struct mu_msg *msg);
-/* EXECUTOR_DATA of an agent. As in Mesos, it is dropped if the framework is away. */
+/* EXECUTOR_DATA from an agent. As in Mesos, the message is dropped if the framework is
+ * away. */
 void master_on_data_from_executor(struct master *m,
                                   const struct master_agent *a,
                                   const struct mu_msg *msg);

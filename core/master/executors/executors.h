@@ -13,8 +13,8 @@
 struct master_executor *master_executor_find(const struct master_agent *a,
                                              const struct master_framework *f,
                                              const struct mu_executor_id *id);
-/* Add an executor and book its resources. role: of the offer that pays for it; NULL: the
- * only role of f. */
+/* Add an executor and book its resources. They are charged to `role`, which is the role
+ * of the offer. NULL selects the only role of f. */
 struct master_executor *master_executor_create(struct master *m,
                                                struct master_framework *f,
                                                struct master_agent *a,
@@ -22,12 +22,12 @@ struct master_executor *master_executor_create(struct master *m,
                                                const char *role);
 /* Free e and its resources. */
 void master_executor_destroy(struct master *m, struct master_executor *e);
-/* The agent has gone, and all its executors with it. */
+/* The agent is unreachable, removed or gone. Free all its executors. */
 void master_agent_end_executors(struct master *m, struct master_agent *a);
-/* The agent has reported the end of e. Free it when none of its tasks is left. A task
- * that was on its way to the agent may have started the executor again. */
+/* The agent has reported the end of e. Free e only when none of its tasks is left,
+ * because a task that was on its way to the agent may have started the executor again. */
 void master_executor_exited(struct master *m, struct master_executor *e);
-/* Returns whether a task that has not ended needs e. */
+/* Returns whether e has a task that has not ended. */
 bool master_executor_is_used(const struct master_executor *e);
 /* A task with an executor has reached this state. */
 void master_executor_note_state(struct master *m,

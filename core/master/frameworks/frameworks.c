@@ -109,8 +109,8 @@ struct master_framework *master_framework_recover(struct master *m,
         return NULL;
     }
     struct master_framework *f = master_framework_create(m, info, FRAMEWORK_RECOVERED);
-    /* The scheduler must first find this master, so a shorter failover timeout does not
-     * count. */
+    /* The scheduler must first find this master, so it gets at least
+     * agent_reregister_timeout, even if its failover timeout is shorter. */
     uint64_t wait_ms = m->cfg.agent_reregister_timeout_ms;
     if (info->failover_timeout_ms > wait_ms) {
         wait_ms = info->failover_timeout_ms;
@@ -193,8 +193,8 @@ void master_frameworks_settle(struct master *m)
     mu_list_foreach_safe (node, &m->leadership->terminating) {
         struct master_framework *f =
             mu_list_entry(node, struct master_framework, terminating);
-        /* complete() can free other frameworks, but only completed ones. They are not in
-         * this list. */
+        /* complete() can free other frameworks, but only completed frameworks, which are
+         * not in this list. */
         if (f->tasks.count == 0 && mu_list_empty(&f->executors)) {
             complete(m, f);
         }

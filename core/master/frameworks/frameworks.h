@@ -1,8 +1,8 @@
 /* The frameworks that the master knows.
  *
  * A framework that is being removed is TERMINATING until the agents have reported the end
- * of all its tasks and executors, because they use resources until then. After that it
- * moves into a history of limited length.
+ * of all its tasks and executors, because they use resources until then. After that, the
+ * framework moves into a history of limited length.
  *
  * After a failover, the master learns of frameworks from the agents that run their tasks.
  * Such a framework has at least agent_reregister_timeout to subscribe, even if its own

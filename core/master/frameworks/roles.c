@@ -64,7 +64,8 @@ int master_roles_check(const struct mu_framework_info *info,
                            roles.v[i]);
         }
     }
-    /* A longer list has a role twice, and each entry costs as much as a role. */
+    /* A longer list cannot be valid without duplicates. Refuse it, because the check of
+     * each entry searches all roles. */
     if (suppressed->count > ROLES_MAX) {
         return mu_fail(err, MU_E_INVALID, "More than %d roles are suppressed", ROLES_MAX);
     }

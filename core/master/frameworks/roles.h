@@ -10,7 +10,8 @@ struct master_roles {
 };
 /* A framework without the capability MULTI_ROLE has one role, which can be "*". */
 struct master_roles master_framework_roles(const struct mu_framework_info *info);
-/* Check the roles of info, and that it has all roles that shall be suppressed. */
+/* Check that the roles in info are valid, and that they include each role in
+ * `suppressed`. */
 int master_roles_check(const struct mu_framework_info *info,
                        const struct mu_strings *suppressed,
                        struct mu_error *err);
@@ -20,7 +21,8 @@ void master_roles_changed(struct master *m, struct master_framework *f);
 void master_roles_suppress(struct master *m,
                            struct master_framework *f,
                            const struct mu_strings *suppressed);
-/* Take the conditions that msg, SUBSCRIBE or UPDATE_FRAMEWORK, has for agents. */
+/* Store the offer constraints in msg, which is SUBSCRIBE or UPDATE_FRAMEWORK. They
+ * restrict which agents f is offered. */
 void master_constraints_changed(struct master *m,
                                 struct master_framework *f,
                                 const struct mu_msg *msg);

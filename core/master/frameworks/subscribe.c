@@ -62,7 +62,7 @@ static int check_info(const struct mu_msg *msg, struct mu_error *err)
 }
 
 /* --acls can limit the roles of each principal. The app scheduler of this process may
- * subscribe as any user, because each app can name its own. */
+ * subscribe as any user, because each app can name its own user. */
 static int check_permission(const struct master *m,
                             bool is_own,
                             const struct mu_framework_info *info,
@@ -86,9 +86,9 @@ static int check_permission(const struct master *m,
     return 0;
 }
 
-/* Check whether a framework with this id may subscribe. f has the id. NULL: no framework
- * has it.
- * As in Mesos, a framework that was removed never comes back. */
+/* Check whether a framework with this id may subscribe. f is the framework with the id in
+ * info, or NULL if there is none. As in Mesos, a framework that was removed never comes
+ * back. */
 static int check_return(const struct master *m,
                         const struct master_framework *f,
                         const struct mu_framework_info *info,
@@ -99,8 +99,10 @@ static int check_return(const struct master *m,
     if (removed) {
         return mu_fail(err, MU_E_INVALID, "Framework has been removed");
     }
-    /* After a failover, agents tell the principal. The app scheduler of this process has
-     * none. It may always take its id back, and the tasks of `muster scheduler` too. */
+    /* The principal must not change. After a failover, the master learns the old
+     * principal from the agents. The app scheduler of this process is exempt, because it
+     * has no principal. It may always subscribe with its id, even if a separate `muster
+     * scheduler` process has launched the tasks. */
     if (f != NULL && !m->is_own_event) {
         const char *was = f->info.principal != NULL ? f->info.principal : "";
         const char *is = info->principal != NULL ? info->principal : "";
@@ -159,13 +161,14 @@ static void greet(struct master *m, struct master_framework *f)
     mu_msg_set_text(&msg, m->cfg.id.s);
     master_send(m, f->peer.link, &msg);
     master_framework_heartbeat(m, f);
-    /* The scheduler may have ended before it acknowledged them. */
+    /* The scheduler may have ended before it acknowledged all updates of tasks and
+     * operations. */
     master_resend_updates(m, f);
     master_feedback_resend(m, f);
 }
 
-/* As in Mesos, a framework has one scheduler at a time. If another one is connected, it
- * gets an ERROR and must stop. */
+/* As in Mesos, a framework has one scheduler at a time. If another scheduler is
+ * connected, that scheduler gets an ERROR and must stop. */
 static void connect_link(struct master *m,
                          struct master_framework *f,
                          uint64_t link,
@@ -275,7 +278,8 @@ int master_framework_check(const struct master *m,
     if (f == NULL) {
         return mu_fail(err, MU_E_INVALID, "Framework cannot be found");
     }
-    /* SUBSCRIBE ignores these two changes. */
+    /* UPDATE_FRAMEWORK refuses a change of the user or of the checkpoint flag. SUBSCRIBE
+     * silently ignores such a change. */
     if (!is_same(info->user, f->info.user)) {
         return mu_fail(err, MU_E_INVALID, "Updating 'FrameworkInfo.user' is unsupported");
     }

@@ -9,7 +9,8 @@ void master_on_subscribe(struct master *m, uint64_t link, const struct mu_msg *m
 void master_on_update_framework(struct master *m,
                                 struct master_framework *f,
                                 const struct mu_msg *msg);
-/* TIMER_HEARTBEAT. The scheduler takes a link without heartbeats for broken. */
+/* TIMER_HEARTBEAT: send a heartbeat. Without heartbeats, the scheduler assumes that the
+ * link is broken. */
 void master_framework_heartbeat(struct master *m, struct master_framework *f);
 
 #endif

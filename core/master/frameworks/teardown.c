@@ -35,7 +35,7 @@ static void end_connection(struct master *m, struct master_framework *f)
 }
 
 /* End a task of a framework that is being removed. No scheduler acknowledges updates any
- * more, so the master does it. */
+ * more, so the master acknowledges them. */
 static void end_task(struct master *m, struct master_framework *f, struct master_task *t)
 {
     if (t->is_unreachable) { /* do not wait: its agent may never come back */

@@ -10,8 +10,8 @@ void master_framework_disconnect(struct master *m, struct master_framework *f);
 void master_framework_remove(struct master *m,
                              struct master_framework *f,
                              const char *why);
-/* The scheduler has stopped working, but its link is open. Rescind its offers, and make
- * no more until it subscribes on another link. */
+/* The scheduler has stopped working, but its link is open. Rescind its offers, and send
+ * no new offers until it subscribes on another link. */
 void master_framework_deactivate(struct master *m, struct master_framework *f);
 
 #endif

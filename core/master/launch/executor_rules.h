@@ -1,4 +1,5 @@
-/* The rules for the executor of a task. They and their error texts are those of Mesos. */
+/* The rules for the executor of a task. The rules and their error texts are the same as
+ * in Mesos. */
 #ifndef MU_MASTER_EXECUTOR_RULES_H
 #define MU_MASTER_EXECUTOR_RULES_H
 
@@ -9,7 +10,7 @@
 int master_executor_check(const struct master_launch_site *s,
                           const struct mu_executor_info *info,
                           struct mu_error *err);
-/* Check that the executor of a group has the least resources that it must have. */
+/* Check that the executor of a group has at least the minimum of cpus, mem and disk. */
 int master_executor_minimum_check(const struct mu_executor_info *info,
                                   struct mu_error *err);
 

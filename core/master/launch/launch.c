@@ -42,15 +42,17 @@ void master_launch_refuse(struct master *m,
     }
 }
 
-/* Return the description that the agent gets. It differs from the framework's if the
- * master adds something. The caller releases it. The role is always that of the offers,
- * whatever the framework says: it pays for the task, and nobody has checked another name.
- */
+/* Return the description that the agent gets. The result is a copy of info if the master
+ * must set the role or the group. The caller releases the result. The master always
+ * replaces the role in info with the role of the offers, because the task is charged to
+ * that role. No permission check has covered any other role that the framework may
+ * name. */
 static struct mu_task_info *complete_info(const struct master_launch_site *s,
                                           const struct mu_task_info *info,
                                           const struct mu_uuid *group)
 {
-    /* The framework's own role needs no mention, so most tasks are not copied. */
+    /* If the framework has only one role, its tasks need not name the role. So most
+     * descriptions are not copied. */
     bool has_many_roles = (s->f->info.capabilities & MU_CAP_MULTI_ROLE) != 0;
     const char *role = has_many_roles ? s->role : NULL;
     if (role == NULL && info->role == NULL && group == NULL) {
@@ -66,7 +68,7 @@ static struct mu_task_info *complete_info(const struct master_launch_site *s,
 
 /* ---- resources ---- */
 
-/* Add the executor's own resources to `needed`, if it does not run yet. */
+/* Add the executor's own resources to `needed`, if the executor does not run yet. */
 static int add_executor(const struct master_launch_site *s,
                         const struct mu_executor_info *executor,
                         struct mu_resources *needed,
@@ -84,7 +86,7 @@ static void take_from_pool(const struct master_launch_site *s,
     MU_ASSERT(status == 0); /* master_pool_check() has compared them */
 }
 
-/* Book the resources of a valid task, and of its executor if that is new. */
+/* Book the resources of a valid task, and of its executor if the executor is new. */
 static void enter(struct master *m,
                   const struct master_launch_site *s,
                   const struct mu_task_info *info)
@@ -208,7 +210,8 @@ bool master_launch(struct master *m,
 
 /* ---- groups ---- */
 
-/* The message RUN_GROUP holds the tasks as the agent gets them. */
+/* Check one task of a group. `run` is the RUN_GROUP message for the agent, with all tasks
+ * of the group. */
 static int check_member(const struct master_launch_site *s,
                         const struct mu_msg *run,
                         const struct mu_task_info *info,

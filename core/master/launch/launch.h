@@ -1,7 +1,8 @@
 /* Launches tasks: checks each one, books its resources and sends it to its agent. If a
  * task is not valid, its framework gets TASK_ERROR with the reason.
  *
- * The first task of an executor also pays for the executor's own resources. */
+ * The offers for the first task of an executor must also cover the executor's own
+ * resources. */
 #ifndef MU_MASTER_LAUNCH_H
 #define MU_MASTER_LAUNCH_H
 
@@ -9,7 +10,7 @@
 #include "master/structs.h"
 
 /* LAUNCH: start each valid task. Subtract its resources from s->pool. Returns true if at
- * least one was sent to the agent. */
+ * least one task was sent to the agent. */
 bool master_launch(struct master *m,
                    const struct master_launch_site *s,
                    const struct mu_operation *op);
@@ -18,7 +19,8 @@ bool master_launch(struct master *m,
 bool master_launch_group(struct master *m,
                          const struct master_launch_site *s,
                          const struct mu_operation *op);
-/* The tasks of op never reach an agent. Tell their framework the end and the reason. */
+/* The tasks of op never reach an agent. Send their framework a terminal update for each
+ * task, with the reason. */
 void master_launch_refuse(struct master *m,
                           const struct master_framework *f,
                           const struct mu_operation *op,

@@ -26,7 +26,8 @@ int master_id_check(const char *id, struct mu_error *err)
     return 0;
 }
 
-/* user: NULL if the description names none. */
+/* `user` is NULL if the task or executor names no user. Then the framework's user
+ * applies. */
 static int check_user(const struct master *m,
                       const struct master_framework *f,
                       const char *user,
@@ -59,8 +60,8 @@ int master_user_check(const struct master *m,
         user = executor->command.user;
     }
     int status = check_user(m, f, user, err);
-    /* A custom executor is a process of its own, so the user of the task does not
-     * count. */
+    /* A custom executor is a process of its own, which can run as another user than the
+     * task. So check the executor's user too. */
     bool is_custom = executor != NULL && executor->type == MU_EXECUTOR_CUSTOM;
     return status == 0 && is_custom ? check_user(m, f, executor->command.user, err)
                                     : status;
@@ -123,7 +124,7 @@ int master_pool_check(const struct master_launch_site *s,
 
 /* ---- tasks ---- */
 
-/* A limit lets a task use more than its request, if the host has it. */
+/* A limit lets a task use more than its request, if the host has spare capacity. */
 static int check_limit(const struct master_launch_site *s,
                        const struct mu_task_info *info,
                        const char *name,
@@ -166,8 +167,9 @@ static int check_volumes(const struct master_launch_site *s,
                          s->a->info.id.s);
 }
 
-/* An image has a command of its own. If the task has an executor, the image is for the
- * container that the executor makes. */
+/* An image counts as a command, because it has a default command. The exception is a task
+ * that has an executor and is not a member of a group. There, the image describes the
+ * container that the executor creates. */
 static bool has_command(const struct mu_task_info *info, bool is_member)
 {
     return info->command.value != NULL || info->command.args.count > 0 ||

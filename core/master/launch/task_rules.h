@@ -1,12 +1,12 @@
-/* The rules that a task must keep before it is launched. They and their error texts are
- * those of Mesos, because users and tools know them. The rules for executors are in
- * executor_rules.h. */
+/* The rules that a task must satisfy before it is launched. The rules and their error
+ * texts are the same as in Mesos, because users and tools know them. The rules for
+ * executors are in executor_rules.h. */
 #ifndef MU_MASTER_TASK_RULES_H
 #define MU_MASTER_TASK_RULES_H
 
 #include "master/structs.h"
 
-/* Where tasks are launched, and with what. */
+/* The framework, the agent and the resources of a launch. */
 struct master_launch_site {
     struct master_framework *f;
     struct master_agent *a;
@@ -34,13 +34,13 @@ int master_user_check(const struct master *m,
                       const struct master_framework *f,
                       const struct mu_task_info *info,
                       struct mu_error *err);
-/* Check that the resources of a task or an executor are sound. what: "Task" or
- * "Executor". */
+/* Check that the resources of a task or an executor are valid. `what` begins the error
+ * text, and is "Task" or "Executor". */
 int master_resources_check(const char *what,
                            const struct mu_resources *r,
                            struct mu_error *err);
-/* Check that the offers still have what `who` needs. It is the subject of the error text
- * with its verb, such as "task and its executor is". */
+/* Check that the rest of the offers contains `needed`. `who` is a part of the error text,
+ * with a subject and a verb, such as "task and its executor is". */
 int master_pool_check(const struct master_launch_site *s,
                       const char *who,
                       const struct mu_resources *needed,

@@ -58,7 +58,8 @@ static bool is_same(const struct mu_unavailability *a, const struct mu_unavailab
            a->duration_ns == b->duration_ns;
 }
 
-/* A wrong name has no effect, so tell the operator. */
+/* Warn about machines in the schedule that match no agent. Otherwise the operator would
+ * not notice that a mistyped name has no effect. */
 static void warn_of_strangers(struct master *m)
 {
     const struct leadership *l = m->leadership;

@@ -61,8 +61,8 @@ check_names(const struct mu_machines *machines, struct mu_map *seen, struct mu_e
 /* ---- SCHEDULE ---- */
 
 /* No agent can have a malformed address, so the entry would have no effect. Only new
- * schedules are checked. An older one may have such a machine, which must come up again.
- */
+ * schedules are checked. A stored schedule may contain such a machine, and BRING_UP must
+ * still work for it. */
 static int check_addresses(const struct mu_machines *machines, struct mu_error *err)
 {
     for (size_t i = 0; i < machines->count; i++) {
@@ -139,7 +139,8 @@ add_others(struct mu_machines *out, const struct mu_machines *from, struct mu_ma
     }
 }
 
-/* The machines leave the schedule. A window without machines ends. */
+/* The machines leave the schedule. A maintenance window that has no machines left is
+ * removed. */
 static int bring_up(const struct leadership *l,
                     const struct mu_machines *machines,
                     struct mu_map *seen,

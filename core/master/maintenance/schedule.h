@@ -1,12 +1,13 @@
-/* The orders SCHEDULE, TAKE_DOWN and BRING_UP: what the next maintenance schedule is. */
+/* Computes the next maintenance schedule from an operator's request (struct mu_order) of
+ * the type SCHEDULE, TAKE_DOWN or BRING_UP. */
 #ifndef MU_MASTER_SCHEDULE_H
 #define MU_MASTER_SCHEDULE_H
 
 #include "master/structs.h"
 
-/* Write the schedule that the order leads to. MU_E_INVALID, -EACCES: err has the text for
- * the operator, as Mesos words it. out must be zeroed, and the caller always releases
- * it. */
+/* Write the new schedule to out. On MU_E_INVALID or -EACCES, err has the text for the
+ * operator, in the words of Mesos. out must be zeroed before the call, and the caller
+ * releases out even after an error. */
 MU_NODISCARD int master_schedule_order(const struct master *m,
                                        const struct mu_order *o,
                                        struct maintenance *out,

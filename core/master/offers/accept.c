@@ -25,8 +25,8 @@ find_offer(struct master *m, const struct master_framework *f, const char *id)
 }
 
 /* Check that the offers are valid, belong to one agent and one role, and are named once
- * each. Returns this agent, and stores the framework's seat in the role in *out_seat.
- * NULL: the offers are not valid. */
+ * each. Returns this agent, and sets *out_seat to the seat of the offers (their framework
+ * and role, see allocator/seats.h). NULL: the offers are not valid. */
 static struct master_agent *check_offers(struct master *m,
                                          struct master_framework *f,
                                          const struct mu_msg *msg,
@@ -46,7 +46,7 @@ static struct master_agent *check_offers(struct master *m,
             (void)mu_fail(err, MU_E_INVALID, "Duplicate offer %s in offer list", id);
             return NULL;
         }
-        /* This needs no reset, because use_up() ends all offers of the message. */
+        /* The flag needs no reset, because use_up() ends all offers of the message. */
         o->picked = true;
         if (agent != NULL && o->agent != agent) {
             (void)mu_fail(err, MU_E_INVALID,
@@ -188,7 +188,8 @@ void master_on_accept(struct master *m,
     /* An ACCEPT ends all offers that it names, even if it is not valid. */
     use_up(m, f, msg, site.a != NULL ? &pool : NULL);
     site.role = seat != NULL ? allocator_seat_role(seat) : NULL;
-    /* The app scheduler sends only tasks. They are one LAUNCH. */
+    /* The ACCEPT of the app scheduler has a list of tasks and no operations. Treat these
+     * tasks as one LAUNCH. */
     const struct mu_operation launch = {
         .type = MU_OPERATION_LAUNCH, .tasks = msg->tasks, .task_count = msg->task_count};
     bool is_short = msg->operation_count == 0;
@@ -210,9 +211,10 @@ void master_on_accept(struct master *m,
             has_effect = is_done || has_effect;
         }
     }
-    /* An ACCEPT without an effect is a DECLINE. If its resources were offered again at
-     * once, the framework could accept and get the same offer forever. After a launch
-     * there is less to offer each time, so this ends. */
+    /* An ACCEPT without an effect is treated as a DECLINE. If its resources were offered
+     * again at once, the framework could accept and get the same offer forever. An ACCEPT
+     * that launches tasks cannot loop in this way, because each launch leaves less to
+     * offer. */
     if (site.a != NULL && (!has_effect || msg->refuse_ms > 0)) {
         if (!is_short) {
             keep_unchanged(&pool, &offered);

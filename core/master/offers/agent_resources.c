@@ -28,8 +28,8 @@ typedef int (*arithmetic_cb)(struct mu_resources *dst,
                              const struct mu_resources *r,
                              struct mu_error *err);
 
-/* Add or subtract what each task and executor of a uses. Returns false if that has failed
- * for one of them. */
+/* Add or subtract what each task and executor of agent a uses. Returns false if that has
+ * failed for one of them. */
 static bool
 count_all(const struct master_agent *a, arithmetic_cb count, struct mu_resources *dst)
 {
@@ -55,7 +55,8 @@ void master_agent_recount(struct master_agent *a)
     struct mu_resources left = {0};
     mu_resources_copy(&left, &a->info.resources);
     a->is_irregular = !count_all(a, mu_resources_subtract, &left);
-    /* On a regular agent, all that is not left is used. That saves a second walk. */
+    /* If the tasks fit on the agent, `used` is the total minus `left`. That saves a
+     * second pass over the tasks. */
     mu_resources_copy(&a->used, &a->info.resources);
     if (a->is_irregular || mu_resources_subtract(&a->used, &left, NULL) < 0) {
         mu_resources_release(&a->used);
@@ -80,13 +81,14 @@ struct booking {
     struct master_agent *a;
     struct master_framework *f;
     const struct mu_resources *r;
-    /* The framework in the role that pays. It can have left the role since, but the role
-     * pays until the end. */
+    /* The framework and the role that the resources are charged to. If the framework
+     * leaves the role, the charge stays until the task or executor ends. */
     struct alloc_seat *seat;
 };
 
-/* The caller has already noted that the task or executor has these resources, or no
- * longer has them, because master_agent_recount() looks at that. */
+/* Book (sign 1) or release (sign -1) the resources. The caller must first update
+ * master_task.is_booked or the agent's list of executors, because master_agent_recount()
+ * reads them. */
 static void book(struct master *m, const struct booking *b, int sign)
 {
     struct master_agent *a = b->a;
@@ -103,7 +105,8 @@ static void book(struct master *m, const struct booking *b, int sign)
     /* If tasks overlap, adding and subtracting does not give the right sum, so count
      * again. */
     if (!a->is_taking_tasks && a->is_irregular && sign < 0) {
-        /* All its tasks may end in this step. Until the count, nothing is free. */
+        /* All tasks of the agent may end in this step, so recount only once, at the end
+         * of the step. Until then, nothing is free. */
         mu_list_remove(&a->miscounted);
         mu_list_append(&m->leadership->miscounted, &a->miscounted);
     } else if (!a->is_taking_tasks && (a->is_irregular || !fits)) {
@@ -123,8 +126,9 @@ static void book(struct master *m, const struct booking *b, int sign)
 
 void master_agent_book(struct master *m, struct master_task *t, int sign)
 {
-    /* While the master adds the tasks that an agent has reported, only the scalars count.
-     * The task's model has them. */
+    /* While the master adds the tasks that an agent has reported, only the scalars are
+     * needed. The shared description (t->model) has the same scalars, so the full
+     * description need not be built. */
     const struct mu_task_info *info = t->agent->is_taking_tasks
                                           ? mu_task_info_ref(t->model->info)
                                           : master_task_describe(t);

@@ -10,9 +10,9 @@
 #define REFUSE_MAX_MS (UINT64_C(365) * 24 * 3600 * 1000)
 
 /* A refusal ends at a multiple of the allocation interval, so that many end together and
- * cause only one run of the allocator. It lasts at least one interval. Otherwise a
- * framework that declines every offer with refuse_seconds=0 would get a new one at once,
- * forever. */
+ * cause only one run of the allocator. A refusal lasts at least one interval. Otherwise a
+ * framework that declines every offer with refuse_seconds=0 would get a new offer at
+ * once, forever. */
 void master_refuse(struct master *m,
                    struct alloc_seat *seat,
                    struct master_agent *a,
@@ -31,7 +31,7 @@ struct declined {
     struct master_agent *agent;
     struct alloc_seat *seat;
     struct mu_resources resources;
-    size_t next; /* index + 1 of another one for the same agent; 0: none */
+    size_t next; /* index + 1 of the next entry for the same agent; 0: none */
 };
 struct declines {
     struct declined *v;

@@ -8,7 +8,8 @@
 void master_on_decline(struct master *m,
                        struct master_framework *f,
                        const struct mu_msg *msg);
-/* Do not offer resources r of agent a for this seat for refuse_ms. */
+/* For the next refuse_ms, do not offer the resources r of agent a to this seat. A seat is
+ * a framework in one of its roles. */
 void master_refuse(struct master *m,
                    struct alloc_seat *seat,
                    struct master_agent *a,

@@ -18,7 +18,8 @@ void master_offer_expire(struct master *m, struct master_offer *o)
         }
         return;
     }
-    /* The others get the free resources of the agent in one offer, not in pieces. */
+    /* Rescind all offers of this agent to the framework in this role. Then the other
+     * frameworks get the free resources in one offer, not in pieces. */
     mu_list_foreach_safe (node, &a->offers) {
         struct master_offer *each = mu_list_entry(node, struct master_offer, on_agent);
         if (each->seat == seat) {
@@ -26,6 +27,7 @@ void master_offer_expire(struct master *m, struct master_offer *o)
         }
     }
     /* A framework that never answers has no tasks, so its share is the smallest. Without
-     * this refusal it would get the same resources again, and nobody else ever would. */
+     * this refusal it would get the same resources again, and no other framework would
+     * ever get them. */
     master_refuse(m, seat, a, &a->info.resources, ms);
 }

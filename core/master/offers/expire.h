@@ -4,7 +4,9 @@
 
 #include "master/structs.h"
 
-/* The time of o is over. Rescind it, and let other frameworks choose next. */
+/* The timer of offer o has fired. If other frameworks want the resources, rescind the
+ * offer and let those frameworks get them first. Otherwise rescind the offer only if
+ * --offer_timeout is set. */
 void master_offer_expire(struct master *m, struct master_offer *o);
 
 #endif

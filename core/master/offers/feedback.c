@@ -49,7 +49,7 @@ static struct master_operation *find_id(const struct master_agent *a,
     return NULL;
 }
 
-/* One more operation is like o (change 1), or one less (change -1). */
+/* Add `change` (1 or -1) to the count of operations with the type and state of o. */
 static void count(struct master *m, const struct master_operation *o, int change)
 {
     /* A newer agent may know more states. */
@@ -143,7 +143,8 @@ static void tell(struct master *m, uint64_t link, const struct mu_operation_stat
     master_send(m, link, &msg);
 }
 
-/* Tell the framework something that the master itself knows. Nobody acknowledges it. */
+/* Send the framework a status that comes from the master, not from the agent. Such a
+ * status needs no acknowledgement. */
 static void tell_own(struct master *m,
                      const struct master_operation *o,
                      uint32_t state,
@@ -174,7 +175,8 @@ static void send_ack(struct master *m,
     master_send(m, a->peer.link, &msg);
 }
 
-/* True if nobody will ever acknowledge the operations of this framework. */
+/* True if this framework will never acknowledge its operations, because it was removed or
+ * has not subscribed within ORPHAN_MS. */
 static bool is_over(const struct master *m, const struct mu_framework_id *framework)
 {
     const struct leadership *l = m->leadership;
@@ -279,7 +281,8 @@ static uint32_t judge(const struct master *m,
     return MU_OPERATION_UNKNOWN;
 }
 
-/* Search the named agent, or all. */
+/* Find the operation on the agent that `asked` names. If it names no agent, search all
+ * agents. */
 static const struct master_operation *look_up(const struct master *m,
                                               const struct master_framework *f,
                                               const struct mu_operation_status *asked)

@@ -1,8 +1,10 @@
-/* What frameworks hear of their operations.
+/* Reports the status of operations, such as RESERVE or CREATE, to frameworks. Mesos calls
+ * this operation feedback.
  *
- * The master knows each operation with an id from its APPLY until its framework has
- * acknowledged the end. The agent repeats the report of the end, so a lost message does
- * no harm. After a failover, the master learns of operations from these reports. */
+ * The master tracks each operation that has an id, from the APPLY message to the agent
+ * until the framework acknowledges the end. The agent repeats the report of the end, so a
+ * lost message does no harm. After a failover, the master learns of operations from these
+ * reports. */
 #ifndef MU_MASTER_FEEDBACK_H
 #define MU_MASTER_FEEDBACK_H
 
@@ -10,13 +12,14 @@
 
 /* ---- operations ---- */
 
-/* MU_E_INVALID: the framework has an operation with this id on the agent, or the agent
- * has too many operations whose end nobody has acknowledged. */
+/* Returns MU_E_INVALID if the framework already has an operation with this id on the
+ * agent, or if the agent has too many unacknowledged operations. */
 MU_NODISCARD int master_feedback_check_room(const struct master_agent *a,
                                             const struct master_framework *f,
                                             const char *id,
                                             struct mu_error *err);
-/* The operation is on its way to the agent. Without an id, nobody wants to hear of it. */
+/* Track an operation that is being sent to the agent. An operation without an id is not
+ * tracked, because its framework wants no status. */
 void master_feedback_expect(struct master *m,
                             const struct master_framework *f,
                             struct master_agent *a,
@@ -24,15 +27,16 @@ void master_feedback_expect(struct master *m,
 
 /* ---- messages ---- */
 
-/* OPERATION_STATUS of an agent */
+/* OPERATION_STATUS from an agent. */
 void master_on_operation_status(struct master *m,
                                 struct master_agent *a,
                                 const struct mu_msg *msg);
-/* ACK_OPERATION of a framework */
+/* ACK_OPERATION from a framework. */
 void master_on_acknowledge_operation(struct master *m,
                                      const struct master_framework *f,
                                      const struct mu_msg *msg);
-/* The framework has subscribed again. Send it all ends that it has not acknowledged. */
+/* The framework has subscribed again. Resend each final status of an operation that it
+ * has not acknowledged. */
 void master_feedback_resend(struct master *m, const struct master_framework *f);
 void master_on_reconcile_operations(struct master *m,
                                     const struct master_framework *f,
@@ -44,8 +48,8 @@ void master_on_reconcile_operations(struct master *m,
 void master_feedback_compare(struct master *m,
                              struct master_agent *a,
                              const struct mu_msg *msg);
-/* The agent is unreachable or gone. Tell the frameworks this state, and forget its
- * operations. */
+/* The agent is unreachable or gone. Report `state` for each of the agent's operations to
+ * the frameworks, and forget the operations. */
 void master_feedback_lose(struct master *m,
                           struct master_agent *a,
                           uint32_t state,

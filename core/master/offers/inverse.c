@@ -56,8 +56,8 @@ static void send(struct master *m, struct master_inverse *i)
                    m->next_offer++);
     i->last_id = i->id;
     struct mu_unavailability when = i->when;
-    /* The master that began the drain may have had another wall clock. The framework must
-     * not wait because of that. */
+    /* The master that began the drain may have had a wall clock that was ahead of ours. A
+     * drain begins at once, so its start time must not be in the future. */
     if (i->agent->drain.state == MU_DRAINING &&
         when.start_ns / NS_PER_MS > m->now.wall_ms) {
         when.start_ns = m->now.wall_ms * NS_PER_MS;
@@ -95,7 +95,8 @@ struct master_inverse *master_inverse_ask(struct master *m,
     struct master_inverse *i = find(f, a);
     i = i != NULL ? i : add(f, a);
     if (i->when.start_ns != when->start_ns || i->when.duration_ns != when->duration_ns) {
-        /* The answer was about another time. */
+        /* The time has changed, so the earlier inverse offer and its answer are
+         * outdated. */
         master_inverse_rescind(m, i);
         master_timer_stop(m, &i->timer);
         i->answer = 0;
@@ -110,8 +111,10 @@ struct master_inverse *master_inverse_ask(struct master *m,
 
 static void end(struct master *m, struct master_inverse *i)
 {
-    /* A framework that moves its tasks goes on until it hears that it need not. Others
-     * hear nothing about an inverse offer that they have answered, as in Mesos. */
+    /* A framework with MU_CAP_MOVES keeps moving its tasks off the agent until it
+     * receives RESCIND_INVERSE. So restore the id, which makes master_inverse_rescind()
+     * send that message even after an answer. As in Mesos, other frameworks get no
+     * RESCIND_INVERSE for an inverse offer that they have answered. */
     if ((i->framework->info.capabilities & MU_CAP_MOVES) != 0 &&
         i->framework->state == FRAMEWORK_CONNECTED) {
         i->id = i->last_id;
@@ -144,7 +147,8 @@ void master_inverse_on_connect(struct master *m, struct master_framework *f)
         i->id = (struct mu_offer_id){0};
         master_timer_stop(m, &i->timer);
     }
-    /* The framework may have learnt to move its tasks, so look at all its agents. */
+    /* The new scheduler may have other capabilities, such as MU_CAP_MOVES. So drain.c
+     * must check all agents of the framework again. */
     mu_list_foreach (node, &f->live) {
         master_leaving_note(m,
                             mu_list_entry(node, struct master_task, of_framework)->agent);

@@ -1,24 +1,27 @@
 /* Inverse offers: the master asks a framework to leave an agent.
  *
- * A framework gets at most one for each agent. It answers with ACCEPT_INVERSE or
- * DECLINE_INVERSE. After the time that the answer names, the master asks again, as long
- * as the framework uses the agent. The last answer stays, so that operators can read it.
- */
+ * A framework has at most one open inverse offer for each agent. It answers with
+ * ACCEPT_INVERSE or DECLINE_INVERSE. After the time that the answer names, the master
+ * asks again, as long as the framework uses the agent. The last answer stays, so that
+ * operators can read it. */
 #ifndef MU_MASTER_INVERSE_H
 #define MU_MASTER_INVERSE_H
 
 #include "master/structs.h"
 
-/* Ask f to leave a. `when` says when a will not be available. If f was asked for another
- * time, that inverse offer is rescinded. Does nothing if f has one, does not want to be
- * asked yet, or is not connected. */
+/* Ask framework f to leave agent a. `when` says when the agent will be unavailable. An
+ * earlier inverse offer with a different `when` is rescinded. Nothing is sent if f has an
+ * open inverse offer for the agent, does not want to be asked yet, or is not
+ * connected. */
 struct master_inverse *master_inverse_ask(struct master *m,
                                           struct master_framework *f,
                                           struct master_agent *a,
                                           const struct mu_unavailability *when);
-/* Rescind the inverse offer that f has not answered. The last answer stays. */
+/* Rescind the inverse offer if the framework has not answered it. The last answer
+ * stays. */
 void master_inverse_rescind(struct master *m, struct master_inverse *i);
-/* Nothing has to leave a any more. Rescind its inverse offers and free them. */
+/* No framework has to leave agent a any more. Rescind its inverse offers and free
+ * them. */
 void master_agent_end_inverse(struct master *m, struct master_agent *a);
 void master_framework_end_inverse(struct master *m, struct master_framework *f);
 /* A scheduler of f has connected. It knows no inverse offer yet. */

@@ -18,8 +18,9 @@ static const struct mu_resources *free_of(void *arg, struct alloc_agent *alloc)
     return master_agent_free(mu_container_of(alloc, struct master_agent, alloc));
 }
 
-/* As in Mesos, agents with GPUs are kept for frameworks that know about GPUs. The app
- * scheduler of this process knows. A framework can also have conditions of its own. */
+/* As in Mesos, agents with GPUs are kept for frameworks that know about GPUs. These are
+ * the frameworks with the capability GPU_RESOURCES, and the app scheduler of this
+ * process. A framework can also exclude agents with offer constraints. */
 static bool
 suits(void *arg, const struct alloc_seat *seat, const struct alloc_agent *alloc)
 {

@@ -14,7 +14,8 @@
 #include "master/timers.h"
 
 #define OFFERS_PER_MESSAGE 64u
-/* Agents wait at most this long for the next turn of a busy framework. */
+/* The allocator keeps agents at most this long for a framework that is busy with earlier
+ * offers: master_offers_pace(). */
 #define STALL_AFTER_MS 1000u
 
 /* Count the resources of o as offered (sign 1), or as free again (sign -1). */
@@ -64,9 +65,9 @@ size_t master_offers_per_message(const struct master *m, const struct master_fra
 }
 
 /* The app scheduler of this process answers each offer at once, or when the registry has
- * stored the launch. So it can get the offers of a large cluster one message after
- * another. This limits the launches that are in memory together. And when the scheduler
- * has enough, the other agents need no offer at all.
+ * stored the launch. So the master can wait for these answers before it sends the next
+ * message of offers. This limits how many launches are in memory at once. And when the
+ * scheduler needs no more resources, the remaining agents need not be offered at all.
  *
  * Other frameworks get all offers at once, because they may collect them before they
  * answer. */
@@ -85,8 +86,8 @@ void master_offers_pace(struct master *m, struct master_framework *f)
     }
 }
 
-/* The scheduler cannot answer while its registry hangs. Other frameworks launch without
- * the registry, so they must not wait for it. */
+/* The app scheduler cannot answer while its registry hangs. Other frameworks need no
+ * registry to launch tasks, so they must not wait for the app scheduler. */
 void master_offers_stall(struct master *m, struct master_framework *f)
 {
     master_log(m, MU_INFO,
@@ -108,7 +109,7 @@ uint64_t master_offer_set_timer(struct master *m, struct master_offer *o)
 void master_offer_end(struct master *m, struct master_offer *o)
 {
     charge(m, o, -1);
-    /* The resources are free again, so the allocator must look at this agent. */
+    /* The resources are free again, so the allocator must check this agent. */
     allocator_touch(&m->leadership->allocator, &o->agent->alloc);
     mu_list_remove(&o->on_agent);
     mu_list_remove(&o->of_framework);

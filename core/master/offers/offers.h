@@ -17,17 +17,19 @@ size_t master_offers_per_message(const struct master *m,
 /* Decide whether f must answer some of its offers before it gets more. Call this when f
  * has got a message with offers. */
 void master_offers_pace(struct master *m, struct master_framework *f);
-/* f has been busy for too long. Let other frameworks have the agents that wait for it. */
+/* TIMER_STALL: f has not answered its offers in time. Let other frameworks have the
+ * agents that the allocator has kept for f. */
 void master_offers_stall(struct master *m, struct master_framework *f);
-/* Start the time after which master_offer_expire() is called. Returns it; 0: never. */
+/* Start the timer that calls master_offer_expire(). Returns its duration in ms, or 0 if
+ * offers never expire. */
 uint64_t master_offer_set_timer(struct master *m, struct master_offer *o);
-/* Free o and its resources. The framework is not told. */
+/* Free o, and count its resources as free again. The framework is not notified. */
 void master_offer_end(struct master *m, struct master_offer *o);
 /* End o and tell the framework. */
 void master_offer_rescind(struct master *m, struct master_offer *o);
 /* End all offers of an agent and tell the frameworks. */
 void master_agent_rescind_offers(struct master *m, struct master_agent *a);
-/* End all offers to f. The framework is not told. */
+/* End all offers to f. The framework is not notified. */
 void master_framework_end_offers(struct master *m, struct master_framework *f);
 
 #endif

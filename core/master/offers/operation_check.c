@@ -19,7 +19,7 @@ struct subject {
     struct mu_error *err;
 };
 
-/* Fail with a text that contains the resource between the two parts. */
+/* Fail with a text that contains the resource between `before` and `after`. */
 static int
 refuse_as(const struct subject *s, int code, const char *before, const char *after)
 {
@@ -118,9 +118,9 @@ static int check_unreserve(const struct subject *s)
 }
 
 /* Look for another volume with the same id and the same reservation. Both would have the
- * same directory. Its role can be above that of the offer. Equal ids have equal texts, so
- * nothing is decoded here: there can be many volumes, and each is compared with all
- * others. */
+ * same directory. The role of the reservation can be a parent of the offer's role. There
+ * can be many volumes, and each is compared with all others. So this function compares
+ * the encoded ids and does not decode them. Equal ids have equal encodings. */
 static bool has_same_id(const struct mu_resources *r, const struct subject *s)
 {
     static const char word[] = " volume=";
@@ -232,8 +232,9 @@ int operation_check(const struct operation_site *site,
         return mu_fail(err, MU_E_INVALID,
                        "The agent has an older version, which cannot reserve resources");
     }
-    /* The registry writes other resources of the agent. They replace its total, and a
-     * change that was made since would be lost. */
+    /* A pending write to the registry holds new resources of the agent. When the write
+     * completes, they replace the agent's total, and the result of this operation would
+     * be lost. */
     if (master_commit_info(site->m, site->a) != NULL) {
         return mu_fail(err, MU_E_INVALID, "The resources of the agent are changing");
     }

@@ -1,11 +1,12 @@
-/* The rules for RESERVE, UNRESERVE, CREATE, DESTROY, GROW and SHRINK. They are those of
- * Mesos, and so are most of the texts. */
+/* The rules for RESERVE, UNRESERVE, CREATE, DESTROY, GROW and SHRINK. The rules and most
+ * error texts are the same as in Mesos. */
 #ifndef MU_MASTER_OPERATION_CHECK_H
 #define MU_MASTER_OPERATION_CHECK_H
 
 #include "master/structs.h"
 
-/* Where an operation runs, and who wants it. */
+/* The agent on which an operation runs, and the framework or operator that requests
+ * it. */
 struct operation_site {
     const struct master *m;
     const struct master_framework *f; /* NULL: an operator */

@@ -51,7 +51,7 @@ void master_operation_refuse(struct master *m,
                "operation dropped: type=%s framework=%s operation=%s cause=%s",
                type_name(op->type), f->info.id.s, op->id != NULL ? op->id : "", why);
     if (op->id == NULL) {
-        return; /* as in Mesos, the framework does not want to hear of its end */
+        return; /* as in Mesos, an operation without an id gets no status */
     }
     struct mu_operation_status s = {.id = op->id, .state = MU_OPERATION_ERROR};
     struct mu_msg msg;
@@ -62,7 +62,8 @@ void master_operation_refuse(struct master *m,
     master_send(m, f->peer.link, &msg);
 }
 
-/* Mesos names everything that is left of the offers, and what the operation needs. */
+/* Refuse an operation whose resources are not in the offers. As in Mesos, the text lists
+ * what is left of the offers and what the operation needs. */
 static void refuse_lacking(struct master *m,
                            const struct master_framework *f,
                            const char *role,
@@ -79,7 +80,8 @@ static void refuse_lacking(struct master *m,
     mu_buf_release(&text);
 }
 
-/* f NULL: an operator wants it. */
+/* Send the operation to the agent. f is NULL if an operator has requested the
+ * operation. */
 static void send_apply(struct master *m,
                        const struct master_framework *f,
                        const struct master_agent *a,
@@ -144,7 +146,7 @@ bool master_operation_apply(struct master *m,
     return is_done;
 }
 
-/* Replace `from` by `to` in the totals of a. */
+/* Replace `from` by `to` in the total of agent a. */
 static int order_conversion(struct master *m,
                             struct master_agent *a,
                             const struct mu_resources *from,

@@ -1,9 +1,11 @@
-/* RESERVE, UNRESERVE, CREATE and DESTROY: operations of an ACCEPT that change the
- * resources of an offer. core/master/launch has the other operations.
+/* Applies the operations that change reservations and volumes: RESERVE, UNRESERVE,
+ * CREATE, DESTROY, GROW and SHRINK. They come from a framework's ACCEPT or from an
+ * operator. core/master/launch handles LAUNCH and LAUNCH_GROUP.
  *
  * As in Mesos, the master does not wait for the agent. It changes the agent's total at
  * once, so that the next operation of the same ACCEPT can use the result. If the agent
- * cannot apply an operation, it registers again, and the master takes its totals. */
+ * cannot apply an operation, it registers again, and the master adopts the resources that
+ * the agent reports. */
 #ifndef MU_MASTER_OPERATIONS_H
 #define MU_MASTER_OPERATIONS_H
 
@@ -20,8 +22,9 @@ bool master_operation_apply(struct master *m,
                             struct mu_resources *pool,
                             const struct mu_operation *op);
 /* Change the reservations or volumes of agent a as an operator wants. Only free resources
- * can be changed; offers that contain them are rescinded. 0, or negative with a text:
- * MU_E_INVALID, -EACCES, or MU_E_CONFLICT if the agent lacks the free resources. */
+ * can be changed. If the operation needs more than is free, the agent's offers are
+ * rescinded first. Returns 0, MU_E_INVALID, -EACCES, or MU_E_CONFLICT if the agent still
+ * lacks the free resources. After an error, err has the text. */
 MU_NODISCARD int master_operation_order(struct master *m,
                                         struct master_agent *a,
                                         const char *principal,

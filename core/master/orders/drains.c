@@ -7,8 +7,8 @@
 #include "master/agents/drain.h"
 #include "master/orders/answer.h"
 
-/* Return the agent if its record can change now. If not, answer the order. unknown: the
- * answer if the master does not know the agent. */
+/* Return the agent if its record can change now. If not, refuse the order and return
+ * NULL. `unknown` is the error text if the master does not know the agent. */
 static struct master_agent *
 find(struct master *m, uint64_t token, const struct mu_order *o, const char *unknown)
 {
@@ -90,8 +90,9 @@ void master_order_reactivate(struct master *m, uint64_t token, const struct mu_o
     if (!a->drain_written.deactivated) {
         master_order_answer(m, token, MU_E_INVALID, "Agent is not deactivated");
     } else if (a->drain_written.state == MU_DRAINING && !o->force) {
-        /* As in Mesos. But a framework that moves its tasks may never find room for them,
-         * so there must be a way to give up. */
+        /* Mesos also refuses to reactivate a draining agent. But a framework that moves
+         * its tasks may never find space for them, so `force` lets the operator cancel
+         * the drain. */
         master_order_answer(m, token, MU_E_INVALID,
                             "Agent is still in the DRAINING state");
     } else {

@@ -1,5 +1,5 @@
-/* Orders about one agent: DRAIN, DEACTIVATE and REACTIVATE. agents/drain.h carries them
- * out. */
+/* Checks the operator requests (orders) DRAIN, DEACTIVATE and REACTIVATE, which are about
+ * one agent. agents/drain.h carries them out. */
 #ifndef MU_MASTER_ORDER_DRAINS_H
 #define MU_MASTER_ORDER_DRAINS_H
 

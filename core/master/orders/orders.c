@@ -43,7 +43,7 @@ static void mark_gone(struct master *m, uint64_t token, const struct mu_order *o
         master_order_answer(m, token, 0, "%s", "");
     } else if (a->state == AGENT_ACTIVE || a->state == AGENT_DISCONNECTED ||
                a->state == AGENT_RECOVERED || a->state == AGENT_UNREACHABLE) {
-        /* The answer follows when the registry has stored it. */
+        /* The answer follows when the registry has stored that the agent is gone. */
         master_agent_mark_gone(m, a, token);
     } else {
         master_order_answer(m, token, MU_E_UNAVAILABLE,
@@ -93,7 +93,7 @@ static void operate(struct master *m, uint64_t token, const struct mu_order *o)
     master_order_answer(m, token, status, "%s", err.text);
 }
 
-/* Does the order start from the settings of the whole cluster? */
+/* True if the order changes the settings of the whole cluster (settings.h). */
 static bool changes_settings(uint32_t type)
 {
     switch ((enum mu_order_type)type) {

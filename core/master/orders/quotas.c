@@ -52,7 +52,7 @@ void master_quotas_take(struct master *m, const struct role_quotas *quotas)
 bool master_quotas_wait(const struct master *m)
 {
     const struct leadership *l = m->leadership;
-    /* As in Mesos, 80 % of the agents are enough. */
+    /* As in Mesos, offers resume when 80 % of the agents have come back. */
     return l->settings.quotas.count > 0 && !l->failover.is_over &&
            (uint64_t)l->failover.back * 10 < (uint64_t)l->failover.known * 8;
 }
@@ -135,8 +135,8 @@ static int check_role(const struct master *m,
                          role);
 }
 
-/* The amount of this resource that all agents have together. A sum that overflows counts
- * as endless. */
+/* The amount of this resource that all agents have together. Returns INT64_MAX if the sum
+ * overflows. */
 static int64_t capacity(const struct master *m, const char *name)
 {
     int64_t sum = 0;
@@ -150,7 +150,7 @@ static int64_t capacity(const struct master *m, const char *name)
     return sum;
 }
 
-/* The sum of all guarantees for this resource. A sum that overflows counts as endless. */
+/* The sum of all guarantees for this resource. Returns INT64_MAX if the sum overflows. */
 static int64_t guaranteed(const struct role_quotas *quotas, const char *name)
 {
     int64_t sum = 0;
@@ -254,7 +254,8 @@ static int update(const struct master *m,
                   struct role_quotas *out,
                   struct mu_error *err)
 {
-    /* Each quota of the older call is also the limit. */
+    /* ADD_QUOTA is the older call of Mesos. It has only guarantees, and each guarantee is
+     * also the limit. */
     bool is_add = o->type == MU_ORDER_ADD_QUOTA;
     int status = 0;
     for (size_t i = 0; status == 0 && i < o->quotas.count; i++) {
@@ -266,7 +267,7 @@ static int update(const struct master *m,
     }
     for (size_t i = 0; status == 0 && !o->force && i < o->quotas.count; i++) {
         status = check_use(m, out, o->quotas.v[i].role, err);
-        /* Only the older call answers with a conflict. */
+        /* Only ADD_QUOTA answers with MU_E_CONFLICT. */
         status = status == MU_E_CONFLICT && !is_add ? MU_E_INVALID : status;
     }
     return status;

@@ -13,9 +13,9 @@ MU_NODISCARD int master_quotas_order(const struct master *m,
                                      const struct mu_order *o,
                                      struct role_quotas *out,
                                      struct mu_error *err);
-/* After a failover, most agents are not back yet, and nobody knows what the roles use on
- * them. Return true if the master must not make offers yet, because a role could get more
- * than its limit. */
+/* After a failover, most agents are not back yet, so the master does not know which
+ * resources the roles use on those agents. Return true if the master must not make offers
+ * yet, because a role could get more than its limit. */
 bool master_quotas_wait(const struct master *m);
 
 #endif

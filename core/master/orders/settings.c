@@ -10,7 +10,7 @@
 #include "master/orders/weights.h"
 #include "master/registry_writes.h"
 
-/* Copy the member that the record holds, and put it into force. */
+/* Copy the member of `from` that `record` selects, and put it into force. */
 static void take(struct master *m, uint32_t record, const struct master_settings *from)
 {
     switch ((enum master_record_kind)record) {

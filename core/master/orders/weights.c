@@ -44,7 +44,8 @@ void master_weights_take(struct master *m, const struct role_weights *weights)
         allocator_set_weight(&l->allocator, weights->v[i].role,
                              weights->v[i].weight_milli);
     }
-    /* The shares have changed, so make all offers again. */
+    /* The shares have changed, so rescind all offers and let the allocator decide
+     * again. */
     mu_map_foreach (e, &l->agents) {
         master_agent_rescind_offers(m, e->value);
     }

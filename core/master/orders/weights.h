@@ -1,5 +1,5 @@
-/* The weights of roles. Operators set them. Until they do, those of the flag --weights
- * are in force. */
+/* The weights of roles. The weights from the flag --weights apply until an operator sets
+ * weights through the API. */
 #ifndef MU_MASTER_ORDER_WEIGHTS_H
 #define MU_MASTER_ORDER_WEIGHTS_H
 

@@ -1,9 +1,9 @@
-/* Sends health checks to agents: those that a framework has changed, and those that an
- * agent does not have. The results come back as updates (updates.h).
+/* Sends the health checks of tasks to agents, when a framework has changed the checks or
+ * when an agent lacks them. The results come back as updates (updates.h).
  *
- * An agent without MU_CAN_CHECK (commit 9420823) neither runs checks nor stores them in
- * its journal. After its upgrade, its tasks have no checks until the master sends them.
- */
+ * An agent of an older version, without MU_CAN_CHECK, neither runs checks nor stores them
+ * in its journal. After its upgrade, its tasks have no checks until the master sends
+ * them. */
 #ifndef MU_MASTER_CHECKS_H
 #define MU_MASTER_CHECKS_H
 

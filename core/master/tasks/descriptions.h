@@ -1,7 +1,9 @@
-/* The descriptions of tasks. Similar tasks of a framework share one.
+/* The descriptions of tasks. To save memory, similar tasks of a framework share one
+ * description, called a model.
  *
- * The first of them gives its description to a model. Each task has a model and a patch
- * (domain/task_patch.h). A model ends with its last task. */
+ * The description of the first such task becomes the model. Each later task points to the
+ * model and stores its differences as a patch (domain/task_patch.h). A model is freed
+ * with its last task. */
 #ifndef MU_MASTER_DESCRIPTIONS_H
 #define MU_MASTER_DESCRIPTIONS_H
 

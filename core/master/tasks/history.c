@@ -80,7 +80,7 @@ void master_note_add(struct master *m,
         free(t->notes[0].texts);
         memmove(t->notes, t->notes + 1, (NOTES_MAX - 1) * sizeof(note));
     } else {
-        /* Most tasks have one or two notes, so leave no room for more. */
+        /* Most tasks have one or two notes, so allocate no spare capacity. */
         t->notes = mu_xrealloc_array(t->notes, t->note_count + 1, sizeof(note));
         t->note_count++;
     }
@@ -91,7 +91,8 @@ void master_note_expand(const struct mu_task_info *info,
                         const struct master_note *n,
                         struct mu_task_status *out)
 {
-    /* A status is large, and views need many. So do not write it twice. */
+    /* Do not zero *out first, because a status is large and a query expands many of
+     * them. */
     out->task_id = info->id;
     out->framework_id = info->framework_id;
     out->agent_id = info->agent_id;

@@ -9,11 +9,11 @@ void master_on_kill(struct master *m,
                     struct master_framework *f,
                     const struct mu_msg *msg);
 /* As in Mesos, the operator who drains the agent of t can shorten the grace period of t,
- * but not extend it. Returns true if it is shorter now. */
+ * but not extend it. Returns true if this call has shortened the grace period. */
 bool master_kill_limit_grace(struct master_task *t);
 /* Send KILL_TASK to the agent of t, if it is connected. */
 void master_kill_send(struct master *m, struct master_task *t);
-/* Send KILL_TASK again for all tasks of a that should end. */
+/* Send KILL_TASK again for all tasks of agent a that should end. */
 void master_agent_resend_kills(struct master *m, struct master_agent *a);
 
 #endif

@@ -48,7 +48,7 @@ struct verdict {
  *   it is unreachable                    TASK_UNREACHABLE
  *   an operator has marked it gone       TASK_GONE_BY_OPERATOR
  *   it is registered, without the task   TASK_GONE
- *   no agent has this id                 TASK_UNKNOWN, or no answer yet (see above)
+ *   no agent has this id                 TASK_UNKNOWN, or no answer yet (see reconcile.h)
  */
 static bool judge(const struct master *m,
                   const struct master_framework *f,
@@ -103,8 +103,8 @@ static bool end_is_coming(const struct master_task *t)
 }
 
 /* Answer with the state of the last update that the framework was sent, not with the
- * newest state. The framework gets the newer updates in order when it acknowledges this
- * one. */
+ * newest state. The framework gets the newer updates in order after it has acknowledged
+ * that last update. */
 static void
 answer_known(struct master *m, const struct master_framework *f, struct master_task *t)
 {
@@ -141,8 +141,8 @@ void master_answer_about(struct master *m,
 }
 
 /* A framework may ask for 100,000 tasks. To answer all in one step would block the master
- * and fill its memory, so each step answers about some of them. These tasks move to the
- * end of the list, and the next step goes on at its front. */
+ * and fill its memory, so each step answers about only some tasks. The answered tasks
+ * move to the end of the list, and the next step continues at the front of the list. */
 void master_answer_some(struct master *m, struct master_framework *f)
 {
     for (size_t i = 0; f->to_answer > 0 && i < ANSWERS_AT_ONCE; i++) {
@@ -167,7 +167,7 @@ void master_on_reconcile(struct master *m,
                          const struct mu_msg *msg)
 {
     if (msg->status_count == 0) {
-        f->to_answer = f->tasks.count; /* also if earlier answers are not finished */
+        f->to_answer = f->tasks.count; /* replaces an unfinished reconciliation */
         master_timer_stop(m, &f->answer);
         master_answer_some(m, f);
         return;

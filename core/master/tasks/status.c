@@ -41,7 +41,9 @@ void master_status_make(struct master *m,
                                    .source = MU_SOURCE_MASTER,
                                    .wall_ms = m->now.wall_ms};
     (void)snprintf(out->reason, sizeof(out->reason), "%s", about->reason);
-    char text[2 * sizeof(out->message)]; /* longer, so that the text ends with "..." */
+    /* Longer than out->message, so that task_status_set_message() sees when it must
+     * truncate, and ends the message with "...". */
+    char text[2 * sizeof(out->message)];
     va_list args;
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, args);
@@ -58,7 +60,7 @@ void master_status_add_health(const struct master_task *t, struct mu_task_status
     }
 }
 
-/* What an UPDATE has beside its status. All members may be zero. */
+/* The content of an UPDATE message apart from its status. All members may be zero. */
 struct extras {
     const struct master_task *task;
     uint64_t next_ms;
@@ -73,11 +75,12 @@ static void describe_task(const struct master_task *t, struct mu_msg *msg)
     if ((t->framework->info.capabilities & MU_CAP_MESOS) == 0) {
         return;
     }
-    /* Mesos sends the results of a check together with its kind. */
+    /* Mesos sends the results of a check together with the kind of the check, so add the
+     * task's checks. */
     const struct mu_task_info *info = master_task_describe(t);
     mu_checks_copy(&msg->checks, t->checks != NULL ? t->checks : &info->checks);
-    /* The master's own updates name the container too. The latest note that has one is
-     * that of the running container. */
+    /* The master's own updates name the container too. Take the container id from the
+     * latest status in the task's history that has a container id. */
     for (size_t i = t->note_count; i > 0 && MU_ID_EMPTY(s->container_id); i--) {
         struct mu_task_status known = {0};
         master_note_expand(info, &t->notes[i - 1], &known);
@@ -85,7 +88,8 @@ static void describe_task(const struct master_task *t, struct mu_msg *msg)
         memcpy(s->ip, known.ip, sizeof(s->ip));
     }
     mu_task_info_unref(info);
-    /* Schedulers of Mesos find the task by this address, also if it is the host's. */
+    /* Schedulers of Mesos find the task by this address, even if it is the address of the
+     * host. */
     master_status_locate(t, s);
 }
 
@@ -94,8 +98,9 @@ static void send_update(struct master *m,
                         const struct mu_task_status *s,
                         const struct extras *x)
 {
-    /* The framework misses nothing. When it subscribes again, the master repeats the
-     * updates that it has not acknowledged, and the framework reconciles the others. */
+    /* A disconnected framework loses nothing if the update is dropped. When it subscribes
+     * again, the master repeats the updates that it has not acknowledged, and the
+     * framework reconciles the others. */
     if (f->peer.link == 0) {
         return;
     }

@@ -1,11 +1,11 @@
-/* Status updates: those that the master makes itself, and how all of them are sent to
- * frameworks. */
+/* Creates the status updates that come from the master itself, and sends all status
+ * updates to frameworks. */
 #ifndef MU_MASTER_STATUS_H
 #define MU_MASTER_STATUS_H
 
 #include "master/structs.h"
 
-/* Returns the state that the framework is told. It depends on the framework's
+/* Returns the state to report to the framework. The result depends on the framework's
  * capabilities, because Mesos added some states later. */
 uint32_t master_state_for(const struct master_framework *f, uint32_t state);
 /* The task and agent of a status, for master_status_make(). */
@@ -21,7 +21,7 @@ void master_status_make(struct master *m,
                         struct mu_task_status *out,
                         const char *fmt,
                         ...) MU_PRINTF(5, 6);
-/* Add the last known health of t to a status that the master makes itself. */
+/* Add the last known health of t to a status that the master creates itself. */
 void master_status_add_health(const struct master_task *t, struct mu_task_status *s);
 /* Send s to the framework, if it is connected. */
 void master_send_update(struct master *m,
@@ -31,7 +31,7 @@ void master_send_update(struct master *m,
 void master_send_task_update(struct master *m,
                              const struct master_task *t,
                              const struct mu_task_status *s);
-/* Pass on an update of an agent, with what its executor has added. t: the task, or NULL
+/* Pass on an update of an agent, with what its executor has added. t is the task, or NULL
  * if the master does not know it. */
 void master_pass_update(struct master *m,
                         const struct master_framework *f,

@@ -13,8 +13,8 @@
 #include "master/tasks/descriptions.h"
 #include "master/tasks/history.h"
 
-/* Executors can attach a megabyte to each update. The master keeps this much of it for
- * each framework that does not acknowledge its updates. */
+/* Executors can attach a megabyte of data to each update. The master keeps at most this
+ * many bytes of such data for the unacknowledged updates of one framework. */
 #define KEPT_BYTES_MAX (64u * 1024 * 1024)
 
 struct master_task *master_task_find(const struct master_framework *f,
@@ -23,7 +23,7 @@ struct master_task *master_task_find(const struct master_framework *f,
     return mu_map_get(&f->tasks, id->s);
 }
 
-/* One more task is in this state (change 1), or one less (change -1). */
+/* Add `change` (1 or -1) to the counts of tasks in the state of t. */
 static void count_in_state(struct master *m, const struct master_task *t, int change)
 {
     m->leadership->by_state[t->state] += (uint32_t)change;
@@ -95,7 +95,8 @@ void master_task_take_state(struct master *m, struct master_task *t, uint32_t st
 {
     bool guessed = t->is_unreachable;
     master_task_set_unreachable(t, false);
-    /* If the master has followed the task, its end is final. A guess is not. */
+    /* A terminal state is final, unless the master only guessed it while the agent was
+     * unreachable. */
     if (guessed || !mu_task_state_is_terminal(t->state)) {
         master_task_set_state(m, t, state);
     }
@@ -104,7 +105,7 @@ void master_task_take_state(struct master *m, struct master_task *t, uint32_t st
 void master_task_take_results(struct master_task *t,
                               const struct mu_check_results *results)
 {
-    /* An update without results does not mean that the old ones are wrong. */
+    /* An update without results does not mean that the old results are wrong. */
     if (results->count > 0) {
         mu_check_results_copy(&t->results, results);
     }
@@ -167,7 +168,7 @@ static void leave_history(struct master_task *t)
     struct master_framework *f = t->framework;
     mu_list_remove(&t->by_age);
     f->completed_count--;
-    /* A newer task with the same id may have taken this place. */
+    /* A newer task with the same id may have replaced t in the map. */
     if (mu_map_get(&f->completed_by_id, t->id) == t) {
         (void)mu_map_remove(&f->completed_by_id, t->id);
     }

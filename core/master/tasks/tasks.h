@@ -1,9 +1,8 @@
 /* The tasks that the master knows, and their states.
  *
  * A task leaves its framework's map when the framework has acknowledged the terminal
- * update, or when the framework is gone and cannot acknowledge it. It then stays in the
- * framework's history for a while.
- */
+ * update, or when the framework is gone and cannot acknowledge it. The task then stays in
+ * the framework's history for a while. */
 #ifndef MU_MASTER_TASKS_H
 #define MU_MASTER_TASKS_H
 
@@ -25,10 +24,10 @@ void master_task_take_state(struct master *m, struct master_task *t, uint32_t st
 /* Store the check results that the agent has sent. Empty results change nothing. */
 void master_task_take_results(struct master_task *t,
                               const struct mu_check_results *results);
-/* Keep a copy of the agent's latest update until the framework acknowledges it. NULL: it
- * was acknowledged. */
+/* Keep a copy of the agent's latest update until the framework acknowledges it. Pass NULL
+ * when the update has been acknowledged. */
 void master_task_set_unacknowledged(struct master_task *t, const struct master_update *u);
-/* Its agent has become unreachable (true) or is back (false). */
+/* The agent of t has become unreachable (true) or is back (false). */
 void master_task_set_unreachable(struct master_task *t, bool unreachable);
 /* Move t into the framework's history. This may free t. */
 void master_task_complete(struct master *m, struct master_task *t);

@@ -41,9 +41,9 @@ static bool is_valid(const struct master_agent *a, const struct mu_msg *msg)
     return ours && !MU_ID_EMPTY(s->task_id) && s->state < MU_TASK_STATE_COUNT;
 }
 
-/* The latest state that the agent knows. 0 is TASK_STARTING, but also means that the
- * agent did not set it. Then the state of the update itself is the latest: STARTING is
- * the first state that an agent reports. */
+/* Return the latest state that the agent knows. If msg->latest_state is 0, it is either
+ * TASK_STARTING or not set. In both cases, use the state of the update itself. That is
+ * also right for TASK_STARTING, because an agent reports no earlier state. */
 static uint32_t latest_of(const struct mu_msg *msg)
 {
     uint32_t said = msg->statuses[0].state;
@@ -58,8 +58,8 @@ static struct master_update update_of(const struct master_agent *a,
     struct master_update u = {.status = msg->statuses[0],
                               .executor_id = msg->executor_id};
     u.status.agent_id = a->info.id;
-    /* The master keeps the update until it is acknowledged. Without too long data, the
-     * framework still gets the status. */
+    /* The master keeps the update in memory until it is acknowledged, so drop data that
+     * is too long. The framework still gets the status. */
     if (msg->data_len > 0 && msg->data_len <= DATA_MAX) {
         u.data = msg->data;
         u.data_len = msg->data_len;
@@ -102,9 +102,10 @@ static void settle_update(struct master *m,
     }
 }
 
-/* The agent has refused the task or does not know it. It does not store this update, so
- * nothing is acknowledged, and the task is complete. If the update is lost, the agent
- * reports the end when it re-registers, because the master then asks for the task. */
+/* The agent has refused the task or does not know it. The agent does not store this
+ * update, so nothing is acknowledged, and the task is complete. If the update is lost,
+ * the agent reports the end when it re-registers, because the master then asks for the
+ * task. */
 static void end_without_acknowledgement(struct master *m,
                                         struct master_task *t,
                                         const struct mu_msg *msg)

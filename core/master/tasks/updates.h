@@ -1,10 +1,10 @@
 /* Status updates from agents, and their acknowledgement by frameworks.
  *
  * An agent sends the updates of a task one by one, and waits for the acknowledgement of
- * each. With each update it also sends the latest state. The master uses the latest state
- * to book and release resources without delay. For acknowledgements and reconciliation it
- * remembers the last update itself.
- */
+ * each. With each update the agent also sends the task's latest state, which may be newer
+ * than the update. The master uses the latest state to book and release resources without
+ * delay. For acknowledgements and reconciliation the master also keeps the last
+ * update. */
 #ifndef MU_MASTER_UPDATES_H
 #define MU_MASTER_UPDATES_H
 

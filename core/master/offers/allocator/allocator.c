@@ -1,10 +1,10 @@
 /* See allocator.h. The allocator uses dominant resource fairness (DRF, Ghodsi et al.
- * 2011), as Mesos does: roles.h has the order, choose.h the choice for one agent.
+ * 2011), as Mesos does: roles.h explains the order of roles and frameworks, and choose.h
+ * how one agent's resources are assigned.
  *
- * An idle cluster needs no runs. An agent is looked at only after an event that can
+ * An idle cluster needs no runs. A run checks an agent only after an event that can
  * change the decision: its free resources changed, a filter expired, a framework started
- * or resumed taking offers, or resources are free again that a quota held back.
- */
+ * or resumed taking offers, or resources that a quota held back became available. */
 #include "master/offers/allocator/allocator.h"
 
 #include <string.h>
@@ -62,15 +62,18 @@ void allocator_touch(struct allocator *al, struct alloc_agent *a)
     turns_add(al, a);
 }
 
-/* The scalars of a that are reserved count for the quotas of their roles (sign 1), or no
- * longer (sign -1). */
+/* Add (sign 1) or subtract (sign -1) the reserved scalars of agent a in the quota sums of
+ * their top-level roles. */
 static void count_reserved(struct allocator *al, struct alloc_agent *a, int sign)
 {
     for (size_t i = 0; i < a->reserved.count; i++) {
         const struct mu_resources one = {.v = &a->reserved.v[i], .count = 1, .cap = 1};
         MU_VEC_CLEAR(&al->delta);
         quantities_add(&al->delta, al->names, &one, 1);
-        /* The role exists as long as something is reserved for it. */
+        /* Each reservation holds a reference to its role, so that the role is not freed.
+         * roles_enter_top() takes a new reference. With sign 1, the reservation keeps it.
+         * With sign -1, drop both the new reference and the reference that the
+         * reservation held. */
         struct alloc_role *role = roles_enter_top(al, one.v[0].role);
         quota_reserve(&al->quotas, &role->quota, &al->delta, sign);
         if (sign < 0) {
@@ -85,7 +88,7 @@ static void set_reserved(struct allocator *al,
                          const struct mu_resources *total)
 {
     struct mu_resources plain = {0};
-    total = resources_shown(total, &plain); /* only the roles count */
+    total = resources_shown(total, &plain); /* drop the reservation details */
     count_reserved(al, a, -1);
     mu_resources_copy(&a->reserved, total);
     for (size_t i = 0; i < total->count; i++) {
@@ -289,12 +292,13 @@ void allocator_unsuppress(struct allocator *al,
 
 void allocator_revive(struct allocator *al, struct alloc_framework *f, const char *role)
 {
-    /* This comes first, so that the agents which the framework has refused do not get
-     * ahead of those that it has not seen. */
+    /* Unsuppress before dropping the filters, because both calls queue agents for the
+     * next run. In this order, the agents that the framework has refused do not move
+     * ahead of the agents that it has not been offered. */
     allocator_unsuppress(al, f, role);
     for (size_t i = 0; i < f->seats.count; i++) {
         if (is_meant(f->seats.v[i], role)) {
-            /* The next run looks at the agents of these filters. */
+            /* The next run checks the agents of these filters. */
             filters_drop_of_seat(al, f->seats.v[i]);
         }
     }
@@ -347,7 +351,9 @@ void allocator_set_weight(struct allocator *al, const char *role, uint64_t weigh
 {
     MU_PRE(weight_milli > 0);
     struct alloc_role *r = roles_enter(al, role);
-    /* A role with a weight or a quota exists without frameworks, too. */
+    /* A weight other than 1 holds a reference to the role, so that the role exists even
+     * without frameworks. Drop the reference of the old weight. Keep the new reference
+     * only if the new weight needs it. */
     if (r->weight_milli != ALLOC_WEIGHT_ONE) {
         roles_leave(r);
     }
@@ -366,13 +372,17 @@ void allocator_set_quota(struct allocator *al,
     bool was_set = r->quota.is_set;
     bool is_first = al->quotas.count == 0;
     quota_set(&al->quotas, &r->quota, al->names, items, count);
+    /* A quota holds a reference to its role. Drop the reference of the old quota, and
+     * keep the new reference only if there is a new quota. */
     if (was_set) {
         roles_leave(r);
     }
     if (count == 0) {
         roles_leave(r);
     }
-    /* Without quotas, nobody counts what is free. So look at all agents. */
+    /* The allocator sums the free resources only while a quota exists. So after the first
+     * quota, the next run must check all agents. After later changes of quotas, the run
+     * checks only agents with free resources. */
     mu_list_foreach (node, &al->agents) {
         struct alloc_agent *a = mu_list_entry(node, struct alloc_agent, all);
         if (is_first || mu_list_linked(&a->turn)) {
@@ -401,8 +411,8 @@ run_quotas(struct allocator *al, const struct allocator_calls *calls, void *arg)
     }
 }
 
-/* Resources that a quota held back may be available to other roles by now. Look only once
- * per interval, because many agents may have such resources. */
+/* Resources that a quota held back may be available to other roles by now. Check the
+ * agents only once per interval, because many agents may have such resources. */
 static void retry(struct allocator *al, uint64_t now_ms)
 {
     struct alloc_quotas *q = &al->quotas;
@@ -414,7 +424,8 @@ static void retry(struct allocator *al, uint64_t now_ms)
     }
 }
 
-/* Go on with the agents that have waited for a busy framework, until it is busy again. */
+/* Continue with the agents that have waited for a busy framework, until the framework is
+ * busy again. */
 static void
 run_waiting(struct allocator *al, const struct allocator_calls *calls, void *arg)
 {
@@ -462,7 +473,8 @@ void allocator_run(struct allocator *al,
     if (mu_list_empty(&al->touched) && mu_list_empty(&al->waiting)) {
         return;
     }
-    /* Agents that only wait belong to a run that is counted already. */
+    /* The metric does not count a run that only continues with waiting agents, because
+     * these agents belong to an earlier run. */
     al->runs += mu_list_empty(&al->touched) ? 0 : 1;
     if (roles_renew(al)) {
         seats_renew(al);
@@ -484,10 +496,14 @@ bool allocator_others_want(struct allocator *al,
                            const struct allocator_calls *calls,
                            void *arg)
 {
-    /* The filters remember by version what they cover, and r is not what is free. */
+    /* Each filter caches, for one version of the agent, whether it covers the free
+     * resources. This function tests the filters against r instead. So change the version
+     * before the test to ignore the cached results, and again afterwards to discard the
+     * results for r. */
     a->version++;
     filters_mark(al, a, r);
     a->version++;
+    /* Block all seats of f, so that the search finds only other frameworks. */
     for (size_t i = 0; i < f->seats.count; i++) {
         f->seats.v[i]->mark = al->mark;
         f->seats.v[i]->is_blocked = true;

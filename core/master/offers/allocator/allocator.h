@@ -1,19 +1,20 @@
 /* The allocator decides which framework is offered the free resources of an agent.
  *
- * It knows all agents, the frameworks and their roles, and how much each framework holds
- * in tasks and offers in each role. It also keeps filters: resources of an agent that a
- * framework has refused for a while. It knows no single offer. allocator_run() chooses a
- * framework for an agent, and the master then makes the offer and charges the framework
- * for it.
+ * The allocator knows all agents, the frameworks and their roles, and how much each
+ * framework holds in tasks and offers in each role. It also keeps filters: resources of
+ * an agent that a framework has refused for a while. It does not track individual offers.
+ * allocator_run() chooses a framework for an agent, and the master then makes the offer
+ * and charges the framework for it.
  *
  * The master embeds these structs in its own, and the allocator links them into its
- * lists. The same calls in the same order always give the same decisions. A run looks
- * only at agents that have changed. When a framework starts or resumes taking offers, a
- * run looks at all agents that have something free.
+ * lists. The same calls in the same order always give the same decisions. A run checks
+ * only agents that have changed. When a framework starts or resumes accepting offers, a
+ * run checks all agents that have free resources.
  *
- * A busy framework keeps its turn. The agents that it would get wait in a line until it
- * is ready for them, takes no more offers, or is stalled.
- */
+ * A framework is busy while it must answer its offers before it gets more. A busy
+ * framework keeps its place in the order. The agents that it would get wait in a queue
+ * until the framework is not busy any more, stops accepting offers, or has been busy for
+ * too long (stalled). */
 #ifndef MU_MASTER_ALLOCATOR_H
 #define MU_MASTER_ALLOCATOR_H
 
@@ -29,8 +30,8 @@ struct alloc_refusal;
 
 struct alloc_agent {
     struct mu_list all; /* in allocator.agents */
-    /* In allocator.touched, .waiting or .open. An agent that is inactive, or has too
-     * little free to offer, is in none of them. */
+    /* In allocator.touched, .waiting or .open. An agent that is inactive, or has too few
+     * free resources for an offer, is in none of them. */
     struct mu_list turn;
     struct { /* filters.h */
         struct alloc_refused {
@@ -48,25 +49,27 @@ struct alloc_agent {
 };
 
 struct alloc_framework {
-    const char *id; /* borrowed; decides when all else is equal */
+    const char *id; /* borrowed; breaks ties in the ranking */
     struct {        /* sorted by role */
         struct alloc_seat **v;
         size_t count, cap;
     } seats;
     bool is_active;
     bool is_choosy; /* ask suits() whether an agent may be offered to it */
-    /* It has enough offers for the moment. The master sets this, also during a run. */
+    /* The framework has enough offers for the moment. The master sets this, also during a
+     * run. */
     bool is_busy;
     bool is_stalled; /* see allocator_set_stalled() */
 };
 
 struct allocator {
     struct mu_list agents;
-    struct mu_list touched;       /* the next run looks at these agents */
-    struct mu_list waiting;       /* these are for a busy framework */
-    struct mu_list open;          /* these have free resources that nobody wanted */
+    struct mu_list touched;       /* agents that the next run checks */
+    struct mu_list waiting;       /* agents kept for a busy framework */
+    struct mu_list open;          /* agents with free but unwanted resources */
     struct quantity_names *names; /* borrowed */
-    /* total: of all agents. basis: a recent total, from which the shares are computed. */
+    /* `total` is the sum of the resources of all agents. `basis` is a recent copy of
+     * `total`, from which the shares are computed. */
     struct quantities total, basis;
     struct mu_heap filters; /* by expiry */
     struct alloc_role *root;
@@ -76,11 +79,12 @@ struct allocator {
     size_t ranked;          /* seats that take offers */
     uint64_t interval_ms, mark, runs, offers;
     struct quantities delta, unreserved; /* used during one charge */
-    /* Used while a run looks at one agent. */
+    /* Used as scratch space while a run checks one agent. */
     struct mu_resources common, plain, usable, cut;
 };
 
-/* interval_ms: how often to try resources again that were kept free for a quota. */
+/* interval_ms: how often the allocator tries again to offer resources that a quota has
+ * held back. */
 void allocator_init(struct allocator *al,
                     struct quantity_names *names,
                     uint64_t interval_ms);
@@ -93,18 +97,17 @@ void allocator_add_agent(struct allocator *al,
                          struct alloc_agent *a,
                          const struct mu_resources *total);
 void allocator_remove_agent(struct allocator *al, struct alloc_agent *a);
-/* Also drops the agent's filters, because frameworks refused other resources than it has
- * now. */
+/* Also drops the agent's filters, because they refer to the resources that the agent had
+ * before. */
 void allocator_set_total(struct allocator *al,
                          struct alloc_agent *a,
                          const struct mu_resources *total);
-/* Some resources of the agent are reserved for other roles than before. The filters
- * stay. */
+/* The reservations of the agent have changed. The filters stay. */
 void allocator_set_reservations(struct allocator *al,
                                 struct alloc_agent *a,
                                 const struct mu_resources *total);
 void allocator_activate_agent(struct allocator *al, struct alloc_agent *a, bool active);
-/* The free resources of the agent have changed, so the next run looks at it. */
+/* The free resources of the agent have changed, so the next run checks the agent. */
 void allocator_touch(struct allocator *al, struct alloc_agent *a);
 
 /* ---- frameworks ---- */
@@ -128,12 +131,13 @@ void allocator_set_roles(struct allocator *al,
 void allocator_activate_framework(struct allocator *al,
                                   struct alloc_framework *f,
                                   bool active);
-/* Set is_choosy. Also call this when suits() gives other answers for f than before. */
+/* Set is_choosy. Also call this when suits() may return different results for f. */
 void allocator_set_choosy(struct allocator *al, struct alloc_framework *f, bool choosy);
 /* A stalled framework has been busy for too long. It gets no offers, and no agent waits
  * for it. Its filters and its suppression stay as they are. */
 void allocator_set_stalled(struct allocator *al, struct alloc_framework *f, bool stalled);
-/* Make no offers to f for this role until it is revived. NULL: for all its roles. */
+/* Make no offers to f for this role until allocator_revive() or allocator_unsuppress() is
+ * called. If role is NULL, this applies to all roles of f. */
 void allocator_suppress(struct allocator *al,
                         struct alloc_framework *f,
                         const char *role);
@@ -141,23 +145,25 @@ void allocator_suppress(struct allocator *al,
 void allocator_unsuppress(struct allocator *al,
                           struct alloc_framework *f,
                           const char *role);
-/* Undo allocator_suppress() and drop the filters of f for this role. NULL: for all. */
+/* Undo allocator_suppress() and drop the filters of f for this role. If role is NULL,
+ * this applies to all roles of f. */
 void allocator_revive(struct allocator *al, struct alloc_framework *f, const char *role);
 
-/* Return the seat of f in this role. NULL: in the only role of f. It is created if f has
- * left the role, or was never in it. The pointer is valid until the next allocator_run(),
- * and as long as something is charged to the seat. */
+/* Return the seat of f in this role. If role is NULL, use the only role of f. The seat is
+ * created if f has left the role, or was never in it. The pointer is valid until the next
+ * allocator_run(), and as long as something is charged to the seat. */
 struct alloc_seat *
 allocator_seat(struct allocator *al, struct alloc_framework *f, const char *role);
 const char *allocator_seat_role(const struct alloc_seat *s);
 struct alloc_framework *allocator_seat_framework(const struct alloc_seat *s);
-/* The framework holds r more (sign 1) or r less (sign -1) in this role, in a task or an
- * offer. */
+/* Add r to (sign 1) or subtract r from (sign -1) the resources that the seat holds. r
+ * belongs to a task, an executor or an offer. */
 void allocator_charge(struct allocator *al,
                       struct alloc_seat *s,
                       const struct mu_resources *r,
                       int sign);
-/* Until until_ms, do not offer resources of a for this seat if r contains all of them. */
+/* Add a filter that expires at until_ms. The filter blocks an offer of agent a to this
+ * seat if r contains all resources of the offer. */
 void allocator_refuse(struct allocator *al,
                       struct alloc_seat *s,
                       struct alloc_agent *a,
@@ -169,8 +175,8 @@ void allocator_refuse(struct allocator *al,
 /* A role with twice the weight gets twice the share of its siblings. In thousandths; must
  * not be 0. */
 void allocator_set_weight(struct allocator *al, const char *role, uint64_t weight_milli);
-/* Set the quota of a top-level role: see quota.h. count 0: remove it. Offers that exist
- * stay as they are. */
+/* Set the quota of a top-level role: see quota.h. A count of 0 removes the quota. Offers
+ * that exist stay as they are. */
 void allocator_set_quota(struct allocator *al,
                          const char *role,
                          const struct alloc_quota_item *items,
@@ -179,9 +185,10 @@ void allocator_set_quota(struct allocator *al,
 /* ---- runs ---- */
 
 struct allocator_calls {
-    /* All free resources of a. */
+    /* Return all free resources of agent a. */
     const struct mu_resources *(*free_of)(void *arg, struct alloc_agent *a);
-    /* Whether a may be offered for this seat. Called only for choosy frameworks. */
+    /* Return whether agent a may be offered to this seat. Called only for frameworks with
+     * is_choosy. */
     bool (*suits)(void *arg, const struct alloc_seat *s, const struct alloc_agent *a);
     /* Offer r, a part of what free_of() returned. This must call allocator_charge(), and
      * free_of() must leave r out from then on. */
@@ -195,7 +202,7 @@ void allocator_run(struct allocator *al,
                    uint64_t now_ms,
                    const struct allocator_calls *calls,
                    void *arg);
-/* Return whether another framework than f would be offered r, or a part of it, if r were
+/* Return whether a framework other than f would be offered r, or a part of it, if r were
  * free on this agent. */
 bool allocator_others_want(struct allocator *al,
                            const struct alloc_framework *f,

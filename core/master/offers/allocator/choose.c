@@ -22,7 +22,8 @@ struct search {
     struct alloc_agent *agent;
     const struct mu_resources *free;   /* all that is free on the agent */
     const struct mu_resources *common; /* the part that is not reserved */
-    /* The offer for each role without a quota and a reservation here. NULL: none. */
+    /* The offer for any role that has neither a quota nor a reservation on this agent.
+     * NULL if such a role gets nothing. */
     const struct mu_resources *plain;
     const struct mu_resources *offer; /* the result: what the found seat gets */
     bool is_owed;
@@ -48,7 +49,8 @@ static bool is_reserved_for(const struct mu_resource *r, const char *role)
            (role[len] == '\0' || role[len] == '/');
 }
 
-/* Copy to out the part of r that this role may use. NULL: only what is not reserved. */
+/* Copy to out the part of r that this role may use. If role is NULL, copy only the
+ * unreserved resources. */
 static void
 select_for(struct mu_resources *out, const struct mu_resources *r, const char *role)
 {
@@ -72,8 +74,8 @@ static bool has_reserved_for(const struct search *s, const char *role)
     return false;
 }
 
-/* Return what a role with this quota gets of r. It is copied to buffer if it is less than
- * r. NULL: nothing, or too little. */
+/* Return the part of r that a role with this quota may get: r itself, or a smaller part
+ * in `buffer`. Returns NULL if the part is too small for an offer. */
 static const struct mu_resources *within_quota(const struct search *s,
                                                const struct alloc_quota *quota,
                                                const struct mu_resources *r,
@@ -126,7 +128,8 @@ static bool wants(const struct search *s,
     return !seat->framework->is_choosy || s->calls->suits(s->arg, seat, s->agent);
 }
 
-/* Find the next framework of the role itself that wants resources of the agent. */
+/* Find the highest-ranked framework in this role that wants resources of the agent. Child
+ * roles are not searched. */
 static struct alloc_seat *find_in_role(struct search *s, const struct alloc_role *role)
 {
     const struct mu_resources *offer = offer_for(s, role);
@@ -141,7 +144,7 @@ static struct alloc_seat *find_in_role(struct search *s, const struct alloc_role
     return NULL;
 }
 
-/* Search the role and all below it, in the order in which they are served. */
+/* Search the role and all its descendants, in the order in which they are served. */
 static struct alloc_seat *find_below(struct search *s, const struct alloc_role *from)
 {
     const struct alloc_role *role = from;

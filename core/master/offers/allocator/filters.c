@@ -59,9 +59,9 @@ void filters_expire(struct allocator *al, uint64_t now_ms)
     }
 }
 
-/* The seat refuses r on agent a. Drop its older filters that the new one covers, and the
- * one that expires first if there are too many. Returns true if an older filter covers
- * the new one, so that the new one is not needed. */
+/* Prepare a new filter for r on agent a. Drop the seat's older filters that the new
+ * filter covers. If too many remain, also drop the filter that expires first. Returns
+ * true if the new filter is not needed, because an older filter covers it. */
 static bool make_room(struct allocator *al,
                       const struct alloc_seat *s,
                       struct alloc_agent *a,
@@ -113,7 +113,7 @@ void allocator_refuse(struct allocator *al,
                       const struct mu_resources *r,
                       uint64_t until_ms)
 {
-    /* Without the role, the framework gets no offers that a filter could stop. */
+    /* A framework that has left the role gets no offers for it, so it needs no filter. */
     if (!s->is_member || mu_resources_empty(r) || make_room(al, s, a, r, until_ms)) {
         return;
     }

@@ -7,7 +7,7 @@
 #include "master/offers/allocator/allocator.h"
 
 /* Refused resources. When many frameworks refuse the same offer of an agent one after
- * another, their filters share one of these. */
+ * another, their filters share one struct alloc_refusal. */
 struct alloc_refusal {
     struct mu_resources resources;
     size_t users;
@@ -24,14 +24,14 @@ struct alloc_filter {
 
 /* An agent's filters are dropped when its resources have changed. */
 void filters_drop_of_agent(struct allocator *al, struct alloc_agent *a);
-/* The framework may want now what it has refused in this role. The next run looks at the
- * agents of these filters. */
+/* Drop all filters of the seat, because the framework may now want the resources that it
+ * has refused. The next run checks the agents of these filters. */
 void filters_drop_of_seat(struct allocator *al, struct alloc_seat *s);
 /* When the next filter expires; MU_NEVER_MS: none. */
 uint64_t filters_deadline_ms(const struct allocator *al);
 void filters_expire(struct allocator *al, uint64_t now_ms);
 /* Mark the seats that have filters for agent a, whose free resources are `free`. Returns
- * the number of ranked seats whose filters cover all of `free`. */
+ * how many seats accept offers but have a filter that covers all of `free`. */
 size_t filters_mark(struct allocator *al,
                     struct alloc_agent *a,
                     const struct mu_resources *free);

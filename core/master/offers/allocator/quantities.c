@@ -107,7 +107,8 @@ void quantities_shift(struct quantities *q, const struct quantities *delta, int 
         if (sign > 0) {
             q->v[i] = q->v[i] < INT64_MAX - d ? q->v[i] + d : INT64_MAX;
         } else {
-            /* The sum is too small if it was cut at INT64_MAX. */
+            /* Stop at 0, because the sum can be less than d if it was capped at
+             * INT64_MAX. */
             q->v[i] = q->v[i] > d ? q->v[i] - d : 0;
         }
     }

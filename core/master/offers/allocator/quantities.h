@@ -37,7 +37,7 @@ void quantities_add(struct quantities *q,
 void quantities_add_unreserved(struct quantities *q,
                                struct quantity_names *names,
                                const struct mu_resources *r);
-/* Add delta to q, or subtract it (sign -1). delta must be one of the summands of q then.
+/* Add delta to q, or subtract it (sign -1). Subtract only a delta that was added before.
  * The result is never negative, even if the sum was too large for an int64_t. */
 void quantities_shift(struct quantities *q, const struct quantities *delta, int sign);
 bool quantities_equal(const struct quantities *a, const struct quantities *b);
@@ -45,7 +45,8 @@ bool quantities_equal(const struct quantities *a, const struct quantities *b);
 void quantities_to_resources(const struct quantities *q,
                              const struct quantity_names *names,
                              struct mu_resources *out);
-/* For each name, part is a share of total. Returns the largest share, in billionths. */
+/* Compute part / total for each resource, and return the largest of these shares, in
+ * billionths. */
 uint64_t quantities_share_ppb(const struct quantities *part,
                               const struct quantities *total);
 

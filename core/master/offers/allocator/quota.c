@@ -69,8 +69,9 @@ bool quotas_has_headroom(const struct alloc_quotas *qs)
     return false;
 }
 
-/* Add what is owed to the role to the headroom, or take it away. The caller takes it away
- * before it changes the role, and adds it again afterwards. */
+/* Add (sign 1) the unmet part of the role's guarantee to the headroom, or subtract that
+ * part (sign -1). The caller subtracts before it changes the role, and adds again
+ * afterwards. */
 static void count_headroom(struct alloc_quotas *qs, const struct alloc_quota *q, int sign)
 {
     for (size_t i = 0; q->is_set && i < q->guarantee.count; i++) {
@@ -144,7 +145,7 @@ static int64_t allowed(const struct alloc_quotas *qs,
 {
     int64_t limit = left_to_limit(q, place);
     int64_t first = is_owed ? owed(q, place) : 0;
-    /* The part that is owed was in the headroom, so it takes nothing from the others. */
+    /* The part that is owed was in the headroom, so it takes nothing from other roles. */
     int64_t above = at_least_0(quantities_get(&qs->free, place) -
                                quantities_get(&qs->headroom, place));
     int64_t most = first < INT64_MAX - above ? first + above : INT64_MAX;

@@ -1,11 +1,11 @@
 /* Quotas of top-level roles: how much a role can always get, and how much it gets at
  * most.
  *
- * A role consumes what its frameworks, and those of its child roles, use and are offered,
- * and all resources that are reserved for these roles. The allocator keeps resources free
- * for each guarantee that is not used yet, even if no framework of the role is connected.
- * These resources are the headroom. Other roles get only what is free above it.
- */
+ * A role consumes the resources that its frameworks use or are offered, and all resources
+ * that are reserved for it. Its child roles are included. The allocator keeps resources
+ * free for each guarantee that is not used yet, even if no framework of the role is
+ * connected. These resources are the headroom. Other roles get only what is free beyond
+ * the headroom. */
 #ifndef MU_MASTER_QUOTA_H
 #define MU_MASTER_QUOTA_H
 
@@ -15,11 +15,12 @@
 
 /* The sums for all quotas of a cluster. */
 struct alloc_quotas {
-    size_t count; /* 0: the allocator ignores the rest */
+    size_t count; /* number of quotas; with 0 the other members are ignored */
     struct quantities headroom;
     struct quantities free; /* unreserved, on all active agents */
-    /* was_cut: a quota has kept resources of some agent from being offered. has_more:
-     * more has become free since. If so, look at the agents again at retry_ms. */
+    /* was_cut is set when a quota has kept resources of some agent from being offered.
+     * has_more is set when more resources may have become free. If both are set, the
+     * allocator checks the agents again at retry_ms. */
     bool was_cut, has_more;
     uint64_t retry_ms; /* 0: no time is set */
 };
@@ -29,7 +30,8 @@ struct alloc_quota {
     struct quantities guarantee;
     /* A resource without a value here has no limit. */
     struct quantities limit;
-    /* Both are also counted while the role has no quota. */
+    /* The role's consumption: the unreserved resources that it holds, and the resources
+     * that are reserved for it. Both are counted even while the role has no quota. */
     struct quantities unreserved, reserved;
 };
 
@@ -42,7 +44,7 @@ struct alloc_quota_item {
 
 void quotas_release(struct alloc_quotas *qs);
 void quota_release(struct alloc_quota *q);
-/* count 0: the role has no quota from now on. */
+/* Replace the quota q with these items. A count of 0 removes the quota. */
 void quota_set(struct alloc_quotas *qs,
                struct alloc_quota *q,
                struct quantity_names *names,
@@ -58,19 +60,22 @@ void quota_reserve(struct alloc_quotas *qs,
                    struct alloc_quota *q,
                    const struct quantities *delta,
                    int sign);
-/* `free` is what is free on an agent now, and *counted what it was the last time. */
+/* Update one agent's part of qs->free. `free` holds the agent's free resources. *counted
+ * holds the agent's previous part, and receives its new part. */
 void quotas_count_free(struct alloc_quotas *qs,
                        struct quantities *counted,
                        struct quantity_names *names,
                        const struct mu_resources *free);
-/* Some role has not got all that its quota guarantees. */
+/* True if the guarantee of at least one role is not met yet. */
 bool quotas_has_headroom(const struct alloc_quotas *qs);
-/* The role has not got all that its quota guarantees. */
+/* True if the guarantee of this role is not met yet. */
 bool quota_is_owed(const struct alloc_quota *q);
 
-/* Copy to out what the role may get of r. Only unreserved scalars are cut. is_owed: the
- * offer must be a part of the guarantee. Otherwise it comes from what is free above the
- * headroom. Returns false if the role may get nothing. */
+/* Copy to out what the role may get of r. Only unreserved scalars are cut. If is_owed is
+ * set, the role may get the unmet part of its guarantee plus what is free beyond the
+ * headroom. But it gets nothing unless r helps to meet the guarantee. Without is_owed,
+ * the role gets only what is free beyond the headroom. Returns false if the role may get
+ * nothing. */
 bool quota_cut(const struct alloc_quotas *qs,
                const struct alloc_quota *q,
                const struct quantity_names *names,

@@ -23,7 +23,7 @@ static int compare_items(const void *a, const void *b)
     return compare(*(struct alloc_rank *const *)a, *(struct alloc_rank *const *)b);
 }
 
-/* Search v[low] to v[high - 1]. Returns the index of the first one that does not come
+/* Search v[low] to v[high - 1]. Returns the index of the first entry that does not come
  * before r, or high. */
 static size_t
 place_for(const struct ranking *g, size_t low, size_t high, const struct alloc_rank *r)

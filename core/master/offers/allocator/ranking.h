@@ -1,11 +1,12 @@
-/* A sorted list of competitors for the next offer. The first one is served next.
+/* A sorted list of the roles or frameworks that compete for the next offer. The first
+ * entry is served next.
  *
- * The smallest share comes first. With equal shares, the one that has waited longer since
- * its last offer comes first. Mesos takes the one with fewer offers so far. Then a new
- * framework would get everything until it has had as many offers as the old ones. The
- * name decides the rest, so the order is the same in every run.
- * Embed struct alloc_rank in each competitor. A change of one takes O(log n) comparisons.
- */
+ * The smallest share comes first. With equal shares, the competitor that has waited
+ * longer since its last offer comes first. Mesos prefers the competitor with fewer offers
+ * so far. With that rule, a new framework would get every offer until it has had as many
+ * as the old frameworks. The name breaks the remaining ties, so the order is
+ * deterministic. Embed struct alloc_rank in each competitor. Moving one competitor takes
+ * O(log n) comparisons. */
 #ifndef MU_MASTER_RANKING_H
 #define MU_MASTER_RANKING_H
 
@@ -32,7 +33,7 @@ void ranking_change(struct ranking *g,
                     struct alloc_rank *r,
                     uint64_t share,
                     uint64_t served);
-/* Sort again, after the caller has changed the shares of many. */
+/* Sort again, after the caller has changed the shares of many competitors. */
 void ranking_sort(struct ranking *g);
 /* The index of r, which must be in the ranking. */
 size_t ranking_place(const struct ranking *g, const struct alloc_rank *r);

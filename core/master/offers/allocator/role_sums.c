@@ -91,7 +91,7 @@ void role_sums_add_framework(struct role_sums *s, const struct alloc_framework *
 {
     for (size_t i = 0; i < f->seats.count; i++) {
         const struct alloc_seat *seat = f->seats.v[i];
-        /* The framework has left this role, and nothing of it is left there. */
+        /* The framework has left this role, and holds no resources in it. */
         if (!seat->is_member && seat->charges == 0) {
             continue;
         }

@@ -1,4 +1,5 @@
-/* The roles of a cluster, for people: their frameworks, and what they hold.
+/* Lists the roles of a cluster for the API, with their frameworks and the sums of their
+ * resources.
  *
  * The caller adds the parts, and then reads the roles, which are sorted by name:
  *
@@ -11,9 +12,8 @@
  *     role_sums_release(&s);
  *
  * What a role holds, and what is reserved for it, also counts for its parents. Only
- * scalars count. Pure. The result borrows texts of the allocator, so it is valid only
- * until the allocator changes.
- */
+ * scalars are summed. These functions do not change the allocator. The result borrows
+ * strings of the allocator, so it is valid only until the allocator changes. */
 #ifndef MU_MASTER_ROLE_SUMS_H
 #define MU_MASTER_ROLE_SUMS_H
 
@@ -33,7 +33,7 @@ struct role_sum {
     struct quantities held;       /* in tasks, executors and offers */
     struct quantities unreserved; /* the part of `held` that is not reserved */
     struct quantities offered, offered_unreserved;
-    struct quantities reserved; /* also what is free */
+    struct quantities reserved; /* includes free reserved resources */
 };
 
 struct role_sums {
@@ -48,7 +48,8 @@ struct role_sums {
 void role_sums_init(struct role_sums *s, const struct allocator *al);
 void role_sums_release(struct role_sums *s);
 void role_sums_add_framework(struct role_sums *s, const struct alloc_framework *f);
-/* An offer of these resources to a framework that has been added. */
+/* Add an offer of the resources r in this role. Its framework must have been added
+ * before. */
 void role_sums_add_offer(struct role_sums *s,
                          const char *role,
                          const struct mu_resources *r);

@@ -16,7 +16,8 @@
 
 /* ---- the tree ---- */
 
-/* The index at which the child with this last component is, or belongs. */
+/* Return the index of the child whose name ends with the component `part`. If there is no
+ * such child, return the index at which to insert it. */
 static size_t child_place(const struct alloc_role *parent,
                           const char *part,
                           size_t len,
@@ -227,7 +228,7 @@ void roles_unrank_seat(struct alloc_role *role, struct alloc_rank *seat)
 }
 
 /* A new basis changes the shares of all frameworks, and all must be sorted again. So
- * small changes of the total do not count. */
+ * small changes of the total are ignored. */
 static bool basis_is_stale(const struct quantities *basis, const struct quantities *total)
 {
     for (size_t i = 0; i < total->count; i++) {

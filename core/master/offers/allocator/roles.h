@@ -7,11 +7,11 @@
  * own and child roles, its frameworks together compete as one more child, which Mesos
  * calls a virtual leaf. Its name is "." and its weight is 1.
  *
- * Only roles with frameworks that take offers are ranked. A charge moves one entry per
- * level. The shares refer to a copy of the cluster's total, the basis. It is renewed when
- * the total has changed by more than 1/64. Otherwise, when thousands of agents come back,
- * each would cause all frameworks to be sorted again.
- */
+ * A role is in the rankings (ranking.h) only while it has frameworks that accept offers.
+ * A change of a framework's resources moves one entry per level of the tree. The shares
+ * refer to a copy of the cluster's total, the basis. The basis is renewed when the total
+ * has changed by more than 1/64. Otherwise, when thousands of agents come back, each
+ * agent would cause all frameworks to be sorted again. */
 #ifndef MU_MASTER_ROLES_H
 #define MU_MASTER_ROLES_H
 
@@ -30,9 +30,10 @@ struct alloc_role {
         struct alloc_role **v;
         size_t count, cap;
     } children;
-    /* Frameworks, child roles, weights, quotas and reservations need the role. */
+    /* Reference count. Frameworks, child roles, weights, quotas and reservations hold
+     * references. */
     size_t users;
-    size_t filters; /* of the frameworks of this role itself */
+    size_t filters; /* number of filters, without those of child roles */
     uint64_t weight_milli;
     struct alloc_rank in_parent; /* in the parent's `order` */
     struct alloc_rank own;       /* in `order`: the frameworks of this role itself */
@@ -43,19 +44,20 @@ struct alloc_role {
     struct alloc_quota quota;    /* used in top-level roles */
 };
 
-/* Find or create the role. The caller becomes a user of it. */
+/* Find or create the role. The caller gets a reference, which roles_leave() drops. */
 struct alloc_role *roles_enter(struct allocator *al, const char *name);
 /* Find or create the top-level role of this name: "eng" for "eng/web". */
 struct alloc_role *roles_enter_top(struct allocator *al, const char *name);
-/* End the use of the role. The last user frees it. */
+/* Drop one reference to the role. The role is freed with its last reference. */
 void roles_leave(struct alloc_role *role);
 /* Free all roles. */
 void roles_release(struct allocator *al);
-/* name may also be the member `role` of a resource. NULL: nobody uses this role. */
+/* name may also be the member `role` of a resource. Returns NULL if the role does not
+ * exist. */
 struct alloc_role *roles_find(const struct allocator *al, const char *name);
 
-/* The frameworks of the role hold more (sign 1) or less (sign -1). `unreserved` is the
- * part of `delta` that is not reserved. */
+/* Add delta to (sign 1) or subtract delta from (sign -1) the resources that the role's
+ * frameworks hold. `unreserved` is the part of `delta` that is not reserved. */
 void roles_charge(struct allocator *al,
                   struct alloc_role *role,
                   const struct quantities *delta,
@@ -69,7 +71,8 @@ void roles_set_weight(struct allocator *al, struct alloc_role *role, uint64_t mi
 void roles_rank_seat(struct alloc_role *role, struct alloc_rank *seat);
 void roles_unrank_seat(struct alloc_role *role, struct alloc_rank *seat);
 /* If the total has changed much, renew the basis and compute the shares of all roles
- * again. Returns true if the shares of the frameworks must follow. */
+ * again. Returns true if the basis was renewed. The caller must then call
+ * seats_renew(). */
 bool roles_renew(struct allocator *al);
 
 #endif

@@ -12,8 +12,8 @@
 #include "master/offers/allocator/ranking.h"
 #include "master/offers/allocator/roles.h"
 
-/* The seats of a framework are sorted by role. Returns the index at which the seat is, or
- * belongs. */
+/* The seats of a framework are sorted by role. Returns the index of the seat for this
+ * role, or the index at which to insert it. */
 static size_t place_of(const struct alloc_framework *f, const char *role)
 {
     size_t low = 0;

@@ -2,8 +2,7 @@
  * suppression.
  *
  * A framework that leaves a role keeps the seat, without getting offers, until its tasks
- * in this role have ended. So the role still pays for them.
- */
+ * in this role have ended. So these tasks are still charged to the role. */
 #ifndef MU_MASTER_SEATS_H
 #define MU_MASTER_SEATS_H
 
@@ -17,9 +16,10 @@ struct alloc_seat {
     struct mu_list filters;             /* struct alloc_filter.of_seat */
     struct mu_list vacated;             /* in allocator.vacated */
     struct quantities held, unreserved; /* unreserved: a part of held */
-    size_t charges;                     /* tasks and offers */
-    /* Set while the allocator looks at an agent. mark equals allocator.mark: the seat has
-     * filters for this agent. is_blocked: one of them covers all that is free there. */
+    size_t charges;                     /* number of tasks, executors and offers */
+    /* filters_mark() sets these two members for the agent that the allocator is checking.
+     * If `mark` equals allocator.mark, the seat has filters for this agent. If is_blocked
+     * is set too, one of these filters covers all free resources of the agent. */
     uint64_t mark;
     bool is_blocked;
     bool is_member; /* the framework is subscribed with this role */
@@ -31,14 +31,16 @@ struct alloc_seat *seats_find(const struct alloc_framework *f, const char *role)
 /* Find or create the seat. */
 struct alloc_seat *
 seats_enter(struct allocator *al, struct alloc_framework *f, const char *role);
-/* The framework has left the role, or holds less there than before. */
+/* Call this when the framework has left the role, or has released resources in it. If the
+ * seat is not needed any more, seats_settle() will free it. */
 void seats_vacate(struct allocator *al, struct alloc_seat *s);
 /* Free the seats whose framework has left the role and holds nothing there. */
 void seats_settle(struct allocator *al);
 void seats_destroy(struct alloc_seat *s);
-/* Something has changed that decides whether the seat takes offers. */
+/* Add the seat to its role's ranking if it accepts offers, and remove it otherwise. Call
+ * this after a change of is_active, is_member or is_suppressed. */
 void seats_rank(struct allocator *al, struct alloc_seat *s);
-/* Compute the shares of all seats that take offers again. */
+/* Recompute the shares of all seats that accept offers. */
 void seats_renew(struct allocator *al);
 
 #endif

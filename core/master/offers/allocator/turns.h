@@ -1,12 +1,13 @@
-/* Which agents the next run looks at, although their free resources are the same. */
+/* Queues agents for the next run of the allocator. Unlike allocator_touch(), these
+ * functions do not imply that the agent's free resources have changed. */
 #ifndef MU_MASTER_TURNS_H
 #define MU_MASTER_TURNS_H
 
 #include "master/offers/allocator/allocator.h"
 
-/* Inactive agents are left out. */
+/* Queue agent a, unless it is inactive. */
 void turns_add(struct allocator *al, struct alloc_agent *a);
-/* Look at all agents that have free resources. */
+/* Queue all agents with free resources that no framework has wanted so far. */
 void turns_add_open(struct allocator *al);
 
 #endif
