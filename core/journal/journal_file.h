@@ -48,9 +48,10 @@ MU_NODISCARD int journal_file_open(struct journal_file *f,
 /* Check that the file still exists at its path and is complete. A user, or a program that
  * cleans /tmp, may delete the file while it is in use. This process could still write to
  * such a file, but the next start would not find the records. So a missing file is copied
- * back to its path from the open descriptor, and missing directories are created. Errors
- * (also in f->missing): -EEXIST (another file has taken its place, and is left alone),
- * -ENODATA (the file was truncated), or the reason why it could not be written again. */
+ * back to its path from the open descriptor, and missing directories are created.
+ * Errors (also in f->missing): -EEXIST (another file has taken its place, and is left
+ * alone), -ENODATA (the file was truncated), or the reason why it could not be written
+ * again. */
 int journal_file_keep(struct journal_file *f);
 /* Append the frames in data with one fdatasync, then call journal_file_keep(). The frames
  * come from journal_frame_begin(). Returns 0 only if the next open will find them. After
