@@ -1,11 +1,11 @@
 /* Memory allocation that never returns NULL, and macros for the ownership of local
  * pointers.
  *
- * If there is no memory, these functions print the size and abort. A process may crash at
- * any time without losing data, and thousands of error branches that no test can reach
- * would be worse. If a peer chooses a size, limit it before you allocate. Release all
- * memory with free(). Any thread may call these functions.
- */
+ * If there is no memory, these functions print the size and abort. Aborting is safe,
+ * because Muster is designed so that a process may crash at any time without losing data.
+ * Returning an error would need thousands of error branches that no test can reach. If a
+ * peer chooses a size, limit it before you allocate. Release all memory with free(). Any
+ * thread may call these functions. */
 #ifndef MU_BASE_ALLOC_H
 #define MU_BASE_ALLOC_H
 
@@ -22,7 +22,7 @@ void *mu_xrealloc(void *p, size_t size) __attribute__((returns_nonnull));
 /* Like mu_xrealloc(p, count * size), but aborts if the product overflows. */
 void *mu_xrealloc_array(void *p, size_t count, size_t size)
     __attribute__((returns_nonnull));
-/* Returns NULL for NULL, so callers can copy an optional text without a check. */
+/* Returns NULL for NULL, so callers can copy an optional string without a check. */
 char *mu_xstrdup(const char *s);
 /* Copies at most len bytes of s, up to its first '\0', and adds a '\0'. */
 char *mu_xstrndup(const char *s, size_t len) __attribute__((returns_nonnull));
@@ -34,8 +34,8 @@ char *mu_xasprintf(const char *fmt, ...)
 /* Allocate a zeroed object: struct x *p = MU_NEW(struct x); */
 #define MU_NEW(type) ((type *)mu_xcalloc(1, sizeof(type)))
 
-/* Free the pointer that pp points to. A variable that is declared with mu_auto_free is
- * freed like this when it goes out of scope. */
+/* Free the pointer that pp points to. The compiler calls this function for a variable
+ * that is declared with mu_auto_free, when the variable goes out of scope. */
 static inline void mu_cleanup_free(void *pp)
 {
     void *p;
@@ -57,8 +57,8 @@ static inline void *mu_steal_pointer(void *pp)
  * return mu_steal(&text); */
 #define mu_steal(pp) ((__typeof__(*(pp)))mu_steal_pointer(pp))
 
-/* Return the struct that contains *ptr as this member. The sizeof only lets the compiler
- * check the type of ptr. */
+/* ptr points to `member` inside a struct of `type`. Return a pointer to that struct. The
+ * sizeof term adds 0, and only lets the compiler check the type of ptr. */
 #define mu_container_of(ptr, type, member)                                               \
     ((type *)((uintptr_t)(ptr)-offsetof(type, member) +                                  \
               0 * sizeof((ptr) == &((type *)0)->member)))

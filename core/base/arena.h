@@ -1,10 +1,9 @@
 /* An arena holds many small allocations that are freed together, for example at the end
  * of an HTTP request.
  *
- * A single allocation cannot be freed. All of them end with mu_arena_reset() or
+ * A single allocation cannot be freed. All allocations are freed by mu_arena_reset() or
  * mu_arena_release(). A reset keeps the first block, so an arena that is used again and
- * again needs no new memory. A zeroed struct is an empty arena.
- */
+ * again needs no new memory. A zeroed struct is an empty arena. */
 #ifndef MU_BASE_ARENA_H
 #define MU_BASE_ARENA_H
 

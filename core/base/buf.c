@@ -1,9 +1,9 @@
 /* A byte buffer that grows up to a maximum.
  *
  * Either data is NULL, or cap > len and data[len] == '\0'. The capacity includes this
- * '\0', the maximum does not. The first append that does not fit sets `overflow`. Then
- * every append fails until mu_buf_clear(), so a text never lacks a part in its middle.
- */
+ * '\0', but the maximum does not. The first append that does not fit sets `overflow`.
+ * Then every append fails until mu_buf_clear(), so that no piece can be missing from the
+ * middle of the contents. */
 #include <muster/buf.h>
 
 #include <errno.h>
@@ -45,8 +45,8 @@ char *mu_buf_reserve(struct mu_buf *b, size_t len)
     }
     size_t need = b->len + len + 1;
     if (need > b->cap) {
-        /* Most buffers hold one message for a moment. Small steps would cost more time
-         * than they save memory. */
+        /* Most buffers hold one message for a moment. So a small buffer grows fourfold:
+         * saving calls of realloc() matters more than saving memory. */
         size_t grown = b->cap < SMALL_BYTES ? 4 * b->cap : b->cap + b->cap / 2;
         size_t want = need > grown ? need : grown;
         want = want < 64 ? 64 : want;
@@ -86,7 +86,8 @@ int mu_buf_putc(struct mu_buf *b, char c)
 
 int mu_buf_printf(struct mu_buf *b, const char *fmt, ...)
 {
-    /* Most texts are short. They fit in here, and need not be formatted a second time. */
+    /* Most results are short enough for this array. Only longer results must be formatted
+     * a second time. */
     char small[128];
     va_list args;
     va_start(args, fmt);
@@ -131,7 +132,7 @@ const char *mu_buf_str(const struct mu_buf *b)
 
 char *mu_buf_take(struct mu_buf *b)
 {
-    /* The caller always gets a text that it can free. */
+    /* The caller always gets a string that it can free. */
     char *text = b->data != NULL ? b->data : mu_xstrdup("");
     *b = (struct mu_buf){.max = b->max};
     return text;

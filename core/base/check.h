@@ -9,8 +9,8 @@
 #define MU_BASE_CHECK_H
 
 /* Set a function that is called with the printed text before the process aborts, for
- * example to write a trace. NULL removes it. Call this at start-up, before other threads
- * run. */
+ * example to write a trace. NULL removes this hook. Set the hook at start-up, before
+ * other threads run. */
 void mu_check_set_hook(void (*hook)(const char *text));
 
 /* Print "file:line: what 'expression'", call the hook, abort. */

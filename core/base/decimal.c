@@ -1,15 +1,18 @@
 /* See decimal.h.
  *
- * Integers are formatted without printf(), because large answers contain many of them.
+ * Integers are formatted without printf(), because a large HTTP response contains many
+ * integers and printf() is slow.
  *
- * For a double, "%.15g" is the shortest text if parsing it gives the same value.
- * Otherwise more digits are needed, and 17 digits are always enough. Subnormal numbers
- * have fewer bits, so shorter texts are tried first.
+ * mu_double_format() searches for the shortest text by trial: it prints the double with
+ * 15, 16 and 17 digits, and stops when parsing the text gives the same double. 17 digits
+ * are always enough. Fewer than 15 need no trial, because "%.15g" drops trailing zeros.
+ * Subnormal numbers are the exception: they have less precision, so their search starts
+ * at 1 digit.
  *
- * Most numbers in answers are times and resources, which have at most three decimals.
- * With up to 15 digits, no other text of that length stands for the same number. So such
- * a number needs no attempts.
- */
+ * Most numbers in responses are times and resources, which have at most three decimals.
+ * format_thousandths() writes such a number directly, without the search. The result is
+ * the same, because two different decimal numbers of at most 15 digits never convert to
+ * the same double. */
 #include "base/decimal.h"
 
 #include <float.h>
@@ -70,10 +73,11 @@ size_t mu_milli_format(int64_t milli, bool always_point, char *out)
     return len;
 }
 
-/* Format v if it is a number of thousandths. Returns 0 if it is not. */
+/* Format v and return the length if v has at most three decimals. Otherwise return 0. */
 static size_t format_thousandths(double v, char *out)
 {
-    /* Larger numbers have more than 15 digits, and smaller ones have no thousandths. */
+    /* The upper limit keeps the text within 15 digits. A number below the lower limit
+     * would be rounded to 0. */
     if (fabs(v) >= 1e11 || fabs(v) < 0.0005) {
         return 0;
     }

@@ -1,4 +1,4 @@
-/* Fills and wraps errors, and has the texts of the error codes.
+/* Fills a struct mu_error, adds context to its text, and converts error codes to text.
  *
  * The text of an error is always one printable line. Control characters become '?'. A
  * text that is too long is cut after a complete UTF-8 character and gets "..." at its
@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 
-/* Copy text to err->text as described above. */
+/* Copy text to err->text. Replace control characters, and cut a text that is too long. */
 static void set_text(struct mu_error *err, const char *text)
 {
     const size_t max = sizeof(err->text) - 1;

@@ -1,10 +1,10 @@
 /* See flag_values.h and <muster/flag.h>.
  *
  * This code is part of the executable and of libmuster.so. The executable creates the
- * values, and a plugin reads them with the code in the library. Both are installed
- * together. If they still come from different builds, the magic number and the size do
- * not match. Then the process stops with a message and does not read wrong memory.
- */
+ * values, and a plugin reads them with the code in the library. The executable and the
+ * library are installed together, but might still come from different builds. So find()
+ * checks the magic number and the size of the struct. If they do not match, the process
+ * stops with a message and does not read wrong memory. */
 #include "base/flag_values.h"
 
 #include <stdlib.h>
@@ -42,7 +42,7 @@ static size_t find(const struct mu_flags *f, const char *name)
     MU_ASSERT(f->magic == FLAGS_MAGIC && f->struct_size == sizeof(struct mu_flags));
     for (size_t i = 0; i < f->count; i++) {
         const char *own = f->values[i].flag->name;
-        /* Each answer of /state looks up all flags. Most names differ in their first
+        /* Each request for /state looks up all flags. Most names differ in their first
          * letter, so they need no call of strcmp(). */
         if (own[0] == name[0] && strcmp(own, name) == 0) {
             return i;
@@ -193,7 +193,7 @@ static void keep_text(struct value *v, const char *text, bool append)
 {
     char *joined = append && v->text != NULL ? mu_xasprintf("%s,%s", v->text, text)
                                              : mu_xstrdup(text);
-    /* The new text may contain the old one, so free it last. */
+    /* The new text may be built from the old text, so free the old text only now. */
     free(v->text);
     v->text = joined;
 }
@@ -202,13 +202,14 @@ static int assign(struct value *v, const char *text, bool by_user, struct mu_err
 {
     int status = parse(v, text, err);
     if (status < 0) {
-        /* The text of the error quotes the value, so replace it. */
+        /* The error text quotes the value, which must not happen for a secret. */
         if ((v->flag->bits & MU_FLAG_SECRET) != 0) {
-            return mu_fail(err, status, "its value has not the form that is needed");
+            return mu_fail(err, status, "its value does not have the required form");
         }
         return status;
     }
-    /* The first value from the user replaces the default. Only later ones are added. */
+    /* The first value from the user replaces the default. Later values of a repeatable
+     * flag are appended. */
     bool repeats = (v->flag->bits & MU_FLAG_REPEATABLE) != 0 && v->is_set;
     if (has_items(v->flag)) {
         if (!repeats) {

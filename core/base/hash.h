@@ -1,17 +1,16 @@
 /* Hash functions: CRC-32C for stored records, and SipHash-2-4 for hash tables and traces.
  *
  * Both give the same result on every machine. Do not use them to protect secrets. With a
- * secret seed, SipHash only prevents that a peer chooses keys that collide in a hash
- * table.
- */
+ * secret seed, SipHash only prevents a peer from choosing keys that collide in a hash
+ * table. */
 #ifndef MU_BASE_HASH_H
 #define MU_BASE_HASH_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* Compute the CRC-32C (Castagnoli). Start with crc 0. To add more bytes, pass the last
- * result. */
+/* Compute the CRC-32C (Castagnoli). Start with crc 0. To add more bytes, pass the
+ * previous result as crc. */
 uint32_t mu_crc32c(uint32_t crc, const void *data, size_t len);
 
 /* SipHash-2-4 with the 128-bit key k0, k1. */

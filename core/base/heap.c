@@ -1,9 +1,8 @@
-/* See heap.h. The heap is an array. Each node knows its place in it, so removing any node
- * takes O(log n) steps.
+/* See heap.h. The heap is an array. Each node stores its position in the array, so
+ * removing any node takes O(log n) steps.
  *
  * The order of nodes with equal keys does not depend on earlier operations, because their
- * ties differ (unless the caller chooses equal ties).
- */
+ * tie-breakers differ (unless the caller chooses equal values). */
 #include "base/heap.h"
 
 #include "base/check.h"
@@ -35,7 +34,8 @@ static void place_at(struct mu_heap *h, size_t i, struct mu_heap_node *node)
 
 static void sift_up(struct mu_heap *h, size_t i)
 {
-    /* The loop moves the other nodes. This one is written once, at its final place. */
+    /* The loop moves the other nodes. `node` is written only once, at its final
+     * position. */
     struct mu_heap_node *node = h->v[i];
     while (i > 0) {
         size_t up = (i - 1) / 2;
@@ -56,8 +56,8 @@ static void sift_down(struct mu_heap *h, size_t i)
         if (down >= h->count) {
             break;
         }
-        /* The child that comes first must move up, because it will be above the other
-         * one. */
+        /* Choose the smaller child. If it moves up, it becomes the parent of the other
+         * child. */
         if (down + 1 < h->count && comes_first(h->v[down + 1], h->v[down])) {
             down++;
         }

@@ -1,10 +1,10 @@
 /* A binary heap for timers and event queues. The node with the smallest key comes first.
  *
- * Nodes with equal keys come in the order of their `tie`. By default this is a counter,
- * so the node that was pushed first comes first. Embed struct mu_heap_node in your own
- * struct. The heap does not own the nodes, and can remove any of them. A zeroed node is
- * in no heap, and a zeroed struct mu_heap is empty.
- */
+ * Nodes with equal keys are ordered by their tie-breaker, the member `tie`.
+ * mu_heap_push() takes it from a counter, so the node that was pushed first comes first.
+ * Embed struct mu_heap_node in your own struct. The heap does not own the nodes, and can
+ * remove any node, not only the first. A zeroed node is in no heap, and a zeroed struct
+ * mu_heap is empty. */
 #ifndef MU_BASE_HEAP_H
 #define MU_BASE_HEAP_H
 

@@ -1,8 +1,7 @@
 /* Text functions for HTTP: headers, percent-decoding, query parameters and status texts.
  *
- * Their input comes from a peer. So each output has a fixed size, a wrong escape sequence
- * is an error, and no text can contain a '\0'.
- */
+ * The input comes from a peer and cannot be trusted. So each output has a fixed size
+ * limit, and a wrong escape sequence or an encoded '\0' is an error. */
 #include <muster/http.h>
 
 #include <errno.h>
@@ -72,7 +71,7 @@ int mu_http_decode(const char *src, size_t len, bool in_query, char *out, size_t
         out[used++] = c;
         i += took;
     }
-    /* An empty text needs room for its '\0' too. */
+    /* Even an empty string needs space for its '\0'. */
     if (cap == 0) {
         return -E2BIG;
     }
@@ -80,7 +79,7 @@ int mu_http_decode(const char *src, size_t len, bool in_query, char *out, size_t
     return 0;
 }
 
-/* Return true if the encoded text of len bytes means the same as name. */
+/* Return true if the len bytes at src are equal to name after percent-decoding. */
 static bool decodes_to(const char *src, size_t len, const char *name)
 {
     size_t i = 0;

@@ -23,8 +23,9 @@ void mu_jw_init(struct mu_jw *w, struct mu_buf *out)
     *w = (struct mu_jw){.out = out};
 }
 
-/* Can the buffer take len bytes and the '\0' without growing? A large answer has
- * millions of short pieces, so the usual case does not call mu_buf_reserve(). */
+/* Return true if the buffer can hold len more bytes and the '\0' without growing. A large
+ * response has millions of short pieces, so the usual case does not call
+ * mu_buf_reserve(). */
 static inline bool has_room(const struct mu_buf *b, size_t len)
 {
     return !b->overflow && len < b->cap - b->len && b->len + len <= b->max;
@@ -62,7 +63,8 @@ static void separate(struct mu_jw *w)
 
 static void begin_value(struct mu_jw *w)
 {
-    /* The comma stands before the key, so the value needs none. */
+    /* After a key, the value needs no comma, because the comma was written before the
+     * key. */
     if (w->after_key) {
         w->after_key = false;
     } else {
@@ -75,7 +77,7 @@ static void open_level(struct mu_jw *w, const char *bracket)
     begin_value(w);
     MU_PRE(w->depth < MAX_DEPTH);
     w->depth++;
-    /* The bit may be set by an earlier object or array at this depth. */
+    /* The bit may still be set from an earlier object or array at this depth. */
     w->has_member &= ~(UINT64_C(1) << (w->depth - 1));
     put(w, bracket, 1);
 }
@@ -112,7 +114,8 @@ static bool is_plain(unsigned char c)
     return c >= 0x20 && c < 0x80 && c != '"' && c != '\\';
 }
 
-/* Are all eight bytes plain? If one is not, its byte in `odd` has the high bit set. */
+/* Check eight bytes at once: return true if is_plain() holds for all of them. A byte that
+ * is not plain sets the high bit of the corresponding byte in `odd`. */
 static inline bool are_plain(uint64_t eight)
 {
     const uint64_t ones = UINT64_C(0x0101010101010101);
@@ -139,8 +142,9 @@ static size_t plain_length(const char *s, size_t len)
     return i;
 }
 
-/* Copy s, and return true if it needs no escapes. Most texts are short. So their end is
- * copied as a whole word that overlaps the word before, and not byte by byte. */
+/* Copy s, and return true if it needs no escapes. Most strings are short, so a byte loop
+ * for the last bytes would be a large part of the work. Instead, the last bytes are
+ * copied as a whole word, which overlaps the previous word. */
 static inline bool copy_plain(char *to, const char *s, size_t len)
 {
     bool is_all_plain = true;
@@ -187,8 +191,8 @@ static void put_escaped(struct mu_jw *w, unsigned char c)
     }
 }
 
-/* Write the text between the quotes. Plain bytes that follow each other are copied
- * together. */
+/* Write the text between the quotes. A run of bytes that need no escape is copied in one
+ * step. */
 static void put_content(struct mu_jw *w, const char *s, size_t len)
 {
     size_t i = 0;
@@ -208,16 +212,16 @@ static void put_content(struct mu_jw *w, const char *s, size_t len)
         if (n > 0) {
             put(w, s + i, n);
         } else {
-            /* JSON must be UTF-8, so replace a byte that is not. */
+            /* JSON must be UTF-8, so replace an invalid byte. */
             put(w, "\xef\xbf\xbd", 3); /* U+FFFD */
         }
         i += n > 0 ? n : 1;
     }
 }
 
-/* Write a text in one step, with the comma, the quotes and the colon after a key. Returns
- * false, and leaves the buffer as it was, if the text needs escapes or the buffer must
- * grow. */
+/* Write a string in one step, with the comma, the quotes and the colon after a key.
+ * Returns false, and leaves the buffer as it was, if the string needs escapes or the
+ * buffer must grow. */
 static inline bool
 put_plain(struct mu_buf *b, bool has_comma, const char *s, size_t len, bool is_key)
 {

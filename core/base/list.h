@@ -1,5 +1,5 @@
-/* A doubly linked list. Embed struct mu_list in each item, and use another one as the
- * head.
+/* A doubly linked list. Embed struct mu_list in each item, and use a separate struct
+ * mu_list as the head.
  *
  * The list does not own the items. Call mu_list_init() for the head and for each node. A
  * node that is in no list points to itself, so mu_list_remove() may be called twice.

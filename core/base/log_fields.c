@@ -2,11 +2,10 @@
  *
  * The format string is processed pair by pair: first the key up to '=', then the value's
  * format up to the next blank. Each conversion is printed separately with its own
- * arguments. So texts from the arguments can be escaped, while the characters of the
- * format stay as they are. The conversions d i u x X o c s p f e g % are known, with
- * flags, width, precision and the length modifiers hh h l ll z j t. Any other conversion
- * is a bug of the caller.
- */
+ * arguments. In this way, strings from the arguments can be escaped, while the characters
+ * of the format stay as they are. The conversions d i u x X o c s p f e g % are
+ * supported, with flags, width, precision and the length modifiers hh h l ll z j t. Any
+ * other conversion is a bug of the caller. */
 #include "base/log_fields.h"
 
 #include <ctype.h>
@@ -20,7 +19,8 @@
 
 #define SPEC_MAX 40u
 
-/* A va_list in a struct. A pointer to it can be passed on whatever type va_list is. */
+/* Wraps a va_list so that functions can pass it by pointer. A pointer to a bare va_list
+ * is not portable, because va_list is an array type on some platforms. */
 struct args {
     va_list ap;
 };
@@ -96,7 +96,7 @@ static intmax_t take_signed(struct args *a, char length)
         return va_arg(a->ap, long);
     case 'L':
         return va_arg(a->ap, long long);
-    /* A signed size has as many bytes as the difference of two pointers. */
+    /* ssize_t has the same size as ptrdiff_t. */
     case 'z':
     case 't':
         return va_arg(a->ap, ptrdiff_t);
@@ -179,7 +179,8 @@ static int hex_digit(char c)
     return at == NULL ? -1 : (int)(at - digits);
 }
 
-/* Undo log_char_put(). p is behind the backslash. Returns the rest of the format. */
+/* Undo log_char_put(). p points to the character after the backslash. Returns the rest of
+ * the format. */
 static const char *print_escape(const char *p, struct mu_buf *out)
 {
     if (p[0] == 'x' && hex_digit(p[1]) >= 0 && hex_digit(p[2]) >= 0) {
@@ -211,7 +212,7 @@ print_one(const char *p, struct args *a, struct mu_buf *out, char *out_type)
     return p;
 }
 
-/* Numbers with more digits may lose some of them in a JSON reader. */
+/* A JSON reader that stores numbers as doubles may round a number with more digits. */
 enum { DIGITS_MAX = 15 };
 
 static bool is_decimal(const char *s, size_t len)
@@ -227,7 +228,8 @@ static bool is_decimal(const char *s, size_t len)
 }
 
 /* Print one value. Its format ends at a blank, or at the closing quote. *out_is_number is
- * true if the format is a single conversion to a decimal integer, or such an integer. */
+ * true if the format is a single %d, %i or %u conversion, or a literal decimal
+ * integer. */
 static const char *
 print_value(const char *p, struct args *a, struct mu_buf *out, bool *out_is_number)
 {
@@ -266,7 +268,8 @@ static size_t key_at(const char *p)
 static void each(const char *fmt, struct args *a, log_field_cb cb, void *arg)
 {
     struct mu_buf value;
-    /* LOG_VALUE_MAX limits texts. The rest is for a number that follows a long text. */
+    /* LOG_VALUE_MAX limits strings. The extra 512 bytes are for a number that follows a
+     * long string. */
     mu_buf_init(&value, LOG_VALUE_MAX + 512);
     for (const char *p = fmt; *p != '\0';) {
         if (*p == ' ') {

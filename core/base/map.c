@@ -31,15 +31,15 @@ void mu_map_release(struct mu_map *m)
     *m = (struct mu_map){.seed = m->seed};
 }
 
-/* Return the address of the pointer to the entry. If the entry does not exist, this is
- * the NULL pointer at the end of its bucket. */
+/* Return the address of the pointer to the entry. If the entry does not exist, return the
+ * address of the NULL pointer that ends the bucket's chain. */
 static struct mu_map_entry **
 find_link(const struct mu_map *m, uint64_t hash, const char *key, size_t len)
 {
     struct mu_map_entry **link = &m->buckets[hash & (m->bucket_count - 1)];
     while (*link != NULL) {
         const struct mu_map_entry *e = *link;
-        /* The key may be a part of a longer text, so it need not end with a '\0'. */
+        /* The key may be a part of a longer string, so it need not end with a '\0'. */
         if (e->hash == hash && strncmp(e->key, key, len) == 0 && e->key[len] == '\0') {
             break;
         }

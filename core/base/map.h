@@ -1,11 +1,10 @@
-/* A hash map from text to pointers. Loops visit the entries in the order of their
+/* A hash map from strings to pointers. Loops visit the entries in the order of their
  * insertion.
  *
- * This order does not depend on hashes or addresses, so decisions may depend on it. If a
- * key gets a new value, it keeps its place. The map copies the keys. The values belong to
- * the caller and must not be NULL. Get, put and remove take O(1) time. A zeroed struct is
- * an empty map with seed 0.
- */
+ * This order does not depend on hashes or addresses, so it is the same in every run, and
+ * a state machine may base decisions on it. If a key gets a new value, it keeps its
+ * place. The map copies the keys. The values belong to the caller and must not be NULL.
+ * Get, put and remove take O(1) time. A zeroed struct is an empty map with seed 0. */
 #ifndef MU_BASE_MAP_H
 #define MU_BASE_MAP_H
 
@@ -35,12 +34,13 @@ void mu_map_release(struct mu_map *m);
 /* Return the value, or NULL if the key does not exist. */
 void *mu_map_get(const struct mu_map *m, const char *key);
 void *mu_map_get_len(const struct mu_map *m, const char *key, size_t len);
-/* Return the entry with this key, or NULL. A loop can go on from there. */
+/* Return the entry with this key, or NULL. The caller can iterate from this entry with
+ * `next`. */
 struct mu_map_entry *mu_map_find(const struct mu_map *m, const char *key);
 /* Store a value, which must not be NULL. Returns the old value of the key, or NULL. */
 void *mu_map_put(struct mu_map *m, const char *key, void *value);
 /* Store the value of a key that does not exist yet. Returns the map's copy of the key,
- * which stays at its place until the entry is removed. */
+ * which stays valid until the entry is removed. */
 const char *mu_map_add(struct mu_map *m, const char *key, void *value);
 /* Remove the entry. Returns its value, or NULL if the key does not exist. */
 void *mu_map_remove(struct mu_map *m, const char *key);

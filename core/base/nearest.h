@@ -4,9 +4,10 @@
 
 #include <stddef.h>
 
-/* Return the name that needs the fewest changes to become `name`, or NULL if all of them
- * need more than one change per three letters, plus one. A name of up to three letters
- * may have a single change. Of equally good names, the first one wins. */
+/* Return the entry of `names` that needs the fewest changes to become `name`. Returns
+ * NULL if every entry needs too many changes. The limit is strlen(name) / 3 + 1 changes,
+ * or a single change if `name` has at most three letters. If several entries are equally
+ * good, the first one wins. */
 const char *nearest_name(const char *name, const char *const *names, size_t count);
 
 #endif

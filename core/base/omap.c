@@ -16,7 +16,7 @@
 #include "base/hash.h"
 
 /* Any constant is fine. It only makes the priorities different from other hashes of the
- * same text. */
+ * same key. */
 #define PRIORITY_SEED UINT64_C(0x6d7573746572)
 
 void mu_omap_init(struct mu_omap *m)
@@ -83,8 +83,8 @@ struct mu_omap_entry *mu_omap_upper_bound(const struct mu_omap *m, const char *k
     return bound(m, key, false);
 }
 
-/* Return the address of the pointer to e. It is in e's parent, or in the map for the
- * root. */
+/* Return the address of the pointer to e. That pointer is in e's parent, or it is m->root
+ * if e is the root. */
 static struct mu_omap_entry **link_to(struct mu_omap *m, const struct mu_omap_entry *e)
 {
     if (e->parent == NULL) {
@@ -110,8 +110,8 @@ static void rotate_up(struct mu_omap *m, struct mu_omap_entry *e)
     }
 }
 
-/* Add the new leaf e to the list. `side` is 0 if e is the left child of its parent, 1 if
- * it is the right one. */
+/* Add the new leaf e to the list. `side` is 0 if e is the left child of its parent, and 1
+ * if e is the right child. */
 static void link_order(struct mu_omap *m, struct mu_omap_entry *e, int side)
 {
     struct mu_omap_entry *p = e->parent;
@@ -137,8 +137,9 @@ void *mu_omap_put(struct mu_omap *m, const char *key, void *value)
     struct mu_omap_entry **link = &m->root;
     struct mu_omap_entry *parent = NULL;
     int side = 0;
-    /* Keys often come in their order, as from a registry. The last entry has no right
-     * child, so such a key needs no search. */
+    /* Keys often arrive in ascending order, for example when they are loaded from a
+     * registry. A key that is greater than all others needs no search: it becomes the
+     * right child of the last entry, which never has a right child yet. */
     if (m->last != NULL && strcmp(key, m->last->key) > 0) {
         parent = m->last;
         side = 1;

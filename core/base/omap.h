@@ -1,9 +1,9 @@
-/* An ordered map from text to pointers. Loops visit the entries in the order of strcmp().
+/* An ordered map from strings to pointers. Loops visit the entries in the order of
+ * strcmp().
  *
  * The map copies the keys. The values belong to the caller and must not be NULL. Get,
- * put, remove and the bounds take O(log n) time on average, and each step of a loop takes
- * O(1). A zeroed struct is an empty map.
- */
+ * put, remove, lower_bound and upper_bound take O(log n) time on average, and each step
+ * of a loop takes O(1). A zeroed struct is an empty map. */
 #ifndef MU_BASE_OMAP_H
 #define MU_BASE_OMAP_H
 
@@ -36,8 +36,9 @@ void *mu_omap_put(struct mu_omap *m, const char *key, void *value);
 void *mu_omap_remove(struct mu_omap *m, const char *key);
 /* Return the entry with this key, or NULL. */
 struct mu_omap_entry *mu_omap_find(const struct mu_omap *m, const char *key);
-/* Return the first entry whose key is >= key, or NULL. With a prefix as key, this is the
- * first entry that has the prefix, if there is one. */
+/* Return the first entry whose key is >= key, or NULL. To find the keys that begin with a
+ * prefix, pass the prefix as key. If there are such keys, the result is the first of
+ * them. */
 struct mu_omap_entry *mu_omap_lower_bound(const struct mu_omap *m, const char *key);
 /* Return the first entry whose key is > key, or NULL. */
 struct mu_omap_entry *mu_omap_upper_bound(const struct mu_omap *m, const char *key);

@@ -2,9 +2,9 @@
  * hexadecimal numbers, inf and a minus sign. So the form of the text is checked first.
  *
  * strtod() uses the decimal point of the locale. Muster never changes the "C" locale. If
- * a library did, the result would be an error and not a wrong number, because strtod()
- * must read the text to its end.
- */
+ * a library changed the locale, strtod() would stop at the '.'. mu_parse_double() would
+ * then return an error and not a wrong number, because it checks that strtod() has read
+ * the whole text. */
 #include "base/parse.h"
 
 #include <errno.h>
@@ -146,8 +146,8 @@ int mu_parse_percent(const char *text, uint32_t *out_ppm, struct mu_error *err)
     if (percent < 0 || percent > 100) {
         return mu_fail(err, MU_E_INVALID, "'%s' is not between 0%% and 100%%", text);
     }
-    /* Few decimal fractions are exact in a double, so the product may be slightly too
-     * small. */
+    /* Round instead of truncating. Most decimal fractions are not exact in a double, so
+     * the product may be slightly too small. */
     *out_ppm = (uint32_t)lround(percent * 10000);
     return 0;
 }

@@ -1,9 +1,9 @@
 /* Parses numbers. The whole text must be one number, without blanks.
  *
- * An error is MU_E_INVALID, and its text quotes the input. The output parameters are
- * written only on success. Use these functions instead of strtol() and the like, which
- * accept more than one form. Any thread may call them.
- */
+ * On an error, the functions return MU_E_INVALID, and the error text quotes the input.
+ * The output parameters are written only on success. Use these functions instead of
+ * strtol() and the like, which also accept blanks and other notations. Any thread may
+ * call them. */
 #ifndef MU_BASE_PARSE_H
 #define MU_BASE_PARSE_H
 
@@ -14,8 +14,8 @@ MU_NODISCARD int mu_parse_i64(const char *text, int64_t *out, struct mu_error *e
 /* Decimal digits only. */
 MU_NODISCARD int mu_parse_u64(const char *text, uint64_t *out, struct mu_error *err);
 /* A decimal number with an optional sign, fraction and exponent: "3", "-.5", "1.", "1e3".
- * Hexadecimal numbers, inf and nan are errors. So is a number that is too large for a
- * double. One that is too small becomes 0. */
+ * Hexadecimal numbers, inf, nan and numbers that are too large for a double are errors. A
+ * number that is too close to 0 for a double becomes 0. */
 MU_NODISCARD int mu_parse_double(const char *text, double *out, struct mu_error *err);
 /* A rate "N/DURATION" such as "1/10secs". Both parts must be greater than 0. */
 MU_NODISCARD int mu_parse_rate(const char *text,

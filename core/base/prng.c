@@ -56,7 +56,7 @@ uint64_t mu_prng_below(struct mu_prng *p, uint64_t n)
 uint64_t mu_prng_range(struct mu_prng *p, uint64_t low, uint64_t high)
 {
     MU_PRE(low <= high);
-    uint64_t width = high - low + 1; /* 0: all of 2^64 */
+    uint64_t width = high - low + 1; /* wraps to 0 for the full 64-bit range */
     return width == 0 ? mu_prng_next(p) : low + mu_prng_below(p, width);
 }
 

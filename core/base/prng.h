@@ -1,5 +1,5 @@
 /* Random numbers from a seed, for simulations, random delays and shuffling. The same seed
- * gives the same numbers on every machine. Do not use them for secrets.
+ * gives the same numbers on every machine. Do not use these numbers for secrets.
  *
  * The generator is xoshiro256**, and splitmix64 fills its state from the seed.
  */

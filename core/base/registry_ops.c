@@ -1,4 +1,5 @@
-/* Checks the limits of <muster/kind/registry.h> for all registry plugins. */
+/* Checks that registry operations keep the size limits of <muster/kind/registry.h>. All
+ * registry plugins share this check. */
 #include <muster/kind/registry.h>
 
 #include <errno.h>

@@ -1,6 +1,5 @@
 /* See sm.h. A wrong move is always a bug in Muster, so mu_sm_move() may abort. If a move
- * depends on input from outside, check it with mu_sm_can_move() first.
- */
+ * depends on input from outside, check the move with mu_sm_can_move() first. */
 #include "base/sm.h"
 
 #include <stdio.h>
@@ -44,7 +43,8 @@ static uint64_t reachable(const struct mu_sm *sm)
             seen |= MU_SM_TO(i);
         }
     }
-    /* Each round adds the states that follow a known one. The last round adds none. */
+    /* Each round adds the states that can follow a state in `seen`. The loop ends when a
+     * round adds no state. */
     uint64_t before;
     do {
         before = seen;

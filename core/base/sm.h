@@ -1,11 +1,11 @@
-/* A state machine is a table. For each state it has a name, flags, and the states that
- * may follow.
+/* Describes a state machine as a table. For each state, the table has a name, flags, and
+ * the states that may follow.
  *
  * Your struct keeps the current state, which is an enum. Change it with
  *     x->state = mu_sm_move(&launch_sm, x->state, LAUNCH_DONE);
  * This aborts if the table does not allow the move. mu_sm_print() writes the table as
- * text, and a unit test checks it with mu_sm_check(). A table has at most 64 states.
- */
+ * text, and a unit test checks the table with mu_sm_check(). A table has at most 64
+ * states. */
 #ifndef MU_BASE_SM_H
 #define MU_BASE_SM_H
 
@@ -13,7 +13,7 @@
 #include <muster/error.h>
 
 enum mu_sm_flags {
-    MU_SM_INITIAL = 1u << 0, /* an object may start here */
+    MU_SM_INITIAL = 1u << 0, /* an object may start in this state */
     MU_SM_FINAL = 1u << 1,   /* no state follows */
 };
 

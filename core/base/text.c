@@ -1,4 +1,5 @@
-/* Converts text from users, in files and requests, to UTF-8. */
+/* Converts text that users supply in files and requests to UTF-8. The input may be UTF-8,
+ * or UTF-16 in either byte order. See <muster/text.h>. */
 #include <muster/text.h>
 
 #include <errno.h>
@@ -46,8 +47,8 @@ static int fail_at_byte(const char *s, size_t i, struct mu_error *err)
 
 static int take_utf8(const char *s, size_t len, struct mu_buf *out, struct mu_error *err)
 {
-    /* Skip byte order marks. There can be several if several programs have each added
-     * one. */
+    /* Skip byte order marks. A file can have more than one mark if several programs have
+     * processed it. */
     while (len >= 3 && memcmp(s, "\xef\xbb\xbf", 3) == 0) {
         s += 3;
         len -= 3;
@@ -55,7 +56,7 @@ static int take_utf8(const char *s, size_t len, struct mu_buf *out, struct mu_er
     size_t n = 0;
     for (size_t i = 0; i < len; i += n) {
         unsigned char c = (unsigned char)s[i];
-        bool is_ascii = c > 0 && c < 0x80; /* most characters: avoid the call for them */
+        bool is_ascii = c > 0 && c < 0x80; /* the usual case needs no call */
         n = is_ascii ? 1 : c == 0 ? 0 : mu_utf8_sequence(s + i, len - i);
         if (n == 0) {
             return fail_at_byte(s, i, err);
@@ -115,7 +116,7 @@ static int take_utf16(const char *s,
         uint32_t c = take_char(s + i, len - i, is_big_endian, &n);
         if (c == 0) {
             status = fail_at(mu_buf_str(out) + start, out->len - start, err,
-                             "the text begins as UTF-16, but this is no character of it");
+                             "the text begins as UTF-16, but this character is invalid");
         } else if (c != BYTE_ORDER_MARK || out->len > start) {
             status = put_utf8(out, c);
         }

@@ -13,13 +13,13 @@
 
 struct civil {
     int64_t year;
-    int month, day; /* both begin with 1 */
+    int month, day; /* both count from 1 */
 };
 
 static int64_t days_from_civil(struct civil c)
 {
-    /* Each year begins in March here, so the leap day is its last day and does not move
-     * the others. */
+    /* Each year begins in March here, so the leap day is the last day of the year and
+     * does not shift any other day. */
     int64_t y = c.month <= 2 ? c.year - 1 : c.year;
     int64_t era = (y >= 0 ? y : y - 399) / 400;
     int64_t year_of_era = y - era * 400;
@@ -61,8 +61,8 @@ void mu_time_format(int64_t wall_ms, char *out)
 {
     int64_t days = wall_ms / MS_PER_DAY;
     int64_t rest = wall_ms % MS_PER_DAY;
-    /* The division rounds towards 0, but a time before 1970 belongs to the earlier
-     * day. */
+    /* C's division rounds towards 0. For a time before 1970, the day must be rounded down
+     * instead. */
     if (rest < 0) {
         rest += MS_PER_DAY;
         days--;
@@ -70,8 +70,8 @@ void mu_time_format(int64_t wall_ms, char *out)
     struct civil c = civil_from_days(days);
     int ms = (int)(rest % 1000);
     int s = (int)(rest / 1000);
-    /* Answers may contain thousands of dates, so avoid the slow snprintf() for all usual
-     * ones. */
+    /* A response may contain thousands of dates, so avoid the slow snprintf() for all
+     * years that have four digits. */
     if (c.year >= 0 && c.year <= 9999) {
         out = put_number(out, 4, (int)c.year, '-');
         out = put_number(out, 2, c.month, '-');
@@ -87,7 +87,7 @@ void mu_time_format(int64_t wall_ms, char *out)
                    (long long)c.year, c.month, c.day, s / 3600, s / 60 % 60, s % 60, ms);
 }
 
-/* Read exactly `digits` digits at *p, and move *p behind them. */
+/* Read exactly `digits` digits at *p, and advance *p past them. */
 static bool take_number(const char **p, int digits, int *out)
 {
     int v = 0;
@@ -184,7 +184,7 @@ static bool take_offset(const char **p, int64_t *out_ms)
     if (!take_char(p, "+-") || !take_number(p, 2, &hour)) {
         return false;
     }
-    /* The minutes may be missing, but not after a colon. */
+    /* The minutes are optional, but a colon must be followed by minutes. */
     bool colon = take_char(p, ":");
     if ((colon || **p != '\0') && !take_number(p, 2, &minute)) {
         return false;

@@ -1,5 +1,5 @@
 /* Parses durations and sizes in the form of Mesos' flags: "10secs", "1.5mins", "64MB",
- * and writes sizes for people.
+ * and formats sizes in a human-readable form.
  *
  * The computation uses integers, so that "0.1secs" is exactly 100 ms. A number consists
  * of its whole part and nine decimals. Further decimals are cut off.
@@ -83,7 +83,7 @@ static int scale(const char *text,
         return too_long(text, err);
     }
     if (ms == 0 && (whole > 0 || fraction > 0)) {
-        ms = 1; /* a short time must not be rounded to none */
+        ms = 1; /* a short duration must not be rounded to 0 */
     }
     *out_ms = ms;
     return 0;
@@ -140,7 +140,8 @@ void mu_size_format(int64_t mib_milli, char *out)
         mib_milli /= 1024;
         unit++;
     }
-    /* One decimal is enough, and none for three digits: "5.2 GB", but "512 MB". */
+    /* Write one decimal, or no decimal if the number is 100 or more: "5.2 GB", but "512
+     * MB". */
     int64_t step = mib_milli >= 100 * 1000 ? 1000 : 100;
     size_t len = mu_milli_format(mib_milli / step * step, false, out);
     (void)snprintf(out + len, MU_SIZE_TEXT - len, " %s", units[unit]);

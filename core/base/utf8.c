@@ -1,7 +1,6 @@
 /* See utf8.h. The code follows the table of valid sequences in RFC 3629, section 4. The
- * first byte decides which values the second byte may have. This excludes forms that are
- * too long, surrogates, and characters after U+10FFFF.
- */
+ * first byte decides which values the second byte may have. This excludes overlong
+ * encodings, surrogates, and characters after U+10FFFF. */
 #include "base/utf8.h"
 
 static bool in_range(unsigned char c, unsigned char low, unsigned char high)
@@ -22,14 +21,14 @@ size_t mu_utf8_sequence(const char *s, size_t len)
         want = 2;
     } else if (in_range(first, 0xe0, 0xef)) {
         want = 3;
-        /* After 0xe0, a smaller byte would be a form that is too long. After 0xed, a
-         * greater one would be a surrogate. */
+        /* After 0xe0, a second byte below 0xa0 would be an overlong encoding. After 0xed,
+         * a second byte above 0x9f would encode a surrogate. */
         low = first == 0xe0 ? 0xa0 : low;
         high = first == 0xed ? 0x9f : high;
     } else if (in_range(first, 0xf0, 0xf4)) {
         want = 4;
-        /* After 0xf0, a smaller byte would be a form that is too long. After 0xf4, a
-         * greater one would be a character after U+10FFFF. */
+        /* After 0xf0, a second byte below 0x90 would be an overlong encoding. After 0xf4,
+         * a second byte above 0x8f would encode a character after U+10FFFF. */
         low = first == 0xf0 ? 0x90 : low;
         high = first == 0xf4 ? 0x8f : high;
     } else {

@@ -1,14 +1,13 @@
-/* See vec.h. The capacity grows by half of itself. So adding items takes linear time, and
- * at most a third of the memory is unused. If the size in bytes overflows, the process
- * aborts as if there were no memory.
- */
+/* See vec.h. The capacity grows by a factor of 1.5. So adding items takes linear time,
+ * and at most a third of the memory is unused. If the size in bytes overflows, the
+ * process aborts as if there were no memory. */
 #include "base/vec.h"
 
 #include <stdint.h>
 
-/* A new array has room for 8 items, or for fewer if 8 would exceed this many bytes. Most
- * lists of statuses, updates and resources have a single item, and there is one such list
- * for each task. */
+/* A new array has space for 8 items, or for fewer if 8 items would need more than
+ * FIRST_BYTES. Most lists of statuses, updates and resources have a single item, and
+ * there is one such list for each task. */
 #define FIRST_BYTES 128
 
 static size_t first_room(size_t item_size)

@@ -9,17 +9,21 @@
 #include "codec/task_json.h"
 #include "codec/volume_json.h"
 
-/* The first version of the journal has no record types after EPOCH, and its agents refuse
- * a journal with an unknown type. So CHECKS is written as an ACK with a member `checks`
- * and no uuid. An old agent reads this as an acknowledgement that matches no update, and
- * ignores it. */
+/* Return the type number that is written to the journal. The first version of the journal
+ * has no record types after AGENT_REC_EPOCH, and an agent of that version refuses a
+ * journal with an unknown type. So that such an agent can still read the journal, every
+ * later type is written as an ACK without `uuid`. The old agent ignores this ACK, because
+ * it matches no status update. The decoder recognizes the real type by a member that only
+ * this type has, such as `checks` for AGENT_REC_CHECKS. */
 static uint32_t written_type(const struct agent_record *r)
 {
     return r->type > AGENT_REC_EPOCH ? AGENT_REC_ACK : r->type;
 }
 
-/* The records about operations are such an ACK too. Their uuid has another name, because
- * an old agent must not find an update with it. */
+/* Write the members of OPERATION and OPERATION_ACK records. Both are written with the
+ * type ACK (see written_type()). The uuid of an OPERATION_ACK is stored as `reported` and
+ * not as `uuid`, so that an old agent does not take the record for the acknowledgement of
+ * a task's status update. */
 static void operation_record_encode(struct mu_jw *w, const struct agent_record *r)
 {
     if (r->type == AGENT_REC_OPERATION) {
@@ -36,7 +40,8 @@ static void operation_record_encode(struct mu_jw *w, const struct agent_record *
     }
 }
 
-/* The list replaces the one before, so an empty list is written too. */
+/* An ATTACHED record replaces the previous list of attached volumes, so an empty list
+ * must be written too. externals_encode() would omit an empty list. */
 static void attached_encode(struct mu_jw *w, const struct agent_record *r)
 {
     if (r->type == AGENT_REC_ATTACHED && r->attached.count == 0) {
@@ -47,7 +52,8 @@ static void attached_encode(struct mu_jw *w, const struct agent_record *r)
     externals_encode(w, "attached", &r->attached);
 }
 
-/* Both addresses may be missing, so the object marks the type of the record. */
+/* Write the object even if both addresses are missing, because the decoder recognizes an
+ * ADDRESSES record by this object. */
 static void addresses_encode(struct mu_jw *w, const struct agent_record *r)
 {
     if (r->type == AGENT_REC_ADDRESSES) {
@@ -107,21 +113,22 @@ void agent_record_encode(struct mu_buf *out, const struct agent_record *r)
         mu_jw_key(w, "task");
         task_info_encode(w, r->task);
     }
-    /* The framework is not a pointer, so only the type says whether the record has one.
-     */
+    /* r->framework is not a pointer that could be NULL, so only the record's type shows
+     * whether a framework is present. */
     if (r->type == AGENT_REC_TASK) {
         mu_jw_key(w, "framework");
         framework_info_encode(w, &r->framework);
     }
-    /* Each status names its task. Without a task's id, the record has no status. */
+    /* Every status contains a task id, so an empty id means that the record has no
+     * status. */
     if (!MU_ID_EMPTY(r->status.task_id)) {
         mu_jw_key(w, "status");
         task_status_encode(w, &r->status);
     }
-    /* This is empty if no containerizer takes the task. */
+    /* The name is empty if no containerizer accepts the task. */
     mu_jw_opt_string(w, "by", r->containerizer);
     mu_jw_opt_int(w, "time", r->wall_ms);
-    /* A grace period of 0 differs from none, so it is written too. */
+    /* A grace period of 0 is not the same as no grace period, so 0 is written too. */
     if (r->has_grace) {
         mu_jw_key(w, "grace");
         mu_jw_uint(w, r->grace_ms);
@@ -133,8 +140,8 @@ void agent_record_encode(struct mu_buf *out, const struct agent_record *r)
     mu_jw_opt_text(w, "sandbox", r->sandbox);
     checks_encode(w, "checks", &r->checks);
     check_results_encode(w, "results", &r->results);
-    /* Only snapshots have this time, because they replace the update that reported the
-     * start. */
+    /* The time when the task began to run. Only the records of a journal snapshot have
+     * this time, because a snapshot may omit the update that reported the start. */
     mu_jw_opt_int(w, "running", r->running_wall_ms);
     operation_record_encode(w, r);
     attached_encode(w, r);
@@ -156,7 +163,7 @@ int agent_record_decode(const void *data,
     if (o == NULL) {
         return r->status;
     }
-    /* EPOCH is the highest type that written_type() returns. A higher one comes from a
+    /* EPOCH is the highest type that written_type() returns. A higher type comes from a
      * later version. This agent refuses such a journal, because it cannot know what the
      * record changes. */
     struct agent_record x = {.type = (uint32_t)mu_jr_uint(r, o, "rec", AGENT_REC_EPOCH)};
@@ -183,7 +190,8 @@ int agent_record_decode(const void *data,
     x.grace_ms = mu_jr_uint(r, o, "grace", INT64_MAX);
     x.epoch = mu_jr_uint(r, o, "epoch", INT64_MAX);
     x.sandbox = mu_jr_strdup(r, o, "sandbox");
-    /* See written_type(). */
+    /* Newer record types are written as an ACK with an extra member. See
+     * written_type(). */
     if (x.type == AGENT_REC_ACK && mu_jv_get(o, "checks") != NULL) {
         x.type = AGENT_REC_CHECKS;
         checks_decode(r, o, "checks", &x.checks);
@@ -196,7 +204,7 @@ int agent_record_decode(const void *data,
         x.type = AGENT_REC_ATTACHED;
         externals_decode(r, o, "attached", &x.attached);
     }
-    /* An ACK without these members stays an acknowledgement. */
+    /* An ACK that has none of the members tested above is a real acknowledgement. */
     check_results_decode(r, o, "results", &x.results);
     x.running_wall_ms = mu_jr_int(r, o, "running");
     x.kind = (uint32_t)mu_jr_uint(r, o, "kind", AGENT_KIND_LAST);

@@ -8,7 +8,7 @@
 #include "base/alloc.h"
 #include "domain/app/app.h"
 
-/* As long as the longest request body (MU_HTTP_BODY_MAX). The registry refuses values of
+/* The same limit as for a request body (MU_HTTP_BODY_MAX). The registry refuses values of
  * more than 1 MiB in any case. */
 #define EXTRA_MAX (8u * 1024 * 1024)
 /* A greater number of seconds would not fit into an int64_t as milliseconds. */
@@ -16,9 +16,9 @@
 
 /* ---- writing ---- */
 
-/* Write the environment as Marathon shows it: plain variables and secrets in one list. A
- * master of commit 9420823 sends this member to its clients unchanged, instead of its own
- * `env`. */
+/* Write the environment as Marathon shows it: plain variables and secrets in one list. An
+ * old master (see app_extra_json.h) sends this member to its clients unchanged, instead
+ * of its own `env`. */
 static void env_write(struct mu_jw *w, const struct mu_app *a)
 {
     if (a->secret_env.count == 0) {
@@ -38,15 +38,15 @@ static void env_write(struct mu_jw *w, const struct mu_app *a)
     mu_jw_object_end(w);
 }
 
-/* Write the members that Muster does not interpret. Their names differ from those above,
- * because app_extra_decode() removes the others. */
+/* Write the members that Muster does not interpret. No member is written twice, because
+ * app_extra_decode() has removed all interpreted members from a->extra_json. */
 static void kept_write(struct mu_jw *w, const struct mu_app *a)
 {
     json_auto_t *kept = a->extra_json == NULL ? NULL : json_loads(a->extra_json, 0, NULL);
     const char *key;
     json_t *value;
     json_object_foreach (kept, key, value) {
-        /* A member can be a text or a number. json_dumps() refuses these without
+        /* A member can be a string or a number. json_dumps() refuses such values without
          * JSON_ENCODE_ANY. */
         mu_auto_free char *text =
             json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
@@ -104,7 +104,7 @@ static void read_port(struct mu_jr *r, const struct mu_jv *o, struct mu_check *c
 {
     c->has_port = mu_jv_get(o, "port") != NULL;
     c->port = (uint16_t)mu_jr_uint(r, o, "port", UINT16_MAX);
-    /* The index counts only without `port`. */
+    /* The index is used only if `port` is absent. */
     c->port_index = (uint32_t)mu_jr_uint(r, o, "portIndex", UINT16_MAX);
 }
 
@@ -162,7 +162,7 @@ static void read_general(struct mu_jr *r, const struct mu_jv *o, struct mu_check
     const struct mu_jv *tcp = mu_jr_object(r, o, "tcp");
     const struct mu_jv *http = mu_jr_object(r, o, "http");
     c->protocol = tcp != NULL ? MU_CHECK_TCP : MU_CHECK_HTTP;
-    /* Mesos makes these checks from inside the task's network. */
+    /* Mesos runs these checks from inside the task's network. */
     c->is_inside = true;
     read_port(r, tcp != NULL ? tcp : http, c);
     if (http != NULL) {
@@ -193,8 +193,9 @@ read_list(struct mu_jr *r,
 static int64_t read_limit(const struct mu_jv *o, const char *key)
 {
     const struct mu_jv *v = mu_jv_get(o, key);
-    /* The only text that stands here is "unlimited". */
-    /* 1.001 * 1000 is a little less than 1001 in binary, so round instead of cutting. */
+    /* A limit is a number or the string "unlimited". */
+    /* 1.001 * 1000 is a little less than 1001 in binary, so round instead of
+     * truncating. */
     return mu_jv_is(v, MU_JV_TEXT) ? MU_UNLIMITED : llround(mu_jv_number(v) * 1000.0);
 }
 
@@ -208,8 +209,9 @@ static void read_secrets(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
     mu_jv_foreach_member(key, mu_jr_object(r, o, "env"))
     {
         const char *name = mu_jv_text(mu_jv_get(key + 1, "secret"));
-        /* Under a master of commit 9420823, a client may have replaced the secret with a
-         * plain value. The plain value is newer. */
+        /* While an old master (see app_extra_json.h) was the leader, a client may have
+         * replaced the secret with a plain value. That master does not update `extra`, so
+         * the plain value is newer and wins. */
         if (name != NULL && mu_pairs_get(&a->env, key->u.text) == NULL) {
             mu_pairs_add(&a->secret_env, key->u.text, name);
         }
@@ -227,7 +229,8 @@ static void read_own(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
         c->purpose = MU_CHECK_GENERAL;
         read_general(r, general, c);
     }
-    /* Not all members of `env` are secrets, and read_secrets() takes only these. */
+    /* `env` contains plain variables and secrets. read_secrets() reads only the
+     * secrets. */
     read_secrets(r, o, a);
     const struct mu_jv *limits = mu_jr_object(r, o, "resourceLimits");
     a->limits.cpus_milli = read_limit(limits, "cpus");
@@ -249,7 +252,8 @@ void app_extra_decode(struct mu_jr *r, const char *text, struct mu_app *a)
     mu_auto_free char *plain = json_dumps(o, JSON_COMPACT);
     mu_auto_jv struct mu_jv *tree = mu_jv_parse(plain, strlen(plain));
     read_own(r, tree, a);
-    /* struct mu_app has fields for these members. The others are kept as text. */
+    /* Remove the members that struct mu_app has fields for. The remaining members are
+     * kept as JSON text. */
     for (size_t i = 0; i < sizeof(own) / sizeof(own[0]); i++) {
         (void)json_object_del(o, own[i]); /* fails for absent members, which is fine */
     }

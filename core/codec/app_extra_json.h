@@ -1,9 +1,9 @@
-/* The member `extra` of an app's record. It is a JSON object, stored as text.
+/* The member `extra` of an app's record. Its value is a string that contains a JSON
+ * object.
  *
- * A master of commit 9420823 drops members of the record that it does not know, but keeps
- * `extra`. So all newer properties of an app are stored in `extra`. They survive while
- * such a master leads during an upgrade.
- */
+ * An old master (built from commit 9420823) drops unknown members when it writes the
+ * record again, but keeps `extra`. So newer properties of an app are stored in `extra`,
+ * where they survive if an old master leads during an upgrade. */
 #ifndef MU_CODEC_APP_EXTRA_JSON_H
 #define MU_CODEC_APP_EXTRA_JSON_H
 
@@ -11,11 +11,12 @@
 
 #include "codec/json_util.h"
 
-/* Returns the text for the record of a, or NULL if it would be empty. The caller frees
- * it. */
+/* Return the value of `extra` for the app `a`, or NULL if the object would be empty. The
+ * caller frees the string. */
 char *app_extra_encode(const struct mu_app *a);
-/* Read text, which may be NULL. Members that struct mu_app has fields for go there. The
- * others stay in a->extra_json. */
+/* Decode `text`, the value of `extra`, which may be NULL. If struct mu_app has a field
+ * for a member, the value is stored in that field. The other members are kept in
+ * a->extra_json. */
 void app_extra_decode(struct mu_jr *r, const char *text, struct mu_app *a);
 
 #endif

@@ -1,5 +1,5 @@
-/* See app_json.h. Each encoder stands above its decoder, so that nobody adds a member to
- * only one of them. Enums are stored as numbers, so their values must never change. */
+/* See app_json.h. Each encoder is directly above its decoder. Add a new member to both.
+ * Enums are stored as numbers, so their values must never change. */
 #include "codec/app_json.h"
 
 #include <stdlib.h>
@@ -13,8 +13,8 @@
 /* The lists are Marathon's portDefinitions and portMappings. */
 static void ports_encode(struct mu_jw *w, const struct mu_app *a)
 {
-    /* Write both lists. The app's network decides which one counts: see
-     * ports_defined(). */
+    /* Write both lists. The app's network mode decides which list is used. See
+     * ports_defined() in core/scheduler/matching/ports.h. */
     mu_jw_key(w, "ports");
     mu_jw_array_begin(w);
     for (size_t i = 0; i < a->port_count; i++) {
@@ -34,7 +34,8 @@ static void ports_encode(struct mu_jw *w, const struct mu_app *a)
         const struct mu_app_port_mapping *p = &a->mappings[i];
         mu_jw_object_begin(w);
         mu_jw_kv_int(w, "cont", p->container_port);
-        /* The host port 0 stands for any port. This differs from no host port. */
+        /* The host port 0 means any free port. This is not the same as having no host
+         * port. */
         if (p->has_host_port) {
             mu_jw_kv_int(w, "host", p->host_port);
         }
@@ -74,8 +75,8 @@ static void ports_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
     }
 }
 
-/* In Marathon, `pull` is forcePullImage, and `params` is the member `parameters` of
- * Docker. */
+/* Marathon's name for `pull` is docker.forcePullImage, and its name for `params` is
+ * docker.parameters. */
 static void container_encode(struct mu_jw *w, const struct mu_app *a)
 {
     if (!a->has_container) {
@@ -101,7 +102,8 @@ static void container_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_a
         return;
     }
     a->has_container = true;
-    /* The limit is the last value of the enum, so that no `switch` sees another one. */
+    /* The limit is the last value of the enum, so that no `switch` sees an unknown
+     * value. */
     a->container_type = (uint32_t)mu_jr_uint(r, c, "type", MU_CONTAINER_MESOS);
     a->image = mu_jr_strdup(r, c, "image");
     a->force_pull = mu_jr_bool(r, c, "pull");
@@ -110,7 +112,8 @@ static void container_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_a
     mu_volumes_decode(r, c, "volumes", &a->volumes);
 }
 
-/* In Marathon, `roles` is acceptedResourceRoles, and `deps` is dependencies. */
+/* Marathon's name for `roles` is acceptedResourceRoles, and its name for `deps` is
+ * dependencies. */
 static void placement_encode(struct mu_jw *w, const struct mu_app *a)
 {
     mu_jw_key(w, "constraints");
@@ -123,7 +126,7 @@ static void placement_encode(struct mu_jw *w, const struct mu_app *a)
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
-    /* An empty list of accepted roles differs from none. */
+    /* An empty list of accepted roles is not the same as no list. */
     mu_jw_opt_true(w, "has_roles", a->has_accepted_roles);
     mu_jw_key(w, "roles");
     mu_strings_encode(w, &a->accepted_roles);
@@ -161,8 +164,8 @@ static void timing_encode(struct mu_jw *w, const struct mu_app *a)
     mu_jw_kv_int(w, "backoff", (int64_t)a->backoff_ms);
     mu_jw_kv_int(w, "factor", a->backoff_factor_milli);
     mu_jw_kv_int(w, "max_delay", (int64_t)a->max_launch_delay_ms);
-    /* Without a grace period of its own, a task gets that of its agent. A period of 0
-     * differs from that, so it is written too. */
+    /* If the app sets no grace period, its tasks get the agent's default. A period of 0
+     * is a real setting, so 0 is written too. */
     if (a->has_kill_grace) {
         mu_jw_kv_int(w, "grace", (int64_t)a->kill_grace_ms);
     }
@@ -170,7 +173,7 @@ static void timing_encode(struct mu_jw *w, const struct mu_app *a)
     mu_jw_kv_int(w, "inactive", (int64_t)a->unreachable.inactive_after_ms);
     mu_jw_kv_int(w, "expunge", (int64_t)a->unreachable.expunge_after_ms);
     mu_jw_opt_true(w, "oldest", a->kill_oldest_first);
-    /* The scheduler sets these times, and a new leader goes on with them. */
+    /* The scheduler sets these times, and a new leader needs them. */
     mu_jw_kv_int(w, "version", a->version_ms);
     mu_jw_kv_int(w, "scaled", a->last_scaling_ms);
     mu_jw_kv_int(w, "changed", a->last_config_ms);
@@ -195,9 +198,10 @@ static void timing_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app 
     a->last_config_ms = mu_jr_int(r, o, "changed");
 }
 
-/* A master that does not know pods would take one for an app without a command. One that
- * does not know the volumes of an app would run it without its data. So these apps have
- * their ids in other members: such a master leaves out a record without `id`. */
+/* An old master that does not support pods would mistake a pod for an app without a
+ * command. An old master that does not support persistent or external volumes would run
+ * an app without its data. Such masters skip a record that has no `id`. So a pod stores
+ * its id as `pod_id`, and an app with such volumes stores its id as `tied_id`. */
 static const char *const id_members[] = {"id", "pod_id", "tied_id"};
 
 static const char *id_member_of(const struct mu_app *a)
@@ -211,7 +215,7 @@ void app_encode(struct mu_jw *w, const struct mu_app *a)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, id_member_of(a), a->id);
     mu_jw_opt_text(w, "cmd", a->cmd);
-    /* An empty list of arguments differs from none. */
+    /* An empty list of arguments is not the same as no list. */
     if (a->has_args) {
         mu_jw_key(w, "args");
         mu_strings_encode(w, &a->args);
@@ -241,7 +245,7 @@ void app_encode(struct mu_jw *w, const struct mu_app *a)
     pod_encode(w, a->pod);
     disks_encode(w, "disks", a);
     externals_encode(w, "externals", &a->externals);
-    /* Newer properties go there, so that they survive an upgrade: see
+    /* Newer properties are stored in `extra`, so that they survive an upgrade. See
      * app_extra_json.h. */
     mu_auto_free char *extra = app_extra_encode(a);
     mu_jw_opt_text(w, "extra", extra);
@@ -286,8 +290,8 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     container_decode(r, o, a);
     placement_decode(r, o, a);
     timing_decode(r, o, a);
-    /* This comes after `env`, because a plain variable replaces a secret of the same
-     * name. See read_secrets(). */
+    /* Decode `extra` after `env`, because a plain variable replaces a secret of the same
+     * name. See read_secrets() in app_extra_json.c. */
     app_extra_decode(r, mu_jr_string(r, o, "extra"), a);
     pod_decode(r, o, a);
     disks_decode(r, o, "disks", a);

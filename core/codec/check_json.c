@@ -1,9 +1,9 @@
 /* See check_json.h. */
 #include "codec/check_json.h"
 
-/* In Marathon, `ignore_1xx` is ignoreHttp1xx, `keep` is preserveLastResponse, `grace` is
- * gracePeriodSeconds, `max` is maxConsecutiveFailures, and `statuses` is
- * httpStatusCodesForReady. */
+/* Some members have other names in Marathon: `ignore_1xx` is ignoreHttp1xx, `keep` is
+ * preserveLastResponse, `grace` is gracePeriodSeconds, `max` is maxConsecutiveFailures,
+ * and `statuses` is httpStatusCodesForReady. */
 static void check_encode(struct mu_jw *w, const struct mu_check *c)
 {
     mu_jw_object_begin(w);
@@ -52,8 +52,8 @@ void checks_encode(struct mu_jw *w, const char *key, const struct mu_checks *c)
 
 static void check_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_check *c)
 {
-    /* The limits are the last values of the enums, so that no `switch` sees another one.
-     */
+    /* The limits are the last values of the enums, so that no `switch` sees an unknown
+     * value. */
     c->purpose = (uint32_t)mu_jr_uint(r, o, "purpose", MU_CHECK_GENERAL);
     c->protocol = (uint32_t)mu_jr_uint(r, o, "proto", MU_CHECK_COMMAND);
     c->is_inside = mu_jr_bool(r, o, "inside");
@@ -93,8 +93,8 @@ void checks_decode(struct mu_jr *r,
     }
 }
 
-/* A result does not name its check. The position in the list says which check it belongs
- * to, so the list also contains checks without a result. */
+/* A result does not name its check. The position in the list shows which check it belongs
+ * to. So the list also has an entry for each check that has no result yet. */
 static void result_encode(struct mu_jw *w, const struct mu_check_result *x)
 {
     mu_jw_object_begin(w);

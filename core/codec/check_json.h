@@ -1,5 +1,6 @@
-/* Converts health checks and their results to JSON and back, for messages, the agent's
- * journal and task records. Members with the value 0, false or NULL are left out. */
+/* Converts the checks of tasks, such as health checks, and their results to JSON and
+ * back, for messages, the agent's journal and task records. Members with the value 0,
+ * false or NULL are left out. */
 #ifndef MU_CODEC_CHECK_JSON_H
 #define MU_CODEC_CHECK_JSON_H
 

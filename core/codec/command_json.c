@@ -7,7 +7,7 @@
 void command_encode(struct mu_jw *w, const struct mu_command *c)
 {
     mu_jw_object_begin(w);
-    /* The value can be empty, so the flag decides whether there is one. */
+    /* The value can be empty, so has_value decides whether the command has a value. */
     if (c->has_value) {
         mu_jw_kv_string(w, "value", c->value);
     }
@@ -33,7 +33,8 @@ void command_decode_without_env(struct mu_jr *r,
                                 struct mu_command *c)
 {
     c->value = mu_jr_strdup(r, o, "value");
-    /* command_encode() writes a value only if there is one, even if it is empty. */
+    /* command_encode() writes this member exactly if has_value is set, even for an empty
+     * value. */
     c->has_value = c->value != NULL;
     c->shell = mu_jr_bool(r, o, "shell");
     mu_strings_decode(r, o, "args", &c->args);
@@ -70,10 +71,11 @@ static void port_mappings_decode(struct mu_jr *r,
     if (n == 0) {
         return;
     }
-    /* mu_jr_load() has limited the size of the text, and so the length of this list. */
+    /* mu_jr_load() has limited the size of the JSON text, which also limits this
+     * allocation. */
     out->v = mu_xcalloc(n, sizeof(*out->v));
-    /* Port mappings own no memory. So the list can be released even if not all of them
-     * are filled. */
+    /* Port mappings own no memory. So the list can be released even if some entries are
+     * not filled in. */
     out->count = out->cap = n;
     struct mu_port_mapping *x = out->v;
     mu_jv_foreach(e, list)
@@ -113,8 +115,8 @@ void container_encode(struct mu_jw *w, const struct mu_container_info *c)
 
 void container_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_container_info *c)
 {
-    /* The limits are the last values of the enums, so that no `switch` sees another
-     * one. */
+    /* The limits are the last values of the enums, so that no `switch` sees an unknown
+     * value. */
     c->type = (uint32_t)mu_jr_uint(r, o, "type", MU_CONTAINER_MESOS);
     c->image = mu_jr_strdup(r, o, "image");
     c->network = (uint32_t)mu_jr_uint(r, o, "net", MU_NETWORK_USER);

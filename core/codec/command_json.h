@@ -1,5 +1,5 @@
-/* Converts what tasks and executors have in common, a command and a container, to compact
- * JSON and back. */
+/* Converts commands and containers to compact JSON and back. Both tasks and executors
+ * have these two parts. */
 #ifndef MU_CODEC_COMMAND_JSON_H
 #define MU_CODEC_COMMAND_JSON_H
 

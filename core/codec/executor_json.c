@@ -58,7 +58,7 @@ void executor_info_encode(struct mu_jw *w, const struct mu_executor_info *e)
         mu_jw_key(w, "labels");
         mu_pairs_encode(w, &e->labels);
     }
-    /* A grace period of 0 differs from none, so it is written too. */
+    /* A grace period of 0 is not the same as no grace period, so 0 is written too. */
     if (e->has_shutdown_grace) {
         mu_jw_key(w, "grace");
         mu_jw_uint(w, e->shutdown_grace_ms);

@@ -1,4 +1,5 @@
-/* Converts the descriptions of executors, and bytes, to compact JSON and back. */
+/* Converts the descriptions of executors to compact JSON and back. This file also has the
+ * functions that store binary data in a JSON member. */
 #ifndef MU_CODEC_EXECUTOR_JSON_H
 #define MU_CODEC_EXECUTOR_JSON_H
 
@@ -8,9 +9,11 @@ void executor_info_encode(struct mu_jw *w, const struct mu_executor_info *e);
 /* Returns a new description with one reference, or NULL if r has an error. */
 struct mu_executor_info *executor_info_decode(struct mu_jr *r, const struct mu_jv *o);
 
-/* Write a member with the bytes in base64, unless there are none. */
+/* Write the bytes as a member in base64. Nothing is written if len is 0. */
 void bytes_encode(struct mu_jw *w, const char *key, const void *data, size_t len);
-/* The caller frees the result. NULL: there is no such member, or r has an error. */
+/* Decode a member that bytes_encode() has written. The caller frees the result. Returns
+ * NULL if the member is absent, empty or invalid. An invalid member also sets the error
+ * of r. */
 char *
 bytes_decode(struct mu_jr *r, const struct mu_jv *o, const char *key, size_t *out_len);
 

@@ -1,5 +1,5 @@
-/* See json_tree.h. The reader has one function for each kind of value. They call each
- * other for values inside of values, at most DEPTH_MAX deep. */
+/* See json_tree.h. The reader has one function for each kind of value. These functions
+ * call each other for nested values, at most DEPTH_MAX levels deep. */
 #include "codec/json_tree.h"
 
 #include <endian.h>
@@ -10,10 +10,11 @@
 #include "base/parse.h"
 #include "base/utf8.h"
 
-/* As in jansson. */
+/* The same nesting limit as in the library jansson. */
 #define DEPTH_MAX 2048
-/* An object with more members is checked for names that are given twice at its end, by
- * sorting them. Comparing each name with all others would take too long. */
+/* Duplicate names are an error. Up to this number of members, the reader compares each
+ * name with all earlier names. That would be too slow for a larger object, so the reader
+ * sorts its names when the object ends. */
 #define FEW_MEMBERS 32
 /* skip_plain() reads this many bytes at once, even past the end of the text. */
 #define PADDING 8
@@ -21,7 +22,7 @@
 #define SIZE_LIMIT (1u << 29)
 
 struct reader {
-    char *at, *end; /* a '\0' stands at the end, which is valid nowhere in JSON */
+    char *at, *end; /* *end is '\0'. It is invalid in JSON, so every scan stops there */
     struct mu_jv *v;
     size_t count, cap;
 };
@@ -55,7 +56,7 @@ static void skip_space(struct reader *r)
 /* Skip white space, and then this character if it is there. */
 static inline bool take(struct reader *r, char c)
 {
-    /* Our own messages have no white space. */
+    /* Muster's own messages have no white space, so try the character first. */
     if (*r->at != c) {
         skip_space(r);
         if (*r->at != c) {
@@ -69,9 +70,10 @@ static inline bool take(struct reader *r, char c)
 /* ---- texts ---- */
 
 /* Return the first byte from p on that is a quotation mark, a backslash, a control
- * character or not ASCII. Most texts have none of them before their end, so look at eight
- * bytes at once. Each term has the highest bit of a byte set if the byte is wanted. It
- * can also be set in the bytes above, but never below. */
+ * character or not ASCII. Most strings have no such byte before their closing quotation
+ * mark, so check eight bytes at once. `found` has the highest bit set in each byte that
+ * matches. A borrow in the subtractions can also set this bit in bytes after a match, but
+ * never before the first match. So the lowest set bit is reliable. */
 static inline char *skip_plain(char *p)
 {
     const uint64_t ones = UINT64_C(0x0101010101010101);
@@ -126,8 +128,9 @@ static char *put_utf8(char *out, uint32_t c)
     return out;
 }
 
-/* p is behind "\u". Characters above U+FFFF are written as two surrogates (RFC 8259,
- * section 7). Returns the rest, or NULL if the character is not valid. */
+/* p points to the character after "\u". Characters above U+FFFF are written as two
+ * surrogates (RFC 8259, section 7). Returns the position after the escape, or NULL if the
+ * character is not valid. */
 static char *read_unicode(char *p, char **out)
 {
     int32_t c = read_hex(p);
@@ -147,7 +150,7 @@ static char *read_unicode(char *p, char **out)
     return p;
 }
 
-/* p is behind a backslash. */
+/* p points to the character after a backslash. */
 static char *read_escape(char *p, char **out)
 {
     static const char names[] = "\"\\/bfnrt", values[] = "\"\\/\b\f\n\r\t";
@@ -162,8 +165,9 @@ static char *read_escape(char *p, char **out)
     return p + 1;
 }
 
-/* Decode the rest of a text from p on, and write it over itself, as it never becomes
- * longer. Returns the closing quotation mark, or NULL if the text is not valid. */
+/* Decode the rest of a string from p on. This works in place, because the decoded string
+ * is never longer than its source. Returns the position of the closing quotation mark, or
+ * NULL if the string is not valid. */
 static char *decode_rest(const struct reader *r, char *p, char **out_end)
 {
     char *out = p;
@@ -191,8 +195,9 @@ static char *decode_rest(const struct reader *r, char *p, char **out_end)
     return p;
 }
 
-/* r->at is behind the opening quotation mark. Write a '\0' over the closing mark or
- * before it. */
+/* Read a string. r->at points to the character after the opening quotation mark. The
+ * terminating '\0' replaces the closing mark, or comes earlier if escapes have shortened
+ * the string. */
 static inline bool read_text(struct reader *r)
 {
     char *start = r->at, *mark = skip_plain(start), *end = mark;
@@ -226,7 +231,7 @@ static bool skip_digits(char **p)
     return *p > start;
 }
 
-/* p is behind the digits before the point. */
+/* Read a real number. r->at points to its start, and p to the end of its integer part. */
 static bool read_real(struct reader *r, char *p)
 {
     if (*p == '.') {
@@ -242,7 +247,7 @@ static bool read_real(struct reader *r, char *p)
         }
     }
     double value;
-    /* mu_parse_double() needs the end of the text behind the number. */
+    /* mu_parse_double() needs a '\0' directly after the number. */
     char after = *p;
     *p = '\0';
     int status = mu_parse_double(r->at, &value, NULL);
@@ -263,10 +268,11 @@ static bool read_number(struct reader *r)
     uint64_t value = 0;
     char *digits = p;
     for (; is_digit(*p); p++) {
-        /* A number with 20 digits or more is too large, unless it is real. */
+        /* An integer with 20 digits or more is too large. A real number may have that
+         * many digits, but read_real() does not use `value`. */
         value = p - digits < 19 ? value * 10 + (uint64_t)(*p - '0') : UINT64_MAX;
     }
-    /* A zero at the beginning is the only digit before the point. */
+    /* JSON does not allow a 0 before other digits. */
     if (p == digits || (*digits == '0' && p - digits > 1)) {
         return false;
     }
@@ -295,7 +301,7 @@ static bool read_word(struct reader *r, const char *word, enum mu_jv_type type)
 
 /* ---- lists and objects ---- */
 
-/* Most values are texts, so read these without another call. */
+/* Most values are strings, so read strings without another call. */
 static inline bool read_value(struct reader *r, unsigned depth)
 {
     if (depth == DEPTH_MAX) {
@@ -304,7 +310,8 @@ static inline bool read_value(struct reader *r, unsigned depth)
     return take(r, '"') ? read_text(r) : read_other(r, depth);
 }
 
-/* The values that were added since `index` belong to it. */
+/* Finish the list or object at `index`. All values that were added after it are its
+ * contents. */
 static void close_value(struct reader *r, size_t index, uint32_t count)
 {
     r->v[index].count = count;
@@ -331,8 +338,9 @@ static bool read_list(struct reader *r, unsigned depth)
     return true;
 }
 
-/* One of 64 bits for each name. If an object does not have the bit, no member has the
- * name. So most searches for absent members end at once. */
+/* Hash a name to one of 64 bits. Each object stores the bits of all its members' names in
+ * u.names. If a name's bit is missing there, the object has no such member. So most
+ * searches for an absent member end at once. */
 static uint64_t name_bit(const char *name, size_t len)
 {
     return len == 0 ? 1
@@ -373,7 +381,8 @@ static bool has_twins(const struct mu_jv *first, size_t count)
     return has;
 }
 
-/* Read a name and its value. *names has the bits of the members before it. */
+/* Read a name and its value. *names has the name_bit() of each earlier member of the
+ * object. */
 static bool read_member(
     struct reader *r, size_t object, uint32_t count, uint64_t *names, unsigned depth)
 {
@@ -383,7 +392,8 @@ static bool read_member(
     }
     struct mu_jv name = r->v[index];
     uint64_t bit = name_bit(name.u.text, name.count);
-    /* As in jansson, a name has no '\0'. Only an escape can make one. */
+    /* As in jansson, a name must not contain a '\0'. Only an escape can produce this
+     * byte. */
     bool has_escape = name.u.text + name.count + 1 != r->at;
     if ((has_escape && memchr(name.u.text, '\0', name.count) != NULL) ||
         (count < FEW_MEMBERS && (*names & bit) != 0 &&
@@ -417,7 +427,7 @@ static bool read_object(struct reader *r, unsigned depth)
     return true;
 }
 
-/* r->at is at the first character of a value that is not a text. */
+/* r->at is at the first character of a value that is not a string. */
 static bool read_other(struct reader *r, unsigned depth)
 {
     switch (*r->at) {
@@ -448,10 +458,11 @@ struct mu_jv *mu_jv_parse(const char *json, size_t len)
     memcpy(text, json, len);
     memset(text + len, 0, PADDING);
     struct reader r = {.at = text, .end = text + len};
-    /* Our messages have a value for about every ten bytes. */
+    /* Muster's messages have a value for about every ten bytes. */
     r.cap = len / 10 + 16;
     r.v = mu_xrealloc_array(NULL, r.cap, sizeof(*r.v));
-    /* The first value is not part of the tree. It keeps the text for mu_jv_free(). */
+    /* The first value is not part of the tree. It stores the pointer to the copied text,
+     * so that mu_jv_free() can free the copy. */
     add(&r, MU_JV_TEXT)->u.text = text;
     skip_space(&r);
     bool is_valid = (*r.at == '{' || *r.at == '[') && read_value(&r, 0);

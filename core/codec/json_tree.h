@@ -1,14 +1,14 @@
 /* Reads a JSON text into a tree of values, with few allocations.
  *
- * The tree is one array in the order of the text. A list or object is followed by what it
- * contains. The texts lie in a copy of the JSON text, each with a '\0' behind it. So the
- * time goes into reading, and not into making and freeing a value for each member. The
- * tree never changes, and any thread may read it.
+ * The tree is one array of values in the order of the JSON text. A list or object is
+ * directly followed by its contents. Strings point into a copy of the JSON text, and each
+ * string ends with a '\0'. So the parser need not allocate and free memory for each
+ * value. The tree never changes, and any thread may read it.
  *
- * The accessors take NULL for an absent value. Values of another type have no members, no
- * items and no text. The JSON must be an object or a list. It is refused under the same
- * conditions as with jansson, which tests/unit/codec/test_json_tree.c compares.
- */
+ * The accessors accept NULL for an absent value. They treat a value of the wrong type
+ * like an absent value. The top level of the JSON text must be an object or a list. The
+ * parser refuses the same texts as the library jansson, and
+ * tests/unit/codec/test_json_tree.c checks that. */
 #ifndef MU_CODEC_JSON_TREE_H
 #define MU_CODEC_JSON_TREE_H
 
@@ -32,10 +32,11 @@ struct mu_jv {
         int64_t integer;
         double real;
         const char *text;
-        uint64_t names; /* OBJECT: has the bit of each member's name, see json_tree.c */
+        uint64_t names; /* OBJECT: filter of the names, see name_bit() in json_tree.c */
     } u;
-    uint32_t count; /* the bytes of a text, the items of a list, or the members */
-    /* size: the number of entries that this value takes in the tree's array. */
+    uint32_t count; /* bytes of a string, items of a list, members of an object */
+    /* size: the number of entries that this value and its contents occupy in the tree's
+     * array. */
     uint32_t type : 3, size : 29;
 };
 
@@ -56,7 +57,7 @@ static inline bool mu_jv_is(const struct mu_jv *v, enum mu_jv_type type)
 }
 /* The member with this name, or NULL. */
 const struct mu_jv *mu_jv_get(const struct mu_jv *o, const char *name);
-/* The text, or NULL. It may contain '\0' before its end. */
+/* The string, or NULL. The string may contain '\0' bytes. v->count is its length. */
 static inline const char *mu_jv_text(const struct mu_jv *v)
 {
     return mu_jv_is(v, MU_JV_TEXT) ? v->u.text : NULL;
@@ -77,7 +78,9 @@ static inline size_t mu_jv_count(const struct mu_jv *list)
 /* An item of a list, or NULL. This takes O(i) time, so use mu_jv_foreach() for loops. */
 const struct mu_jv *mu_jv_at(const struct mu_jv *list, size_t i);
 
-/* For the macros below: the first value in v, and the one behind at. NULL: none. */
+/* Helpers for the macros below. mu_jv_first() returns the first value inside v, and
+ * mu_jv_next() returns the value that follows `at`. Both return NULL if there is no such
+ * value. */
 static inline const struct mu_jv *mu_jv_first(const struct mu_jv *v, enum mu_jv_type type)
 {
     return mu_jv_is(v, type) && v->count > 0 ? v + 1 : NULL;

@@ -7,8 +7,8 @@
 #include "base/alloc.h"
 #include "domain/reservation.h"
 
-/* Error texts for people. Those of jansson are for programmers, for example "\u0000 is
- * not allowed without JSON_ALLOW_NUL". */
+/* Error texts for users. jansson's own texts are meant for programmers, for example
+ * "\u0000 is not allowed without JSON_ALLOW_NUL". */
 static const struct {
     enum json_error_code code;
     const char *text;
@@ -41,7 +41,8 @@ int mu_jr_explain(const json_error_t *where, struct mu_error *err)
                    where->column, words_of(where));
 }
 
-/* json_tree.h refuses this text. It does not say why, so jansson reads the text again. */
+/* mu_jv_parse() has refused this text, but does not report why. So parse the text again
+ * with jansson, to get the reason and the position. */
 static int explain(const void *data, size_t len, struct mu_error *err)
 {
     json_error_t where;
@@ -61,9 +62,9 @@ struct mu_jv *mu_jr_load(struct mu_jr *r, const void *data, size_t len, size_t m
                             "document of %zu bytes: at most %zu are taken", len, max);
         return NULL;
     }
-    /* This refuses two members with the same name, because only one of them could be
-     * used. It accepts \u0000, because mu_jr_string() refuses it with an error that names
-     * the member. */
+    /* mu_jv_parse() refuses two members with the same name, because only one of them
+     * could be used. It accepts \u0000 in a string. mu_jr_string() refuses such a string
+     * later, with an error that names the member. */
     struct mu_jv *root = mu_jv_parse(data, len);
     if (root == NULL) {
         r->status = explain(data, len, r->err);
@@ -77,8 +78,8 @@ struct mu_jv *mu_jr_load(struct mu_jr *r, const void *data, size_t len, size_t m
 
 void mu_jr_fail(struct mu_jr *r, const char *member, const char *what)
 {
-    /* Keep the first error. Later ones are often its consequences: an id that is too long
-     * also counts as missing. */
+    /* Keep the first error. Later errors are often its consequences. For example, an id
+     * that is too long would also be reported as missing. */
     if (r->status == 0) {
         r->status = mu_fail(r->err, MU_E_INVALID, "member '%s': %s", member, what);
     }
@@ -96,7 +97,7 @@ const char *mu_jr_string(struct mu_jr *r, const struct mu_jv *o, const char *key
     if (v == NULL) {
         return NULL;
     }
-    /* C would cut off a text that contains \u0000. */
+    /* Refuse a string that contains \u0000, because a C string would end there. */
     if (!mu_jv_is(v, MU_JV_TEXT) || strlen(v->u.text) != v->count) {
         mu_jr_fail(r, key, "a text was expected");
         return NULL;
@@ -126,8 +127,8 @@ int64_t mu_jr_int(struct mu_jr *r, const struct mu_jv *o, const char *key)
 
 uint64_t mu_jr_uint(struct mu_jr *r, const struct mu_jv *o, const char *key, uint64_t max)
 {
-    /* Integers are signed. So the greatest value that can arrive is INT64_MAX,
-     * and callers pass it as max if they have no other limit. */
+    /* The tree stores integers as int64_t. So the greatest possible value is INT64_MAX,
+     * and callers pass INT64_MAX as max if they have no other limit. */
     int64_t v = mu_jr_int(r, o, key);
     if (v < 0 || (uint64_t)v > max) {
         mu_jr_fail(r, key, "a smaller non-negative integer was expected");
@@ -170,7 +171,7 @@ void mu_jr_text(
 {
     const char *s = mu_jr_string(r, o, key);
     size_t len = s == NULL ? 0 : strlen(s);
-    /* Do not cut the text. A cut id could be the id of another task. */
+    /* Do not truncate the string. A truncated id could be the id of another task. */
     if (len >= size) {
         mu_jr_fail(r, key, "the text is too long");
         len = 0;
@@ -192,7 +193,7 @@ void mu_jw_opt_string(struct mu_jw *w, const char *key, const char *s)
 }
 
 /* Unlike mu_jw_opt_string(), this function writes "". So the reader can tell an empty
- * text from an absent one. */
+ * string from an absent member. */
 void mu_jw_opt_text(struct mu_jw *w, const char *key, const char *s)
 {
     if (s != NULL) {
@@ -222,8 +223,8 @@ void mu_jw_opt_true(struct mu_jw *w, const char *key, bool v)
     }
 }
 
-/* Pairs are not a JSON object, because their order counts and keys may repeat. The
- * parameters of Docker need both. */
+/* Pairs are not a JSON object, because their order matters and keys may repeat, for
+ * example in the parameters of a Docker container. */
 void mu_pairs_encode(struct mu_jw *w, const struct mu_pairs *p)
 {
     mu_jw_array_begin(w);
@@ -382,7 +383,8 @@ void mu_volumes_decode(struct mu_jr *r,
     if (n == 0) {
         return;
     }
-    /* mu_jr_load() has limited the size of the text, and so the length of this list. */
+    /* mu_jr_load() has limited the size of the JSON text, which also limits this
+     * allocation. */
     out->v = mu_xcalloc(n, sizeof(*out->v));
     out->cap = n;
     mu_jv_foreach(e, list)
@@ -408,9 +410,10 @@ static void resource_encode(struct mu_jw *w, const struct mu_resource *x)
     mu_jw_array_begin(w);
     mu_jw_string(w, x->name);
     mu_jw_string_len(w, x->role, role_len);
-    /* The form of the value shows its type. This works because a list of resources has no
-     * empty entries. A number is in thousandths, which are exact. Mesos has three
-     * decimals as well. */
+    /* The type is not written, because the decoder can tell it from the JSON value. An
+     * empty list would be ambiguous, but a list of resources has no empty entries. A
+     * scalar is written as an integer in thousandths. This is exact, and Mesos also keeps
+     * three decimals. */
     if (x->type == MU_VALUE_SCALAR) {
         mu_jw_int(w, x->scalar_milli);
     } else {
@@ -426,8 +429,10 @@ static void resource_encode(struct mu_jw *w, const struct mu_resource *x)
         }
         mu_jw_array_end(w);
     }
-    /* Versions before 0.5 ignore this part. For them, the resource is reserved for the
-     * role by the flags of the agent, so they do not offer it to other roles. */
+    /* The fourth element holds the details of a reservation or disk (see
+     * domain/reservation.h). Versions before 0.5 ignore this element. They treat the
+     * resource as reserved for its role by the agent's flags, so they do not offer it to
+     * other roles. */
     if (x->role[role_len] != '\0') {
         mu_jw_string(w, x->role + role_len + 1);
     }
@@ -443,8 +448,8 @@ void mu_resources_encode(struct mu_jw *w, const struct mu_resources *res)
     mu_jw_array_end(w);
 }
 
-/* Add one part of a value: an item of a set, which is a text, or a range, which is a list
- * of two integers. */
+/* Add one part of a value: an item of a set, which is a string, or a range, which is a
+ * list of two integers. */
 static int resource_part_decode(const char *name,
                                 const char *role,
                                 const struct mu_jv *e,
@@ -502,7 +507,8 @@ void mu_resources_decode(struct mu_jr *r,
 {
     mu_jv_foreach(e, mu_jr_array(r, o, key))
     {
-        /* mu_jr_fail() writes to r->err, so it cannot read the cause from there. */
+        /* Use a separate error for the cause. mu_jr_fail() overwrites r->err, so its
+         * argument must not point into r->err. */
         struct mu_error why;
         if (resource_decode(e, out, &why) < 0) {
             mu_jr_fail(r, key, why.text);

@@ -3,9 +3,9 @@
  *
  * The mu_jr_* functions return 0, false or NULL if the member is absent or null. A member
  * of the wrong type sets the reader's status, and the error text names the member.
- * Unknown members are ignored, so that peers of different versions can talk. Strings
- * belong to the tree unless a function says otherwise.
- */
+ * Unknown members are ignored, so that peers of different versions can talk. Returned
+ * strings belong to the parsed tree (json_tree.h), unless the function's comment says
+ * otherwise. */
 #ifndef MU_CODEC_JSON_UTIL_H
 #define MU_CODEC_JSON_UTIL_H
 
@@ -22,10 +22,11 @@ struct mu_jr {
     struct mu_error *err;
 };
 
-/* Explain to people why jansson refused a text, and where. Returns MU_E_INVALID. */
+/* Write a readable error text that explains why and where the library jansson refused a
+ * JSON text. Returns MU_E_INVALID. */
 int mu_jr_explain(const json_error_t *where, struct mu_error *err);
 /* Parse a JSON object of at most max bytes. Duplicate members are an error. The caller
- * owns the result. On an error it is NULL, and the reader's status is set. */
+ * owns the result. On an error the result is NULL, and the reader's status is set. */
 struct mu_jv *mu_jr_load(struct mu_jr *r, const void *data, size_t len, size_t max);
 /* Report an error in this member, unless the reader has an earlier error. */
 void mu_jr_fail(struct mu_jr *r, const char *member, const char *what);
@@ -38,7 +39,7 @@ mu_jr_uint(struct mu_jr *r, const struct mu_jv *o, const char *key, uint64_t max
 bool mu_jr_bool(struct mu_jr *r, const struct mu_jv *o, const char *key);
 const struct mu_jv *mu_jr_array(struct mu_jr *r, const struct mu_jv *o, const char *key);
 const struct mu_jv *mu_jr_object(struct mu_jr *r, const struct mu_jv *o, const char *key);
-/* Copy a string to out. It is an error if it does not fit into size bytes. */
+/* Copy a string to out. A string that does not fit into size bytes is an error. */
 void mu_jr_text(
     struct mu_jr *r, const struct mu_jv *o, const char *key, char *out, size_t size);
 #define MU_JR_ID(r, o, key, id_ptr)                                                      \
@@ -62,9 +63,10 @@ void mu_pairs_decode(struct mu_jr *r,
                      const struct mu_jv *o,
                      const char *key,
                      struct mu_pairs *out);
-/* Decode pairs into memory of the caller. The first function checks them, and returns the
- * size of that memory. Call the second one only if r has no error. `out` points into
- * `room` then, so it must be neither changed nor released. */
+/* Decode pairs into memory that the caller provides. mu_pairs_packed_size() checks the
+ * pairs and returns the number of bytes needed. If r has no error after that, call
+ * mu_pairs_decode_packed() with a buffer `room` of this size. `out` then points into
+ * `room`, so do not change or release `out`. */
 size_t mu_pairs_packed_size(struct mu_jr *r, const struct mu_jv *o, const char *key);
 void mu_pairs_decode_packed(const struct mu_jv *o,
                             const char *key,

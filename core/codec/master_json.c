@@ -1,5 +1,5 @@
 /* See master_json.h. As in Mesos, the master stores its agents, but not their tasks. The
- * agents report these when they register again. */
+ * agents report their tasks when they register again. */
 #include "codec/master_json.h"
 
 #include <string.h>
@@ -23,7 +23,7 @@ static void encode_drain(struct mu_jw *w, const struct master_drain *d)
 {
     mu_jw_opt_true(w, "deactivated", d->deactivated);
     mu_jw_opt_uint(w, "drain", d->state);
-    /* A grace period of 0 is not the same as none. */
+    /* A grace period of 0 is not the same as no grace period. */
     if (d->has_grace) {
         mu_jw_kv_int(w, "grace", (int64_t)d->grace_ms);
     }

@@ -1,6 +1,6 @@
 /* Converts the master's registry records (core/master/master.h) to JSON and back. The key
- * of an agent's record is "agents/<id>"; settings_json.h has the others. Each value is a
- * compact JSON object. */
+ * of an agent's record is "agents/<id>". settings_json.h handles the other keys. Each
+ * value is a compact JSON object. */
 #ifndef MU_CODEC_MASTER_JSON_H
 #define MU_CODEC_MASTER_JSON_H
 
@@ -9,8 +9,9 @@
 
 void master_record_key(const struct master_record *rec, struct mu_buf *out);
 void master_record_encode(struct mu_buf *out, const struct master_record *rec);
-/* MU_E_UNSUPPORTED: a later version has written this kind of record. On success, the
- * caller releases out with master_record_release(). */
+/* Returns MU_E_UNSUPPORTED for an unknown key, which means that a later version of Muster
+ * has written the record. On success, the caller releases out with
+ * master_record_release(). */
 MU_NODISCARD int master_record_decode(const char *key,
                                       const void *data,
                                       size_t len,

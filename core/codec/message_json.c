@@ -94,7 +94,8 @@ void agent_info_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_agent_i
     out->ip = mu_jr_strdup(r, o, "ip");
     out->version = mu_jr_strdup(r, o, "version");
     out->port = (uint32_t)mu_jr_uint(r, o, "port", UINT16_MAX);
-    /* An agent of version 9420823 does not send this member, so it has no abilities. */
+    /* An old agent (built from commit 9420823) does not send this member, so its
+     * abilities are 0. */
     out->abilities = (uint32_t)mu_jr_uint(r, o, "can", UINT32_MAX);
     mu_resources_decode(r, o, "res", &out->resources);
     mu_pairs_decode(r, o, "attrs", &out->attributes);
@@ -170,8 +171,8 @@ static void record_encode(struct mu_jw *w, const struct mu_task_record *x)
     mu_jw_object_begin(w);
     mu_jw_key(w, "info");
     task_info_encode(w, x->info);
-    /* The state is the latest one. The status holds the state that was last passed on,
-     * and it may be older. The receiver needs both. */
+    /* `state` is the task's latest state. `status` holds the state that was last
+     * forwarded, which may be older. The receiver needs both states. */
     mu_jw_kv_int(w, "state", x->state);
     mu_jw_key(w, "status");
     task_status_encode(w, &x->status);
@@ -252,17 +253,18 @@ void message_encode(struct mu_buf *out, const struct mu_msg *m)
     struct mu_jw jw, *w = &jw;
     mu_jw_init(w, out);
     mu_jw_object_begin(w);
-    /* Types travel by name, so versions can number them differently. */
+    /* The type is sent as a name, so different versions may number the types
+     * differently. */
     mu_jw_kv_string(w, "type", mu_msg_type_name((enum mu_msg_type)m->type));
     mu_jw_opt_string(w, "fw", m->framework_id.s);
     mu_jw_opt_string(w, "agent_id", m->agent_id.s);
     mu_jw_opt_string(w, "task_id", m->task_id.s);
     mu_jw_opt_string(w, "uuid", m->uuid.s);
     mu_jw_opt_uint(w, "refuse", m->refuse_ms);
-    /* Each type uses this time in its own way, see domain/message.h. */
+    /* The meaning of this time depends on the message type. See domain/message.h. */
     mu_jw_opt_uint(w, "heartbeat", m->heartbeat_ms);
     mu_jw_opt_uint(w, "epoch", m->epoch);
-    /* A grace period of 0 differs from none, so it is written too. */
+    /* A grace period of 0 is not the same as no grace period, so 0 is written too. */
     if (m->has_grace) {
         mu_jw_key(w, "grace");
         mu_jw_uint(w, m->grace_ms);
@@ -401,8 +403,8 @@ static void operations_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_
     }
 }
 
-/* Refuse a message without the members that its type needs. So the state machines do not
- * have to check for NULL. */
+/* Refuse a message that lacks a member that its type needs, so that the state machines do
+ * not have to check for NULL. */
 static void require_members(struct mu_jr *r, const struct mu_msg *m)
 {
     static const struct {
@@ -457,8 +459,8 @@ int message_decode(const void *data, size_t len, struct mu_msg *out, struct mu_e
     }
     struct mu_msg m;
     mu_msg_init(&m, (enum mu_msg_type)type);
-    /* Read all members, whatever the type is. Those that the type does not use are
-     * absent. */
+    /* Read all members, whatever the type is. Members that the type does not use are
+     * simply absent. */
     MU_JR_ID(r, o, "fw", &m.framework_id);
     MU_JR_ID(r, o, "agent_id", &m.agent_id);
     MU_JR_ID(r, o, "task_id", &m.task_id);
@@ -466,11 +468,11 @@ int message_decode(const void *data, size_t len, struct mu_msg *out, struct mu_e
     m.refuse_ms = mu_jr_uint(r, o, "refuse", INT64_MAX);
     m.heartbeat_ms = mu_jr_uint(r, o, "heartbeat", INT64_MAX);
     m.epoch = mu_jr_uint(r, o, "epoch", INT64_MAX);
-    /* The member is there even if its value is 0. */
+    /* The encoder writes this member even if the grace period is 0. */
     m.has_grace = mu_jv_get(o, "grace") != NULL;
     m.grace_ms = mu_jr_uint(r, o, "grace", INT64_MAX);
     m.mark_gone = mu_jr_bool(r, o, "mark_gone");
-    /* The limit is the last state, so that no `switch` sees another number. */
+    /* The limit is the last state, so that no `switch` sees an unknown value. */
     m.latest_state = (uint32_t)mu_jr_uint(r, o, "latest", MU_TASK_STATE_COUNT - 1);
     m.text = mu_jr_strdup(r, o, "text");
     offer_ids_decode(r, o, &m);

@@ -6,8 +6,8 @@
 #include "codec/json_util.h"
 #include "domain/message.h"
 
-/* The greatest size in bytes. REREGISTER needs it, because it names all tasks of an
- * agent. */
+/* The maximum size of a message in bytes. The limit is this high because a REREGISTER
+ * message describes all tasks of an agent. */
 #define MU_MESSAGE_MAX (64u * 1024 * 1024)
 
 void message_encode(struct mu_buf *out, const struct mu_msg *m);
@@ -17,7 +17,7 @@ void message_encode(struct mu_buf *out, const struct mu_msg *m);
 MU_NODISCARD int
 message_decode(const void *data, size_t len, struct mu_msg *out, struct mu_error *err);
 
-/* The records of the registry and the journal use these too. */
+/* The records of the registry and the journal use these four functions too. */
 void framework_info_encode(struct mu_jw *w, const struct mu_framework_info *f);
 void framework_info_decode(struct mu_jr *r,
                            const struct mu_jv *o,

@@ -3,9 +3,9 @@
 
 #include "codec/task_json.h"
 
-/* Agents of older versions read the journal too, and refuse a type that they do not know.
- * So an operation that resizes a volume is written with the type 0 and the member
- * `resize`, which is negative if the volume shrinks. */
+/* After a downgrade, an older agent may read operations from the journal, and it refuses
+ * an unknown operation type. So an operation that resizes a volume is written with the
+ * type 0 and the member `resize`, which is negative if the volume shrinks. */
 static bool is_resize(uint32_t type)
 {
     return type == MU_OPERATION_GROW || type == MU_OPERATION_SHRINK;

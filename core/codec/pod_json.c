@@ -1,11 +1,11 @@
-/* See pod_json.h. Each encoder stands above its decoder, so that nobody adds a member to
- * only one of them. */
+/* See pod_json.h. Each encoder is directly above its decoder. Add a new member to
+ * both. */
 #include "codec/pod_json.h"
 
 #include "codec/check_json.h"
 #include "codec/command_json.h"
 
-/* Directories of the pod that a container sees. */
+/* Write the list of the pod's volumes that this container mounts. */
 static void mounts_encode(struct mu_jw *w, const struct mu_pod_container *c)
 {
     mu_jw_key(w, "mounts");
@@ -53,7 +53,7 @@ static void container_write(struct mu_jw *w, const struct mu_pod_container *c)
     mu_jw_opt_uint(w, "endpoints", c->endpoint_count);
     checks_encode(w, "checks", &c->checks);
     mounts_encode(w, c);
-    /* A grace period of 0 differs from none. */
+    /* A grace period of 0 is not the same as no grace period. */
     if (c->has_kill_grace) {
         mu_jw_kv_int(w, "grace", (int64_t)c->kill_grace_ms);
     }
@@ -112,7 +112,7 @@ void pod_encode(struct mu_jw *w, const struct mu_pod *pod)
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
-    /* Of the executor itself. */
+    /* The resources of the pod's executor itself, without those of the containers. */
     mu_jw_opt_int(w, "cpus", pod->executor_cpus_milli);
     mu_jw_opt_int(w, "mem", pod->executor_mem_milli);
     mu_jw_opt_int(w, "disk", pod->executor_disk_milli);

@@ -1,5 +1,5 @@
-/* Converts the part of an app's record that only pods have to JSON and back. See
- * app_json.h for the rest of the record. */
+/* A pod is stored like an app, with one additional member `pod`. This file converts that
+ * member to JSON and back. See app_json.h for the rest of the record. */
 #ifndef MU_CODEC_POD_JSON_H
 #define MU_CODEC_POD_JSON_H
 

@@ -58,8 +58,8 @@ feed_length(struct recordio_decoder *d, const char *data, size_t len, size_t *ou
         d->need = d->need * 10 + (uint64_t)(c - '0');
         d->digits++;
         if (d->need > d->max_record || d->digits == LENGTH_DIGITS_MAX) {
-            /* Fail now, without waiting for the newline. So the result is the same,
-             * however the input is split into pieces. */
+            /* Fail now, without waiting for the newline. In this way, the result does not
+             * depend on how the input is split into pieces. */
             return MU_E_LIMIT;
         }
     }
@@ -118,8 +118,8 @@ int recordio_decoder_feed(struct recordio_decoder *d,
             break;
         }
         size_t record_len = (size_t)d->need;
-        /* The callback may release the decoder. So take the record out, and make the
-         * decoder ready for the next one first. */
+        /* The callback may release the decoder. So before the call, move the record's
+         * buffer out of the decoder and reset the decoder for the next record. */
         struct mu_buf whole = d->partial;
         mu_buf_init(&d->partial, d->max_record);
         d->in_record = false;
@@ -141,7 +141,7 @@ int recordio_encode(struct mu_buf *out, const void *data, size_t len)
     char length[24];
     int n = snprintf(length, sizeof(length), "%zu\n", len);
     MU_ASSERT(n > 0 && (size_t)n < sizeof(length));
-    /* Reserve room for both parts first. A length without its record would make the
+    /* Reserve space for both parts first. A length without its record would make the
      * stream unreadable. */
     if (mu_buf_reserve(out, (size_t)n + len) == NULL) {
         return -E2BIG;

@@ -1,10 +1,12 @@
-/* The check of --weights for the table of flags. Any thread may call it. */
+/* Checks the value of the flag --weights for core/flags, which may not include
+ * core/domain directly. Any thread may call this function. */
 #ifndef MU_CODEC_ROLE_WEIGHTS_H
 #define MU_CODEC_ROLE_WEIGHTS_H
 
 #include <muster/error.h>
 
-/* MU_E_INVALID: domain/role_weights.h cannot read the text. */
+/* Returns MU_E_INVALID if the text does not have the form that domain/role_weights.h
+ * describes. */
 MU_NODISCARD int role_weights_check(const char *text, struct mu_error *err);
 
 #endif

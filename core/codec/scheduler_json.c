@@ -1,6 +1,6 @@
 /* See scheduler_json.h. A master writes only the members that it knows. So during an
- * upgrade, an older leader drops newer members of the records that it changes. For apps,
- * app_extra_json.h prevents that. */
+ * upgrade, an older leader drops newer members of the records that it changes.
+ * app_extra_json.h explains how the records of apps avoid this loss. */
 #include "codec/scheduler_json.h"
 
 #include <inttypes.h>
@@ -14,9 +14,10 @@
 #include "codec/app_json.h"
 #include "codec/check_json.h"
 
-/* The key of a callback contains a hash of its URL, because the URL may be too long for a
- * key or contain bytes that keys must not have. There are at most 100 callbacks, so two
- * URLs practically never have the same 64-bit hash. */
+/* A mark is the record of a group or of a callback (a URL that receives events). The key
+ * of a callback contains a hash of its URL, because the URL may be too long for a key or
+ * contain bytes that keys must not have. There are at most 100 callbacks, so two URLs
+ * practically never have the same 64-bit hash. */
 static void mark_key(const struct scheduler_mark_record *m, struct mu_buf *out)
 {
     if (m->kind == MARK_GROUP) {
@@ -34,11 +35,11 @@ void scheduler_record_key(const struct scheduler_record *rec, struct mu_buf *out
         mu_buf_puts(out, "framework");
         return;
     case SCHED_REC_APP:
-        /* Each app's id begins with '/'. */
+        /* Each app's id begins with '/', so the key needs no other separator. */
         mu_buf_printf(out, "apps%s", rec->app->id);
         return;
     case SCHED_REC_VERSION:
-        /* All versions have 20 digits, so the order of the keys is the order of time. */
+        /* The version is padded to 20 digits, so that the keys sort by time. */
         mu_buf_printf(out, "versions%s/%020" PRId64, rec->app->id, rec->app->version_ms);
         return;
     case SCHED_REC_DEPLOYMENT:
@@ -63,7 +64,8 @@ void scheduler_record_key(const struct scheduler_record *rec, struct mu_buf *out
     MU_NEVER("scheduler record of an unknown kind");
 }
 
-/* The containers of an instance of a pod. Other tasks have none. */
+/* Write the containers of a pod's instance. The task of an ordinary app has no such
+ * list. */
 static void containers_encode(struct mu_jw *w, const struct scheduler_containers *c)
 {
     if (c->count == 0) {
@@ -110,12 +112,12 @@ static void host_ports_encode(struct mu_jw *w, const uint16_t *ports, size_t cou
     mu_jw_array_end(w);
 }
 
-/* Returns NULL if there are none. */
+/* Returns NULL if the record has no ports. The caller frees the array. */
 static uint16_t *
 host_ports_decode(struct mu_jr *r, const struct mu_jv *o, size_t *out_count)
 {
     const struct mu_jv *list = mu_jr_array(r, o, "ports");
-    /* The size of NULL is 0, so an absent list needs no check. */
+    /* mu_jv_count() returns 0 for NULL, so an absent list needs no check. */
     *out_count = mu_jv_count(list);
     if (*out_count == 0) {
         return NULL;
@@ -133,7 +135,7 @@ host_ports_decode(struct mu_jr *r, const struct mu_jv *o, size_t *out_count)
     return ports;
 }
 
-/* All times are those of the wall clock, because monotonic times mean nothing in another
+/* All times are wall-clock times, because monotonic times mean nothing in another
  * process. */
 static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
 {
@@ -147,14 +149,14 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     mu_jw_opt_text(w, "host", t->host);
     mu_jw_opt_string(w, "ip", t->ip);
     mu_jw_kv_int(w, "state", t->state);
-    /* A new leader goes on with the kill. */
+    /* This flag is stored so that a new leader continues to kill the task. */
     mu_jw_opt_true(w, "killing", t->killing);
     host_ports_encode(w, t->ports, t->port_count);
     /* Constraints compare the host of an offer with the hosts of the app's other tasks.
      * So each task keeps the attributes of its agent. */
     mu_jw_key(w, "attrs");
     mu_pairs_encode(w, &t->attributes);
-    /* A new leader shows these results until the task's agent is back. */
+    /* A new leader shows these results until the task's agent has registered again. */
     check_results_encode(w, "results", &t->results);
     containers_encode(w, &t->containers);
     mu_jw_opt_string(w, "home", t->home_id.s);
@@ -186,10 +188,10 @@ static struct scheduler_task_record *task_decode(struct mu_jr *r, const struct m
     return t;
 }
 
-/* Write the version of an app's definition (ms). A deployment that changes thousands of
- * apps must fit into one value, so the definition itself has a record of its own. If app
- * is not NULL, this function writes the whole definition instead. The decoder accepts
- * both forms. */
+/* Write an app's definition in one of two forms. If app is NULL, write only the version
+ * `ms`, which refers to a separate record with the definition. This form is needed
+ * because a deployment that changes thousands of apps must fit into one registry value.
+ * If app is not NULL, write the whole definition. The decoder accepts both forms. */
 static void
 definition_encode(struct mu_jw *w, const char *key, const struct mu_app *app, int64_t ms)
 {
@@ -201,8 +203,8 @@ definition_encode(struct mu_jw *w, const char *key, const struct mu_app *app, in
     }
 }
 
-/* The record does not say how far the deployment is. A new leader learns that from the
- * state of the tasks. */
+/* The record does not contain the deployment's progress. A new leader derives the
+ * progress from the state of the tasks. */
 static void deployment_encode(struct mu_jw *w,
                               const struct scheduler_deployment_record *d)
 {
@@ -333,13 +335,13 @@ static struct scheduler_delay_record *delay_decode(struct mu_jr *r, const struct
     return d;
 }
 
-/* A group has a record if it must exist without apps. Other groups follow from the ids of
- * their apps. */
+/* Write the record of a group or callback. A group has a record only if it must exist
+ * even without apps. Other groups are derived from the ids of their apps. */
 static void mark_encode(struct mu_jw *w, const struct scheduler_mark_record *m)
 {
     mu_jw_object_begin(w);
     mu_jw_kv_int(w, "kind", m->kind);
-    /* The key of a callback only has a hash of the URL. */
+    /* The name is stored, because the key of a callback has only a hash of the URL. */
     mu_jw_kv_string(w, "name", m->name);
     mu_jw_kv_int(w, "version", m->version_ms);
     mu_jw_object_end(w);
@@ -430,8 +432,8 @@ void scheduler_record_encode(struct mu_buf *out, const struct scheduler_record *
     MU_NEVER("scheduler record of an unknown kind");
 }
 
-/* The key decides about the kind, because versions and current apps have the same JSON.
- */
+/* Return the kind of a record, or 0 for an unknown key. The kind must come from the key,
+ * because an app's version and its current definition have the same JSON. */
 static uint32_t kind_of_key(const char *key)
 {
     /* These are the prefixes that scheduler_record_key() writes. */

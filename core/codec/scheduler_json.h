@@ -10,7 +10,7 @@
 
 void scheduler_record_key(const struct scheduler_record *rec, struct mu_buf *out);
 void scheduler_record_encode(struct mu_buf *out, const struct scheduler_record *rec);
-/* The key says which kind of record it is. Returns MU_E_INVALID if the key or the value
+/* The key determines the kind of the record. Returns MU_E_INVALID if the key or the value
  * is not valid. */
 MU_NODISCARD int scheduler_record_decode(const char *key,
                                          const void *data,

@@ -47,7 +47,7 @@ static void encode_item(struct mu_jw *w, const struct quota_item *item)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "name", item->name);
     mu_jw_opt_int(w, "guarantee", item->guarantee_milli);
-    /* A limit of 0 is not the same as none. */
+    /* A limit of 0 is not the same as no limit. */
     if (item->limit_milli != INT64_MAX) {
         mu_jw_kv_int(w, "limit", item->limit_milli);
     }

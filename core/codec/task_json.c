@@ -9,8 +9,8 @@
 #include "codec/volume_json.h"
 #include "domain/task.h"
 
-/* Most members are those of TaskInfo in Mesos. There, `grace` belongs to the KillPolicy.
- */
+/* Most members are those of TaskInfo in Mesos. In Mesos, `grace` is a part of the
+ * KillPolicy. */
 void task_info_encode(struct mu_jw *w, const struct mu_task_info *t)
 {
     mu_jw_object_begin(w);
@@ -30,13 +30,13 @@ void task_info_encode(struct mu_jw *w, const struct mu_task_info *t)
         mu_jw_key(w, "labels");
         mu_pairs_encode(w, &t->labels);
     }
-    /* A grace period of 0 differs from none, so it is written too. */
+    /* A grace period of 0 is not the same as no grace period, so 0 is written too. */
     if (t->has_kill_grace) {
         mu_jw_key(w, "grace");
         mu_jw_uint(w, t->kill_grace_ms);
     }
-    /* The discovery information is JSON, but it travels as a text. Only plugins/api/mesos
-     * shows it, and the core never reads it. */
+    /* The discovery information is JSON, but it is sent as a string. Only the code for
+     * Mesos' APIs (core/mesos and plugins/api/mesos) interprets it. */
     mu_jw_opt_text(w, "discovery", t->discovery_json);
     checks_encode(w, "checks", &t->checks);
     /* The values are names of files on the agent. So the secrets themselves are neither
@@ -62,7 +62,7 @@ void task_info_encode(struct mu_jw *w, const struct mu_task_info *t)
 
 static struct mu_task_info *decode(struct mu_jr *r, const struct mu_jv *o, bool with_env)
 {
-    /* o is NULL if the object around it has no such member. */
+    /* o is NULL if the enclosing object lacks the member with the task. */
     if (!mu_jv_is(o, MU_JV_OBJECT)) {
         mu_jr_fail(r, "task", "an object was expected");
         return NULL;
@@ -148,8 +148,7 @@ void task_status_encode(struct mu_jw *w, const struct mu_task_status *s)
     mu_jw_opt_string(w, "reason", s->reason);
     mu_jw_opt_string(w, "message", s->message);
     mu_jw_opt_int(w, "time", s->wall_ms);
-    /* An unhealthy task differs from one whose health is not known, so false is written
-     * too. */
+    /* "Unhealthy" is not the same as "health unknown", so false is written too. */
     if (s->has_healthy) {
         mu_jw_kv_bool(w, "healthy", s->healthy);
     }
@@ -170,8 +169,10 @@ void task_status_decode(struct mu_jr *r,
     out->state = (uint32_t)mu_jr_uint(r, o, "state", MU_TASK_STATE_COUNT - 1);
     out->source = (uint32_t)mu_jr_uint(r, o, "source", MU_SOURCE_EXECUTOR);
     mu_jr_text(r, o, "reason", out->reason, sizeof(out->reason));
-    /* Older versions cut a long message within a character. It is then longer in JSON,
-     * and must not make a journal unreadable. */
+    /* Accept a message that is too long, and shorten it. Older versions cut a long
+     * message in the middle of a UTF-8 character. The JSON writer replaced each broken
+     * byte with three bytes, so the stored message can exceed the limit. An error here
+     * would make the whole journal unreadable. */
     const char *message = mu_jr_string(r, o, "message");
     task_status_set_message(out, message != NULL ? message : "");
     out->wall_ms = mu_jr_int(r, o, "time");

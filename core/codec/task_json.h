@@ -1,5 +1,5 @@
-/* Converts task definitions and statuses to compact JSON and back. Messages, the agent's
- * journal and the registry use the same format. */
+/* Converts task definitions and statuses to compact JSON and back. Messages and the
+ * agent's journal use the same format. */
 #ifndef MU_CODEC_TASK_JSON_H
 #define MU_CODEC_TASK_JSON_H
 
@@ -8,9 +8,9 @@
 void task_info_encode(struct mu_jw *w, const struct mu_task_info *t);
 /* Returns a new definition with one reference, or NULL if r has an error. */
 struct mu_task_info *task_info_decode(struct mu_jr *r, const struct mu_jv *o);
-/* The same for a definition that nobody changes. Its environment variables share one
- * allocation. They are most of a definition, and a new leader reads those of all tasks.
- */
+/* Like task_info_decode(), but the result must not be changed. All its environment
+ * variables share one allocation. This saves time after an election: the variables make
+ * up most of a definition, and a new leader decodes the definitions of all tasks. */
 const struct mu_task_info *task_info_decode_packed(struct mu_jr *r,
                                                    const struct mu_jv *o);
 void task_status_encode(struct mu_jw *w, const struct mu_task_status *s);

@@ -1,4 +1,5 @@
-/* Converts volumes that outlive the tasks of an app to compact JSON and back. */
+/* Converts persistent volumes (called disks here) and external volumes to compact JSON
+ * and back. */
 #ifndef MU_CODEC_VOLUME_JSON_H
 #define MU_CODEC_VOLUME_JSON_H
 
@@ -6,7 +7,7 @@
 
 #include "codec/json_util.h"
 
-/* These write one member, or nothing if there are no volumes. */
+/* Both encoders write one member, or nothing if there are no volumes. */
 void disks_encode(struct mu_jw *w, const char *key, const struct mu_app *a);
 void externals_encode(struct mu_jw *w,
                       const char *key,

@@ -1,5 +1,6 @@
-/* The messages of the agent and its --volume_program, which attaches external volumes:
- * see docs/volumes.md. */
+/* The JSON messages between the agent and its --volume_program, which attaches and
+ * detaches external volumes. An order is the agent's request, and an answer is the
+ * program's reply. See docs/volumes.md. */
 #ifndef MU_CODEC_VOLUME_PROGRAM_JSON_H
 #define MU_CODEC_VOLUME_PROGRAM_JSON_H
 
@@ -11,14 +12,14 @@
 struct volume_order {
     const struct mu_external_volume *volume;
     const char *host, *path;
-    const char *user; /* of the task; NULL: that of the agent */
+    const char *user; /* the task's user; NULL: the agent's user */
 };
-/* Write one line. */
+/* Write the request as one line of JSON, for the program's stdin. */
 void volume_order_encode(struct mu_buf *out, const struct volume_order *o);
 
-/* All members are NULL if the program has done its work. The caller frees them. */
+/* All members are NULL if the program has succeeded. The caller frees the members. */
 struct volume_answer {
-    char *busy; /* which other host has the volume */
+    char *busy; /* the other host that uses the volume */
     char *error;
 };
 MU_NODISCARD int volume_answer_decode(const void *data,

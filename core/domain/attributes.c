@@ -1,8 +1,7 @@
-/* Attributes of an agent, as name:value texts.
+/* Attributes of an agent, as name:value strings.
  *
- * Scalars and ranges stay texts, because attributes are only compared and matched. Sets
- * are refused, as in Mesos.
- */
+ * Scalars and ranges stay strings, because attributes are only compared and matched. Sets
+ * are refused, as in Mesos. */
 #include "domain/attributes.h"
 
 #include <string.h>
@@ -37,7 +36,7 @@ parse_piece(const char *piece, size_t len, struct mu_pairs *out, struct mu_error
     if (text[0] == '\0') {
         return 0;
     }
-    /* Only the first colon separates, so a value may contain others. */
+    /* Only the first colon separates, so a value may contain colons. */
     const char *colon = strchr(text, ':');
     if (colon == NULL) {
         return mu_fail(err, MU_E_INVALID, "attribute '%s' is not of the form name:value",
@@ -76,11 +75,12 @@ int mu_attributes_parse(const char *text, struct mu_pairs *out, struct mu_error 
 
 uint32_t mu_attribute_type(const char *value)
 {
-    /* For Mesos, negative numbers are texts. */
+    /* Mesos treats a negative number as text, not as a scalar. */
     if (value[0] != '[') {
         return value[0] != '-' && mu_parse_is_decimal(value) ? MU_VALUE_SCALAR : 0;
     }
-    /* Attributes have the same ranges as resources. */
+    /* Ranges have the same syntax as in resources, so parse the value as a resource with
+     * a dummy name. */
     struct mu_resources r = {0};
     mu_auto_free char *entry = mu_xasprintf("x:%s", value);
     if (mu_resources_parse(entry, "*", &r, NULL) < 0) {

@@ -1,5 +1,5 @@
 /* The lists of checks and of their results, see muster/task.h. Each entry owns its
- * texts. */
+ * strings. */
 #include <muster/task.h>
 
 #include <stdlib.h>
@@ -45,8 +45,8 @@ void mu_checks_copy(struct mu_checks *dst, const struct mu_checks *src)
     for (size_t i = 0; i < src->count; i++) {
         const struct mu_check *from = &src->v[i];
         struct mu_check *c = mu_checks_add(&copy);
-        /* This copies the numbers. The texts and the list of statuses are replaced by
-         * copies of their own. */
+        /* This copies the numbers. The lines below duplicate the strings and the list of
+         * statuses. */
         *c = *from;
         c->port_name = mu_xstrdup(from->port_name);
         c->name = mu_xstrdup(from->name);
@@ -130,7 +130,7 @@ void mu_check_results_copy(struct mu_check_results *dst,
     struct mu_check_results copy = {0};
     for (size_t i = 0; i < src->count; i++) {
         struct mu_check_result *r = mu_check_results_add(&copy);
-        /* This copies the numbers. The texts get copies of their own. */
+        /* This copies the numbers. The lines below duplicate the strings. */
         *r = src->v[i];
         r->cause = mu_xstrdup(src->v[i].cause);
         r->content_type = mu_xstrdup(src->v[i].content_type);

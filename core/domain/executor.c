@@ -1,4 +1,4 @@
-/* The shared description of an executor. See <muster/task.h>. */
+/* The reference-counted description of an executor. See <muster/task.h>. */
 #include <muster/task.h>
 
 #include <stdlib.h>
@@ -14,8 +14,8 @@ struct mu_executor_info *mu_executor_info_create(void)
     return e;
 }
 
-/* Its users have const pointers, because a shared description never changes. Only the
- * reference counter is written. */
+/* Cast away const in order to update the reference counter. Callers hold const pointers,
+ * because the rest of a shared description never changes. */
 static struct mu_executor_info *counted(const struct mu_executor_info *e)
 {
     MU_PRE(e->refs > 0);

@@ -1,5 +1,5 @@
-/* Checks ids that come from others, and makes uuids from random numbers that the caller
- * passes in.
+/* Checks ids that come from outside the process, creates uuids from random numbers that
+ * the caller passes in, and finds the app id in a task id.
  *
  * Ids become directory names and parts of URLs. So '/', '\' and control characters are
  * refused in every kind of id.
@@ -65,13 +65,14 @@ void mu_uuid_make(uint64_t r1, uint64_t r2, struct mu_uuid *out)
 
 void mu_uuid_make_time(int64_t wall_ms, uint32_t seq, uint64_t r, struct mu_uuid *out)
 {
-    /* 100 ns steps since 1582-10-15; a millisecond has room for 10000 of them. */
+    /* A version 1 uuid counts steps of 100 ns since 1582-10-15. A millisecond has 10000
+     * steps, so seq can distinguish uuids of the same millisecond. */
     uint64_t steps = (uint64_t)wall_ms * 10000 + UINT64_C(0x01b21dd213814000) + seq;
     uint64_t time_low = steps & UINT64_C(0xffffffff);
     uint64_t time_mid = steps >> 32 & 0xffff;
     uint64_t time_high = steps >> 48 & 0x0fff;
-    /* RFC 4122: a random node has the multicast bit, so that it cannot equal a hardware
-     * address. */
+    /* RFC 4122: a random node id must have the multicast bit set, so that it cannot equal
+     * a hardware address. */
     uint64_t node_bit = UINT64_C(1) << 40;
     print_uuid(with_version(time_low << 32 | time_mid << 16 | time_high, 1),
                with_variant(r | node_bit), out);
@@ -79,7 +80,7 @@ void mu_uuid_make_time(int64_t wall_ms, uint32_t seq, uint64_t r, struct mu_uuid
 
 /* ---- the app of a task ---- */
 
-/* len: of the text. */
+/* Return true if the first len bytes of text are exactly one uuid. */
 static bool is_uuid(const char *text, size_t len)
 {
     static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
@@ -93,8 +94,8 @@ static bool is_uuid(const char *text, size_t len)
     return form[at] == '\0' && at == len;
 }
 
-/* The tasks of apps have a uuid, and the instances of pods have "instance-" in front of
- * it. */
+/* Return true if the text is the instance part of a task id: a uuid for the task of an
+ * app, or "instance-" and a uuid for the instance of a pod. */
 static bool is_instance(const char *text, size_t len)
 {
     static const char prefix[] = "instance-";
@@ -113,7 +114,8 @@ static const char *dot_before(const char *text, const char *end)
 
 bool mu_app_of_task(const char *task_id, char out[MU_APP_ID_MAX])
 {
-    /* An app id may contain dots, but the uuid behind it does not. */
+    /* A task id has the form APP.INSTANCE or APP.INSTANCE.CONTAINER. The app id may
+     * contain dots, but the instance does not, so search from the end. */
     const char *end = task_id + strlen(task_id);
     const char *dot = dot_before(task_id, end);
     if (dot != NULL && end > dot + 1 && !is_instance(dot + 1, (size_t)(end - dot) - 1)) {
@@ -127,7 +129,8 @@ bool mu_app_of_task(const char *task_id, char out[MU_APP_ID_MAX])
         return false;
     }
     (void)snprintf(out, MU_APP_ID_MAX, "/%.*s", (int)len, task_id);
-    /* No app id contains '_', so it always stands for a slash. */
+    /* In a task id, each '/' of the app id is written as '_'. No app id contains a '_',
+     * so this can be undone. */
     for (char *c = out; *c != '\0'; c++) {
         *c = *c == '_' ? '/' : *c;
     }

@@ -36,7 +36,7 @@ void mu_framework_info_release(struct mu_framework_info *f)
 void mu_framework_info_copy(struct mu_framework_info *dst,
                             const struct mu_framework_info *src)
 {
-    /* This copies the id and the numbers. The texts get copies of their own. */
+    /* This copies the id and the numbers. The lines below duplicate the strings. */
     *dst = *src;
     dst->name = copy_text(src->name);
     dst->user = copy_text(src->user);
@@ -145,7 +145,7 @@ void mu_msg_release(struct mu_msg *m)
     free(m->offers);
     free(m->offer_ids);
     for (size_t i = 0; i < m->task_count; i++) {
-        /* Others may share the description, so only give the reference back. */
+        /* The description may have other owners, so only drop the reference. */
         mu_task_info_unref(m->tasks[i]);
     }
     free(m->tasks);
@@ -284,8 +284,8 @@ struct mu_agent_info *mu_msg_set_agent(struct mu_msg *m, const struct mu_agent_i
     return m->agent;
 }
 
-/* Make room for one more member of a list whose capacity is the next power of two above
- * its count. */
+/* Make space for one more item in a list. The capacity is not stored: it is always the
+ * count, rounded up to a power of two. */
 static void *grow(void *v, size_t count, size_t size)
 {
     /* The capacity is used up only if the count is 0 or a power of two. */

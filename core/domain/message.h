@@ -1,56 +1,64 @@
 /* The messages between masters, agents and frameworks. core/codec/message_json.c converts
  * them to and from the wire format.
  *
- * All messages share one flat struct. The table below says which members each type uses.
+ * All messages share one flat struct. The table below shows which members each type uses.
  * All other members are zero. A message owns everything that it points to, and holds a
- * reference to each task description. So release it once, or move it. Messages may be
- * repeated, reordered or late, and every receiver must tolerate that.
- */
+ * reference to each task description. So release a message exactly once, or move it with
+ * mu_msg_move(). Messages may be repeated, reordered or late, and every receiver must
+ * tolerate that. */
 /* clang-format off */
 /*
+ * Each entry lists the members of struct mu_msg that the type uses. "grace" stands for
+ * has_grace and grace_ms.
+ *
  * framework -> master
- *   SUBSCRIBE      framework (a new one has an empty id), roles = the suppressed ones
- *   UPDATE_FRAMEWORK  the same as in SUBSCRIBE. The scheduler stays connected
+ *   SUBSCRIBE      framework (its id is empty for a new framework), roles = the suppressed
+ *                  roles
+ *   UPDATE_FRAMEWORK  the members of SUBSCRIBE. The scheduler stays connected
  *   TEARDOWN       framework_id
- *   DEACTIVATE     no more offers on this link. The tasks run on
- *   ACCEPT         offer_ids, refuse_ms, and either operations, or tasks (may be empty), which
- *                  are one operation LAUNCH
+ *   DEACTIVATE     no members. The master sends no more offers on this link, but the tasks
+ *                  keep running
+ *   ACCEPT         offer_ids, refuse_ms, and either operations or tasks. The list of tasks
+ *                  may be empty, and stands for one LAUNCH operation
  *   DECLINE        offer_ids, refuse_ms
- *   REVIVE, SUPPRESS  roles; none: all roles of the framework
- *   RECONCILE      statuses (task_id, agent_id, state); none: asks about all tasks
+ *   REVIVE, SUPPRESS  roles. An empty list means all roles of the framework
+ *   RECONCILE      statuses (task_id, agent_id, state). An empty list asks about all tasks
  *   KILL           task_id, agent_id (may be empty), grace
  *   ACKNOWLEDGE    agent_id, task_id, uuid
- *   SET_CHECKS     agent_id, task_id, checks: for a task that was launched without them.
- *                  text = the address to check, statuses[0] with the time of its start, and the
- *                  last known results
+ *   SET_CHECKS     agent_id, task_id, checks, text = the address to check, statuses[0] (has
+ *                  the task's start time), results = the last known results. Adds checks to
+ *                  a task that was launched without checks
  *   SHUTDOWN_EXECUTOR  agent_id, executor_id
- *   EXECUTOR_DATA  agent_id, executor_id, data: for the executor. It may get lost
+ *   EXECUTOR_DATA  agent_id, executor_id, data for the executor. The message may get lost
  *   ACK_OPERATION  agent_id, operation_id, uuid of the status
- *   RECONCILE_OPERATIONS  operation_statuses (id, agent_id); none: asks about all operations
- *   ACCEPT_INVERSE, DECLINE_INVERSE  offer_ids, refuse_ms: the framework will leave the
- *                  agents, or will not
+ *   RECONCILE_OPERATIONS  operation_statuses (id, agent_id). An empty list asks about all
+ *                  operations
+ *   ACCEPT_INVERSE, DECLINE_INVERSE  offer_ids, refuse_ms. The framework agrees or refuses
+ *                  to move its tasks off the agents of these inverse offers
  * master -> framework
  *   SUBSCRIBED     framework_id, heartbeat_ms, text = master id
  *   OFFERS         offers
  *   RESCIND        offer_ids
- *   UPDATE         statuses[0], results, heartbeat_ms, executor_id, data = the TaskStatus as the
- *                  executor sent it, in Mesos' protobuf format; none: the agent made it
- *   FAILURE        agent_id, text. With executor_id, only this executor has ended, and
- *                  exit_status says how
- *   EXECUTOR_DATA  agent_id, executor_id, data: from the executor. It may get lost
+ *   UPDATE         statuses[0], results, heartbeat_ms, executor_id, data = the TaskStatus as
+ *                  the executor sent it, in Mesos' protobuf format. data is empty if the
+ *                  status does not come from an executor
+ *   FAILURE        agent_id, text. If executor_id is set, only this executor has ended, and
+ *                  exit_status is its exit status
+ *   EXECUTOR_DATA  agent_id, executor_id, data from the executor. The message may get lost
  *   OPERATION_STATUS  operation_statuses[0]
- *   INVERSE_OFFERS offers, each with its id, agent_id and `unavailable`: please leave the agent
+ *   INVERSE_OFFERS offers, each with its id, agent_id and `unavailable`. Asks the framework
+ *                  to move its tasks off these agents
  *   RESCIND_INVERSE  offer_ids
- *   ERROR          text (the stream ends)
+ *   ERROR          text. The stream ends after this message
  *   HEARTBEAT
  * agent -> master
  *   REGISTER       agent (with an empty id, and with its abilities)
  *   REREGISTER     agent, records, frameworks, executors, operation_statuses (the operations
  *                  whose end is not acknowledged)
- *   STATUS_UPDATE  statuses[0], latest_state, results (of the task's checks). If it reports the
- *                  progress of a launch, the next report follows within heartbeat_ms
- *   USAGE          agent_id, usages: of all tasks that run. Only after WANT_USAGE
- *                  executor_id and data as in UPDATE
+ *   STATUS_UPDATE  statuses[0], latest_state, results (of the task's checks), and executor_id
+ *                  and data as in UPDATE. If the update reports the progress of a launch,
+ *                  the next report follows within heartbeat_ms
+ *   USAGE          agent_id, usages of all running tasks. Sent only after WANT_USAGE
  *   EXECUTOR_DATA  framework_id, executor_id, data
  *   EXECUTOR_EXITED  framework_id, executor_id, exit_status
  *   OPERATION_STATUS  framework_id, operation_statuses[0]
@@ -59,29 +67,28 @@
  * master -> agent
  *   REGISTERED     agent_id, heartbeat_ms = ping time-out, epoch of the leadership, abilities
  *                  of the master
- *   REREGISTERED   the same, and statuses = the tasks that the master knows on this agent
+ *   REREGISTERED   the members of REGISTERED, and statuses = the tasks that the master has
+ *                  recorded for this agent
  *   REFUSED        text
- *   RUN_TASK       frameworks[0], tasks[0]
+ *   RUN_TASK       frameworks[0], tasks[0]. A task with an executor needs MU_CAN_EXECUTE
  *   KILL_TASK      framework_id, task_id, grace
  *   ACK_UPDATE     framework_id, task_id, uuid
- *   SET_CHECKS     framework_id, task_id, checks: only to agents with MU_CAN_CHECK
- *   OPEN_CHANNEL   text = a secret: connect to the master, and serve requests on that
- *                  connection (core/drivers/channels.h). Only to agents with MU_CAN_CHANNEL
- *   WANT_USAGE     heartbeat_ms: send USAGE every 15 s for this time. Only to agents with
- *                  MU_CAN_USAGE
- *   RUN_GROUP      frameworks[0], tasks: they start together. Only to agents with MU_CAN_GROUP
- *   The next ones go only to agents with MU_CAN_EXECUTE, and so do tasks with an executor:
- *   SHUTDOWN_EXECUTOR, EXECUTOR_DATA  framework_id, executor_id, data
- *   The next ones go only to agents with MU_CAN_RESERVE:
- *   APPLY          framework_id, operations[0]
- *   ACK_OPERATION  framework_id, operation_id, uuid
- *   Only to agents with MU_CAN_DRAIN:
- *   DRAIN          grace, mark_gone, latest_state = MU_DRAINING: the agent's tasks are being
- *                  ended for an operator. MU_DRAIN_NONE: this is over
- *   Only to agents with MU_CAN_V0:
- *   UPDATE_FRAMEWORK  framework: its member `driver` may have changed
  *   PING
- *   SHUTDOWN       text, epoch: end all tasks, and then the agent
+ *   SHUTDOWN       text, epoch. The agent ends all its tasks and then exits
+ * master -> agent, only if the agent has the ability in brackets (enum mu_ability)
+ *   SET_CHECKS     [MU_CAN_CHECK] framework_id, task_id, checks
+ *   OPEN_CHANNEL   [MU_CAN_CHANNEL] text = a secret. The agent connects to the master and
+ *                  serves requests on that connection (core/drivers/channels.h)
+ *   WANT_USAGE     [MU_CAN_USAGE] heartbeat_ms. The agent sends USAGE every 15 s until
+ *                  heartbeat_ms have passed
+ *   RUN_GROUP      [MU_CAN_GROUP] frameworks[0], tasks. The tasks start together
+ *   SHUTDOWN_EXECUTOR, EXECUTOR_DATA  [MU_CAN_EXECUTE] framework_id, executor_id, data
+ *   APPLY          [MU_CAN_RESERVE] framework_id, operations[0]
+ *   ACK_OPERATION  [MU_CAN_RESERVE] framework_id, operation_id, uuid
+ *   DRAIN          [MU_CAN_DRAIN] grace, mark_gone, latest_state. MU_DRAINING means that the
+ *                  agent's tasks are being killed at an operator's request. MU_DRAIN_NONE
+ *                  means that the drain is over
+ *   UPDATE_FRAMEWORK  [MU_CAN_V0] framework, whose member `driver` may have changed
  */
 /* clang-format on */
 #ifndef MU_DOMAIN_MESSAGE_H
@@ -160,14 +167,17 @@ enum mu_framework_capability {
     MU_CAP_SHARED_RESOURCES = 1u << 5,
     MU_CAP_RESERVATION_REFINEMENT = 1u << 6,
     MU_CAP_REGION_AWARE = 1u << 7,
-    /* Not in Mesos: it knows mesos/muster_members.h. */
+    /* Not in Mesos: the framework understands the members that Muster adds to Mesos'
+     * messages (core/mesos/muster_members.h). */
     MU_CAP_MUSTER = 1u << 30,
-    /* Not in Mesos: when it gets INVERSE_OFFERS, it starts replacements elsewhere and
-     * then ends its tasks on the agent itself. So the master does not kill them. */
+    /* Not in Mesos: when the framework receives INVERSE_OFFERS, it starts replacements on
+     * other agents and then kills its old tasks itself. So the master does not kill these
+     * tasks. */
     MU_CAP_MOVES = 1u << 9,
     /* The framework uses Mesos' API and expects what Mesos' executors do: TASK_STARTING
      * comes before TASK_RUNNING, and a task that fails its health check is killed. The
-     * app scheduler does not have this bit, because it decides about its tasks itself. */
+     * app scheduler does not have this bit, because it decides itself when to kill its
+     * tasks. */
     MU_CAP_MESOS = 1u << 8,
 };
 
@@ -177,8 +187,8 @@ struct mu_framework_info { /* owns its strings; NULL: not given */
     uint64_t failover_timeout_ms;
     bool checkpoint;
     uint32_t capabilities;
-    /* With MU_CAP_MULTI_ROLE, the framework has these roles (none: it gets no offers),
-     * and `role` is NULL. */
+    /* With MU_CAP_MULTI_ROLE, the framework has these roles and `role` is NULL. With an
+     * empty list, the framework gets no offers. */
     struct mu_strings roles;
     struct mu_pairs labels;
     /* The address at which agents exchange framework messages directly with a scheduler
@@ -194,28 +204,28 @@ void mu_framework_info_copy(struct mu_framework_info *dst,
  * because an older version closes the link when it reads a message type that it does not
  * know. */
 enum mu_ability {
-    MU_CAN_CHECK = 1u << 0,   /* runs and reports checks, knows SET_CHECKS */
+    MU_CAN_CHECK = 1u << 0,   /* runs and reports checks, accepts SET_CHECKS */
     MU_CAN_SECRETS = 1u << 1, /* reads secrets below --secrets_dir */
     /* Lets a task use more than its resources, up to its limits. */
     MU_CAN_LIMIT = 1u << 2,
-    /* Knows that a STATUS_UPDATE without a uuid may report the progress of a launch. */
+    /* Accepts a STATUS_UPDATE without a uuid that reports the progress of a launch. */
     MU_CAN_PROGRESS = 1u << 3,
     /* Connects to the master when the master sends OPEN_CHANNEL. */
     MU_CAN_CHANNEL = 1u << 4,
-    MU_CAN_USAGE = 1u << 5,   /* measures its tasks, knows WANT_USAGE */
+    MU_CAN_USAGE = 1u << 5,   /* measures its tasks, accepts WANT_USAGE */
     MU_CAN_EXECUTE = 1u << 6, /* runs executors of frameworks */
     MU_CAN_GROUP = 1u << 7,   /* runs groups of tasks */
     MU_CAN_RESERVE = 1u << 8, /* keeps reservations and persistent volumes */
-    MU_CAN_DRAIN = 1u << 9,   /* knows DRAIN */
+    MU_CAN_DRAIN = 1u << 9,   /* accepts DRAIN */
     MU_CAN_ATTACH = 1u << 10, /* attaches external volumes with its --volume_program */
     MU_CAN_RESIZE = 1u << 11, /* changes the size of persistent volumes */
     /* Connects native containers, and groups of tasks, to networks of their own. */
     MU_CAN_NETWORK = 1u << 12,
-    /* Speaks the protocol of Mesos' driver library on its port (core/v0), and knows
+    /* Speaks the protocol of Mesos' driver library on its port (core/v0), and accepts
      * UPDATE_FRAMEWORK. */
     MU_CAN_V0 = 1u << 13,
 };
-/* Add the bits of new abilities here when this version has them. */
+/* The abilities of this version. When you implement a new ability, add its bit here. */
 #define MU_ABILITIES                                                                     \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_SECRETS | MU_CAN_LIMIT | MU_CAN_PROGRESS |         \
                 MU_CAN_CHANNEL | MU_CAN_USAGE | MU_CAN_EXECUTE | MU_CAN_GROUP |          \
@@ -226,14 +236,14 @@ struct mu_agent_info {
     struct mu_agent_id id;
     char *hostname, *ip, *version;
     uint32_t port;
-    uint32_t abilities; /* enum mu_ability; 0: an agent of version 9420823 */
+    uint32_t abilities; /* enum mu_ability; 0: an old agent (commit 9420823) */
     struct mu_resources resources;
     struct mu_pairs attributes;
 };
 void mu_agent_info_release(struct mu_agent_info *a);
 void mu_agent_info_copy(struct mu_agent_info *dst, const struct mu_agent_info *src);
 
-/* When an agent will not be available, for maintenance. */
+/* The period in which an agent will be unavailable because of maintenance. */
 struct mu_unavailability {
     bool is_set;
     int64_t start_ns;     /* since 1970 */
@@ -257,12 +267,12 @@ struct mu_offer {
 void mu_offer_release(struct mu_offer *o);
 void mu_offer_copy(struct mu_offer *dst, const struct mu_offer *src);
 
-/* A task as an agent or master knows it. */
+/* The information that an agent or master has about a task. */
 struct mu_task_record {
     const struct mu_task_info *info;
     uint32_t state; /* the latest known state */
-    /* The latest status. Its state is the one that was last passed on, so it may be
-     * older. */
+    /* The latest status. It holds the state that was last forwarded, which may be older
+     * than `state`. */
     struct mu_task_status status;
     bool terminal_acknowledged;
     struct mu_check_results results;
@@ -306,9 +316,10 @@ struct mu_msg {
     struct mu_checks checks;
     struct mu_check_results results; /* of the task of statuses[0] */
     struct mu_strings roles;
-    /* SUBSCRIBE, UPDATE_FRAMEWORK: which agents the framework wants offers from. NULL:
-     * all. It stays in this process, so the JSON form does not have it. If the conditions
-     * are wrong, text says why. */
+    /* SUBSCRIBE, UPDATE_FRAMEWORK: which agents the framework wants offers from. NULL
+     * means all agents. The JSON form does not contain this member, because it never
+     * leaves the process. If the framework has sent invalid constraints, `text` holds the
+     * reason. */
     struct offer_constraints *constraints;
     struct mu_executor_id executor_id;
     int32_t exit_status; /* as wait() returns it */
@@ -329,7 +340,7 @@ void mu_msg_init(struct mu_msg *m, enum mu_msg_type type);
 /* Free everything that m owns and leave m zeroed. m may be zeroed already. */
 void mu_msg_release(struct mu_msg *m);
 void mu_msg_move(struct mu_msg *dst, struct mu_msg *src);
-/* Make a deep copy. dst is overwritten and not released before. */
+/* Make a deep copy. dst is overwritten without freeing its old content. */
 void mu_msg_copy(struct mu_msg *dst, const struct mu_msg *src);
 void mu_msg_set_text(struct mu_msg *m, const char *text);
 struct mu_framework_info *mu_msg_set_framework(struct mu_msg *m,

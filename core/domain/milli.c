@@ -1,10 +1,10 @@
 /* Converts decimal numbers to integers in thousandths. Each number is rounded only once,
  * and a tie goes to the even neighbour.
  *
- * Text is rounded digit by digit, without floating point. A double stands for the
- * shortest decimal that reads back as the same double, because that is what its author
- * wrote. So 2.0015 is a tie, although the nearest double is not exactly in the middle.
- */
+ * Text is rounded digit by digit, without floating point. A double is first converted to
+ * the shortest decimal text that parses as the same double, because that is most likely
+ * the number that the user wrote. So 2.0015 is a tie, although the nearest double is not
+ * exactly in the middle. */
 #include "domain/milli.h"
 
 #include <muster/resources.h>
@@ -34,10 +34,10 @@ static long parse_exponent(const char *p)
     return negative ? -e : e;
 }
 
-/* The digits of a number. mu_parse_is_decimal() has accepted it before. */
+/* The digits of a number. mu_parse_is_decimal() has already accepted the number. */
 struct digits {
     const char *p, *end; /* may hold one '.' */
-    long before_point;   /* how many digits stand before the point, exponent applied */
+    long before_point;   /* digits before the point, after applying the exponent */
 };
 
 static struct digits split(const char *text)
@@ -51,7 +51,7 @@ static struct digits split(const char *text)
     return d;
 }
 
-/* The next digit. After the last one it is 0. */
+/* Return the next digit, or 0 if no digit is left. */
 static int next_digit(struct digits *d)
 {
     if (d->p < d->end && *d->p == '.') {
@@ -89,7 +89,8 @@ int mu_milli_parse_exact(const char *text,
             return too_big(text, err);
         }
     }
-    /* keep < 0: there are zeros between the third decimal and the first digit. */
+    /* The fourth decimal decides the rounding. If keep is negative, the number's digits
+     * begin after the fourth decimal, so this decimal is 0. */
     int dropped = keep >= 0 ? next_digit(&d) : 0;
     bool up = dropped > 5 || (dropped == 5 && (milli % 2 != 0 || has_rest(d)));
     if (__builtin_add_overflow(milli, (int64_t)up, &milli)) {

@@ -1,6 +1,7 @@
-/* The time of an event, which the driver passes into every step of a pure machine. The
- * machines decide by mono_ms. wall_ms is for users, records and ids, because the wall
- * clock may jump. */
+/* The time of an event, which the driver passes into every step of a state machine. The
+ * machines never read a clock themselves. They base their decisions on the monotonic time
+ * mono_ms, because the wall clock may jump. wall_ms is only for users, stored records and
+ * ids. */
 #ifndef MU_DOMAIN_NOW_H
 #define MU_DOMAIN_NOW_H
 

@@ -95,7 +95,8 @@ int offer_constraints_add(struct offer_constraints *c,
     return 0;
 }
 
-/* The first attribute with this name, or NULL. mu_pairs_get() returns the last one. */
+/* The first attribute with this name, or NULL. mu_pairs_get() cannot be used, because it
+ * returns the last match. */
 static const char *find_attribute(const struct mu_pairs *attributes, const char *name)
 {
     for (size_t i = 0; i < attributes->count; i++) {
@@ -124,7 +125,8 @@ static const char *subject_of(const struct condition *c, const struct offer_host
 static bool is_fulfilled(const struct condition *c, const struct offer_host *host)
 {
     const char *text = subject_of(c, host);
-    /* Tests of texts do not apply to attributes that are numbers or ranges. */
+    /* Text comparisons do not apply to an attribute that is a number or a list of ranges.
+     * Such an attribute passes these tests. */
     bool is_text =
         text != NULL && (c->subject != OFFER_ATTRIBUTE || mu_attribute_type(text) == 0);
     switch ((enum offer_test)c->test) {

@@ -1,28 +1,31 @@
-/* Conditions of a framework on the agents that it wants offers from.
+/* Offer constraints: conditions with which a framework selects the agents that it wants
+ * offers from.
  *
- * The conditions belong to a role and are in groups. An agent is suitable for a role if
- * it fulfils all conditions of at least one group, or if the role has no group. The
- * object does not change after it was built, so several owners can share it. Pure. */
+ * The conditions form groups, and each group belongs to a role. An agent is suitable for
+ * a role if it fulfils all conditions of at least one group, or if the role has no group.
+ * The object does not change after it was built, so several owners can share it. These
+ * functions do no I/O. */
 #ifndef MU_DOMAIN_OFFER_CONSTRAINTS_H
 #define MU_DOMAIN_OFFER_CONSTRAINTS_H
 
 #include <muster/task.h>
 
 enum offer_subject {
-    OFFER_ATTRIBUTE = 1, /* the first one with this name */
+    OFFER_ATTRIBUTE = 1, /* the agent's first attribute with the given name */
     OFFER_HOSTNAME,
     OFFER_REGION,
     OFFER_ZONE
 };
 
-/* Without the subject, the tests that begin with NOT are true, and the others are false.
- * Attributes that are numbers or ranges pass the last four tests. */
+/* If the agent does not have the subject (such as the attribute), the NOT tests are true
+ * and the other tests are false. An attribute that is a number or a list of ranges always
+ * passes EQUALS, NOT_EQUALS, MATCHES and NOT_MATCHES. */
 enum offer_test {
     OFFER_EXISTS = 1,
     OFFER_NOT_EXISTS,
     OFFER_EQUALS,
     OFFER_NOT_EQUALS,
-    OFFER_MATCHES, /* the whole text, a regular expression of domain/pattern.h */
+    OFFER_MATCHES, /* the whole text matches a regular expression (domain/pattern.h) */
     OFFER_NOT_MATCHES
 };
 
@@ -30,10 +33,10 @@ struct offer_condition {
     uint32_t subject;      /* enum offer_subject */
     uint32_t test;         /* enum offer_test */
     const char *attribute; /* the name, for OFFER_ATTRIBUTE */
-    const char *value;     /* for the last four tests */
+    const char *value;     /* for the EQUALS and MATCHES tests and their NOT forms */
 };
 
-/* An agent, as the conditions see it. */
+/* The properties of an agent that conditions can test. */
 struct offer_host {
     const struct mu_pairs *attributes;
     const char *hostname;
@@ -52,12 +55,13 @@ struct offer_constraints *offer_constraints_ref(struct offer_constraints *c);
 void offer_constraints_unref(struct offer_constraints *c);
 /* Begin a group for this role. The next conditions belong to it. */
 void offer_constraints_add_group(struct offer_constraints *c, const char *role);
-/* Add a condition to the last group. MU_E_INVALID: the regular expression is wrong or too
- * big. MU_E_LIMIT: there are OFFER_CONDITIONS_MAX already. */
+/* Add a condition to the last group. Returns MU_E_INVALID if the regular expression is
+ * invalid or too big, and MU_E_LIMIT if c already has OFFER_CONDITIONS_MAX conditions. */
 MU_NODISCARD int offer_constraints_add(struct offer_constraints *c,
                                        const struct offer_condition *condition,
                                        struct mu_error *err);
-/* c may be NULL: every host is suitable. */
+/* Return true if the host is suitable for the role. If c is NULL, every host is
+ * suitable. */
 bool offer_constraints_allow(const struct offer_constraints *c,
                              const char *role,
                              const struct offer_host *host);

@@ -15,7 +15,7 @@ static const struct {
 #undef STATE
 };
 
-/* States come from peers, so an unknown one is not a bug. */
+/* States come from peers, so an unknown state is not a bug and must not abort. */
 static uint32_t known(uint32_t state)
 {
     return state < MU_OPERATION_STATE_COUNT ? state : MU_OPERATION_UNKNOWN;

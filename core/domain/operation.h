@@ -1,6 +1,6 @@
-/* Operations: what a framework does with the resources of an offer. They are the parts of
- * an ACCEPT. The numbers of types and states are those of Mesos. Pure.
- */
+/* Operations: what a framework does with the resources of an offer. An ACCEPT message
+ * contains a list of operations. Types and states have the same numeric values as in
+ * Mesos. These functions do no I/O. */
 #ifndef MU_DOMAIN_OPERATION_H
 #define MU_DOMAIN_OPERATION_H
 
@@ -36,30 +36,30 @@ enum mu_operation_state {
 };
 
 struct mu_operation {
-    uint32_t type; /* enum mu_operation_type */
-    char *id;      /* the framework wants to hear of its end; NULL: it does not */
-    struct mu_uuid
-        uuid; /* from the master; names the operation between it and the agent */
+    uint32_t type;       /* enum mu_operation_type */
+    char *id;            /* the framework's id for status updates; NULL: no updates */
+    struct mu_uuid uuid; /* the id that the master assigns and shares with the agent */
     /* LAUNCH, LAUNCH_GROUP. The tasks of a group all have the group's executor. */
     const struct mu_task_info **tasks;
     size_t task_count;
-    /* The framework's message has described the operation, or tasks[i], in a way that is
-     * not valid or cannot be converted. The text says why, in the words of Mesos, and the
-     * master refuses the operation or task with it. NULL: nothing was found yet. */
+    /* A fault is the reason why the framework's description of the operation (`fault`) or
+     * of tasks[i] (task_faults[i]) is invalid or cannot be converted. The text uses
+     * Mesos' wording, and the master sends it when it refuses the operation or task. NULL
+     * means that no fault has been found yet. */
     char *fault;
-    char **task_faults; /* NULL: no task has one */
-    /* RESERVE, UNRESERVE, CREATE, DESTROY: the resources as they are after a RESERVE or
-     * CREATE, and before an UNRESERVE or DESTROY. GROW, SHRINK: the volume as it is
-     * before. */
+    char **task_faults; /* NULL: no task has a fault */
+    /* For RESERVE and CREATE: the resources as they are after the operation. For
+     * UNRESERVE and DESTROY: the resources as they are before the operation. For GROW and
+     * SHRINK: the volume with its old size. */
     struct mu_resources resources;
-    int64_t resize_milli; /* GROW, SHRINK: by so much, as a positive number */
+    int64_t resize_milli; /* GROW, SHRINK: the change in size, always positive */
 };
 void mu_operation_release(struct mu_operation *o);
-/* dst is overwritten and not released before. */
+/* Make a deep copy. dst is overwritten without freeing its old content. */
 void mu_operation_copy(struct mu_operation *dst, const struct mu_operation *src);
 /* The operation takes a reference of its own. */
 void mu_operation_add_task(struct mu_operation *o, const struct mu_task_info *t);
-/* Add a task with a fault. Of its description, only the ids are used. */
+/* Add a task with a fault. Only the ids in the task's description are used. */
 void mu_operation_add_bad_task(struct mu_operation *o,
                                const struct mu_task_info *t,
                                const char *fault);
@@ -68,15 +68,15 @@ const char *mu_operation_task_fault(const struct mu_operation *o, size_t i);
 
 struct mu_operation_status {
     char *id;                 /* as in struct mu_operation */
-    struct mu_uuid operation; /* its uuid */
-    struct mu_uuid uuid;      /* of this status; empty: nobody acknowledges it */
+    struct mu_uuid operation; /* the uuid of the operation */
+    struct mu_uuid uuid;      /* of this status; empty: needs no acknowledgement */
     uint32_t state;           /* enum mu_operation_state */
     char *message;            /* NULL: none */
     struct mu_agent_id agent_id;
     struct mu_resources converted; /* the resources after the operation */
 };
 void mu_operation_status_release(struct mu_operation_status *s);
-/* dst is overwritten and not released before. */
+/* Make a deep copy. dst is overwritten without freeing its old content. */
 void mu_operation_status_copy(struct mu_operation_status *dst,
                               const struct mu_operation_status *src);
 

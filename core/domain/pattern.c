@@ -3,9 +3,8 @@
  * each byte keeps the set of instructions that can be reached.
  *
  * For a repetition such as a{3}, the program contains the operand several times. The
- * parser goes back and parses the operand again each time. So only the size of the
- * program must be limited.
- */
+ * parser goes back and parses the operand again each time. So the parser needs no syntax
+ * tree. It limits the size of the program and the number of atoms that it parses. */
 #include "domain/pattern.h"
 
 #include <stdlib.h>
@@ -27,7 +26,7 @@ struct set {
 
 struct instruction {
     enum op op;
-    uint32_t a, b;  /* SPLIT: both ways; JUMP: a */
+    uint32_t a, b;  /* targets: SPLIT continues at both a and b, JUMP at a */
     struct set set; /* SET: bytes that match */
 };
 
@@ -46,7 +45,7 @@ struct parser {
 
 static void fail(struct parser *p, const char *what)
 {
-    /* Keep the first error, because later ones only follow from it. */
+    /* Keep the first error, because later errors are only its consequences. */
     if (!p->failed) {
         p->failed = true;
         (void)mu_fail(p->err, MU_E_INVALID, "expression '%s': %s at position %zu",
@@ -93,7 +92,8 @@ static char peek(const struct parser *p)
     return p->text[p->at];
 }
 
-/* A class such as \d. Returns false if c names no class. */
+/* Add the bytes of a class such as \d to `out`. c is the letter after the backslash.
+ * Returns false if c names no class. */
 static bool class_of(char c, struct set *out)
 {
     struct set s = {0};
@@ -142,8 +142,8 @@ static void parse_escape(struct parser *p, struct set *out)
     if (c == 't' || c == 'n' || c == 'r') {
         set_add(out, c == 't' ? '\t' : c == 'n' ? '\n' : '\r');
     } else if (word) {
-        /* Such an escape has a meaning in other dialects. A user would be surprised if it
-         * stood for the character itself. */
+        /* Other dialects give such an escape a special meaning, such as \b or \1.
+         * Treating it as a literal character would surprise the user. */
         fail(p, "unknown escape");
     } else {
         set_add(out, (unsigned char)c);
@@ -169,7 +169,8 @@ static void parse_class(struct parser *p, struct set *out)
             continue;
         }
         unsigned char high = low;
-        /* A '-' right before the end is a literal, so it makes no range. */
+        /* A '-' directly before the closing ']' is a literal and does not form a
+         * range. */
         if (peek(p) == '-' && p->text[p->at + 1] != ']' && p->text[p->at + 1] != '\0') {
             high = (unsigned char)p->text[p->at + 1];
             p->at += 2;
@@ -217,8 +218,8 @@ static void parse_atom(struct parser *p)
 {
     struct instruction i = {.op = OP_SET};
     char c = peek(p);
-    /* Repetitions inside each other parse the same atom again and again, which could take
-     * very long. */
+    /* Nested repetitions parse the same atom again and again, which could take very
+     * long. */
     if (++p->work > PATTERN_WORK_MAX) {
         fail(p, "too big");
         return;
@@ -276,7 +277,7 @@ static uint32_t parse_number(struct parser *p)
 }
 
 struct repeat {
-    uint32_t min, max; /* UINT32_MAX: no end */
+    uint32_t min, max; /* max is UINT32_MAX if there is no upper limit */
 };
 
 /* Parse the repetition that follows an atom, such as '*' or {2,3}. Returns false if there
@@ -308,9 +309,10 @@ static bool parse_repeat(struct parser *p, struct repeat *out)
     default:
         return false;
     }
-    /* Skip the sign, or the closing bracket. */
+    /* Skip the '*', '+', '?' or the closing '}'. */
     p->at += !p->failed;
-    /* Lazy and possessive marks make no difference when the whole text must match. */
+    /* Skip the mark of a lazy ('?') or possessive ('+') quantifier. Laziness makes no
+     * difference when the whole text must match. Possessiveness is not implemented. */
     if (peek(p) == '?' || peek(p) == '+') {
         p->at++;
     }
@@ -328,12 +330,13 @@ static void parse_atom_at(struct parser *p, size_t source)
     parse_atom(p);
 }
 
-/* Emit an atom as often as r says. Its source starts at `source`. It was emitted once
- * already, at position begin of the program. p->at does not change. */
+/* Emit an atom as often as r requires. The atom's text starts at offset `source` of the
+ * expression. The parser has already emitted the atom once, at position `begin` of the
+ * program. p->at does not change. */
 static void emit_repeat(struct parser *p, size_t source, size_t begin, struct repeat r)
 {
     size_t after = p->at;
-    /* Drop the first copy, because it may be needed 0 times. */
+    /* Drop the first copy, because the minimum count may be 0. */
     p->out->program.count = begin;
     for (uint32_t i = 0; i < r.min && !p->failed; i++) {
         parse_atom_at(p, source);
@@ -374,9 +377,10 @@ static void parse_sequence(struct parser *p)
     }
 }
 
-/* Parse alternatives such as a|b|c. A split to the next alternative stands before each of
- * them, and each ends with a jump to the end. The split is inserted later. This moves the
- * alternative, so the targets of its instructions are moved too. */
+/* Parse alternatives such as a|b|c. Each alternative except the last begins with a split
+ * to the next alternative, and ends with a jump to the end. The parser inserts the split
+ * only when it sees the '|'. The insertion shifts the alternative by one instruction, so
+ * the jump targets inside it are adjusted. */
 static void parse_alternatives(struct parser *p)
 {
     MU_VEC(size_t) jumps = {0};
@@ -403,7 +407,7 @@ static void parse_alternatives(struct parser *p)
         p->out->program.v[begin].b = here(p);
         MU_VEC_PUSH(&jumps, p->out->program.count - 1);
     }
-    /* After each alternative, the match continues behind the last one. */
+    /* After each alternative, the match continues after the last alternative. */
     for (size_t i = 0; i < jumps.count && !p->failed; i++) {
         p->out->program.v[jumps.v[i]].a = here(p);
     }

@@ -1,5 +1,5 @@
 /* A small matcher of regular expressions for constraints: LIKE and UNLIKE of apps, and
- * the offer constraints of frameworks. Pure.
+ * the offer constraints of frameworks. These functions do no I/O.
  *
  * The expressions come from users and run inside the master, so their time and memory
  * must be limited. The matcher follows all possible states at once instead of trying them
@@ -7,10 +7,10 @@
  * expression is limited too.
  *
  * Syntax: literals, '.', classes [a-z] and [^...], \d \w \s and their opposites, groups
- * (...) and (?:...), '|', '*', '+', '?', {n}, {n,}, {n,m}, '^' and '$'. Lazy marks are
- * accepted, but make no difference, because the whole text must match. Back references
- * and look-around are refused.
- */
+ * (...) and (?:...), '|', '*', '+', '?', {n}, {n,}, {n,m}, '^' and '$'. Lazy quantifiers
+ * such as "*?" are accepted, but make no difference, because the whole text must match.
+ * Possessive quantifiers such as "*+" are treated like plain ones. Back references and
+ * look-around are refused. */
 #ifndef MU_DOMAIN_PATTERN_H
 #define MU_DOMAIN_PATTERN_H
 

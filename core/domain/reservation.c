@@ -6,10 +6,10 @@
  *   path=ROOT or mount=ROOT                               the source of a disk
  *   volume=ID,PRINCIPAL,CONTAINER_PATH,rw or ro
  *
- * A resource that only the agent's flags have reserved needs no word for it, because its
- * role says all. Each byte with a meaning in these words is written as %XX. So the
- * functions that search the text for a word cannot find it inside of a value.
- */
+ * A resource that only the agent's flags have reserved needs no static= word, because its
+ * role already contains this information. Inside a value, special characters such as ' ',
+ * ',' and '=' are written as %XX. So the functions that search the text for a word cannot
+ * find it inside of a value. */
 #include "domain/reservation.h"
 
 #include <stdlib.h>
@@ -115,7 +115,9 @@ static void put_labels(struct mu_buf *out, const struct mu_pairs *labels)
 char *resource_details_format(const struct resource_details *d)
 {
     struct mu_buf out;
-    /* Twice the limit, so that a text that is too long fails its check, not its copy. */
+    /* Allow twice the limit. A text that is too long is then still longer than the limit,
+     * so the later check refuses it. A smaller buffer could silently cut the text to a
+     * valid length. */
     mu_buf_init(&out, (size_t)2 * RESERVATION_TEXT_MAX);
     (void)mu_buf_puts(&out, d->count > 0 ? d->v[d->count - 1].role : ANY_ROLE);
     bool is_obvious = d->count == 1 && !d->v[0].is_dynamic;
@@ -172,7 +174,7 @@ static void decode_value(char *text)
     *out = '\0';
 }
 
-/* Cut the next part off *rest. "" when nothing is left. */
+/* Split the next part off *rest and return it. Returns "" if nothing is left. */
 static char *next_part(char **rest, char separator)
 {
     char *part = *rest;
@@ -224,7 +226,7 @@ static void read_word(struct resource_details *d, char *word)
         d->volume_principal = mu_xstrdup(optional(next_value(&word)));
         d->container_path = mu_xstrdup(next_value(&word));
         d->is_read_only = strcmp(word, "ro") == 0;
-    } /* else the text is not canonical, which the caller finds out */
+    } /* the caller detects an unknown word, because the text is then not canonical */
 }
 
 /* Each reservation after the first must be dynamic, and its role must be below the role
@@ -313,7 +315,7 @@ int reservation_check(const char *text, struct mu_error *err)
     return status;
 }
 
-/* ---- quick questions ---- */
+/* ---- tests that need no parsing ---- */
 
 size_t reservation_role_len(const char *text)
 {
@@ -328,8 +330,8 @@ bool reservation_has_role(const char *text, const char *role)
 
 bool reservation_is_dynamic(const char *text)
 {
-    /* Only the first reservation can be static. So one dynamic reservation means that the
-     * last one is dynamic. */
+    /* Only the first reservation can be static. So if any reservation is dynamic, the
+     * last reservation is dynamic. */
     return strstr(text, " dynamic=") != NULL;
 }
 

@@ -1,18 +1,18 @@
-/* Reservations and disks: what tells a resource apart from others with the same name and
- * role.
+/* The details of a resource: its reservations, its disk and its persistent volume. They
+ * distinguish the resource from other resources with the same name and role.
  *
- * struct mu_resource belongs to the plugin ABI and has only a name and a role. So the
- * member `role` of a reserved resource or a volume holds more than the role. After the
- * role comes a space, and then the details in one canonical text:
+ * struct mu_resource belongs to the plugin ABI, so it cannot get new members for the
+ * details. Instead, the member `role` of a reserved resource or a volume holds more than
+ * the role. After the role comes a space, and then the details in one canonical text:
  *
  *   web dynamic=web,ops,team=a volume=data-1,ops,data,rw
  *
- * No role contains a space. Two resources are of the same kind if their texts are equal,
- * so sums and comparisons need not know the details. Resources without details have the
- * plain role: "*", or a role that the agent's flags have reserved them for.
+ * No role contains a space. Two resources are of the same kind if their names and these
+ * texts are equal, so sums and comparisons need not parse the details. Resources without
+ * details have the plain role: "*", or a role that the agent's flags have reserved them
+ * for.
  *
- * Pure; any thread.
- */
+ * These functions do no I/O, and any thread may call them. */
 #ifndef MU_DOMAIN_RESERVATION_H
 #define MU_DOMAIN_RESERVATION_H
 
@@ -23,9 +23,9 @@
 #define RESERVATION_TEXT_MAX 8192u
 
 struct reservation {
-    bool is_dynamic; /* false: by the flags of the agent */
+    bool is_dynamic; /* false: reserved by the agent's flags */
     char *role;
-    char *principal;        /* who made it; NULL: not known */
+    char *principal;        /* the creator of the reservation; NULL: unknown */
     struct mu_pairs labels; /* the order does not matter */
 };
 
@@ -35,14 +35,16 @@ enum disk_source {
     DISK_MOUNT     /* a whole file system, mounted at `root` */
 };
 
-struct resource_details { /* owns its texts */
-    /* Each reservation refines the one before, so the role of the last one counts. None:
-     * the resource is unreserved. */
+struct resource_details { /* owns its strings */
+    /* The stack of reservations. Each reservation refines the previous one, so the
+     * resource belongs to the role of the last reservation. If the stack is empty, the
+     * resource is unreserved. */
     struct reservation *v;
     size_t count, cap;
     uint32_t source; /* enum disk_source */
     char *root;      /* NULL for DISK_WORK_DIR */
-    /* A persistent volume. NULL: the resource is none, and the next members are unset. */
+    /* The id of a persistent volume. If it is NULL, the resource is not a volume, and the
+     * following members are unset. */
     char *volume_id;
     char *volume_principal; /* NULL: not known */
     char *container_path;
@@ -50,15 +52,16 @@ struct resource_details { /* owns its texts */
 };
 void resource_details_release(struct resource_details *d);
 
-/* Read the member `role` of a resource. MU_E_INVALID: a role or an id is not valid, or
- * the text is not the one that resource_details_format() writes. out is written on
- * success only, and is not released before. */
+/* Parse the member `role` of a resource. Returns MU_E_INVALID if a role or an id is not
+ * valid, or if the text is not in the canonical form that resource_details_format()
+ * writes. On success, `out` is overwritten without freeing its old content. On an error,
+ * `out` does not change. */
 MU_NODISCARD int resource_details_parse(const char *text,
                                         struct resource_details *out,
                                         struct mu_error *err);
 /* The text for the member `role`. The caller frees it. */
 char *resource_details_format(const struct resource_details *d);
-/* Append a reservation. The texts are copied. */
+/* Append a reservation. The strings are copied. */
 struct reservation *resource_details_push(struct resource_details *d,
                                           bool is_dynamic,
                                           const char *role,
@@ -70,15 +73,18 @@ void resource_details_drop_volume(struct resource_details *d);
 /* Check the member `role` of a resource, with or without details. */
 MU_NODISCARD int reservation_check(const char *text, struct mu_error *err);
 
-/* These take the member `role`, and are quick. */
+/* The following functions inspect the member `role` of a resource. They are fast, because
+ * they do not parse the details. */
 
 /* The length of the role in front of the details. */
 size_t reservation_role_len(const char *text);
 bool reservation_has_role(const char *text, const char *role);
-/* The last reservation was made by an operation, and not by the flags of the agent. */
+/* Return true if the last reservation comes from a RESERVE operation, and not from the
+ * agent's flags. */
 bool reservation_is_dynamic(const char *text);
 bool reservation_is_volume(const char *text);
-/* The resource is taken as a whole or not at all: a volume, or a mounted disk. */
+/* Return true if the resource cannot be split: it is a persistent volume or a MOUNT
+ * disk. */
 bool reservation_is_whole(const char *text);
 
 #endif

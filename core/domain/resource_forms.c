@@ -11,7 +11,7 @@
  * caller frees it. */
 typedef char *(*convert_role)(const char *role);
 
-/* Add the entry with another role. */
+/* Add the entry e to dst, but with `role` instead of its own role. */
 static int add_as(struct mu_resources *dst,
                   const struct mu_resource *e,
                   char *role,
@@ -30,8 +30,9 @@ convert_all(struct mu_resources *dst, const struct mu_resources *src, convert_ro
     for (size_t i = 0; i < src->count; i++) {
         mu_auto_free char *role = to(src->v[i].role);
         if (role != NULL) {
-            /* Parts of one list have one type for each name. Their sum fits unless the
-             * list has several sums of almost 2^63, and then the rest is not counted. */
+            /* The error is ignored. A type conflict is impossible, because all entries
+             * come from one valid list. A sum overflows only if it exceeds 2^63, and then
+             * this entry is left out. */
             (void)add_as(&out, &src->v[i], role, NULL);
         }
     }
@@ -69,7 +70,8 @@ const struct mu_resources *resources_shown(const struct mu_resources *r,
     return buffer;
 }
 
-/* A resource is only in a list after a check of its role. */
+/* Parsing cannot fail, because a resource's `role` is checked before the resource is
+ * added to a list. */
 static struct resource_details details_of(const char *role)
 {
     struct resource_details d = {0};
@@ -115,7 +117,9 @@ void resources_made(struct mu_resources *dst, const struct mu_resources *src)
 
 /* ---- operations ---- */
 
-/* The role of a resource without the last reservation, or without its volume. */
+/* Return the member `role` of e without its volume (for CREATE and DESTROY) or without
+ * its last reservation (for RESERVE and UNRESERVE). The caller frees the result. Returns
+ * NULL if e does not fit the operation's type. */
 static char *
 undo(const struct mu_resource *e, enum mu_operation_type type, struct mu_error *err)
 {
@@ -142,7 +146,8 @@ undo(const struct mu_resource *e, enum mu_operation_type type, struct mu_error *
     return text;
 }
 
-/* A volume takes a part of the disk around it, or gives a part back. */
+/* GROW moves space from the volume's disk into the volume. SHRINK returns space to that
+ * disk. */
 static int resize(const struct mu_operation *o,
                   struct mu_resources *out_from,
                   struct mu_resources *out_to,
@@ -228,7 +233,7 @@ int resources_convert(struct mu_resources *r,
     return 0;
 }
 
-/* Name the entry of `made` that has no room in r. */
+/* Report that r has too few resources for the reservation or volume e. */
 static int explain_lack(const struct mu_resources *r,
                         const struct mu_resource *e,
                         struct mu_error *err)
@@ -250,7 +255,7 @@ static int explain_lack(const struct mu_resources *r,
     return status;
 }
 
-/* Make either the volumes or the other resources of `made`. */
+/* Apply either the volumes or the other entries of `made` to `out`. */
 static int make_kind(struct mu_resources *out,
                      const struct mu_resources *made,
                      bool are_volumes,
@@ -277,8 +282,9 @@ int resources_remake(struct mu_resources *r,
 {
     struct mu_resources out = {0};
     mu_resources_copy(&out, r);
-    /* Volumes come first. If one has no room, its id tells an operator more than the rest
-     * of a reservation does. */
+    /* Apply the volumes first. If resources are missing, the error then names a volume
+     * where possible. A volume's id helps an operator more than the name of a reserved
+     * resource. */
     int status = make_kind(&out, made, true, err);
     status = status == 0 ? make_kind(&out, made, false, err) : status;
     if (status < 0) {

@@ -1,6 +1,7 @@
 /* Converts lists of resources between their forms: with all details, with plain roles,
- * and as the flags of the agent gave them. reservation.h explains the details. Pure.
- */
+ * and as the flags of the agent gave them. reservation.h explains what the details are.
+ * This file also computes how an operation changes resources. These functions do no
+ * I/O. */
 #ifndef MU_DOMAIN_RESOURCE_FORMS_H
 #define MU_DOMAIN_RESOURCE_FORMS_H
 
@@ -9,34 +10,36 @@
 #include "domain/operation.h"
 
 bool resources_have_details(const struct mu_resources *r);
-/* The amounts of each role, for people and plugins. The old content of dst is freed. */
+/* Copy src to dst without the details, so that each role has one sum per resource. Users
+ * and plugins see this form. The old content of dst is freed. */
 void resources_plain(struct mu_resources *dst, const struct mu_resources *src);
-/* Return the form of r for people and plugins: r itself, or resources_plain() in buffer.
- */
+/* Return r without details. If r has no details, the result is r itself. Otherwise this
+ * function fills `buffer` with resources_plain() and returns `buffer`. */
 const struct mu_resources *resources_shown(const struct mu_resources *r,
                                            struct mu_resources *buffer);
-/* The resources without what operations have made of them: no volumes, and only the
- * reservations of the agent's flags. The old content of dst is freed. */
+/* Copy src to dst and undo the effects of all operations. The result has no volumes, and
+ * only the reservations from the agent's flags. The old content of dst is freed. */
 void resources_base(struct mu_resources *dst, const struct mu_resources *src);
-/* The reservations and volumes that operations have made. The old content of dst is
- * freed. */
+/* Copy to dst only the dynamic reservations and volumes of src, which operations have
+ * created. The old content of dst is freed. */
 void resources_made(struct mu_resources *dst, const struct mu_resources *src);
 
-/* An operation that is no launch replaces *out_from by *out_to. The caller
- * releases both. MU_E_INVALID: a resource does not fit the type of the operation. */
+/* Compute the effect of an operation other than a launch: the operation replaces the
+ * resources *out_from with *out_to. The caller releases both lists. Returns MU_E_INVALID
+ * if a resource does not fit the type of the operation. */
 MU_NODISCARD int operation_conversion(const struct mu_operation *o,
                                       struct mu_resources *out_from,
                                       struct mu_resources *out_to,
                                       struct mu_error *err);
-/* Replace `from` in r by `to`. MU_E_INVALID: r does not contain `from`. r then stays as
- * it was. */
+/* Replace `from` in r with `to`. If r does not contain `from`, the result is MU_E_INVALID
+ * and r does not change. */
 MU_NODISCARD int resources_convert(struct mu_resources *r,
                                    const struct mu_resources *from,
                                    const struct mu_resources *to,
                                    struct mu_error *err);
-/* Apply the reservations and volumes in `made` to r, which has only what the flags of an
- * agent give. MU_E_INVALID: r lacks the resources for them. r then stays as it was, and
- * err names the volume or the resource. */
+/* Apply the reservations and volumes in `made` to r, which must be an agent's resources
+ * as its flags define them. If r has too few resources for them, the result is
+ * MU_E_INVALID, r does not change, and err names the volume or the resource. */
 MU_NODISCARD int resources_remake(struct mu_resources *r,
                                   const struct mu_resources *made,
                                   struct mu_error *err);

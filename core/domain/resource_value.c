@@ -1,9 +1,8 @@
 /* See resource_value.h. Exact arithmetic on scalars, ranges and sets.
  *
- * Two lists of ranges are walked together in order, so the time is linear in their
- * number. A range includes both of its ends. Its end may be UINT64_MAX, so end + 1 is
- * only computed after a check that it cannot overflow.
- */
+ * Two lists of ranges are walked together in order, so the time is linear in the number
+ * of ranges. A range includes both of its ends. Its end may be UINT64_MAX, so end + 1 is
+ * only computed after a check that it cannot overflow. */
 #include "domain/resource_value.h"
 
 #include <stdlib.h>
@@ -71,7 +70,7 @@ bool resource_value_equal(const struct mu_resource *a, const struct mu_resource 
     return true;
 }
 
-/* Index of the first range that ends at or behind v. */
+/* Index of the first range that ends at or after v. */
 static size_t find_range(const struct mu_resource *r, uint64_t v)
 {
     size_t low = 0;
@@ -99,7 +98,7 @@ static bool ranges_contain(const struct mu_resource *whole,
     for (size_t i = 0; i < part->range_count; i++) {
         const struct mu_range *want = &part->ranges[i];
         /* There are gaps between the ranges, so a single range of `whole` must contain
-         * all of it. */
+         * all of `want`. */
         size_t at = find_range(whole, want->begin);
         if (at == whole->range_count || whole->ranges[at].begin > want->begin ||
             whole->ranges[at].end < want->end) {
@@ -190,8 +189,8 @@ static void ranges_subtract(struct mu_resource *dst, const struct mu_resource *l
                 out[count++] = (struct mu_range){left.begin, cut->begin - 1};
             }
             all_taken = cut->end == left.end;
-            /* If all is taken, cut->end may be UINT64_MAX, and adding 1 would
-             * overflow. */
+            /* If the cut reaches the end of the range, cut->end may be UINT64_MAX, and
+             * adding 1 would overflow. */
             left.begin = all_taken ? left.begin : cut->end + 1;
         }
         if (!all_taken) {
@@ -219,7 +218,7 @@ static void items_add(struct mu_resource *dst, const struct mu_resource *more)
         int order = a == dst->item_count    ? 1
                     : b == more->item_count ? -1
                                             : strcmp(dst->items[a], more->items[b]);
-        /* The texts of dst move to the new list, which replaces the old one below. */
+        /* The strings of dst move to the new list, which replaces the old one below. */
         out[count++] = order <= 0 ? dst->items[a] : mu_xstrdup(more->items[b]);
         a += order <= 0;
         b += order >= 0;

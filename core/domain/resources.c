@@ -123,7 +123,7 @@ bool mu_resources_equal(const struct mu_resources *a, const struct mu_resources 
 static bool entry_contains(const struct mu_resource *whole,
                            const struct mu_resource *part)
 {
-    /* Nobody can take a part of a volume. */
+    /* A persistent volume or a MOUNT disk cannot be split. */
     return reservation_is_whole(part->role) ? resource_value_equal(whole, part)
                                             : resource_value_contains(whole, part);
 }
@@ -152,15 +152,16 @@ static int check_add(const struct mu_resources *dst,
                      const struct mu_resource *more,
                      struct mu_error *err)
 {
-    /* A name has the same type in all roles. mu_resources_scalar() and others add the
-     * roles up. */
+    /* A resource must have the same type in all roles, because functions such as
+     * mu_resources_scalar() sum it over all roles. */
     const struct mu_resource *same_name = mu_resources_find(dst, more->name, NULL);
     if (same_name != NULL && same_name->type != more->type) {
         return mu_fail(err, MU_E_INVALID, "resource '%s' has values of two types",
                        more->name);
     }
     size_t at = find(dst, more->name, more->role);
-    /* Each volume exists only once, so two of them are never one larger volume. */
+    /* Each volume exists only once, so two equal entries must not be merged into a larger
+     * volume. */
     if (at < dst->count && reservation_is_whole(more->role)) {
         return mu_fail(err, MU_E_INVALID, "resource '%s' (%.200s) is there already",
                        more->name, more->role);
@@ -185,7 +186,8 @@ int mu_resources_add(struct mu_resources *dst,
                      const struct mu_resources *more,
                      struct mu_error *err)
 {
-    /* The last loop changes dst, so it cannot read the same list. */
+    /* The last loop changes dst while it reads `more`, so the two lists must be
+     * distinct. */
     if (dst == more) {
         struct mu_resources copy = {0};
         mu_resources_copy(&copy, more);
@@ -209,7 +211,8 @@ int mu_resources_subtract(struct mu_resources *dst,
                           const struct mu_resources *less,
                           struct mu_error *err)
 {
-    /* The loop below changes dst, so it cannot read the same list. */
+    /* The loop below changes dst while it reads `less`, so the two lists must be
+     * distinct. A list minus itself is empty. */
     if (dst == less) {
         mu_resources_release(dst);
         return 0;
@@ -286,7 +289,7 @@ add_one(struct mu_resources *dst, struct mu_resource *value, struct mu_error *er
     return 0;
 }
 
-/* An entry that borrows the caller's texts. It may only be used during the call. */
+/* An entry that borrows the caller's strings. It may only be used during the call. */
 static struct mu_resource borrow(const char *name, const char *role, uint32_t type)
 {
     return (struct mu_resource){

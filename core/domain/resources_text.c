@@ -1,10 +1,9 @@
 /* The text form of resources: "cpus:4;mem(web):512;ports:[31000-32000];zone:{a,b}".
  *
- * The rules are those of Mesos. ';' separates the resources. Empty ones are skipped, and
- * blanks are ignored. Each resource is name:value or name(role):value. Overlapping ranges
- * are merged. It is an error if a set has an item twice, or if a number other than 0 is
- * rounded to 0.
- */
+ * The rules are those of Mesos. ';' separates the resources. Empty entries are skipped,
+ * and blanks are ignored. Each resource is name:value or name(role):value. Overlapping
+ * ranges are merged. It is an error if a set has an item twice, or if a number other than
+ * 0 is rounded to 0. */
 #include "domain/resources_text.h"
 
 #include <muster/resources.h>
@@ -20,7 +19,7 @@
 
 /* The parts of one resource. */
 struct piece {
-    char *name, *role, *value; /* point into the text that take_piece() returned */
+    char *name, *role, *value; /* point into the text that split_piece() has split */
 };
 
 /* A copy of len bytes without the blanks. */
@@ -141,8 +140,8 @@ parse_set(const struct piece *p, struct mu_resources *out, struct mu_error *err)
 {
     char *rest;
     int status = strip_brackets(p, '}', &rest, err);
-    /* mu_resources_add() accepts an item that is there already. So `seen` collects the
-     * items of this set, and each new item is compared with it. */
+    /* mu_resources_add() does not report a duplicate item. So `seen` collects the items
+     * of this set, and each new item is compared with `seen`. */
     struct mu_resources seen = {0};
     for (char *part; status == 0 && (part = next_part(&rest)) != NULL;) {
         struct mu_resources one = {0};

@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-/* Mesos has no limit. Without one, a framework could fill the master's memory with a long
- * role, because each component is a node in the allocator's tree. */
+/* Mesos has no limit. Without a limit, a framework could fill the master's memory with a
+ * long role, because each component is a node in the allocator's tree. */
 #define ROLE_MAX_BYTES 255
 
 static const char *component_fault(const char *s, size_t len)
@@ -17,7 +17,7 @@ static const char *component_fault(const char *s, size_t len)
     if (len == 0) {
         return "has an empty component";
     }
-    /* Programs could take such a directory name for an option. */
+    /* Programs could mistake such a directory name for an option. */
     if (s[0] == '-') {
         return "has a component that starts with '-'";
     }

@@ -1,4 +1,5 @@
-/* The states of tasks with their allowed moves, and the shared description of a task.
+/* The states of tasks with their allowed moves, and the reference-counted description of
+ * a task.
  *
  * A task can always fail, be killed or be given up. So every state that is not terminal
  * allows a move to any terminal state. UNREACHABLE allows a move to any state, because
@@ -54,8 +55,8 @@ const struct mu_sm *task_state_table(void)
     return &task_sm;
 }
 
-/* States come from messages, so a value that is not in the table is not a bug. It counts
- * as MU_TASK_UNKNOWN. */
+/* States come from messages, so a value that is not in the table is not a bug. It is
+ * treated as MU_TASK_UNKNOWN. */
 static uint32_t known(enum mu_task_state s)
 {
     return (uint32_t)s < MU_TASK_STATE_COUNT ? (uint32_t)s : MU_TASK_UNKNOWN;
@@ -86,10 +87,11 @@ bool mu_task_state_can_move(enum mu_task_state from, enum mu_task_state to)
     return mu_sm_can_move(&task_sm, known(from), known(to));
 }
 
-/* The memory of a description. Plugins know only the first member. */
+/* The allocation that holds a task description. Plugins see only the first member. */
 struct task_box {
     struct mu_task_info info;
-    /* A reference; see task_info_derive(). NULL: info owns what it points to. */
+    /* A reference to the description whose memory `info` shares (see task_info_derive()).
+     * If base is NULL, `info` owns all the memory that it points to. */
     const struct mu_task_info *base;
     _Alignas(uint64_t) char room[];
 };
@@ -112,8 +114,8 @@ task_info_derive(const struct mu_task_info *base, size_t room_size, char **out_r
     return &box->info;
 }
 
-/* A shared description never changes, so its users have const pointers. Only the
- * reference counter is written. */
+/* Cast away const in order to update the reference counter. Callers hold const pointers,
+ * because the rest of a shared description never changes. */
 static struct mu_task_info *counted(const struct mu_task_info *t)
 {
     MU_PRE(t->refs > 0);

@@ -1,4 +1,4 @@
-/* Copies and comparisons of the descriptions that tasks and executors consist of. */
+/* Copies and compares the descriptions of tasks and executors, and their parts. */
 #include "domain/task.h"
 
 #include <string.h>
@@ -86,7 +86,8 @@ static bool same_ports(const struct mu_port_mappings *a, const struct mu_port_ma
 }
 
 /* The agent appends one volume to the container for each persistent volume among the
- * resources. Either executor may come from an agent. */
+ * resources. Either a or b may have been reported by an agent, so ignore these appended
+ * volumes on either side. */
 static bool same_volumes(const struct mu_executor_info *a,
                          const struct mu_executor_info *b)
 {
@@ -103,7 +104,7 @@ static bool same_volumes(const struct mu_executor_info *a,
     return mu_volumes_equal(&x, &y);
 }
 
-/* Compare all but the volumes. */
+/* Compare everything except the volumes. */
 static bool same_container(const struct mu_container_info *a,
                            const struct mu_container_info *b)
 {
@@ -123,9 +124,12 @@ static bool same_wire(const struct mu_executor_info *a, const struct mu_executor
 bool executor_info_equal(const struct mu_executor_info *a,
                          const struct mu_executor_info *b)
 {
-    /* An agent adds the user and the volumes to an executor, and a new master learns the
-     * executor from the agent. The framework's own bytes stay as they are. The executor
-     * of a group has no such bytes, and its command has nothing but that user. */
+    /* An agent adds the user and the volumes to an executor's description, and a new
+     * master learns this changed description from the agent. So equal executors can
+     * differ in these members. The agent does not change `wire`, the bytes that the
+     * framework sent, so equal bytes prove equality. The executor of a task group has no
+     * such bytes. Its command contains only the added user, so the command is not
+     * compared. */
     bool is_group = a->type == MU_EXECUTOR_GROUP;
     return a == b || same_wire(a, b) ||
            (a->type == b->type && strcmp(a->id.s, b->id.s) == 0 &&

@@ -1,12 +1,16 @@
 /* See task_patch.h.
  *
- * The members that may differ are the parts of a description. Each part has a number and
- * is a row of bytes. A patch has one edit for each part that differs. An edit consists of
- * four numbers and the new bytes:
+ * A "part" is a member of a description that a patch can change, such as the agent id or
+ * the value of an environment variable (see enum part_kind). Each part has a number and
+ * is treated as an array of bytes. A patch has one edit for each part that differs. An
+ * edit consists of four numbers and the new bytes:
  *
- *   the part's number + 1, bytes kept at its start, bytes kept at its end, new bytes
+ *   1. the part's number + 1
+ *   2. how many bytes at the start of the part stay the same
+ *   3. how many bytes at the end of the part stay the same
+ *   4. how many new bytes follow. They replace the middle of the part
  *
- * A 0 ends the patch. */
+ * A 0 in place of the first number ends the patch. */
 #include "domain/task_patch.h"
 
 #include <string.h>
@@ -15,7 +19,8 @@
 #include "domain/task.h"
 #include "domain/texts.h"
 
-/* A new member of the description must be compared in is_similar(), or be a part. */
+/* If you add a member to struct mu_task_info, compare it in is_similar() or make it a
+ * part. */
 _Static_assert(offsetof(struct mu_task_info, externals) +
                        sizeof(struct mu_external_volumes) ==
                    sizeof(struct mu_task_info),
@@ -68,7 +73,8 @@ static bool similar_checks(const struct mu_checks *a, const struct mu_checks *b)
     return same;
 }
 
-/* mu_external_volumes_equal() ignores the order of options, but clients see it. */
+/* mu_external_volumes_equal() ignores the order of options, but clients see this order,
+ * so a patch must preserve it. */
 static bool same_externals(const struct mu_external_volumes *a,
                            const struct mu_external_volumes *b)
 {
@@ -79,8 +85,10 @@ static bool same_externals(const struct mu_external_volumes *a,
     return same;
 }
 
-/* Return true if a and b differ only in their ids and their parts. The wire format
- * contains the id, so two tasks that have one are never similar. */
+/* Return true if a and b differ only in their task ids and in the members that a patch
+ * can change (enum part_kind). The member `wire` holds the task as the framework sent it,
+ * including the task id. A patch cannot change these bytes, so a task that has `wire` is
+ * never similar to another task. */
 static bool is_similar(const struct mu_task_info *a, const struct mu_task_info *b)
 {
     return a->executor == b->executor && a->wire == NULL && b->wire == NULL &&
@@ -123,7 +131,8 @@ static size_t part_count(const struct mu_task_info *t)
     return PART_RANGES + t->resources.count + t->checks.count + 2 * t->command.env.count;
 }
 
-/* *out_index counts the parts of the same kind. */
+/* Return the kind of the part with this number. *out_index is the part's index among the
+ * parts of this kind. */
 static enum part_kind
 kind_of(const struct mu_task_info *t, size_t number, size_t *out_index)
 {
@@ -175,7 +184,8 @@ static struct bytes part_get(const struct mu_task_info *t, size_t number)
     return text_bytes(*env_text(&t->command.env, i));
 }
 
-/* t must have arrays of its own, and data must live as long as t. */
+/* t must not share its arrays of resources, checks and variables with its base, because
+ * this function writes to them. data must stay valid as long as t exists. */
 static void part_set(struct mu_task_info *t, size_t number, void *data, size_t len)
 {
     size_t i;
@@ -210,14 +220,14 @@ struct edit {
     struct bytes middle;
 };
 
-/* Seven bits in each byte, the lowest ones first. The highest bit says that more
- * follow. */
+/* Write n with seven bits in each byte, the lowest bits first. The highest bit of a byte
+ * is set if more bytes follow. */
 static void put_number(struct mu_buf *out, size_t n)
 {
     for (; n >= 0x80; n >>= 7) {
         (void)mu_buf_putc(out, (char)(n | 0x80));
     }
-    (void)mu_buf_putc(out, (char)n); /* task_patch_make() looks for an overflow */
+    (void)mu_buf_putc(out, (char)n); /* task_patch_make() checks for an overflow */
 }
 
 static size_t take_number(const unsigned char **at)
@@ -266,8 +276,9 @@ static bool take_edit(const unsigned char **at, struct edit *out)
     return true;
 }
 
-/* Most parts are equal texts of the environment. This finds them without measuring them,
- * and without reading them if the two descriptions share their memory. */
+/* Return true if the part is the name or value of an environment variable and is equal in
+ * a and b. This is true for most parts, so this shortcut saves the calls of strlen() in
+ * part_get(). If a and b share the string, only the pointers are compared. */
 static bool
 same_variable(const struct mu_task_info *a, const struct mu_task_info *b, size_t number)
 {
@@ -342,7 +353,7 @@ task_patch_apply(const struct mu_task_info *base, const char *id, const void *pa
     t->command.env.v = copy_array(&room, base->command.env.v, env_size);
     for (const unsigned char *at = patch; take_edit(&at, &e);) {
         struct bytes old = part_get(base, e.part);
-        MU_ASSERT(old.data != NULL); /* task_patch_make() has no edit for such a part */
+        MU_ASSERT(old.data != NULL); /* task_patch_make() never edits a NULL part */
         size_t len = e.head + e.middle.len + e.tail;
         char *data = take_room(&room, len);
         memcpy(data, old.data, e.head);

@@ -1,8 +1,7 @@
 /* The small lists of muster/task.h: pairs, strings, URIs, volumes and port mappings.
  *
- * The lists own their texts. Users may send long lists, so no function takes quadratic
- * time.
- */
+ * The lists own their strings. Users may send long lists, so no function takes quadratic
+ * time. */
 #include <muster/task.h>
 
 #include <stdlib.h>
@@ -19,7 +18,7 @@ bool texts_equal(const char *a, const char *b)
 
 void mu_text_set(char **slot, const char *text)
 {
-    /* text may be a part of the old value, so copy it before that is freed. */
+    /* text may be a part of the old value, so copy it before the old value is freed. */
     char *copy = mu_xstrdup(text);
     free(*slot);
     *slot = copy;

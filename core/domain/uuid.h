@@ -9,7 +9,8 @@
 
 static inline void mu_uuid_draw(struct mu_prng *p, struct mu_uuid *out)
 {
-    /* C does not define the order of two calls in one argument list, so call twice. */
+    /* C does not define the order of two calls in one argument list, so use two
+     * statements. */
     uint64_t r1 = mu_prng_next(p);
     uint64_t r2 = mu_prng_next(p);
     mu_uuid_make(r1, r2, out);

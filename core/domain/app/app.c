@@ -31,8 +31,8 @@ struct mu_app *mu_app_create(void)
     return a;
 }
 
-/* A shared app never changes, so its users have const pointers. Only the reference
- * counter is written. */
+/* Cast away const in order to update the reference counter. Callers hold const pointers,
+ * because the rest of a shared app never changes. */
 static struct mu_app *counted(const struct mu_app *a)
 {
     MU_PRE(a->refs > 0);
@@ -170,12 +170,12 @@ static void clone_lists(struct mu_app *dst, const struct mu_app *src)
     }
 }
 
-/* Copy the members that own no memory, and leave the others empty. mu_app_clone() copies
- * those one by one. */
+/* Copy the members that own no memory, and leave the other members empty. mu_app_clone()
+ * copies the other members one by one. */
 static struct mu_app *clone_plain(const struct mu_app *src)
 {
     struct mu_app *a = mu_xmemdup(src, sizeof(*src));
-    /* The copy belongs to the caller alone, who may change it. */
+    /* The caller is the only owner of the copy, and may change it. */
     a->refs = 1;
     a->id = a->cmd = a->user = a->executor = NULL;
     a->image = a->role = a->extra_json = NULL;
@@ -336,8 +336,9 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
 
 bool app_same_task(const struct mu_app *a, const struct mu_app *b)
 {
-    /* The grace period counts, because the agent stores it with the task. The agent uses
-     * it when it kills the task without a KILL from the scheduler. */
+    /* The kill grace period is a part of the task, because the agent stores it with the
+     * task. The agent needs the period when it kills the task on its own, without a KILL
+     * from the scheduler. */
     return same_command(a, b) && same_demand(a, b) && same_network(a, b) &&
            same_container(a, b) && mu_checks_equal(&a->checks, &b->checks) &&
            a->has_kill_grace == b->has_kill_grace &&

@@ -1,13 +1,14 @@
 /* Functions on apps that only the core needs. struct mu_app and the functions for plugins
- * are in core/include/muster/app.h. Pure. */
+ * are in core/include/muster/app.h. These functions do no I/O. */
 #ifndef MU_DOMAIN_APP_H
 #define MU_DOMAIN_APP_H
 
 #include <muster/app.h>
 
-/* Are the tasks of a and b the same? They are if the definitions only differ in what the
- * scheduler does with tasks: instances, dependencies, and the strategies for upgrades,
- * failures, unreachable agents and the choice of victims. */
+/* Return true if a and b launch identical tasks. The definitions may still differ in how
+ * the scheduler manages the tasks: the number of instances, the dependencies, and the
+ * strategies for upgrades, failures, unreachable agents and the choice of tasks to
+ * kill. */
 bool app_same_task(const struct mu_app *a, const struct mu_app *b);
 /* Free the pod, which may be NULL. */
 void app_pod_free(struct mu_pod *p);
@@ -15,10 +16,11 @@ void app_pod_free(struct mu_pod *p);
 struct mu_pod *app_pod_copy(const struct mu_pod *src);
 bool app_pods_equal(const struct mu_pod *a, const struct mu_pod *b);
 /* Replace the checks of a pod with copies of its containers' checks, in their order. In
- * the copies, port_index counts the endpoints of the whole pod. So an instance can be
- * judged like the task of an app. Does nothing to an app that is no pod. */
+ * the copies, port_index counts the endpoints of the whole pod. So the scheduler can
+ * evaluate the checks of a pod's instance like those of an app's task. Does nothing if
+ * the app is not a pod. */
 void app_pod_collect_checks(struct mu_app *a);
-/* Append the persistent volumes of src to those of dst, which has none. */
+/* Copy the persistent volumes of src to dst, which must not have any yet. */
 void app_disks_copy(struct mu_app *dst, const struct mu_app *src);
 bool app_same_disks(const struct mu_app *a, const struct mu_app *b);
 /* Does the app have volumes that only one task may use at a time? Then a new task must

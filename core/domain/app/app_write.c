@@ -1,9 +1,9 @@
 /* Writes the members of an app's JSON object that are the same in Marathon's API and in
- * the app's record. core/codec/app_extra_json.c reads them from the record.
+ * the app's registry record. core/codec/app_extra_json.c reads them from the record.
  *
- * A master of version 9420823 does not know these members. It keeps them in the record's
- * `extra` and passes them to its clients unchanged. So the record has them in the form
- * that Marathon's clients expect.
+ * An old master (built from commit 9420823) does not interpret these members. It keeps
+ * them in the record's member `extra` and passes them to its clients unchanged. So the
+ * record has them in the form that Marathon's clients expect.
  *
  * This file is not in core/codec, because plugins call its public functions, and
  * libmuster consists of core/base and core/domain only.
@@ -73,8 +73,8 @@ void mu_health_check_write(struct mu_jw *w, const struct mu_check *c)
     seconds_write(w, "delaySeconds", c->delay_ms);
     mu_jw_kv_int(w, "maxConsecutiveFailures", c->max_failures);
     mu_jw_kv_string(w, "ipProtocol", c->is_ipv6 ? "IPv6" : "IPv4");
-    /* Marathon has this member only for the checks that it makes itself, and not for
-     * those of Mesos. */
+    /* Marathon has this member only for the checks that it runs itself, and not for the
+     * checks that Mesos runs. */
     if (is_http && !c->is_inside) {
         mu_jw_kv_bool(w, "ignoreHttp1xx", c->ignore_1xx);
     }
@@ -100,8 +100,8 @@ static void readiness_write(struct mu_jw *w, const struct mu_check *c)
     mu_jw_object_end(w);
 }
 
-/* Write a general check of Mesos. One member says how the check is made: exec, tcp or
- * http. */
+/* Write a general check of Mesos. The kind of the check is shown by the member that is
+ * present: exec, tcp or http. */
 static void general_write(struct mu_jw *w, const struct mu_check *c)
 {
     mu_jw_object_begin(w);

@@ -1,7 +1,8 @@
 /* The part of an app's definition that only pods have. See <muster/app.h>.
  *
- * If you add a member, add it to the functions that free, copy and compare. The unit test
- * of apps changes each member in turn. */
+ * If you add a member, add it to the functions that free, copy and compare a pod. The
+ * unit test of apps changes each member in turn, so it finds a member that was
+ * forgotten. */
 #include <stdlib.h>
 
 #include "base/alloc.h"
@@ -144,7 +145,7 @@ void app_pod_collect_checks(struct mu_app *a)
         return;
     }
     mu_checks_release(&a->checks);
-    size_t endpoint = 0; /* the first one of the container */
+    size_t endpoint = 0; /* index of the current container's first endpoint */
     for (size_t i = 0; i < a->pod->container_count; i++) {
         const struct mu_pod_container *c = &a->pod->containers[i];
         struct mu_checks copies = {0};

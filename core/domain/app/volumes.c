@@ -1,7 +1,8 @@
 /* Volumes that outlive the tasks of an app: see <muster/app.h> and <muster/task.h>.
  *
- * If you add a member, add it to the functions that release, copy and compare. The unit
- * test of apps changes each member in turn. */
+ * If you add a member, add it to the functions that release, copy and compare a volume.
+ * The unit test of apps changes each member in turn, so it finds a member that was
+ * forgotten. */
 #include <stdlib.h>
 
 #include "base/alloc.h"

@@ -27,7 +27,7 @@ void machines_add(struct mu_machines *m, const char *hostname, const char *ip)
     struct mu_machine added = {mu_xstrdup(hostname != NULL ? hostname : ""),
                                mu_xstrdup(ip != NULL ? ip : "")};
     for (char *p = added.hostname; *p != '\0'; p++) {
-        /* tolower() depends on the locale. */
+        /* Avoid tolower(), because it depends on the locale. */
         *p = (char)(*p >= 'A' && *p <= 'Z' ? *p - 'A' + 'a' : *p);
     }
     MU_VEC_PUSH(m, added);

@@ -1,6 +1,6 @@
-/* The maintenance of machines, as Mesos has it: a schedule with windows, and the machines
- * that are down. A machine in the schedule is draining until an operator takes it down.
- * Pure. */
+/* The maintenance of machines (hosts), as in Mesos: a schedule with windows, and the
+ * machines that are down. A machine in the schedule is draining until an operator takes
+ * it down. These functions do no I/O. */
 #ifndef MU_DOMAIN_OPERATOR_MAINTENANCE_H
 #define MU_DOMAIN_OPERATOR_MAINTENANCE_H
 
@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* An agent belongs to the machine if both texts are those of the agent. */
+/* An agent belongs to the machine if both its hostname and its IP address match. */
 struct mu_machine {
     char *hostname; /* in lower case; "": not given */
     char *ip;       /* "": not given */
@@ -20,9 +20,10 @@ struct mu_machines {
 void machines_release(struct mu_machines *m);
 /* The old content of dst is freed. */
 void machines_copy(struct mu_machines *dst, const struct mu_machines *src);
-/* Append a machine. NULL means "". */
+/* Append a machine. A NULL hostname or ip is stored as "". */
 void machines_add(struct mu_machines *m, const char *hostname, const char *ip);
-/* The index of the machine, or count. The case of the host name does not matter. */
+/* Return the index of the machine, or m->count if the list does not contain it. The case
+ * of the host name does not matter. */
 size_t machines_find(const struct mu_machines *m, const char *hostname, const char *ip);
 
 struct maintenance_window {
@@ -33,7 +34,7 @@ struct maintenance_window {
 struct maintenance {
     struct maintenance_window *windows;
     size_t window_count, window_cap;
-    struct mu_machines down; /* each is in a window, too */
+    struct mu_machines down; /* each of these machines is also in a window */
 };
 void maintenance_release(struct maintenance *m);
 /* The old content of dst is freed. */

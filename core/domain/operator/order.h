@@ -1,7 +1,8 @@
-/* Orders: what an operator asks the leading master to change. Pure.
+/* An order is an operator's request to the leading master to change something. These
+ * functions do no I/O.
  *
- * The master answers each order once. After it has answered with 0, the next leader knows
- * the change too. */
+ * The master answers each order once. An answer of 0 means success, and guarantees that
+ * the change survives a change of the leader. */
 #ifndef MU_DOMAIN_OPERATOR_ORDER_H
 #define MU_DOMAIN_OPERATOR_ORDER_H
 
@@ -13,15 +14,16 @@
 enum mu_order_type {
     MU_ORDER_TEARDOWN = 1,  /* framework_id */
     MU_ORDER_MARK_GONE,     /* agent_id: the agent will never come back */
-    MU_ORDER_SET_WEIGHTS,   /* weights; other roles keep theirs */
-    MU_ORDER_UPDATE_QUOTAS, /* quotas, force: all of them are changed, or none */
-    /* quotas[0], force: as UPDATE_QUOTAS, but refused if the role has a quota */
+    MU_ORDER_SET_WEIGHTS,   /* weights: roles that are not listed keep their weight */
+    MU_ORDER_UPDATE_QUOTAS, /* quotas, force: changes all listed quotas, or none */
+    /* quotas[0], force: like UPDATE_QUOTAS, but refused if the role already has a
+     * quota */
     MU_ORDER_ADD_QUOTA,
     MU_ORDER_REMOVE_QUOTA, /* quotas[0].role */
     /* agent_id, operation: RESERVE, UNRESERVE, CREATE or DESTROY with free resources of
      * the agent */
     MU_ORDER_OPERATION,
-    /* agent_id, grace, mark_gone: end the tasks of the agent, and give it no more */
+    /* agent_id, grace, mark_gone: end the tasks of the agent, and give it no new tasks */
     MU_ORDER_DRAIN,
     MU_ORDER_DEACTIVATE, /* agent_id: give the agent no more tasks */
     MU_ORDER_REACTIVATE, /* agent_id: undo DRAIN and DEACTIVATE */
@@ -32,7 +34,7 @@ enum mu_order_type {
 
 struct mu_order {
     uint32_t type;   /* enum mu_order_type */
-    char *principal; /* who gives the order; NULL: not known */
+    char *principal; /* the sender of the order; NULL: unknown */
     struct mu_framework_id framework_id;
     struct mu_agent_id agent_id;
     bool force, mark_gone;
@@ -46,7 +48,7 @@ struct mu_order {
 };
 /* Free what the order owns. */
 void mu_order_release(struct mu_order *o);
-/* dst is overwritten and not released before. */
+/* Make a deep copy. dst is overwritten without freeing its old content. */
 void mu_order_copy(struct mu_order *dst, const struct mu_order *src);
 
 #endif

@@ -1,5 +1,5 @@
-/* Weights and quotas of roles, as operators set them. docs/fair-sharing.md says what they
- * mean. Pure. */
+/* Weights and quotas of roles, as operators set them. docs/fair-sharing.md explains what
+ * they mean. These functions do no I/O. */
 #ifndef MU_DOMAIN_OPERATOR_QUOTA_H
 #define MU_DOMAIN_OPERATOR_QUOTA_H
 
@@ -17,7 +17,7 @@ struct role_weights {
 void role_weights_release(struct role_weights *w);
 /* The old content of dst is freed. */
 void role_weights_copy(struct role_weights *dst, const struct role_weights *src);
-/* Replace the weight of the role, or append it. */
+/* Set the weight of the role. If the list does not contain the role, append the role. */
 void role_weights_set(struct role_weights *w, const char *role, uint64_t weight_milli);
 
 struct quota_item {
@@ -27,7 +27,7 @@ struct quota_item {
 };
 struct role_quota {
     char *role;
-    struct quota_item *v; /* none: the role has no quota */
+    struct quota_item *v; /* empty: the role has no quota */
     size_t count, cap;
 };
 struct role_quotas {
@@ -39,11 +39,11 @@ void role_quotas_release(struct role_quotas *q);
 void role_quotas_copy(struct role_quotas *dst, const struct role_quotas *src);
 /* Return the quota of the role, or NULL. */
 struct role_quota *role_quotas_find(const struct role_quotas *q, const char *role);
-/* Return the quota of the role, which is empty if it was not there. */
+/* Return the quota of the role. If the role has no quota yet, add an empty quota. */
 struct role_quota *role_quotas_add(struct role_quotas *q, const char *role);
 void role_quotas_remove(struct role_quotas *q, const char *role);
-/* Return the item of the resource. If it was not there, it guarantees and limits nothing.
- */
+/* Return the item for the resource `name`. If there is no such item yet, add an item
+ * without a guarantee and without a limit. */
 struct quota_item *role_quota_item(struct role_quota *q, const char *name);
 
 #endif
