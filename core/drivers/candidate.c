@@ -12,7 +12,7 @@
 #include "drivers/permit_client.h"
 #include "drivers/permit_server.h"
 
-#define STAND_AGAIN_MS 500u   /* a pause, as the reason may still exist */
+#define STAND_AGAIN_MS 500u   /* pause after a withdrawal, whose cause may persist */
 #define LOST_WAIT_MS 1000u    /* wait for `lost` after the lease expired */
 #define WITHDRAW_MAX_MS 2000u /* limit for the withdrawal in a stop */
 
@@ -73,7 +73,7 @@ static bool has_lease(const struct candidate *c)
     return MU_HAS(struct mu_election_ops, ops, lease_ms) && ops->lease_ms != NULL;
 }
 
-/* The rest of the lease. UINT64_MAX: it never expires. */
+/* Return the remaining time of the lease, or UINT64_MAX if the election has no leases. */
 static uint64_t lease_left_ms(const struct candidate *c)
 {
     if (!has_lease(c)) {
@@ -104,7 +104,7 @@ static bool is_self(const struct candidate *c, const struct mu_member *m)
 }
 
 /* The election first reports that this process is elected, and later the name of its
- * znode. Log one line for both, when the name is known. */
+ * znode. Log one line for both reports, as soon as the name is known. */
 static void log_leader(const struct candidate *c, const struct mu_member *old)
 {
     const struct mu_member *now = &c->leader;
@@ -122,7 +122,8 @@ static void log_leader(const struct candidate *c, const struct mu_member *old)
     }
 }
 
-/* Remember the leader. If it has changed, tell the owner. NULL: none is known. */
+/* Remember the leader, and notify the owner if it has changed. `leader` is NULL if no
+ * leader is known. */
 static void set_leader(struct candidate *c, const struct mu_member *leader)
 {
     static const struct mu_member none;
@@ -131,7 +132,8 @@ static void set_leader(struct candidate *c, const struct mu_member *leader)
     bool is_news = !member_is_same(&old, &c->leader);
     log_leader(c, &old);
     member_release(&old);
-    /* The same process can have a new znode, which the watch needs to depose it. */
+    /* Do this even if the leader is the same process. It can have a new znode, and
+     * deposing a leader needs the current znode. */
     leader_watch_set(c->watch, c->stopping ? NULL : &c->leader);
     permit_client_set(c->permit_client, c->stopping ? NULL : &c->leader);
     if (is_news) {
@@ -146,7 +148,8 @@ const struct mu_member *candidate_leader(const struct candidate *c)
 }
 
 /* The election can name this process before it reports `elected`, and also after this
- * process has stepped down. Do not send anybody here until it leads. */
+ * process has stepped down. While this process does not lead, report no leader, so that
+ * clients and agents are not directed to it. */
 static void on_leader(void *arg, const struct mu_member *leader)
 {
     struct candidate *c = arg;
@@ -215,7 +218,7 @@ static void step_down(struct candidate *c, int level, const char *why)
     c->leading = false;
     permit_server_lead(c->permit_server, false);
     c->cfg.standing_by(c->cfg.arg, why);
-    /* The election may still name this process, but it does not serve anybody. */
+    /* The election may still name this process, but this process has stopped serving. */
     if (is_self(c, &c->leader)) {
         set_leader(c, NULL);
     }
@@ -281,9 +284,9 @@ static void on_lost_wait(void *arg)
 
 /* The lease has expired, so another process may lead by now. Normally the election
  * reports `lost` soon. But if this process was frozen only for a moment, the election may
- * have heard from ZooKeeper again and keep this process as the leader. step_down() has
- * dropped the state that a leader needs, so this process must then withdraw and be
- * elected again. */
+ * have received a new answer from ZooKeeper, and then it keeps this process as the
+ * leader. step_down() has dropped the state that a leader needs, so this process must
+ * then withdraw and be elected again. */
 void candidate_check_lease(struct candidate *c)
 {
     if (!c->leading || lease_left_ms(c) > 0) {
@@ -339,7 +342,8 @@ struct candidate *candidate_create(const struct candidate_config *cfg)
     c->host = cfg->host;
     c->say = cfg->is_scheduler ? &of_schedulers : &of_masters;
     member_copy(&c->self, cfg->self);
-    /* An older plugin cannot depose a leader. Then the watch is of no use. */
+    /* An election plugin built for an older ABI has no depose(). Without that function,
+     * watching the leader is useless. */
     bool can_depose =
         MU_HAS(struct mu_election_ops, cfg->ops, depose) && cfg->ops->depose != NULL;
     const struct leader_watch_config watch = {.host = cfg->host,
@@ -394,8 +398,8 @@ static void on_part_stopped(void *arg)
     stopped_one(arg);
 }
 
-/* ZooKeeper may be unreachable. Then its session timeout removes this process, and the
- * plugin's stop ends the pending request. */
+/* ZooKeeper may be unreachable. In that case, the session timeout removes this process
+ * from the election, and the plugin's stop ends the pending request. */
 static void on_withdraw_max(void *arg)
 {
     struct candidate *c = arg;

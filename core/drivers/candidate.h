@@ -11,9 +11,10 @@
  * - The owner gives up with candidate_abdicate().
  * - The process stops.
  *
- * If the election still takes this process for the leader, the candidate withdraws.
- * Unless the process stops, it then stands for election again. Loop thread.
- */
+ * If the election still regards this process as the leader, the candidate withdraws.
+ * Unless the process stops, the candidate then stands for election again. The "owner" is
+ * the module that creates the candidate and receives its callbacks. Use this module only
+ * on the event loop's thread. */
 #ifndef MU_DRIVERS_CANDIDATE_H
 #define MU_DRIVERS_CANDIDATE_H
 
@@ -27,7 +28,8 @@ struct candidate_config {
     const struct mu_election_ops *ops;
     void *instance;
     const struct mu_member *self; /* copied */
-    /* The candidates are app schedulers and not masters. The log lines say so. */
+    /* True if the candidates are app schedulers and not masters. This changes only the
+     * wording of the log lines. */
     bool is_scheduler;
     /* The HTTP listener at the port of `self`. The other candidates watch this process
      * there. */
@@ -36,8 +38,8 @@ struct candidate_config {
     void (*elected)(void *arg, uint64_t epoch);
     /* This process does not lead any more. Stop serving at once. */
     void (*standing_by)(void *arg, const char *why);
-    /* Another leader is known. NULL: none. It never names this process unless it
-     * leads. */
+    /* The leader has changed. `leader` is NULL if no leader is known. It names this
+     * process only while this process leads. */
     void (*leader)(void *arg, const struct mu_member *leader);
     /* This process cannot stand for election. */
     void (*failed)(void *arg, const char *text);
@@ -52,17 +54,18 @@ MU_NODISCARD int candidate_start(struct candidate *c, struct mu_error *err);
 bool candidate_leads(const struct candidate *c);
 /* True if this process certainly leads at this moment. */
 bool candidate_may_act(const struct candidate *c);
-/* NULL: none is known. */
+/* Return the leader, or NULL if no leader is known. */
 const struct mu_member *candidate_leader(const struct candidate *c);
 bool candidate_is_stopping(const struct candidate *c);
 /* End the leadership if its lease is over. Never call this inside a step of a machine. */
 void candidate_check_lease(struct candidate *c);
 /* End the leadership and withdraw, so that another process can lead at once. Then stand
- * again. level is that of the log line, from enum mu_log_level. */
+ * for election again. `level` (enum mu_log_level) is the level of the log line that
+ * reports this. */
 void candidate_abdicate(struct candidate *c, int level, const char *why);
 
-/* Stop serving and withdraw for good. This begins a stop, so that another process can be
- * elected while this one ends. A second call does nothing. */
+/* Stop serving and withdraw permanently. This begins a stop, so that another process can
+ * be elected while this one ends. A second call does nothing. */
 void candidate_resign(struct candidate *c);
 /* Finish the stop, after candidate_resign(). cb runs from the loop when the election has
  * removed this process, or has taken too long. */

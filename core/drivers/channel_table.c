@@ -24,8 +24,8 @@ static void move(struct channel *c, enum channel_state to)
 
 void channel_table_init(struct channel_table *t, size_t max)
 {
-    /* With a low limit of open files, the process has room for fewer than
-     * CHANNELS_MAX. */
+    /* With a low limit of open files, the process can hold fewer than CHANNELS_MAX
+     * channels. */
     *t = (struct channel_table){.max = max < CHANNELS_MAX ? max : CHANNELS_MAX};
     mu_list_init(&t->channels);
 }
@@ -60,16 +60,16 @@ int channel_table_add(struct channel_table *t,
                        "close some logs or terminals",
                        t->max);
     }
-    /* Many open logs of one host must not keep users from reading those of other
-     * hosts. */
+    /* Limit the channels of each agent. Otherwise the readers of one host's logs could
+     * use up all channels, and users could not read the logs of other hosts. */
     if (count_of_agent(t, agent_id) >= CHANNELS_PER_AGENT) {
         return mu_fail(err, MU_E_LIMIT,
                        "this master has %d connections to agent %s, and opens no more: "
                        "close some logs or terminals",
                        CHANNELS_PER_AGENT, agent_id);
     }
-    /* Nobody can guess this number. So only the agent that gets it on its link can take
-     * the channel. */
+    /* The secret cannot be guessed. So only the agent that receives it on its link can
+     * claim the channel. */
     (void)snprintf(c->secret, sizeof(c->secret), "%016" PRIx64 "%016" PRIx64, random[0],
                    random[1]);
     mu_list_append(&t->channels, &c->node);
@@ -110,7 +110,9 @@ uint64_t channel_table_deadline_ms(const struct channel_table *t)
     mu_list_foreach (node, &t->channels) {
         const struct channel *c = mu_list_entry(node, struct channel, node);
         if (c->state == CHANNEL_AWAITED) {
-            return c->until_ms; /* all wait equally long, so the oldest is the first */
+            /* All channels wait equally long, so the oldest channel has the earliest
+             * deadline. */
+            return c->until_ms;
         }
     }
     return MU_NEVER_MS;

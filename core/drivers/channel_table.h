@@ -1,5 +1,5 @@
-/* The list of channels that the leading master has asked its agents for. channels.h says
- * what a channel is.
+/* The list of channels that the leading master has asked its agents for. channels.h
+ * explains what a channel is.
  *
  * This module decides how many channels there may be, for how long the master waits for
  * an agent, and which connection belongs to which channel. It has no clock and no
@@ -23,7 +23,8 @@ enum channel_limits {
 enum channel_state {
     CHANNEL_AWAITED, /* the agent has been asked to connect */
     CHANNEL_OPEN,
-    /* Its connection may still be closing, so it counts until it is removed. */
+    /* The connection may still be closing. So the channel counts against the limits until
+     * channel_table_remove(). */
     CHANNEL_ENDED,
 };
 
@@ -32,7 +33,7 @@ struct channel {
     enum channel_state state;
     char secret[CHANNEL_SECRET_TEXT];
     struct mu_agent_id agent_id;
-    uint64_t link; /* the agent's link, on which it was asked */
+    uint64_t link; /* the link on which the master asked the agent to connect */
     uint64_t until_ms;
 };
 
@@ -41,11 +42,11 @@ struct channel_table {
     size_t count, max;
 };
 
-/* max is the number of channels that this process has room for. The table allows at most
+/* max is the number of channels that this process can hold open. The table allows at most
  * CHANNELS_MAX. */
 void channel_table_init(struct channel_table *t, size_t max);
-/* Fill c and add it as an awaited channel. random are two random numbers, which become
- * the secret. Returns 0, MU_E_INVALID (agent_id) or MU_E_LIMIT. */
+/* Fill c and add it as an awaited channel. The two numbers in `random` become the secret.
+ * Returns 0, MU_E_INVALID (agent_id) or MU_E_LIMIT. */
 int channel_table_add(struct channel_table *t,
                       struct channel *c,
                       const char *agent_id,
@@ -53,14 +54,15 @@ int channel_table_add(struct channel_table *t,
                       const uint64_t random[2],
                       uint64_t now_ms,
                       struct mu_error *err);
-/* A connection has come with this secret: return its channel, which is open from now on.
- * NULL: no channel with this secret is awaited. */
+/* Call this when a connection arrives with `secret`. Marks the awaited channel with this
+ * secret as open and returns it. Returns NULL if there is no such channel. */
 struct channel *channel_table_claim(struct channel_table *t, const char *secret);
 /* A channel that has already ended stays as it is. */
 void channel_end(struct channel *c);
 void channel_table_remove(struct channel_table *t, struct channel *c);
 
-/* When the first awaited channel is overdue. MU_NEVER_MS: none is awaited. */
+/* Return the time at which the oldest awaited channel becomes overdue, or MU_NEVER_MS if
+ * no channel is awaited. */
 uint64_t channel_table_deadline_ms(const struct channel_table *t);
 /* An awaited channel whose agent took too long, or NULL. */
 struct channel *channel_table_overdue(const struct channel_table *t, uint64_t now_ms);

@@ -162,8 +162,8 @@ static void on_agent_closed(void *arg, int status, const char *why)
     (void)arg, (void)status, (void)why;
 }
 
-/* The agent's connection is a stream without a user for a moment. So these events never
- * come. */
+/* http_take() needs callbacks. They never run, because on_agent() immediately moves the
+ * agent's connection to the user's stream. */
 static const struct mu_stream_events agent_events = {
     .struct_size = sizeof(agent_events),
     .data = on_agent_data,
@@ -190,11 +190,12 @@ on_agent(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
                "this master does not wait for this connection, or not any more");
         return;
     }
-    /* byte_stream_join() moves the connection with all bytes that are still unsent, also
-     * those of this answer. */
+    /* byte_stream_join() moves the connection with all bytes that are still unsent,
+     * including the bytes of this answer. */
     struct mu_stream *ready = c->host->http_take(x, &agent_events, NULL);
     (void)c->host->stream_write(ready, switching, sizeof(switching) - 1);
-    /* If the agent has gone already, the user's stream ends and says so. */
+    /* If the agent has already disconnected, the user's stream ends and reports the
+     * error. */
     (void)byte_stream_join(user_of(entry)->stream, ready);
 }
 

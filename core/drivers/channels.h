@@ -7,10 +7,9 @@
  * 3. The master answers 101. From then on, the master sends HTTP/1.1 requests on this
  *    connection, and the agent answers them.
  *
- * A channel belongs to the link on which the master has asked for it, and ends with it.
- * So a user does not wait for an agent that is gone, or talk to a master that does not
- * lead. Loop thread.
- */
+ * A channel belongs to the link on which the master has asked for it, and ends when that
+ * link ends. So the user of a channel does not wait for an agent that is gone, or talk to
+ * a master that does not lead. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_CHANNELS_H
 #define MU_DRIVERS_CHANNELS_H
 
@@ -39,11 +38,11 @@ int channels_connect(struct channels *c,
                      void *arg,
                      struct mu_stream **out,
                      struct mu_error *err);
-/* End all channels of this link, or of all links if it is 0. Their users get closed() in
- * a later turn of the loop. */
+/* End all channels of this link, or of all links if `link` is 0. The closed() callbacks
+ * of their streams run in a later loop iteration. */
 void channels_end(struct channels *c, uint64_t link, const char *why);
 size_t channels_count(const struct channels *c);
-/* Call this after channels_end() for all links. Streams that are still closing go on
+/* Call this after channels_end() for all links. Streams that are still closing finish
  * without c. c may be NULL. */
 void channels_destroy(struct channels *c);
 

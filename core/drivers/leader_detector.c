@@ -33,7 +33,7 @@ static void on_missing(void *arg)
     wait_for(d, REPEAT_MS);
 }
 
-/* Log a warning if no master leads before this time is over. */
+/* Log a warning if no leader is found within `ms`. */
 static void wait_for(struct leader_detector *d, uint64_t ms)
 {
     d->timer = d->cfg.host->timer_start(d->cfg.host, ms, on_missing, d);
@@ -48,7 +48,8 @@ static void on_leader(void *arg, const struct mu_member *leader)
         return;
     }
     if (leader == NULL) {
-        /* The last leader may still work while only ZooKeeper cannot be reached. */
+        /* Keep the last leader. It may still work, and only ZooKeeper may be
+         * unreachable. */
         host->log(host, MU_WARN,
                   "no leading master is known, keeping the last one; tasks run on", NULL);
         /* The election may report this several times. The waiting time counts from the

@@ -1,15 +1,14 @@
 /* See leader_watch.h.
  *
- * The client's states: IDLE (nobody to watch), ASKING (a request is out), OPEN (the
- * leader has answered with its own id), PAUSED (the last attempt proved nothing), DEPOSED
- * (there was a proof). From OPEN, the client asks again as soon as the stream ends. After
- * PAUSED and DEPOSED it asks again when the pause is over, as long as the election names
- * the same member. `is_known` remembers that this member has answered here before.
- * Without it, nothing counts as a proof.
+ * The client's states: IDLE (no master to watch), ASKING (a request waits for its
+ * answer), OPEN (the leader has answered with its own id), PAUSED (the last attempt
+ * proved nothing), DEPOSED (there was a proof). From OPEN, the client asks again as soon
+ * as the stream ends. After PAUSED and DEPOSED it asks again when the pause is over, as
+ * long as the election names the same member. `is_known` remembers that this member has
+ * answered this client before. While it is false, nothing is a proof.
  *
- * Only one call matters at a time. A call that is given up is cancelled, and its on_done,
- * which comes later, only decrements `calls`.
- */
+ * Only the current HTTP call matters. The client cancels a call that it abandons. The
+ * on_done of that call runs later and only decrements `calls`. */
 #include "drivers/leader_watch.h"
 
 #include <errno.h>
@@ -28,7 +27,7 @@
 #define BEAT_MS 1000u
 #define PAUSE_MIN_MS 10u
 #define PAUSE_MAX_MS 2000u
-#define PAUSE_TOLD_MS 160u /* after five failed attempts in a row */
+#define PAUSE_TOLD_MS 160u /* log at this pause: the fifth failed attempt in a row */
 
 enum watch_state {
     WATCH_IDLE,
@@ -61,7 +60,7 @@ struct watcher {
 struct call {
     struct leader_watch *watch;
     struct mu_http_call *http;
-    char other_id[64]; /* the master that answered, if it is another one */
+    char other_id[64]; /* the master that answered, if it is not the watched master */
 };
 
 struct leader_watch {
@@ -73,9 +72,9 @@ struct leader_watch {
     struct mu_timer *beat; /* NULL: there are no watchers */
 
     uint32_t state;
-    struct mu_member member; /* zeroed: nobody */
+    struct mu_member member; /* the watched master; zeroed: none */
     bool is_known;
-    /* The leader's side closed the stream, as a system does when a process ends. */
+    /* The leader's side closed the stream, as the kernel does when a process ends. */
     bool was_closed;
     bool was_told; /* the problem has been logged */
     uint64_t pause_ms;
@@ -160,8 +159,9 @@ static void on_pause_over(void *arg)
     ask(w);
 }
 
-/* The attempt proved nothing: try again after a pause. This is logged once, and only
- * after several attempts, because a process that is ending also causes such errors. */
+/* The attempt proved nothing: try again after a pause. The failure is logged once, and
+ * only after several attempts, because a process that is ending also causes such
+ * errors. */
 static void rest(struct leader_watch *w, const char *why)
 {
     move(w, WATCH_PAUSED);
@@ -175,8 +175,8 @@ static void rest(struct leader_watch *w, const char *why)
                          "ZooKeeper alone will tell when it is gone",
                    why);
     }
-    /* The short pauses at the beginning find a process that is just ending. The long ones
-     * spare a leader that cannot be reached. */
+    /* The short pauses at the beginning find a process that is just ending. The long
+     * pauses limit the load on a leader that cannot be reached. */
     w->pause_ms = w->pause_ms * 2 > PAUSE_MAX_MS ? PAUSE_MAX_MS : w->pause_ms * 2;
 }
 
@@ -194,14 +194,14 @@ static void prove(struct leader_watch *w, const char *proof)
     if (rc < 0) {
         log_member(w, MU_WARN, "it is not deposed: trying again", err.text);
     }
-    /* Normally the election names another leader soon. If it does not, look at this one
-     * again. */
+    /* Normally the election names another leader soon. If it does not, check the deposed
+     * master again. */
     w->timer = w->host->timer_start(w->host, or_default(w->cfg.again_ms, 1000),
                                     on_pause_over, w);
 }
 
-/* Cancel the call and ignore its callbacks from now on. This may be called from inside of
- * them. */
+/* Cancel the call and ignore its callbacks from now on. This may be called from inside
+ * these callbacks. */
 static void give_up_call(struct leader_watch *w)
 {
     if (w->call != NULL) {
@@ -244,8 +244,8 @@ static void on_headers(void *arg,
     struct call *call = arg;
     struct leader_watch *w = call->watch;
     const char *id = mu_http_header_get(headers, header_count, "Muster-Master-Id");
-    /* Without an id, the answer is not from a master. judge() decides when it is
-     * complete. */
+    /* Without an id, the answer is not from a master. judge() handles such an answer once
+     * it is complete. */
     if (call != w->call || status != 200 || id == NULL) {
         return;
     }
@@ -292,8 +292,8 @@ static void judge(struct leader_watch *w,
         rest(w, "another master answers at its address");
     } else if (answer->status == -ECONNREFUSED && w->was_closed) {
         /* A firewall can refuse connections too, but it does not close a stream: it
-         * resets the connection or drops its packets. So a closed stream comes from the
-         * leader's host. */
+         * resets the connection or drops its packets. So the leader's host has closed the
+         * stream. */
         prove(w, "its stream has ended and a new connection is refused");
     } else if (answer->status < 0) {
         rest(w, answer->error_text);
@@ -404,13 +404,13 @@ static void watch_nobody(struct leader_watch *w)
 void leader_watch_set(struct leader_watch *w, const struct mu_member *leader)
 {
     static const struct mu_member nobody;
-    /* A master does not watch itself. An older election plugin cannot depose a leader, so
-     * there is no use in watching one. */
+    /* A master does not watch itself. Watching is also useless without the `depose`
+     * callback, which is NULL with an older election plugin. */
     bool is_other = leader != NULL && leader->id != NULL &&
                     strcmp(leader->id, w->self_id) != 0 && w->cfg.depose != NULL &&
                     !w->stopping;
     if (member_is_same(&w->member, is_other ? leader : &nobody)) {
-        if (is_other) { /* depose needs the current znode, which may be another one */
+        if (is_other) { /* depose needs the current znode, which may have changed */
             member_release(&w->member);
             member_copy(&w->member, leader);
         }
@@ -445,7 +445,7 @@ void leader_watch_stop(struct leader_watch *w, mu_cb cb, void *arg)
     w->stopping = true;
     w->stopped_cb = cb;
     w->stopped_arg = arg;
-    if (w->calls == 0) { /* never inline */
+    if (w->calls == 0) { /* cb must not run inside this call */
         w->timer = w->host->timer_start(w->host, 0, on_stop_turn, w);
     }
 }

@@ -1,22 +1,22 @@
 /* Fast failover (docs/high-availability.md). Each standby master keeps a stream open to
- * the leading master, to notice at once when its process ends. This module has both ends
- * of the stream.
+ * the leading master, to notice at once when the leader's process ends. This module has
+ * both ends of the stream.
  *
- * The server: every master answers GET /api/v1/leader-watch on the listener "master",
+ * The server: every master answers GET /api/v1/leader-watch on the configured listener,
  * whether it leads or not. The header Muster-Master-Id names the master, and a newline
  * follows every second. The stream ends when the process ends, not when a leadership
  * ends.
  *
- * The client: leader_watch_set names the master to watch. There are two proofs that its
- * process has ended while its host still runs. One is that the leader closed the stream
- * and its host refuses a new connection. The other is that another master answers at the
- * address. After a proof, `depose` is called.
+ * The client: leader_watch_set names the master to watch. There are two proofs that the
+ * leader's process has ended while its host still runs. The first proof is that the
+ * leader closed the stream and its host refuses a new connection. The second proof is
+ * that another master answers at the leader's address. After a proof, `depose` is called.
  *
  * A timeout, a reset or an unreachable host proves nothing, because a firewall can cause
- * it. Nor does a refused connection after a stream that went silent or was reset. The
- * client then tries again, after growing pauses. A master that was never reached
- * from here proves nothing either, because its address may be wrong. Loop thread.
- */
+ * it. A refused connection also proves nothing if the stream before it went silent or was
+ * reset. In these cases the client tries again, after growing pauses. If the client has
+ * never reached the leader, no failure is a proof, because the address may be wrong. Use
+ * this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_LEADER_WATCH_H
 #define MU_DRIVERS_LEADER_WATCH_H
 
@@ -38,14 +38,14 @@ struct leader_watch_config {
     void *arg;
     uint64_t silence_ms; /* after this time without a byte, connect again; 0: 5000 */
     uint64_t answer_ms;  /* limit for the headers of the answer; 0: 2000 */
-    uint64_t again_ms;   /* pause after a proof, before the next look; 0: 1000 */
+    uint64_t again_ms;   /* pause between a proof and the next request; 0: 1000 */
 };
 
 struct leader_watch *leader_watch_create(const struct leader_watch_config *cfg);
 /* Begin to serve the stream. */
 MU_NODISCARD int leader_watch_start(struct leader_watch *w, struct mu_error *err);
-/* Watch this master. NULL: watch nobody. leader is copied. Naming the same master again
- * changes nothing. */
+/* Watch the master `leader`, or stop watching if it is NULL. leader is copied. Naming the
+ * same master again changes nothing. */
 void leader_watch_set(struct leader_watch *w, const struct mu_member *leader);
 /* "idle", "asking", "open" (the leader is watched), "paused", "deposed". */
 const char *leader_watch_state(const struct leader_watch *w);

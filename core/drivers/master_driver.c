@@ -4,9 +4,9 @@
  * link while this process leads, and 0 otherwise. Its messages wait in a queue, so that
  * no step runs inside another.
  *
- * candidate.h describes how a leadership begins and ends. One more reason ends it here:
- * the machine has given up, because its registry is fenced.
- */
+ * candidate.h describes how a leadership begins and ends. Here a leadership can also end
+ * because the machine gives up. The machine does so when it cannot use the registry, for
+ * example because the registry is fenced (another master has taken it over). */
 #include "drivers/master_driver.h"
 
 #include <muster/time.h>
@@ -24,7 +24,8 @@
 #include "link/link_server.h"
 #include "v0/scheduler/server.h"
 
-/* Most steps have few effects. An array for so many is kept for the next step. */
+/* Most steps have few effects. The array of effects is kept for the next step if its
+ * capacity is at most this number. */
 #define EFFECTS_KEPT 16u
 
 /* A message from the scheduler, and the link on which it was sent. */
@@ -43,11 +44,11 @@ struct master_driver {
     struct link_server *links;
     struct framework_server *frameworks;
     struct v0_server *v0;
-    struct v0_links *v0_links; /* of v0 */
+    struct v0_links *v0_links; /* the links of the server `v0` */
     struct channels *channels;
     struct usage_reports *usage;
     struct pending_orders orders;
-    void (*on_news)(void *arg, const struct master_news *news); /* NULL: nobody listens */
+    void (*on_news)(void *arg, const struct master_news *news); /* NULL: no listener */
     void *news_arg;
     uint64_t scheduler_link;
     MU_VEC(struct sent) inbox; /* from the scheduler */
@@ -254,14 +255,15 @@ static void tell_recovering(void *arg, const void *row)
     }
 }
 
-/* Append why the registry is not loaded yet. Until then, the machine accepts nobody. */
+/* Append why the registry is not loaded yet. Append nothing if it is loaded. The machine
+ * accepts agents and frameworks only after the registry is loaded. */
 static void explain_recovery(const struct master_driver *r, struct mu_buf *out)
 {
     (void)master_query(r->machine, MU_Q_MASTER, NULL, tell_recovering, out);
 }
 
-/* Send the client to the same path of the leader. With 307, it repeats the same POST
- * there (RFC 9110, section 15.4.8). */
+/* Redirect the client to the same path on the leader. Status 307 makes the client repeat
+ * the same POST at the leader (RFC 9110, section 15.4.8). */
 static void redirect(const struct master_driver *r,
                      struct mu_http_exchange *x,
                      const struct mu_http_request *req,
@@ -282,9 +284,10 @@ static void redirect(const struct master_driver *r,
     mu_buf_release(&location);
 }
 
-/* Returns true if this master takes agents and frameworks. If not, it answers the
- * exchange. A standby redirects to the leader. If none is known, the client has to try
- * again. unready: the text while the registry is not loaded; NULL: the reason.  */
+/* Return true if this master accepts agents and frameworks. Otherwise answer the request
+ * and return false. A standby redirects to the leader. If no leader is known, the client
+ * has to try again. `unready` is the text of the answer while the registry is not loaded.
+ * If it is NULL, the answer explains what the master waits for. */
 static bool may_enter(const struct master_driver *r,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req,
@@ -318,7 +321,8 @@ static bool gate(void *arg, struct mu_http_exchange *x, const struct mu_http_req
 static void on_link_message(void *arg, uint64_t link, const struct mu_msg *msg)
 {
     struct master_driver *r = arg;
-    /* The machine decides nothing by measured usage. */
+    /* No decision of the machine depends on measured usage, so these reports bypass
+     * it. */
     if (msg->type == MU_MSG_USAGE) {
         usage_reports_take(r->usage, link, msg);
         return;
@@ -340,7 +344,8 @@ static void on_link_closed(void *arg, uint64_t link)
 
 /* ---- frameworks ---- */
 
-/* As in Mesos, the address of the leader has no scheme, so clients keep theirs. */
+/* As in Mesos, the URL of the redirect has no scheme, so a client keeps the scheme that
+ * it used (http or https). */
 bool master_driver_gate(const struct master_driver *r,
                         struct mu_http_exchange *x,
                         const struct mu_http_request *req)
@@ -420,8 +425,8 @@ static void on_recovered(void *arg, int status, const char *text)
     struct master_event ev = {
         .type = MASTER_EV_RECOVERED, .status = status, .text = text};
     step(r, &ev);
-    /* MU_E_FENCED: the machine gives up by itself. If this master is elected again, it
-     * has a higher epoch. */
+    /* After MU_E_FENCED, the machine gives up the leadership by itself. If this master is
+     * elected again, it has a higher epoch. */
     if (status == MU_E_FENCED) {
         r->host->log(r->host, MU_WARN,
                      "the registry was written under a higher epoch (was the clock set "
@@ -455,9 +460,10 @@ static const struct registry_store_events store_events = {on_entry, on_recovered
 
 /* ---- who leads ---- */
 
-/* Forget the v0 drivers if another master leads. That news can come before or after the
- * end of our leadership. Compare addresses and not ids, because the election can still
- * show the previous process of this master. */
+/* If another master leads, forget the schedulers that use Mesos' driver library (v0). The
+ * election can report the new leader before or after the end of our leadership. Compare
+ * addresses and not ids, because the election can still show the previous process of this
+ * master. */
 static void forget_drivers_of_others(const struct master_driver *r)
 {
     const struct mu_member *leader = candidate_leader(r->candidate);
@@ -520,7 +526,7 @@ void master_driver_abdicate(struct master_driver *r)
 }
 
 /* The machine has ended the leadership by itself. Withdraw, so that another master can
- * lead at once. The reason for giving up may still exist here. */
+ * lead at once. This master may still have the problem that made it give up. */
 static void gave_up(struct master_driver *r)
 {
     mu_auto_free char *why = mu_steal(&r->self_lost);
@@ -535,13 +541,14 @@ static void on_failed(void *arg, const char *text)
 
 /* ---- permissions ---- */
 
-/* Answers may() of struct master_config by the rules of --acls. */
+/* The callback may() of struct master_config. It decides by the rules of --acls. */
 static bool may(void *arg, const char *principal, uint32_t action, const char *object)
 {
     const struct master_driver *r = arg;
     /* Without --authenticate_http_frameworks, a framework chooses its principal itself.
-     * The gate of the HTTP server has names of its own, which may do everything. They
-     * contain a colon, and no user can have such a name. */
+     * The HTTP server's access control uses internal principals that may do everything.
+     * Their names contain a colon, which no user's name can contain. So treat a principal
+     * with a colon as anonymous, or a framework could claim these rights. */
     bool is_name = principal != NULL && strchr(principal, ':') == NULL;
     return r->host->may(r->host, is_name ? principal : NULL, (enum mu_action)action,
                         object);

@@ -1,5 +1,7 @@
 /* Connects the master's state machine (core/master) to the election, the registry store
- * "master", the links to agents, and the app scheduler in this process. Loop thread. */
+ * "master", the links to agents, and the app scheduler in this process. Use this module
+ * only on the event loop's thread. A "step" is one call of the machine, which handles one
+ * event. */
 #ifndef MU_DRIVERS_MASTER_DRIVER_H
 #define MU_DRIVERS_MASTER_DRIVER_H
 
@@ -22,18 +24,18 @@ struct master_driver_config {
     const struct mu_registry_ops *registry;
     void *registry_instance;
     const struct master_config *machine;
-    const struct mu_member *self; /* copied */
+    const struct mu_member *self; /* borrowed */
     const struct v0_settings *v0; /* copied */
-    /* The next callbacks tell the app scheduler and the agent of this process who
-     * leads. */
-    /* This master was elected. It loads the registry by itself. */
+    /* The following callbacks tell the app scheduler and the agent of this process which
+     * master leads. */
+    /* This master was elected. The driver loads the registry without a further call. */
     void (*leading)(void *arg, uint64_t epoch);
     /* This master does not lead any more. Drop all state of the leadership at once. */
     void (*standing_by)(void *arg);
     void (*leader)(void *arg, const struct mu_member *leader); /* NULL: none */
     /* The registry is loaded: the master now accepts frameworks and agents. */
     void (*open)(void *arg);
-    /* The receiver may take the content of msg. */
+    /* The receiver may take ownership of the content of msg. */
     void (*to_scheduler)(void *arg, struct mu_msg *msg);
     void (*scheduler_closed)(void *arg);
     /* This process cannot work as a master. */
@@ -44,12 +46,12 @@ struct master_driver_config {
 struct master_driver *master_driver_create(const struct master_driver_config *cfg);
 int master_driver_start(struct master_driver *r, struct mu_error *err);
 /* Step down at once if the lease is over. Call this before a request is answered, so that
- * the answer is that of a standby master. Never call it inside a step. */
+ * a master whose lease is over answers as a standby. Never call it inside a step. */
 void master_driver_check_lease(struct master_driver *r);
 /* True if this master certainly leads at this moment. */
 bool master_driver_may_act(const struct master_driver *r);
 /* Return true if this master leads and has loaded the registry. If not, answer the
- * exchange as Mesos does: a standby sends the client to the leader. */
+ * exchange as Mesos does: a standby redirects the client to the leader. */
 bool master_driver_gate(const struct master_driver *r,
                         struct mu_http_exchange *x,
                         const struct mu_http_request *req);
@@ -81,9 +83,10 @@ int master_driver_query(
     struct master_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);
 /* The machine, for reading. */
 const struct master *master_driver_machine(const struct master_driver *r);
-/* Call on_news for each change of the cluster from now on. on_news NULL: stop that. It
- * runs inside a step, and may only ask this driver. news is valid during the call. news
- * NULL: this master has lost the leadership. */
+/* Call on_news for each change of the cluster from now on. Pass NULL as on_news to stop
+ * the calls. on_news runs inside a step, so it may query this driver but must not change
+ * anything. `news` is valid during the call. It is NULL if this master has lost the
+ * leadership. */
 void master_driver_listen(struct master_driver *r,
                           void (*on_news)(void *arg, const struct master_news *news),
                           void *arg);
@@ -98,14 +101,14 @@ void master_driver_operations(const struct master_driver *r,
 void master_driver_inverse_statuses(const struct master_driver *r,
                                     master_inverse_status_cb cb,
                                     void *arg);
-/* The settings of operators. NULL: this master does not lead. Valid until the next step.
- */
+/* Return the settings that operators have made, or NULL if this master does not lead. The
+ * result is valid until the next step. */
 const struct master_settings *master_driver_settings(const struct master_driver *r);
 void master_driver_metrics(struct master_driver *r,
                            void (*cb)(void *arg, const char *name, double value),
                            void *arg);
 /* Append the reason why a load balancer should not send requests here. Append nothing if
- * this master leads and has loaded the registry, or knows who leads. */
+ * this master leads and has loaded the registry, or if it knows the leader. */
 void master_driver_unwell(const struct master_driver *r, struct mu_buf *out);
 
 #endif

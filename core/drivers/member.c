@@ -20,7 +20,7 @@ void member_copy(struct mu_member *dst, const struct mu_member *src)
 static void free_text(const char *s)
 {
     void *p;
-    memcpy(&p, &s, sizeof(p)); /* the struct shows it as const, but it is ours */
+    memcpy(&p, &s, sizeof(p)); /* drop the const, because we own the string */
     free(p);
 }
 
@@ -51,7 +51,7 @@ static bool same_text(const char *a, const char *b)
 
 bool member_is_same(const struct mu_member *a, const struct mu_member *b)
 {
-    /* The znode does not count, because a master gets a new one each time that it stands
+    /* The znode is not compared, because a master gets a new one each time that it stands
      * for election. */
     return same_text(a->id, b->id) && same_text(a->hostname, b->hostname) &&
            same_text(a->ip, b->ip) && a->port == b->port && a->app_port == b->app_port;

@@ -12,28 +12,30 @@
 #include "drivers/member.h"
 #include "election/silence.h"
 
-/* A question without an answer is given up after this time. */
+/* The timeout of a request for a permit. */
 #define ANSWER_MS (2u * PERMIT_EVERY_MS)
-/* The pause after an answer that is not from the leader, or from another version. */
+/* The pause after an answer that is not from the leader, or that is from a master of
+ * another version. */
 #define OTHER_MS 5000u
-/* The first pause between two questions. A new leader has no permits for a moment, so the
- * pauses grow from there to PERMIT_EVERY_MS. */
+/* The first pause between two requests. It is short, because a new leader has no permits
+ * for a moment and should be asked again soon. The pauses then grow to
+ * PERMIT_EVERY_MS. */
 #define PAUSE_MIN_MS 20u
 /* The first pause before the leader is deposed again, if the election still names it. The
- * pauses grow: ZooKeeper has probably refused because the leader is alive, and only this
- * master cannot reach it. */
+ * pauses grow, because ZooKeeper has probably refused to depose a leader that is alive.
+ * In that case, only this master cannot reach the leader. */
 #define AGAIN_MS 1000u
 #define AGAIN_MAX_MS 60000u
 
 struct permit_client {
     struct permit_client_config cfg;
     const struct mu_host *host;
-    struct mu_member leader; /* zeroed: nobody */
+    struct mu_member leader; /* zeroed: none */
     struct silence silence;
     uint64_t pause_ms, heard_ms, ask_at_ms, depose_at_ms, again_ms;
     struct mu_timer *tick, *stop;
-    struct mu_http_call *call; /* NULL: no question is open */
-    bool is_outdated;          /* it went to another leader, and was cancelled */
+    struct mu_http_call *call; /* NULL: no request is pending */
+    bool is_outdated;          /* `call` was for a former leader, and is cancelled */
     bool is_stopping;          /* the election still runs, and may name leaders */
     mu_cb stopped_cb;
     void *stopped_arg;
@@ -46,7 +48,7 @@ get_number(const struct mu_http_answer *a, const char *name, uint64_t *out_value
     return text != NULL && mu_parse_u64(text, out_value, NULL) == 0;
 }
 
-/* Read the answer of the leader. Return false if it comes from somebody else. */
+/* Read the answer of the leader. Return false if the answer is not from the leader. */
 static bool read_answer(const struct permit_client *c,
                         const struct mu_http_answer *a,
                         struct permit *p)
@@ -90,7 +92,8 @@ static void on_done(void *arg, const struct mu_http_answer *answer)
         c->depose_at_ms = 0;
         c->again_ms = AGAIN_MS;
     } else if (answer->status >= 0) {
-        /* Some process answers, so this is no silence. leader_watch identifies it. */
+        /* Another process answers at the leader's address, so the address is not silent.
+         * leader_watch.c finds out which process it is. */
         c->silence = (struct silence){0};
         c->ask_at_ms = now + OTHER_MS;
     }
@@ -129,7 +132,7 @@ static void depose(struct permit_client *c, uint64_t now)
     (void)snprintf(proof, sizeof(proof), "it has been silent for %" PRIu64 " ms",
                    now - c->heard_ms);
     struct mu_error err;
-    /* If the election is out of touch with ZooKeeper, the next tick tries again. */
+    /* If the election has no connection to ZooKeeper, the next tick tries again. */
     if (c->cfg.depose(c->cfg.arg, &c->leader, c->silence.permit.mark, proof, &err) == 0) {
         c->depose_at_ms = now + c->again_ms;
         c->again_ms = c->again_ms * 2 > AGAIN_MAX_MS ? AGAIN_MAX_MS : c->again_ms * 2;
@@ -204,7 +207,7 @@ void permit_client_stop(struct permit_client *c, mu_cb cb, void *arg)
     permit_client_set(c, NULL);
     c->stopped_cb = cb;
     c->stopped_arg = arg;
-    if (c->call == NULL) { /* otherwise on_done calls it */
+    if (c->call == NULL) { /* otherwise on_done() calls cb */
         c->stop = c->host->timer_start(c->host, 0, on_stop_turn, c);
     }
 }

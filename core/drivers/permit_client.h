@@ -1,6 +1,9 @@
-/* Asks the leading master for permits, and deposes it when it has been silent for too
- * long (election/silence.h). permit_server.h has the other end. leader_watch.h notices
- * sooner that a process has ended, but only if its host still runs. Loop thread. */
+/* Runs on a standby. It asks the leading master for permits, and deposes the leader when
+ * the leader has been silent for too long (election/silence.h). A permit is the leader's
+ * permission to depose it after a given time of silence (election/permits.h).
+ * permit_server.h has the other end. leader_watch.h notices sooner that a process has
+ * ended, but only if its host still runs. Use this module only on the event loop's
+ * thread. */
 #ifndef MU_DRIVERS_PERMIT_CLIENT_H
 #define MU_DRIVERS_PERMIT_CLIENT_H
 
@@ -12,7 +15,8 @@ struct permit_client;
 struct permit_client_config {
     const struct mu_host *host;
     const char *self_id; /* borrowed */
-    /* Like depose_marked of the election. NULL: it has no marks, so ask nobody. */
+    /* Like depose_marked() of the election plugin. NULL if the plugin does not support
+     * marks (election/permits.h). In that case the client asks for no permits. */
     int (*depose)(void *arg,
                   const struct mu_member *member,
                   uint64_t mark,
@@ -22,7 +26,8 @@ struct permit_client_config {
 };
 
 struct permit_client *permit_client_create(const struct permit_client_config *cfg);
-/* This master leads. NULL: ask nobody. leader is copied. */
+/* Ask `leader` for permits from now on, or stop asking if it is NULL. `leader` is
+ * copied. */
 void permit_client_set(struct permit_client *c, const struct mu_member *leader);
 /* cb runs from the loop. */
 void permit_client_stop(struct permit_client *c, mu_cb cb, void *arg);

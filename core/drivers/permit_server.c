@@ -13,7 +13,7 @@ struct permit_server {
     struct permit_server_config cfg;
     const struct mu_host *host;
     struct permits *permits;
-    uint64_t leadership; /* the number of the current one */
+    uint64_t leadership; /* the number of the current leadership */
     struct mu_timer *tick;
 };
 
@@ -34,7 +34,8 @@ static void on_marked(void *arg, uint64_t mark)
         return;
     }
     permits_marked(s->permits, mark);
-    /* After a lost answer there is little time left, so ask again at once. */
+    /* A mark of 0 means that the outcome of the change is unknown. Little time is left to
+     * change the mark, so ask again at once. */
     if (mark == 0 && permits_tick(s->permits, s->host->now_ms(s->host))) {
         change_mark(s);
     }
@@ -58,7 +59,7 @@ static void on_tick(void *arg)
     if (permits_tick(s->permits, s->host->now_ms(s->host))) {
         change_mark(s);
     }
-    /* This may end the leadership, and with it the timer. */
+    /* This may end the leadership, which also cancels the timer. */
     s->cfg.look(s->cfg.arg);
 }
 

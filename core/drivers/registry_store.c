@@ -1,19 +1,19 @@
 /* See registry_store.h.
  *
  * After a failed write, a registry accepts changes only after its store was closed and
- * opened again. If the only problem was missing room, on the disk or in memory, nothing
- * of the failed batch was stored. Then this module reopens the store by itself, under the
- * same epoch, and tries again until there is room (HEAL_*). Until then it refuses all
- * batches with the reason.
- * After any other failure, the next recovery reopens the store.
+ * opened again. If the only problem was a lack of space, on the disk or in memory,
+ * nothing of the failed batch was stored. In that case this module reopens the store by
+ * itself, under the same epoch, and tries again until there is space (HEAL_*). Meanwhile
+ * it refuses all batches with the error of the failed write. After any other failure, the
+ * next recovery reopens the store.
  *
  * When a leadership ends, the store is always closed, so that the registry can repair
  * itself even if it fails later.
  *
- * A registry delivers all entries in one turn of the loop. With 400,000 tasks, the owner
+ * A registry delivers all entries in one loop iteration. With 400,000 tasks, the owner
  * would need seconds for them, and the standbys depose a leader that is silent for 3 s.
- * So this module copies the entries of a large store, and hands them over in many turns.
- */
+ * So this module copies the entries of a large store, and passes them to the owner over
+ * many loop iterations. */
 #include "drivers/registry_store.h"
 
 #include <errno.h>
@@ -40,7 +40,7 @@ struct registry_store {
     uint64_t writing;               /* the generation that was recovered successfully */
     /* broken: the store must be closed and opened again */
     bool broken, closing;
-    bool healing;             /* it is being closed for that reason */
+    bool healing;             /* it is being closed to repair it */
     struct question *waiting; /* a recovery that waits until the store is closed */
     uint64_t waiting_epoch;
     /* A recovery whose backlog is being handed over, and the timer of the next part. */
@@ -51,7 +51,7 @@ struct registry_store {
     int broken_status; /* the reason with which batches are refused */
     char *broken_text;
     uint64_t epoch;   /* of the last successful recovery */
-    mu_cb stopped_cb; /* set if a stop came while the store was closing */
+    mu_cb stopped_cb; /* set if a stop began while the store was closing */
     void *stopped_arg;
 };
 
@@ -62,8 +62,8 @@ struct question {
     bool is_recover;
     int status;
     char *text;
-    size_t entries;         /* that the registry has delivered */
-    struct mu_list backlog; /* struct entry: those that the owner has not got yet */
+    size_t entries;         /* how many the registry has delivered */
+    struct mu_list backlog; /* struct entry: not yet passed to the owner */
 };
 
 struct entry {
@@ -74,8 +74,8 @@ struct entry {
 
 bool registry_store_is_away(int status)
 {
-    /* A full disk (ENOSPC, EDQUOT) belongs to these errors, because another master may
-     * have room. */
+    /* A full disk (ENOSPC, EDQUOT) is among these errors, because another master may have
+     * free space. */
     static const int codes[] = {
         MU_E_UNAVAILABLE, MU_E_NOT_LEADER, MU_E_UNKNOWN_OUTCOME,
         -ECANCELED,       -ETIMEDOUT,      -ECONNREFUSED,
@@ -116,7 +116,7 @@ static void question_destroy(struct question *q)
 static void answer(struct question *q, int status, const char *text)
 {
     struct registry_store *s = q->store;
-    /* An answer to an earlier leadership is of no use to anybody. */
+    /* Drop an answer that belongs to an earlier leadership. */
     if (q->generation == s->generation) {
         if (q->is_recover) {
             s->writing = status == 0 ? s->generation : 0;
@@ -175,7 +175,7 @@ static void hand_over_later(struct question *q)
     s->handing_timer = s->host->timer_start(s->host, 0, on_hand_over, s);
 }
 
-/* From now on, the owner gets no answers to what it has asked so far. */
+/* From now on, the owner gets no answers to its earlier requests. */
 static void next_generation(struct registry_store *s)
 {
     s->generation++;
@@ -190,7 +190,7 @@ static void next_generation(struct registry_store *s)
 /* ---- answers of the registry ---- */
 
 /* The disk is full, or too many changes wait in the registry's memory (ENOBUFS). Nothing
- * of the refused batch was stored, and there may soon be room. */
+ * of the refused batch was stored, and there may soon be space. */
 static bool is_full(int status)
 {
     return status == -ENOSPC || status == -EDQUOT || status == -ENOBUFS;
@@ -213,15 +213,15 @@ static void break_down(struct registry_store *s,
                        const char *text)
 {
     s->broken = true;
-    /* Keep the first reason, because later failures only follow from it. The owner hears
-     * of a failed recovery directly. */
+    /* Keep the first reason, because later failures only follow from it. A failed
+     * recovery needs no stored reason, because recovered() reports it to the owner. */
     if (q->is_recover || s->broken_text != NULL) {
         return;
     }
     s->broken_status = status;
     s->broken_text = mu_xstrdup(text);
-    /* Only a store of the current leadership is repaired here. Otherwise the next
-     * recovery does it. */
+    /* Repair the store only for the current leadership. In all other cases, the next
+     * recovery repairs it. */
     if (is_full(status) && s->heal == NULL && q->generation == s->writing) {
         s->host->log(
             s->host, MU_ERROR,
@@ -240,7 +240,8 @@ static void on_answer(void *arg, int status, const char *text)
     }
     if (status == 0 && q->generation == q->store->generation &&
         !mu_list_empty(&q->backlog)) {
-        /* The store is recovered, so on_fenced() has to report from now on. */
+        /* The store is recovered, so on_fenced() must notify the owner from now on, even
+         * before the backlog is handed over. */
         q->store->writing = q->generation;
         hand_over_later(q);
         return;
@@ -362,7 +363,7 @@ static void heal_now(struct registry_store *s)
     struct question *q = question_create(s, true, 0);
     struct mu_error err;
     /* The epoch stays the same, because the leadership goes on. If another master leads
-     * by now, the registry refuses this. */
+     * by now, the registry refuses the recovery. */
     int rc = s->ops->open(s->instance, s->name, &registry_events, s, &s->open, &err);
     if (rc == 0) {
         rc = s->ops->recover(s->open, s->epoch, on_known_entry, on_healed, q, &err);
@@ -399,14 +400,15 @@ static void on_closed(void *arg)
 {
     struct registry_store *s = arg;
     struct question *q = s->waiting;
-    /* A recovery that waits opens the store anyway, and so repairs it. */
+    /* If a recovery is waiting, no separate repair is needed, because the recovery
+     * reopens the store. */
     bool healing = s->healing && q == NULL && s->writing == s->generation;
     s->open = NULL;
     s->waiting = NULL;
     s->healing = false;
     s->closing = false;
-    /* Only a repair under the same leadership opens the store here. Otherwise the next
-     * recovery does it. */
+    /* Only a repair under the same leadership opens the store here. In all other cases,
+     * the next recovery opens it. */
     if (s->stopped_cb == NULL && healing) {
         heal_now(s);
         return;
@@ -428,12 +430,13 @@ void registry_store_recover(struct registry_store *s, uint64_t epoch)
     s->heal_ms = 0;
     struct question *q = question_create(s, true, 0);
     q->epoch = epoch;
-    if (s->open == NULL && !s->closing) { /* it will be opened, which repairs it */
+    if (s->open == NULL && !s->closing) { /* opening the store repairs it */
         s->broken = false;
         free(s->broken_text);
         s->broken_text = NULL;
     }
-    /* A registry can open a broken store only after it was closed. */
+    /* A broken store must be closed before the registry can open it again. So recover at
+     * once only if no close is needed or in progress. */
     if (!s->closing && !(s->broken && s->open != NULL)) {
         recover_now(s, q, epoch);
         return;

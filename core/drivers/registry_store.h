@@ -1,21 +1,21 @@
-/* A registry store for master_driver and scheduler_driver. The owner first recovers it
- * under an epoch and then commits changes.
+/* A registry store for master_driver and scheduler_driver. The driver (the "owner") first
+ * recovers the store, which means that it loads all entries under the epoch of its
+ * leadership. After that it commits changes.
  *
  * The registry may answer after the leadership has ended. registry_store_drop makes this
  * module ignore such late answers, so the owner gets only answers of its current
- * leadership. Loop thread.
- */
+ * leadership. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_REGISTRY_STORE_H
 #define MU_DRIVERS_REGISTRY_STORE_H
 
 #include <muster/kind/registry.h>
 
 /* The size limit of a buffer for one value. Even the largest request leads to a smaller
- * value. So the registry gets each value whole, and can refuse one that is too large.
- * With a smaller buffer, it would store a truncated value. */
+ * value. So the registry gets each value whole, and can refuse a value that is too large.
+ * With a smaller buffer, the registry would store a truncated value. */
 #define REGISTRY_STORE_ROOM ((size_t)1024 * 1024 * 1024)
 
-/* The owner gets at most so many entries in one turn of the loop. */
+/* The owner gets at most this many entries in one loop iteration. */
 #define REGISTRY_STORE_ENTRIES_AT_ONCE 5000u
 
 struct mu_buf;
@@ -25,7 +25,10 @@ struct registry_store_events {
     void (*entry)(void *arg, const char *key, const void *value, size_t len);
     void (*recovered)(void *arg, int status, const char *text);
     void (*committed)(void *arg, uint64_t token, int status, const char *text);
-    void (*fenced)(void *arg); /* only while the last recovery is in use */
+    /* Another master writes to the store now, or may write to it, so the leadership is
+     * over. Called only if the latest recovery has succeeded and the store has not been
+     * dropped since. */
+    void (*fenced)(void *arg);
 };
 
 /* True if the error means that the registry cannot be reached at the moment. A later
@@ -46,7 +49,7 @@ void registry_store_commit(struct registry_store *s,
                            size_t count,
                            uint64_t token);
 /* If the registry could not write, append the reason why changes are refused. Does
- * nothing if out already has a text. */
+ * nothing if `out` is not empty. */
 void registry_store_tell_refusal(const struct registry_store *s, struct mu_buf *out);
 /* Ignore all pending answers and close the registry's store. */
 void registry_store_drop(struct registry_store *s);

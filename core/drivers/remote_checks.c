@@ -1,7 +1,8 @@
 /* See remote_checks.h.
  *
  * A task has a list of all its checks, in the order of its app. task_checks contains only
- * those that run here. `places` says where their results belong in the whole list. */
+ * the checks that this process runs. `places` maps the index of such a check to its index
+ * in the whole list. */
 #include "drivers/remote_checks.h"
 
 #include <inttypes.h>
@@ -23,8 +24,8 @@ struct remote_checks {
     struct prober *prober;
     struct check_plan plan;
     struct mu_map tasks; /* struct remote_task by task id */
-    /* The same tasks by number. A probe names its task in a container id, which is too
-     * short for some task ids. */
+    /* The same tasks by number. A probe identifies its task by the field for a container
+     * id. That field is too short for some task ids, so it holds the task's number. */
     struct mu_map numbers;
     uint64_t last_number;
     struct mu_timer *timer;
@@ -32,7 +33,7 @@ struct remote_checks {
 
 struct remote_task {
     char number[24];
-    struct mu_task_status status; /* what the reports say about the task */
+    struct mu_task_status status; /* the template for this task's reports */
     char *address;
     struct mu_checks all;
     size_t *places;
@@ -94,7 +95,7 @@ static void take_checks(struct remote_task *t, const struct mu_msg *msg)
     mu_checks_copy(&t->all, &msg->checks);
     checks_set(&t->own, &own);
     checks_restore(&t->own, &known);
-    free(own.v); /* the texts belong to the message */
+    free(own.v); /* the strings belong to the message */
     free(known.v);
 }
 
@@ -114,7 +115,7 @@ static void collect(const struct remote_task *t, struct mu_check_results *out)
         all.v[t->places[i]] = t->own.results.v[i];
     }
     mu_check_results_copy(out, &all);
-    free(all.v); /* the texts belong to t */
+    free(all.v); /* the strings belong to t */
 }
 
 static void
@@ -214,13 +215,15 @@ void remote_checks_set(struct remote_checks *r, const struct mu_msg *msg)
     take_checks(t, msg);
     (void)mu_map_put(&r->tasks, msg->task_id.s, t);
     (void)mu_map_put(&r->numbers, t->number, t);
-    /* The clock of this host may be behind the one that gave the start. */
+    /* The clock of this host may be behind the clock that recorded the task's start, so
+     * the age can be negative. */
     int64_t start_ms = msg->status_count > 0 ? msg->statuses[0].wall_ms : 0;
     int64_t age_ms = start_ms > 0 ? r->host->wall_ms(r->host) - start_ms : 0;
     checks_start(&t->own, &r->plan, r->host->now_ms(r->host),
                  age_ms > 0 ? (uint64_t)age_ms : 0);
-    /* The scheduler sent SET_CHECKS because of an update that came before this module
-     * knew the task. Take the health from that update, and report that the checks run. */
+    /* The scheduler sent SET_CHECKS because of an update that arrived before this module
+     * had a record of the task. Take the health from that update, and report that the
+     * checks run. */
     if (msg->status_count > 0 && msg->statuses[0].has_healthy) {
         t->of_mesos.is_known = true;
         t->of_mesos.is_good = msg->statuses[0].healthy;
@@ -229,7 +232,7 @@ void remote_checks_set(struct remote_checks *r, const struct mu_msg *msg)
     arm(r);
 }
 
-/* Mesos reports each failure of its check, and the first success after it. */
+/* Mesos reports each failure of its check, and the first success after a failure. */
 static void take_health(struct remote_task *t, const struct mu_task_status *s)
 {
     struct mu_check_result *m = &t->of_mesos;
@@ -256,7 +259,8 @@ void remote_checks_on_update(struct remote_checks *r, struct mu_msg *msg)
     if (t == NULL) {
         return;
     }
-    /* Its agent has begun to make the checks itself. */
+    /* If the update contains results, the task's agent has begun to run the checks
+     * itself. */
     bool is_checked = msg->results.count > 0;
     if (is_checked || mu_task_state_is_terminal((enum mu_task_state)s->state)) {
         remove_task(r, s->task_id.s);

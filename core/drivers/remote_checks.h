@@ -1,13 +1,15 @@
 /* Runs the health and readiness checks of tasks whose agents do not run them, as Marathon
  * does for the agents of Mesos.
  *
- * The app scheduler sends SET_CHECKS for each task that runs without its checks. This
- * module connects to the task over the network, by the rules of agent/checks.h. It
- * reports the results as updates that look as if an agent had sent them. It also adds
- * them to the updates of the master, which have none.
+ * The app scheduler sends SET_CHECKS for each task whose agent does not run the task's
+ * checks. This module connects to the task over the network, by the rules of
+ * agent/checks.h. It reports the results as updates that look as if an agent had sent
+ * them. It also adds the results to the updates from the master, which contain no
+ * results.
  *
  * Mesos itself runs one check of a task (mesos/task_write.h), and reports only whether
- * the task is healthy. This is the result of that check. Loop thread. */
+ * the task is healthy. This module uses that health flag as the result of the check that
+ * Mesos runs. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_REMOTE_CHECKS_H
 #define MU_DRIVERS_REMOTE_CHECKS_H
 

@@ -28,8 +28,8 @@ struct remote_master {
 
 /* ---- which master ---- */
 
-/* Only the leader of the app schedulers connects. Two with the same framework id would
- * disconnect each other. */
+/* Only the leader of the app schedulers connects. Two schedulers with the same framework
+ * id would disconnect each other. */
 static void connect_to_master(struct remote_master *r)
 {
     if (!candidate_leads(r->candidate)) {
@@ -59,7 +59,8 @@ static void on_elected(void *arg, uint64_t epoch)
     struct remote_master *r = arg;
     r->elected_ms = r->host->wall_ms(r->host);
     r->cfg.leading(r->cfg.arg, epoch);
-    /* The step of the scheduler can end the leadership again. */
+    /* leading() runs a step of the scheduler, which can end the leadership again.
+     * connect_to_master() checks for this. */
     connect_to_master(r);
 }
 
@@ -74,7 +75,7 @@ static void on_standing_by(void *arg, const char *why)
 
 static void on_leader(void *arg, const struct mu_member *leader)
 {
-    (void)arg; /* remote_master_query() asks for the leader when somebody needs it */
+    (void)arg; /* remote_master_query() looks the leader up on demand */
     (void)leader;
 }
 
@@ -237,7 +238,7 @@ void remote_master_destroy(struct remote_master *r)
     free(r);
 }
 
-/* ---- what others ask ---- */
+/* ---- queries ---- */
 
 int remote_master_query(const struct remote_master *r, mu_row_cb cb, void *arg)
 {

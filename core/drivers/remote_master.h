@@ -3,8 +3,8 @@
  * connects to the leading master of Muster or Mesos, like any other framework.
  *
  * The messages of the app scheduler go to that master, except for SET_CHECKS, because no
- * call of Mesos' API can carry it. remote_checks.h runs the checks instead. Loop
- * thread. */
+ * call of Mesos' API can carry it. remote_checks.h runs the checks instead. Use this
+ * module only on the event loop's thread. */
 #ifndef MU_DRIVERS_REMOTE_MASTER_H
 #define MU_DRIVERS_REMOTE_MASTER_H
 
@@ -21,8 +21,8 @@ struct remote_master_config {
     const struct mu_election_ops *election;
     void *election_instance;
     const struct mu_member *self; /* copied */
-    /* The election of the masters, and its URL. NULL: `masters` has their addresses,
-     * "host:port,host:port,...". */
+    /* The election of the masters, and its URL. If master_election is NULL, `masters`
+     * contains the addresses of the masters: "host:port,host:port,...". */
     const struct mu_election_ops *master_election;
     void *master_election_instance;
     const char *master_url, *masters; /* borrowed */
@@ -40,7 +40,8 @@ struct remote_master *remote_master_create(const struct remote_master_config *cf
 /* Call this after the plugins have started. */
 MU_NODISCARD int remote_master_start(struct remote_master *r, struct mu_error *err);
 
-/* The next functions do the same as those of master_driver.h. */
+/* The following functions behave like the functions of the same name in
+ * master_driver.h. */
 void remote_master_check_lease(struct remote_master *r);
 bool remote_master_may_act(const struct remote_master *r);
 void remote_master_abdicate(struct remote_master *r);

@@ -19,7 +19,8 @@ struct view {
 static void add_resources(const struct mu_app_task_row *t, struct mu_resources *out)
 {
     struct mu_error err;
-    /* These calls cannot conflict, because each name has only one type. */
+    /* These calls cannot conflict, because each resource name is always added with the
+     * same type (scalar or range). */
     int rc = mu_resources_add_scalar(out, "cpus", "*", t->app->cpus_milli, &err);
     rc = rc < 0 ? rc : mu_resources_add_scalar(out, "mem", "*", t->app->mem_milli, &err);
     rc =

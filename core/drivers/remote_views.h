@@ -1,6 +1,7 @@
-/* Answers questions about tasks and frameworks in a process without a master, from what
- * the app scheduler knows. The master that is connected has more, but it may be one of
- * Mesos. Loop thread. */
+/* Answers queries about tasks and frameworks in a process without a master, from the app
+ * scheduler's own state. The connected master has more information, but it cannot be
+ * queried in this way, because it may be a Mesos master. Use this module only on the
+ * event loop's thread. */
 #ifndef MU_DRIVERS_REMOTE_VIEWS_H
 #define MU_DRIVERS_REMOTE_VIEWS_H
 
@@ -8,8 +9,8 @@
 
 struct scheduler_driver;
 
-/* MU_Q_TASKS and MU_Q_FRAMEWORKS; key: the id of a framework. MU_E_UNSUPPORTED: another
- * type. */
+/* `type` is MU_Q_TASKS or MU_Q_FRAMEWORKS, and `key` is the id of a framework. Returns
+ * MU_E_UNSUPPORTED for any other type. */
 int remote_views_query(
     struct scheduler_driver *s, uint32_t type, const char *key, mu_row_cb cb, void *arg);
 

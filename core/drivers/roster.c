@@ -8,9 +8,9 @@
 #include "drivers/member.h"
 
 struct seat {
-    struct seat *next; /* by hostname, address and port */
+    struct seat *next; /* sorted by hostname, address and port */
     struct mu_member member;
-    bool is_away, is_listed; /* is_listed: in the list that is being read */
+    bool is_away, is_listed; /* is_listed: named in the election's latest list */
     uint64_t away_at_ms;     /* on host->now_ms */
     int64_t away_wall_ms;
 };
@@ -20,10 +20,11 @@ struct roster {
     const struct mu_election_ops *election;
     void *election_instance;
     struct mu_member self;
-    struct seat *seats; /* this master always has one */
+    struct seat *seats; /* one for each master, always including this master */
 };
 
-/* A master that restarts has a new id, but the same place. */
+/* A master's place is its hostname, IP address and port. Masters are compared by place,
+ * because a master that restarts gets a new id. */
 static int compare_places(const struct mu_member *a, const struct mu_member *b)
 {
     int order = strcmp(a->hostname, b->hostname);
@@ -105,9 +106,9 @@ static void on_members(void *arg, const struct mu_member *const *members, size_t
     for (struct seat *s = r->seats; s != NULL; s = s->next) {
         s->is_listed = false;
     }
-    /* Masters that come back take their seats before new ones can replace anybody. After
-     * a crash, the list can name an address twice for a moment. The newer entry comes
-     * later and counts. */
+    /* Update the known masters first, so that a new master cannot replace a master that
+     * has just returned. After a crash, the list can name an address twice for a moment.
+     * The newer entry is later in the list, so it overwrites the older entry. */
     for (size_t i = 0; i < count; i++) {
         struct seat *s = find(r, members[i]);
         if (s != NULL) {
@@ -115,7 +116,8 @@ static void on_members(void *arg, const struct mu_member *const *members, size_t
         }
     }
     for (struct seat *s = r->seats; s != NULL; s = s->next) {
-        /* This master runs, even if it does not stand for election at the moment. */
+        /* Never mark this master as away. It is running, even if it does not stand for
+         * election at the moment. */
         if (!s->is_listed && !s->is_away && compare_places(&s->member, &r->self) != 0) {
             s->is_away = true;
             s->away_at_ms = r->host->now_ms(r->host);

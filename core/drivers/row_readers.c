@@ -8,12 +8,12 @@
 #include "drivers/scheduler_driver.h"
 
 struct mu_reader {
-    /* One of these three is set, and says who answers. */
+    /* Exactly one of these three is set. It is the source of the rows. */
     const struct master_driver *master;
     struct scheduler_driver *scheduler;
     const struct mu_core *core;
-    uint32_t type; /* core */
-    char *key;     /* scheduler, core */
+    uint32_t type; /* used with `core` */
+    char *key;     /* used with `scheduler` and `core` */
     struct master_task_reader *tasks;
     struct scheduler_task_place place;
 };

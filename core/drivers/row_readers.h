@@ -1,6 +1,7 @@
-/* Views that are read in parts: read_begin(), read_next() and read_end() of struct
- * mu_core. A reader holds no pointers into the machines, so it stays valid when they
- * change. Its drivers must outlive it. Loop thread. */
+/* Readers that deliver the rows of a query in several parts. They implement read_begin(),
+ * read_next() and read_end() of struct mu_core. A reader holds no pointers into the
+ * machines, so it stays valid when their state changes. The driver that a reader reads
+ * from must outlive the reader. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_ROW_READERS_H
 #define MU_DRIVERS_ROW_READERS_H
 
@@ -11,9 +12,9 @@ struct scheduler_driver;
 
 /* The tasks of one framework. */
 struct mu_reader *row_reader_of_master(struct master_driver *r, const char *framework_id);
-/* The tasks of an app. app_id NULL: of all apps. */
+/* The tasks of one app, or of all apps if app_id is NULL. */
 struct mu_reader *row_reader_of_scheduler(struct scheduler_driver *r, const char *app_id);
-/* Any view, as one part. */
+/* A reader for any type of query. It delivers all rows in one part. */
 struct mu_reader *
 row_reader_whole(const struct mu_core *core, uint32_t type, const char *key);
 

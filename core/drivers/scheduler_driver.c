@@ -18,7 +18,8 @@
 #include "codec/scheduler_json.h"
 #include "drivers/registry_store.h"
 
-/* Most steps have few effects. An array for so many is kept for the next step. */
+/* Most steps have few effects. The array of effects is kept for the next step if its
+ * capacity is at most this number. */
 #define EFFECTS_KEPT 16u
 
 /* An input that waits for its step: a message from the master, a command, or a change of
@@ -40,7 +41,7 @@ struct waiting {
 struct mu_watch {
     struct scheduler_driver *run;
     struct mu_list node;
-    uint32_t event_count; /* it gets only types below this one */
+    uint32_t event_count; /* cb gets only event types below this number */
     mu_event_cb cb;       /* NULL: unwatched during publish() */
     void *arg;
 };
@@ -115,7 +116,7 @@ static void command_copy(struct mu_command_request *dst,
 static void free_const(const void *p)
 {
     void *q;
-    memcpy(&q, &p, sizeof(q)); /* the struct shows it as const, but it is ours */
+    memcpy(&q, &p, sizeof(q)); /* drop the const, because we own the memory */
     free(q);
 }
 
@@ -193,13 +194,13 @@ static void publish(struct scheduler_driver *r, const struct mu_event *ev)
     r->publishing++;
     mu_list_foreach (node, &r->watches) {
         struct mu_watch *w = mu_list_entry(node, struct mu_watch, node);
-        /* A callback may end any watch, also its own. */
+        /* A callback may end any watch, including its own watch. */
         if (w->cb != NULL && ev->type < w->event_count) {
             w->cb(w->arg, ev);
         }
     }
     r->publishing--;
-    /* An outer call still goes through the list, and cleans up later. */
+    /* An outer call of publish() is still iterating over the list. It cleans up later. */
     if (r->publishing > 0) {
         return;
     }
@@ -296,8 +297,8 @@ static void apply_lost(struct scheduler_driver *r, struct scheduler_effect *fx)
     }
 }
 
-/* Pass an event to the machine and apply the effects. If another master may lead in the
- * meantime, apply_lost() handles them instead. */
+/* Pass an event to the machine and apply the effects. If another master may have become
+ * the leader in the meantime, apply_lost() handles the effects instead. */
 static void step(struct scheduler_driver *r, struct scheduler_event *ev)
 {
     MU_PRE(!r->stepping);
@@ -336,7 +337,7 @@ static void input_release(struct input *in)
     }
 }
 
-/* Handle all inputs that wait. Those of a leadership that has ended are dropped. */
+/* Handle all inputs that wait. Inputs of a leadership that has ended are dropped. */
 static void take_inputs(struct scheduler_driver *r)
 {
     /* A step can queue new inputs, so take the list out of r first. */
@@ -356,7 +357,7 @@ static void take_inputs(struct scheduler_driver *r)
         } else if (in->type == SCHED_EV_COMMAND) {
             reply_lost(r, in->token);
         }
-        /* The event refers to the input, so it is released after the step. */
+        /* The event refers to the input, so release the input only after the step. */
         input_release(in);
     }
     free(batch);
@@ -369,8 +370,8 @@ static void on_turn(void *arg)
     take_inputs(r);
 }
 
-/* Add an input, which is handled in the next loop turn. The caller fills in the
- * result. */
+/* Add an input, which is handled in the next loop iteration. The caller fills in the
+ * returned struct. */
 static struct input *queue(struct scheduler_driver *r, uint32_t type)
 {
     MU_VEC_PUSH_ZERO(&r->inputs);
@@ -405,8 +406,9 @@ static void on_recovered(void *arg, int status, const char *text)
     struct scheduler_driver *r = arg;
     struct scheduler_event ev = {.type = SCHED_EV_LOADED, .status = status, .text = text};
     step(r, &ev);
-    /* A fenced master needs a higher epoch, and only a new election gives it one. If the
-     * registry cannot be reached from here, another master may still reach it. */
+    /* MU_E_FENCED means that the registry was written under a higher epoch. This master
+     * can only get a higher epoch from a new election. If the registry cannot be reached
+     * from here, another master may still reach it. */
     if (status == MU_E_FENCED || registry_store_is_away(status)) {
         r->host->log(r->host, MU_WARN,
                      "the apps cannot be read now: standing for election again",
@@ -431,7 +433,7 @@ static void on_fenced(void *arg)
     r->host->log(r->host, MU_WARN,
                  "app scheduler: the registry takes no more changes from this master",
                  NULL);
-    /* Another master has written to the registry, so it leads, or has led in the
+    /* Another master has written to the registry, so that master leads, or has led in the
      * meantime. */
     r->cfg.abdicate(r->cfg.arg);
 }
@@ -469,8 +471,8 @@ void scheduler_driver_follow(struct scheduler_driver *r)
         return;
     }
     r->leading = false;
-    /* take_inputs() may run at this moment. The number tells it that its inputs are out
-     * of date, even if this master leads again. */
+    /* take_inputs() may run at this moment. The new value of `reign` tells it that its
+     * inputs are out of date, even if this master leads again. */
     r->reign++;
     /* From here on, answers of the registry belong to a leadership that has ended. */
     registry_store_drop(r->store);
@@ -481,14 +483,15 @@ void scheduler_driver_follow(struct scheduler_driver *r)
 
 void scheduler_driver_connected(struct scheduler_driver *r, bool connected)
 {
-    /* As in scheduler_driver_receive(), the master's machine is in a step. */
+    /* The master's machine may be in a step, and steps must not nest. So queue the
+     * event. */
     queue(r, connected ? SCHED_EV_CONNECTED : SCHED_EV_DISCONNECTED);
 }
 
 void scheduler_driver_receive(struct scheduler_driver *r, struct mu_msg *msg)
 {
-    /* The master's machine sends this inside its own step, so it has to wait for the next
-     * loop turn. */
+    /* The master's machine sends msg inside its own step, and steps must not nest. So msg
+     * waits for the next loop iteration. */
     mu_msg_move(&queue(r, SCHED_EV_MESSAGE)->msg, msg);
 }
 
@@ -586,7 +589,8 @@ struct mu_watch *scheduler_driver_watch(struct scheduler_driver *r,
 {
     struct mu_watch *w = MU_NEW(struct mu_watch);
     w->run = r;
-    /* A plugin of an older version does not know the types that were added later. */
+    /* A plugin of an older version does not know the event types that were added
+     * later. */
     w->event_count = event_count;
     w->cb = cb;
     w->arg = arg;

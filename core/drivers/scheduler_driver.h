@@ -1,9 +1,10 @@
 /* Connects the app scheduler's state machine (core/scheduler) to its registry store, a
- * timer, the master in this process, and the api plugins.
+ * timer, the master, and the API plugins. The master is either in this process or behind
+ * remote_master.h.
  *
  * Commands and messages wait in a queue and are handled one after another from the loop,
- * so that no step runs inside another. Loop thread.
- */
+ * so that no step runs inside another. Use this module only on the event loop's
+ * thread. */
 #ifndef MU_DRIVERS_SCHEDULER_DRIVER_H
 #define MU_DRIVERS_SCHEDULER_DRIVER_H
 
@@ -20,13 +21,14 @@ struct scheduler_driver_config {
     const struct mu_registry_ops *registry;
     void *registry_instance;
     const struct scheduler_config *machine;
-    /* Send a message to the master in this process. msg is valid during the call. This is
-     * called from the loop, never inside a call of scheduler_driver. */
+    /* Send a message to the master. msg is valid during the call. This is called from the
+     * loop, never inside a call of scheduler_driver. */
     void (*send)(void *arg, const struct mu_msg *msg);
     void (*abdicate)(void *arg); /* can be called inside a step */
-    /* True if this process certainly leads at this moment. Asked before the effects of a
-     * step are applied. If it is false, the effects are dropped, and `lost` is called
-     * after the step. The owner then has to call scheduler_driver_follow. */
+    /* True if this process certainly leads at this moment. The driver calls this before
+     * it applies the effects of a step. If the result is false, the effects are dropped,
+     * and `lost` is called after the step. The owner then has to call
+     * scheduler_driver_follow. */
     bool (*may_act)(void *arg);
     void (*lost)(void *arg);
     /* The registry cannot be read, so this process cannot lead. */
@@ -42,7 +44,7 @@ void scheduler_driver_lead(struct scheduler_driver *r, uint64_t epoch);
 void scheduler_driver_follow(struct scheduler_driver *r);
 /* The master has opened or closed the link to the scheduler. */
 void scheduler_driver_connected(struct scheduler_driver *r, bool connected);
-/* The driver takes the content of msg, and leaves it zeroed. */
+/* The driver takes ownership of the content of msg, and leaves msg zeroed. */
 void scheduler_driver_receive(struct scheduler_driver *r, struct mu_msg *msg);
 void scheduler_driver_stop(struct scheduler_driver *r, mu_cb cb, void *arg);
 void scheduler_driver_destroy(struct scheduler_driver *r);
@@ -67,8 +69,8 @@ struct mu_watch *scheduler_driver_watch(struct scheduler_driver *r,
                                         mu_event_cb cb,
                                         void *arg);
 void scheduler_driver_unwatch(struct mu_watch *w);
-/* Append the reason why apps cannot be changed, for /health. Does nothing if out already
- * has a text. */
+/* Append the reason why apps cannot be changed, for /health. Does nothing if `out` is not
+ * empty. */
 void scheduler_driver_unwell(const struct scheduler_driver *r, struct mu_buf *out);
 void scheduler_driver_metrics(struct scheduler_driver *r,
                               void (*cb)(void *arg, const char *name, double value),

@@ -11,9 +11,11 @@
 
 enum {
     WANTED_MS = 60000,
-    /* Agents that register later are asked with the next repetition. */
+    /* The shortest time between two WANT_USAGE requests to all agents. An agent that
+     * registers in between gets the next request. */
     REPEAT_MS = 15000,
-    /* An agent that has missed two reports is busy or hangs. */
+    /* A report of this age is dropped. Its agent has missed two reports, so the agent is
+     * busy or hangs. */
     OLD_MS = 45000,
 };
 
@@ -25,9 +27,9 @@ struct report {
 struct usage_reports {
     struct usage_reports_config cfg;
     struct mu_map reports;  /* agent id -> struct report */
-    uint64_t wanted_ms;     /* until when somebody wants reports */
+    uint64_t wanted_ms;     /* until when reports are wanted */
     uint64_t repeat_ms;     /* when to ask the agents again */
-    struct mu_timer *timer; /* NULL: nobody wants reports */
+    struct mu_timer *timer; /* NULL: no reports are wanted */
 };
 
 static uint64_t link_of(const struct usage_reports *u, const char *id, uint32_t *out_can)
@@ -48,7 +50,7 @@ void usage_reports_clear(struct usage_reports *u)
 {
     u->cfg.host->timer_cancel(u->cfg.host, u->timer);
     u->timer = NULL;
-    /* The next question has to reach the agents at once. */
+    /* The next query must send WANT_USAGE to the agents at once. */
     u->repeat_ms = 0;
     mu_map_foreach_safe (e, &u->reports) {
         forget(u, e->key);
@@ -72,7 +74,7 @@ void usage_reports_take(struct usage_reports *u, uint64_t link, const struct mu_
     (void)mu_map_put(&u->reports, id, report);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 static void ask_agent(void *arg, const void *data)
 {
@@ -100,8 +102,8 @@ static void on_timer(void *arg)
     u->timer = NULL;
     if (now_ms >= u->wanted_ms) {
         usage_reports_clear(u);
-        /* Somebody has asked again since this timer was started. */
     } else {
+        /* Another query has arrived since this timer was started. */
         u->timer = host->timer_start(host, u->wanted_ms - now_ms, on_timer, u);
     }
 }
@@ -113,7 +115,7 @@ static void want(struct usage_reports *u, uint64_t now_ms)
     if (u->timer == NULL) {
         u->timer = host->timer_start(host, WANTED_MS, on_timer, u);
     }
-    /* However many users ask, the agents get a question only from time to time. */
+    /* Send WANT_USAGE at most once per REPEAT_MS, regardless of the number of queries. */
     if (now_ms >= u->repeat_ms) {
         u->repeat_ms = now_ms + REPEAT_MS;
         (void)master_query(u->cfg.machine, MU_Q_AGENTS, NULL, ask_agent, u);
@@ -144,7 +146,7 @@ int usage_reports_query(struct usage_reports *u,
 {
     uint64_t now_ms = u->cfg.host->now_ms(u->cfg.host);
     int count = 0;
-    /* The first question finds no reports, but it makes the agents send them. */
+    /* The first query finds no reports, but it makes the agents begin to report. */
     want(u, now_ms);
     if (agent_id != NULL && mu_map_get(&u->reports, agent_id) == NULL) {
         return 0;

@@ -1,9 +1,9 @@
-/* The reports of the leading master's agents about the usage of their tasks.
+/* Collects, on the leading master, the reports of agents about the CPU and memory usage
+ * of their tasks.
  *
- * Agents report only while somebody asks. Each question asks them for reports for one
- * more minute, and a minute after the last one, this module forgets all reports. So a
- * cluster that nobody watches pays nothing. Loop thread only.
- */
+ * Agents report only on demand. Each query makes the agents report for one more minute. A
+ * minute after the last query, this module forgets all reports. So the reports cost
+ * nothing while no client reads them. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_USAGE_REPORTS_H
 #define MU_DRIVERS_USAGE_REPORTS_H
 
@@ -21,7 +21,7 @@ struct usage_reports_config { /* all borrowed */
 };
 
 struct usage_reports *usage_reports_create(const struct usage_reports_config *cfg);
-/* Keep the message USAGE, which came on this link. */
+/* Store a USAGE message that arrived on this link. */
 void usage_reports_take(struct usage_reports *u, uint64_t link, const struct mu_msg *msg);
 /* Answer MU_Q_USAGE. The caller checks that this master leads. */
 int usage_reports_query(struct usage_reports *u,

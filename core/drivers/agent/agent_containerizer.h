@@ -12,7 +12,7 @@ struct agent_containerizer {
     void *instance;
 };
 
-/* Returns NULL if none of the list has this name. */
+/* Returns NULL if no containerizer in the list has this name. */
 static inline const struct agent_containerizer *agent_containerizer_find(
     const struct agent_containerizer *list, size_t count, const char *name)
 {
@@ -25,19 +25,20 @@ static inline const struct agent_containerizer *agent_containerizer_find(
 }
 
 /* Choose the first containerizer that can run the container. Returns NULL if none can,
- * and err says why. */
+ * and err contains the reason. */
 static inline const struct agent_containerizer *
 agent_containerizer_choose(const struct agent_containerizer *list,
                            size_t count,
                            const struct mu_container_spec *spec,
                            struct mu_error *err)
 {
-    /* This text stays if each containerizer answers that it does not run this kind. */
+    /* This error text remains in err if no containerizer runs this kind of container. */
     (void)mu_fail(err, MU_E_UNSUPPORTED,
                   "none of the agent's containerizers runs this kind of container");
     for (size_t i = 0; i < count; i++) {
         int can = list[i].ops->can_run(list[i].instance, spec, err);
-        /* Operators put the one that they prefer first. */
+        /* The first match wins, because operators list their preferred containerizer
+         * first. */
         if (can > 0) {
             return &list[i];
         }

@@ -1,9 +1,10 @@
 /* See agent_driver.h.
  *
- * Most effects need an answer. For each of them, this driver makes a `struct question`.
- * The callback turns the answer into an event for the machine, and frees the question.
+ * Most effects need an answer. The driver creates a `struct question` for each such
+ * effect. The callback turns the answer into an event for the machine, and frees the
+ * question.
  *
- * If a plugin refuses the call, or if the driver knows the answer itself, answer_later()
+ * If a plugin refuses the call, or if the driver can answer by itself, answer_later()
  * sends the event. So the machine always gets its answer, and always from the loop. */
 #include "drivers/agent/agent_driver.h"
 
@@ -92,12 +93,12 @@ static void apply(struct agent_driver *r, struct agent_effect *fx);
 static void arm(struct agent_driver *r);
 
 /* Give the machine one event and carry out its effects. Steps never nest, so a callback
- * that comes during a step has to be deferred. */
+ * that runs during a step has to be deferred. */
 static void step(struct agent_driver *r, struct agent_event *ev)
 {
     MU_PRE(!r->stepping);
     if (r->stopping) {
-        return; /* the next start finds out everything again */
+        return; /* the next start recovers the state */
     }
     r->stepping = true;
     ev->now = (struct mu_now){r->host->now_ms(r->host), r->host->wall_ms(r->host)};
@@ -125,8 +126,8 @@ static void arm(struct agent_driver *r)
     r->deadline = NULL;
     uint64_t at = agent_deadline_ms(r->machine);
     uint64_t t = r->host->now_ms(r->host);
-    /* While the journal is replayed, the machine knows only a part of its state. So no
-     * deadline may act on it. */
+    /* While the journal is replayed, the machine has only a part of its state. It must
+     * not act on that partial state, so start no timer. */
     if (at != MU_NEVER_MS && !r->stopping && !r->replaying) {
         r->deadline = r->host->timer_start(r->host, at > t ? at - t : 0, on_deadline, r);
     }
@@ -166,7 +167,7 @@ static void on_own_answer(void *arg)
     answered(q);
 }
 
-/* Answer a question ourselves, in a later loop turn: no step may run inside another. */
+/* Answer a question ourselves, in a later loop iteration, because steps must not nest. */
 static void answer_later(struct question *q, uint32_t event, int status, const char *text)
 {
     q->event = event;
@@ -203,8 +204,7 @@ static void journal(struct agent_driver *r, const struct agent_effect *fx)
                                                        buf.len, on_journalled, q)
                              : -E2BIG;
     if (rc < 0) {
-        /* The machine waits for an answer to every record, so it also gets one for this
-         * error. */
+        /* The machine waits for an answer to every record, so report the error. */
         r->host->log(r->host, MU_ERROR, "agent journal: record not written", "error=%s",
                      mu_strerror(rc));
         q->event = AGENT_EV_JOURNALLED;
@@ -291,15 +291,15 @@ on_prepared(void *arg, const struct mu_container_id *id, int status, const char 
     step(arg, &ev);
 }
 
-/* Find out how far the start of a container is. Ask the job that prepares the sandbox, or
+/* Check the progress of a container's start. Ask the job that prepares the sandbox, or
  * the containerizer if there is no such job. */
 static void look(struct agent_driver *r, const struct agent_effect *fx)
 {
     const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
     struct mu_buf text;
     mu_buf_init(&text, PROGRESS_TEXT_MAX);
-    /* The machine only compares this number with the last one. If it stays the same, the
-     * start makes no progress. */
+    /* The machine only compares this number with the previous number. If both are equal,
+     * the start makes no progress. */
     uint64_t mark = 0;
     if (preparations_look(r->preparations, &fx->container_id, &mark, &text) ||
         agent_containerizer_look(c, &fx->container_id, &mark, &text)) {
@@ -524,7 +524,7 @@ static void on_link_turn(void *arg)
 static void on_down(void *arg, uint64_t link, const char *why)
 {
     struct agent_driver *r = arg;
-    /* If the agent has a list of masters, the next attempt may go to another one. */
+    /* If the agent has a list of masters, the next attempt may use another master. */
     fixed_masters_link_down(r->masters);
     link_news_down(&r->news, r->host, link, why, fixed_masters_are_several(r->masters));
     if (r->stepping) { /* the current step has ended the link: report it later */
@@ -728,8 +728,8 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     r->stopped_arg = arg;
     r->host->timer_cancel(r->host, r->deadline);
     r->deadline = NULL;
-    /* The removal of a large sandbox would delay the stop. The next start goes on with
-     * it. */
+    /* The removal of a large sandbox would delay the stop. The next start continues the
+     * removal. */
     cleaner_cancel(r->cleaner);
     volumes_cancel(r->volumes);
     usage_sampler_stop(r->usage);
@@ -747,7 +747,7 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
         prober_stop(r->prober, on_part_stopped, r);
     }
     if (r->journal != NULL) {
-        /* Records that are on their way still reach the disk. */
+        /* Records that are not written yet still reach the disk. */
         r->host->journal_close(r->journal, on_part_stopped, r);
         r->journal = NULL;
     }

@@ -1,7 +1,7 @@
 /* Connects the agent's state machine (core/agent) to the outside world. The driver keeps
  * the journal at <work_dir>/meta/agent.journal, prepares sandboxes, runs checks, and
  * holds the link to the master. A new task goes to the first containerizer that can run
- * it. Loop thread. */
+ * it. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_AGENT_DRIVER_H
 #define MU_DRIVERS_AGENT_DRIVER_H
 
@@ -12,8 +12,8 @@
 #include "drivers/agent/executor_api.h"
 
 /* The abilities of this driver. The agent reports them to the master. An agent with a
- * secrets_dir also has MU_CAN_SECRETS, and one with a volume_program has MU_CAN_ATTACH.
- * MU_CAN_V0 makes the driver speak the v0 protocol. */
+ * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume_program has
+ * MU_CAN_ATTACH. MU_CAN_V0 makes the driver speak the v0 protocol. */
 #define AGENT_ABILITIES                                                                  \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
                 MU_CAN_USAGE | MU_CAN_EXECUTE | MU_CAN_GROUP | MU_CAN_RESERVE |          \
@@ -29,14 +29,14 @@ struct agent_driver_config {
     const struct agent_containerizer *containerizers; /* copied; the first has priority */
     size_t containerizer_count;
     const char *secrets_dir;    /* NULL: none; borrowed for the process's life */
-    const char *volume_program; /* attach/attacher.h; NULL: none; borrowed, too */
+    const char *volume_program; /* attach/attacher.h; NULL: none; borrowed */
     uint64_t volume_limit_ms;
     bool keep_user; /* ignore the user that a task names */
     /* How long a Docker task may take to stop if it sets no time of its own. */
     uint64_t docker_grace_ms;
     uint64_t fetch_stall_ms;                       /* sandbox.h */
     struct executor_tokens tokens;                 /* executor_api.h */
-    const struct agent_config *machine;            /* work_dir in it is absolute */
+    const struct agent_config *machine;            /* its work_dir is absolute */
     void (*shutdown)(void *arg, const char *text); /* AGENT_FX_SHUTDOWN */
     void (*failed)(void *arg, const char *text);
     void *arg;
@@ -49,8 +49,8 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg);
 int agent_driver_start(struct agent_driver *r, struct mu_error *err);
 /* Name the leading master. host_port is NULL if none is known. */
 void agent_driver_set_master(struct agent_driver *r, const char *host_port);
-/* Use a fixed list of masters, "host:port,host:port,...". Call this once, and
- * agent_driver_set_master() never: see fixed_masters.h. */
+/* Use a fixed list of masters, "host:port,host:port,...". Call this only once, and do not
+ * also call agent_driver_set_master(). See link/fixed_masters.h. */
 void agent_driver_set_masters(struct agent_driver *r, const char *masters);
 /* Take this agent out of the cluster. It stops its tasks, then cfg->shutdown is
  * called. */

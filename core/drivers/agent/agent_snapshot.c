@@ -33,8 +33,8 @@ int agent_snapshot_write(const struct agent *machine,
     int rc = 0;
     for (size_t i = 0; i < s.records.count; i++) {
         slices[i] = (struct mu_slice){s.records.v[i].data, s.records.v[i].len};
-        /* Without this record, the snapshot would lack a part of the state. So write
-         * none. */
+        /* If a record is too long, write no snapshot at all. Without that record, the
+         * snapshot would lack a part of the state. */
         rc = mu_buf_ok(&s.records.v[i]) ? rc : -E2BIG;
     }
     if (rc == 0) {

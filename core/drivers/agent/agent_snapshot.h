@@ -1,5 +1,6 @@
-/* Replaces the agent's journal with a snapshot, so that it does not grow without end:
- * only the records that describe the machine's current state remain. Loop thread. */
+/* Replaces the agent's journal with a snapshot, so that the journal does not grow without
+ * limit. Only the records that describe the machine's current state remain. Use this
+ * module only on the event loop's thread. */
 #ifndef MU_DRIVERS_AGENT_SNAPSHOT_H
 #define MU_DRIVERS_AGENT_SNAPSHOT_H
 
@@ -8,7 +9,7 @@
 #include "agent/agent.h"
 
 /* cb runs when the journal has been rewritten. Errors: -E2BIG (a record is too long) and
- * those of host->journal_rewrite(). After an error, cb is not called. */
+ * the errors of host->journal_rewrite(). After an error, cb is not called. */
 MU_NODISCARD int agent_snapshot_write(const struct agent *machine,
                                       const struct mu_host *host,
                                       struct mu_journal *journal,

@@ -18,8 +18,9 @@ enum {
     DIAL_TIMEOUT_MS = 5000,
     ANSWER_MAX = 8 * 1024,
     HEAD_MAX = 64 * 1024, /* of the request, with its credential */
-    /* Open channels, also those on their way. One master asks for fewer. After a
-     * failover, channels of the old one may still be open. */
+    /* The limit of open channels, including channels that are still connecting. It is
+     * higher than a master's limit for one agent (CHANNELS_PER_AGENT), because channels
+     * of the previous master may still be open after a failover. */
     SERVED_MAX = 256,
     TOLD_EVERY_MS = 60000,
 };
@@ -29,10 +30,10 @@ struct channel_dialer {
     struct http_server *http;
     struct mu_list dials;
     size_t dial_count;
-    uint64_t told_until_ms; /* until then, failures are debug lines */
+    uint64_t told_until_ms; /* before this time, log failures at debug level */
 };
 
-/* A connection on its way: the master has not answered yet. */
+/* A connection that the master has not answered yet. */
 struct dial {
     struct mu_list node;
     struct channel_dialer *dialer;
@@ -52,12 +53,12 @@ static void dial_free(struct dial *l)
     free(l);
 }
 
-/* A master that cannot be reached asks again and again, so the log gets one warning a
- * minute. */
+/* Log a failure. If the agent cannot connect to the master, every OPEN_CHANNEL fails in
+ * the same way. So log at most one warning per minute. */
 static void tell(struct channel_dialer *d, const char *master, const char *why)
 {
     uint64_t now = d->host->now_ms(d->host);
-    /* 404 is normal: the user has gone before the connection was made. */
+    /* A 404 is normal. It means that the user gave up before the agent had connected. */
     bool is_news = now >= d->told_until_ms && strncmp(why, "HTTP/1.1 404 ", 13) != 0;
     d->told_until_ms = is_news ? now + TOLD_EVERY_MS : d->told_until_ms;
     d->host->log(d->host, is_news ? MU_WARN : MU_DEBUG,
@@ -73,13 +74,14 @@ static void give_up(struct dial *l, const char *why)
     dial_free(l);
 }
 
-/* The head of the answer is complete. Returns NULL if the master accepts the connection,
- * or the reason why not. */
+/* Check the complete head of the answer. Returns NULL if the master accepts the
+ * connection, or the reason why not. */
 static const char *check_answer(char *head)
 {
     static const char upgrade[] = "\r\nupgrade: muster-channel\r\n";
     if (strncmp(head, "HTTP/1.1 101 ", 13) != 0) {
-        /* The status line says enough, for example "HTTP/1.1 404 Not Found". */
+        /* The status line is enough as the reason, for example "HTTP/1.1 404 Not
+         * Found". */
         head[strcspn(head, "\r\n")] = '\0';
         return head;
     }
@@ -102,8 +104,9 @@ static void on_data(void *arg, const char *data, size_t len)
         give_up(l, "the answer is too long");
         return;
     }
-    /* The first request may follow directly, and it may be long. Keep the line end that
-     * check_answer() looks for. */
+    /* The master's first request may follow the head directly, and may not fit into
+     * l->answer. So the server gets the bytes behind the head from `data`. In the copy of
+     * the head, keep the line end that check_answer() looks for. */
     size_t head_len = (size_t)(end + 4 - l->answer.data);
     size_t used = head_len - before;
     char *head = mu_xstrndup(l->answer.data, head_len - 2);
@@ -114,7 +117,8 @@ static void on_data(void *arg, const char *data, size_t len)
         mu_auto_free char *peer = mu_xasprintf("master %s", l->master);
         int rc =
             http_server_adopt(d->http, "agent", l->stream, peer, data + used, len - used);
-        /* The server has taken the stream, or has ended it, also after an error. */
+        /* The server owns the stream now. After an error, it has already closed the
+         * stream. */
         if (rc < 0) {
             tell(d, l->master, mu_strerror(rc));
         }
@@ -160,7 +164,8 @@ static void ask(const struct dial *l, const char *secret)
         mu_buf_printf(&head, "Authorization: %s\r\n", authorization);
     }
     mu_buf_puts(&head, "\r\n");
-    /* The stream keeps this until it is connected. A new stream always takes it. */
+    /* The stream buffers the request until it is connected. A write to a new stream
+     * cannot fail. */
     (void)l->dialer->host->stream_write(l->stream, head.data, head.len);
     mu_buf_release(&head);
 }
@@ -169,7 +174,8 @@ void channel_dialer_dial(struct channel_dialer *d, const char *master, const cha
 {
     struct http_server_stats stats;
     http_server_stats(d->http, &stats);
-    /* The secret becomes a part of a request line. */
+    /* Accept only hexadecimal digits, because the secret becomes a part of a request
+     * line. */
     if (strspn(secret, "0123456789abcdef") != strlen(secret)) {
         tell(d, master, "the message OPEN_CHANNEL is not valid");
         return;
@@ -209,8 +215,8 @@ struct channel_dialer *channel_dialer_create(const struct mu_host *host,
 
 void channel_dialer_stop(struct channel_dialer *d)
 {
-    /* Only the connections on their way belong to this module. The HTTP server ends the
-     * others. */
+    /* Only the connections that still wait for the master's answer belong to this module.
+     * The HTTP server ends the accepted connections. */
     struct mu_list *node;
     while ((node = mu_list_first(&d->dials)) != NULL) {
         struct dial *l = mu_list_entry(node, struct dial, node);

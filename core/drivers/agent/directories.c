@@ -8,13 +8,14 @@
 
 #include "base/alloc.h"
 
-/* How often to try again: the cleaner removes empty directories, perhaps a parent that
- * was made just now. */
+/* How often to try mkdir() again. The agent's cleaner (disk/cleaner.h) removes empty
+ * directories, so it can remove a parent that was created a moment ago. */
 #define MAKE_TRIES 10u
 
-/* Make a directory and its missing parents. Begins with the last one, because most
- * parents exist already. path is changed and restored. After an error, it ends with the
- * directory that could not be made, for the error text. */
+/* Create a directory and its missing parents. The function tries the whole path first,
+ * because most parents exist already. It changes `path` while it works, and restores it
+ * on success. After an error, `path` names the directory that could not be created, for
+ * the error text. */
 static int make_directory(char *path, mode_t mode)
 {
     for (unsigned i = 0; mkdir(path, mode) < 0 && errno != EEXIST; i++) {

@@ -7,11 +7,11 @@
 
 #include "base/alloc.h"
 
-/* The usual size of a terminal, for clients that do not know theirs. */
+/* The usual size of a terminal, for clients that specify no size. */
 #define DEFAULT_ROWS 24
 #define DEFAULT_COLUMNS 80
-/* The terminals of web pages and of nearly all systems understand this type. Images of
- * all distributions describe it. */
+/* The terminals of web pages and of nearly all systems understand this type. The
+ * container images of all distributions have a terminfo entry for it. */
 #define DEFAULT_TERM "xterm-256color"
 
 struct mu_exec_call {
@@ -19,18 +19,18 @@ struct mu_exec_call {
     struct mu_exec_call *next, *prev;
     const struct mu_containerizer_ops *ops;
     struct mu_exec *exec;
-    const struct mu_exec_events *events; /* NULL: the owner has had its last event */
+    const struct mu_exec_events *events; /* NULL: the owner has received its last event */
     void *arg;
     bool has_terminal;
     /* For terminals: the owner has ended the input. */
     bool has_input_end;
-    bool must_type_end; /* Ctrl-D is not sent yet, for lack of room */
+    bool must_type_end; /* Ctrl-D is not sent yet, because the buffer was full */
     bool is_in_line;    /* the last line of the input is not complete */
 };
 
-/* A terminal stays open as long as its program runs. So end the input as people do: with
- * Ctrl-D, which only counts at the beginning of a line. In the middle of a line, the
- * first one completes the line. */
+/* A terminal stays open as long as its program runs. So end the input as a person does,
+ * by typing Ctrl-D. That key means end of input only at the beginning of a line. In the
+ * middle of a line, two are needed, because the first Ctrl-D only flushes the line. */
 static void type_end(struct mu_exec_call *x)
 {
     static const char keys[] = "\x04\x04";
@@ -69,7 +69,7 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
     if (x->next != NULL) {
         x->next->prev = x->prev;
     }
-    /* If the agent stops, exec_calls_stop() has told the owner already. */
+    /* If the agent stops, exec_calls_stop() has already notified the owner. */
     if (x->events != NULL) {
         x->events->ended(x->arg, how);
     }
@@ -195,7 +195,7 @@ void exec_calls_stop(struct exec_calls *calls)
         const struct mu_exec_events *events = x->events;
         x->events = NULL;
         /* The kill also ends a pause. Otherwise, the containerizer would wait for an
-         * owner who is gone. */
+         * owner that no longer exists. */
         x->ops->exec_kill(x->exec);
         events->ended(x->arg, &how);
     }

@@ -1,10 +1,10 @@
 /* Programs that API plugins run in this agent's containers (`exec` of struct mu_core).
  *
- * A program outlives its owner for a moment when the agent stops, because the
- * containerizers stop after the api plugins. So each program has a struct mu_exec_call of
- * its own, which takes the events of the containerizer and passes them on as long as the
- * owner is there. Loop thread only.
- */
+ * The plugin that starts a program is its owner. When the agent stops, a program outlives
+ * its owner for a moment, because the containerizers stop after the API plugins. So each
+ * program has its own struct mu_exec_call, which receives the events of the containerizer
+ * and passes them on only while the owner exists. Use this module only on the event
+ * loop's thread. */
 #ifndef MU_DRIVERS_EXEC_CALLS_H
 #define MU_DRIVERS_EXEC_CALLS_H
 
@@ -12,15 +12,15 @@
 
 #include "drivers/agent/agent_containerizer.h"
 
-/* All programs that run. The caller zeroes it. It must stay valid until the
+/* All programs that run. The caller zeroes this struct, which must stay valid until the
  * containerizers have stopped. */
 struct exec_calls {
     struct mu_exec_call *first;
     bool is_stopping;
 };
 
-/* See `exec` in <muster/kind/api.h>. `id` is the container of the task. Add TERM to the
- * environment if the program gets a terminal. */
+/* See `exec` in <muster/kind/api.h>. `id` is the container of the task. If the program
+ * gets a terminal, this function adds TERM to the environment unless it is set. */
 MU_NODISCARD int exec_calls_begin(struct exec_calls *calls,
                                   const struct agent_containerizer *by,
                                   const struct mu_container_id *id,
@@ -29,9 +29,9 @@ MU_NODISCARD int exec_calls_begin(struct exec_calls *calls,
                                   void *arg,
                                   struct mu_exec_call **out,
                                   struct mu_error *err);
-/* The agent stops: kill all programs, and tell their owners now. Later calls of
- * exec_calls_begin() are refused. Call this from the loop, before the api plugins
- * stop. */
+/* Kill all programs because the agent stops, and call ended() of their owners at once.
+ * Later calls of exec_calls_begin() are refused. Call this from the loop, before the api
+ * plugins stop. */
 void exec_calls_stop(struct exec_calls *calls);
 
 /* These are functions of struct mu_core. */

@@ -19,7 +19,8 @@
 #define PROTOBUF "application/x-protobuf"
 #define TOKEN_MAX 8192u
 #define HEARTBEAT_MS 1800000u
-/* An event contains the description of a task, which came in a message of this size. */
+/* An event contains the description of a task, which can have arrived in a message of up
+ * to this size. */
 #define EVENT_MAX (32u * 1024 * 1024)
 
 /* The stream of events to one executor. */
@@ -179,7 +180,8 @@ pass_on(const struct call *c, enum agent_event_type type, const struct mu_msg *m
     c->api->cfg.event(c->api->cfg.arg, &ev);
 }
 
-/* The executor did not hear whether the agent has these updates. */
+/* SUBSCRIBE contains the updates for which the executor has no acknowledgement. Pass them
+ * to the machine, because the agent may never have received them. */
 static void repeat_updates(const struct call *c)
 {
     const Mesos__V1__Executor__Call__Subscribe *sub = c->m->subscribe;
@@ -347,7 +349,7 @@ int executor_api_start(struct executor_api *api, struct mu_error *err)
     for (size_t i = 0; i < MU_COUNT_OF(paths) && rc == 0; i++) {
         const struct mu_http_route route = {
             .struct_size = sizeof(route),
-            /* Executors sign in with tokens of their own: see find_sender(). */
+            /* Executors authenticate with their own tokens: see find_sender(). */
             .action = MU_ACTION_OPEN,
             .listener = "agent",
             .method = "POST",
@@ -362,8 +364,8 @@ int executor_api_start(struct executor_api *api, struct mu_error *err)
 
 void executor_api_add_token(const struct executor_api *api, struct agent_effect *fx)
 {
-    /* Tasks in a custom executor are not launched, so this container is the executor's.
-     */
+    /* A task of a custom executor gets no container of its own. So if the task has such
+     * an executor, the container that is launched here is the executor's. */
     const struct mu_executor_info *e = fx->task->executor;
     if (e == NULL || e->type != MU_EXECUTOR_CUSTOM) {
         return;

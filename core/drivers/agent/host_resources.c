@@ -1,5 +1,5 @@
-/* See host_resources.h. Mesos uses the same formulas. Numbers of resources are in
- * thousandths, hence the factor 1000. */
+/* See host_resources.h. Mesos uses the same formulas. Amounts of resources are stored in
+ * thousandths, so the code multiplies them by 1000. */
 #include "drivers/agent/host_resources.h"
 
 #include <sched.h>
@@ -32,7 +32,8 @@ static uint64_t mem_here(void)
 {
     long pages = sysconf(_SC_PHYS_PAGES), size = sysconf(_SC_PAGESIZE);
     uint64_t total = pages > 0 && size > 0 ? (uint64_t)pages * (uint64_t)size : GIB;
-    /* The system and the agent keep 1 GiB, or half of a small host. */
+    /* Leave 1 GiB for the system and the agent. On a small host, leave half of the
+     * memory. */
     return (total >= 2 * GIB ? total - GIB : total / 2) / MIB;
 }
 
@@ -42,12 +43,14 @@ static uint64_t disk_here(const char *dir)
     uint64_t total = dir != NULL && statvfs(dir, &st) == 0
                          ? (uint64_t)st.f_blocks * st.f_frsize
                          : 10 * GIB;
-    /* 5 GiB of the disk stay free for the system, or half of a small disk. */
+    /* Leave 5 GiB for the system. On a small disk, leave half of the space. */
     return (total >= 10 * GIB ? total - 5 * GIB : total / 2) / MIB;
 }
 
-/* As in Mesos, the root of a PATH disk is made, and that of a MOUNT disk must be there.
- * Otherwise its data would fill the disk below. */
+/* Prepare the root directory of each disk, as Mesos does. For a disk of type PATH, create
+ * the directory. For a disk of type MOUNT, require that a file system is already mounted
+ * at the directory. Without that mount, the data of tasks would fill the file system that
+ * contains the directory. */
 static int check_disks(const struct mu_resources *disks, struct mu_error *err)
 {
     int rc = 0;
@@ -68,7 +71,7 @@ static int check_disks(const struct mu_resources *disks, struct mu_error *err)
     return rc;
 }
 
-/* Add the disks with a root of their own. */
+/* Add the disks of type PATH and MOUNT, which have their own root directory. */
 static int add_disks(const char *text,
                      const char *role,
                      struct mu_resources *out,
@@ -108,8 +111,9 @@ int host_resources(const char *text,
                                      (int64_t)disk_here(work_dir) * 1000, err);
     }
     if (rc == 0 && !mu_resources_text_names(given, "ports")) {
-        /* By default, Linux takes the ports of outgoing connections from 32768 on
-         * (ip(7)). So tasks find these ports free. */
+        /* By default, Linux uses ports from 32768 upwards for outgoing connections
+         * (ip(7)). The range below is lower, so such connections do not occupy the ports
+         * of tasks. */
         rc = mu_resources_add_range(out, "ports", role, 31000, 32000, err);
     }
     return rc;

@@ -1,4 +1,5 @@
-/* Changes the limits of running containers. Loop thread. */
+/* Changes the limits of running containers. Use this module only on the event loop's
+ * thread. */
 #ifndef MU_DRIVERS_LIMITS_H
 #define MU_DRIVERS_LIMITS_H
 
@@ -7,7 +8,8 @@
 #include "agent/agent.h"
 #include "drivers/agent/agent_containerizer.h"
 
-/* AGENT_FX_LIMIT. Containerizers without this function keep the limits of the launch. */
+/* Carry out AGENT_FX_LIMIT. If the containerizer has no update() function, the container
+ * keeps the limits that it got at its launch. */
 void limits_change(const struct mu_host *host,
                    const struct agent_containerizer *by,
                    const struct agent_effect *fx);

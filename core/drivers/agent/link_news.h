@@ -1,6 +1,6 @@
-/* Chooses the log level for a lost link to the master. A new reason is a warning, and a
- * repeated one is a debug line. If the agent tries several masters in turn, it warns at
- * most once a minute. Loop thread only. */
+/* Logs that the link to the master is lost. It logs a new reason as a warning, and a
+ * repeated reason at debug level. If the agent tries several masters in turn, it warns at
+ * most once a minute. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_LINK_NEWS_H
 #define MU_DRIVERS_LINK_NEWS_H
 

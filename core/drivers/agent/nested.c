@@ -1,9 +1,10 @@
 /* See nested.h.
  *
- * A containerizer can run a program in a container, but does not say when the program has
- * started, and can only kill it. So a small shell script runs first. It prints its
- * process id, and then becomes the program. Signals are sent by another program in the
- * same container. Both work with every containerizer. */
+ * A containerizer can run a program in a container, but it does not report when the
+ * program has started, and it can send no signal but SIGKILL. So a small shell script
+ * runs first. The script prints its process id, and then replaces itself with the program
+ * (exec). To send a signal, this module runs `kill` in the same container. The script and
+ * `kill` work with every containerizer. */
 #include "drivers/agent/nested.h"
 
 #include <errno.h>
@@ -19,13 +20,15 @@
 #include "base/vec.h"
 #include "drivers/agent/exec_calls.h"
 
-/* The script prints this, its process id and a newline. Then it becomes the program. */
+/* The script prints this mark, its process id and a newline before it runs the
+ * program. */
 #define MARK "muster-nested-container "
-/* More output than this before the mark is an error text. */
+/* The limit for the output that is kept before the mark. If the start fails, that output
+ * becomes a part of the error text. */
 #define HEAD_MAX 4096u
 
 enum state {
-    STARTING, /* the mark has not come yet */
+    STARTING, /* the mark has not arrived yet */
     RUNNING,
     ENDED,
 };
@@ -47,7 +50,7 @@ struct nested_container {
     bool is_forgotten;         /* it is not in n->all, and is freed at its end */
     struct mu_exec_call *call; /* NULL: the program has ended */
     int64_t pid;               /* as the processes in the container see it */
-    int signal;                /* the last one that somebody sent; 0: none */
+    int signal;                /* the last requested signal; 0: none */
     struct mu_buf head;        /* the output before the mark */
     nested_started_cb started_cb;
     void *started_arg;
@@ -113,7 +116,7 @@ static void on_helper_ended(void *arg, const struct mu_exec_exit *how)
     (void)arg, (void)how;
 }
 
-/* Run a short script in the root container. Nobody waits for it. */
+/* Run a short script in the root container. Its output and its result are ignored. */
 static void help(struct nested_container *c, const char *script, const char *parameter)
 {
     static const struct mu_exec_events events = {.output = on_helper_output,
@@ -137,8 +140,8 @@ static void send_signal(struct nested_container *c)
         exec_call_kill(c->call);
         return;
     }
-    /* The program leads a group of processes, which also has the programs that a shell
-     * has started. */
+    /* The program leads a process group. Signal the whole group, so that the children of
+     * a shell get the signal too. */
     mu_auto_free char *script =
         mu_xasprintf("kill -%d -%lld", c->signal, (long long)c->pid);
     help(c, script, "");
@@ -214,8 +217,8 @@ static void set_exit(struct nested_container *c, const struct mu_exec_exit *how)
                                   .wait_status = how->wait_status,
                                   .message = c->message,
                                   .agent_stops = c->n->is_stopping};
-    /* Docker reports the end by a signal as an exit with 128 + signal. And after a kill,
-     * a containerizer may not know the status. */
+    /* If a signal ends the program, Docker reports the exit code 128 + signal. And after
+     * a kill, a containerizer may not know the status. */
     bool is_coded = how->has_status && WIFEXITED(how->wait_status) &&
                     WEXITSTATUS(how->wait_status) == 128 + c->signal;
     if (c->signal != 0 && (is_coded || (!how->has_status && c->signal == SIGKILL))) {
@@ -252,7 +255,7 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
 
 static void pass_on(struct nested_container *c, int fd, const char *data, size_t len)
 {
-    /* A reader may leave inside its callback. */
+    /* A reader may detach itself inside its callback. */
     mu_list_foreach_safe (node, &c->readers) {
         struct nested_reader *r = mu_list_entry(node, struct nested_reader, link);
         r->output(r->arg, fd, data, len);
@@ -273,7 +276,7 @@ static void read_head(struct nested_container *c, const char *data, size_t len)
     }
     char number[32];
     (void)snprintf(number, sizeof(number), "%s", text + sizeof(MARK) - 1);
-    number[strcspn(number, "\r")] = '\0'; /* a terminal adds it */
+    number[strcspn(number, "\r")] = '\0'; /* a terminal adds the \r */
     if (mu_parse_i64(number, &c->pid, NULL) < 0) {
         return;
     }
@@ -313,7 +316,7 @@ static const struct mu_exec_events events = {
 /* ---- launch ---- */
 
 /* The parameters of both scripts are the directory, and the program with its arguments.
- * The executor's token is not for its tasks.
+ * The scripts unset the executor's token, because the executor's tasks must not get it.
  *
  * A session runs in the directory of its parent. */
 static const char session_script[] =
@@ -442,8 +445,9 @@ int nested_kill(struct nested *n, const char *id, int signal_number, struct mu_e
                        "Container '%s' cannot be found (or is already killed)", id);
     }
     c->signal = signal_number;
-    /* Until the program has started, nobody knows which process should get the signal.
-     * read_head() sends it. SIGKILL goes through the containerizer, which does know. */
+    /* Until the program has started, its process id is unknown, so read_head() sends the
+     * signal later. SIGKILL can be sent at once, because the containerizer sends it and
+     * needs no process id. */
     if (c->state == RUNNING || signal_number == SIGKILL) {
         send_signal(c);
     }
@@ -469,8 +473,8 @@ int nested_remove(struct nested *n, const char *id, struct mu_error *err)
         return mu_fail(err, MU_E_CONFLICT, "Nested container has not terminated yet");
     }
     if (!c->is_session) {
-        /* The task could replace a directory by a symbolic link. So this runs with the
-         * rights of the task, and not with those of the agent. */
+        /* The task could replace a directory by a symbolic link. So remove the directory
+         * inside the container, with the task's rights instead of the agent's. */
         mu_auto_free char *directory = directory_of(c->id);
         help(c, "rm -rf -- \"$MESOS_SANDBOX/containers/$1\"", directory);
     }
@@ -617,7 +621,7 @@ void nested_write_end(struct nested_writer *w)
     }
 }
 
-/* ---- all of them ---- */
+/* ---- the set of all nested containers ---- */
 
 struct nested *nested_create(nested_find_cb find_root, void *arg)
 {
@@ -633,7 +637,7 @@ void nested_root_ended(struct nested *n, const char *root)
         struct nested_container *c = e->value;
         if (strcmp(c->root, root) == 0) {
             c->signal = c->signal != 0 ? c->signal : SIGKILL;
-            /* The containerizer ends the program, and on_ended() tells those who wait. */
+            /* The containerizer ends the program, and on_ended() notifies the waiters. */
             forget(c);
         }
     }

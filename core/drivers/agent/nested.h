@@ -1,16 +1,19 @@
 /* Nested containers: programs that run in the container of a task or of a custom
  * executor, for Mesos' operator API.
  *
- * The container of the task is the root. A nested container shares its namespaces, limits
- * and user. Its id is the id of its parent, a dot, and a name: "root.child". It ends
- * with its parent, and with the agent. How it ended stays known until somebody removes it
- * or the root ends.
+ * The container of the task is the root. A nested container shares the root's namespaces,
+ * limits and user. The id of a nested container is the id of its parent, a dot, and a
+ * name: "root.child". A nested container ends when its parent ends or the agent stops.
+ * Its exit status is kept until nested_remove() is called or the root ends.
  *
- * A container has streams if it is a session or has a terminal. Programs with streams
- * wait while a reader is full. The output of all others goes to the files stdout and
- * stderr in the directory `containers/NAME` of the sandbox.
+ * A container has streams, to which clients can attach, if it has a terminal or is a
+ * session (Mesos' LAUNCH_NESTED_CONTAINER_SESSION). A program with streams is paused
+ * while the buffer of one of its readers is full. The output of a program without streams
+ * is written to the files stdout and stderr in the directory `containers/NAME` of the
+ * sandbox.
  *
- * The ids in all calls are complete ids. Loop thread only. */
+ * The ids in all calls are complete, beginning with the id of the root. Use this module
+ * only on the event loop's thread. */
 #ifndef MU_DRIVERS_NESTED_H
 #define MU_DRIVERS_NESTED_H
 
@@ -29,9 +32,10 @@ struct nested_container;
 typedef const struct agent_containerizer *(*nested_find_cb)(void *arg, const char *root);
 
 struct nested *nested_create(nested_find_cb find, void *arg);
-/* The root container has ended, and so have the nested ones. */
+/* Call this when a root container has ended. Its nested containers end with it. */
 void nested_root_ended(struct nested *n, const char *root);
-/* The agent stops: end everything, and tell everybody who waits. */
+/* End all nested containers because the agent stops, and notify all waiters, readers and
+ * writers. */
 void nested_stop(struct nested *n);
 /* Call this when the containerizers have stopped. NULL is accepted. */
 void nested_destroy(struct nested *n);
@@ -48,11 +52,13 @@ struct nested_spec {
     uint16_t rows, columns; /* of the terminal; 0: the usual size */
 };
 
-/* The program runs, or status is negative and text says why it does not. */
+/* `status` is 0 if the program has started. Otherwise it is negative, and `text` contains
+ * the reason. */
 typedef void (*nested_started_cb)(void *arg, int status, const char *text);
 
-/* cb comes once, later. After an error, it does not come. MU_E_EXISTS: the id is in use.
- * MU_E_NOT_FOUND: the parent does not run. */
+/* cb is called once, after this function has returned. It is not called if this function
+ * returns an error. MU_E_EXISTS: the id is in use. MU_E_NOT_FOUND: the parent does not
+ * run. */
 MU_NODISCARD int nested_launch(struct nested *n,
                                const struct nested_spec *spec,
                                nested_started_cb cb,
@@ -61,26 +67,27 @@ MU_NODISCARD int nested_launch(struct nested *n,
 /* MU_E_NOT_FOUND: no such container runs. */
 MU_NODISCARD int
 nested_kill(struct nested *n, const char *id, int signal_number, struct mu_error *err);
-/* Kill it, if it runs. */
+/* Kill the container if it runs. */
 void nested_end(struct nested *n, const char *id);
-/* Forget how it ended, and remove its files. MU_E_CONFLICT: it runs. An unknown container
- * is no error. */
+/* Forget the container's exit status, and remove its files. Returns MU_E_CONFLICT if the
+ * container still runs. An unknown container is not an error. */
 MU_NODISCARD int nested_remove(struct nested *n, const char *id, struct mu_error *err);
 
 struct nested_exit {
     bool has_status;
     int32_t wait_status; /* as from waitpid */
     const char *message;
-    bool agent_stops; /* nobody will know how it ended */
+    bool agent_stops; /* the agent stops, so the exit status is unknown */
 };
-/* The caller owns it, and must not free it while it waits. */
+/* The caller owns this struct, and must not free it while the wait is pending. */
 struct nested_wait {
     struct mu_list link;
     void (*ended)(void *arg, const struct nested_exit *how);
     void *arg;
 };
-/* Wait for the end. ended() comes once. If the container has ended already, it comes
- * inside this call. MU_E_NOT_FOUND: there is no such container. */
+/* Wait until the container ends. ended() is called once. If the container has already
+ * ended, ended() is called inside this call. MU_E_NOT_FOUND: there is no such
+ * container. */
 MU_NODISCARD int nested_wait(struct nested *n,
                              const char *id,
                              struct nested_wait *w,
@@ -94,7 +101,8 @@ void nested_each(const struct nested *n,
 
 /* ---- streams ---- */
 
-/* The caller owns it. After ended(), or after the matching end call, it is free again. */
+/* The caller owns this struct, and may free or reuse it after ended() or
+ * nested_read_end(). */
 struct nested_reader {
     struct mu_list link;
     struct nested_container *of;
@@ -105,23 +113,24 @@ struct nested_reader {
     bool is_full;
 };
 /* Get the output from now on. MU_E_NOT_FOUND: no such container runs. MU_E_UNSUPPORTED:
- * it has no streams. */
+ * the container has no streams. */
 MU_NODISCARD int nested_read(struct nested *n,
                              const char *id,
                              struct nested_reader *r,
                              struct mu_error *err);
-/* The program waits as long as one of its readers is full. */
+/* Report whether this reader's buffer is full. The program is paused as long as any of
+ * its readers is full. */
 void nested_read_full(struct nested_reader *r, bool is_full);
 void nested_read_end(struct nested_reader *r);
 
 struct nested_writer {
     struct nested_container *of;
-    void (*room)(void *arg); /* after -EAGAIN: there is room again */
+    void (*room)(void *arg); /* after -EAGAIN: writing is possible again */
     void (*ended)(void *arg);
     void *arg;
 };
-/* Write to the program. The errors are those of nested_read(), and MU_E_CONFLICT:
- * somebody else writes to it. */
+/* Attach a writer to the program's input. Returns the errors of nested_read(), or
+ * MU_E_CONFLICT if another writer is attached. */
 MU_NODISCARD int nested_write_begin(struct nested *n,
                                     const char *id,
                                     struct nested_writer *w,

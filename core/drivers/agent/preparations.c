@@ -24,7 +24,7 @@ static void on_sandbox(void *arg, int status, const char *text)
 {
     struct preparation *one = arg;
     struct preparations *p = one->of;
-    /* The job is freed after this callback, so nobody must find it any more. */
+    /* The job is freed after this callback, so remove it from the map first. */
     (void)mu_map_remove(&p->jobs, one->id.s);
     p->cb(p->arg, &one->id, status, text);
     free(one);
@@ -41,7 +41,7 @@ void preparations_begin(struct preparations *p, const struct agent_effect *fx)
     struct preparation *one = MU_NEW(struct preparation);
     *one = (struct preparation){p, fx->container_id};
     struct sandbox_job *job = sandbox_prepare(p->host, &wish, on_sandbox, one);
-    /* on_sandbox() comes from the loop, so the job is in the map by then. */
+    /* on_sandbox() runs later, from the loop, so it always finds the job in the map. */
     (void)mu_map_put(&p->jobs, fx->container_id.s, job);
 }
 

@@ -1,4 +1,5 @@
-/* The sandboxes that are being prepared, by container. Loop thread. */
+/* Keeps the running jobs that prepare sandboxes (sandbox.h), so that the agent's driver
+ * can find a job by its container id. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_PREPARATIONS_H
 #define MU_DRIVERS_PREPARATIONS_H
 
@@ -19,13 +20,13 @@ struct preparations *preparations_create(const struct mu_host *host,
                                          preparations_cb cb,
                                          void *arg);
 void preparations_destroy(struct preparations *p);
-/* AGENT_FX_PREPARE */
+/* Carry out AGENT_FX_PREPARE. */
 void preparations_begin(struct preparations *p, const struct agent_effect *fx);
-/* Stop a preparation, if there is one. cb still follows, because a worker may be in the
- * middle of a step. */
+/* Stop the container's preparation, if there is one. cb is still called later, because a
+ * worker thread may be in the middle of its work. */
 void preparations_cancel(struct preparations *p, const struct mu_container_id *id);
-/* Find out how far a preparation is: see sandbox_progress(). Returns false if there is
- * none. */
+/* Get the progress of a preparation: see sandbox_progress(). Returns false if the
+ * container has no running preparation. */
 bool preparations_look(const struct preparations *p,
                        const struct mu_container_id *id,
                        uint64_t *out_mark,

@@ -1,8 +1,8 @@
 /* See recovery.h.
  *
- * Each containerizer gets the containers that it has started. A container may also have
- * none, because the agent stopped before it chose one. on_unstarted() answers for those,
- * as if it were one more containerizer. */
+ * Each containerizer gets the containers that it has started. A container may have no
+ * containerizer, because the agent stopped before choosing one. on_unstarted() answers
+ * for such containers, as if it were one more containerizer. */
 #include "drivers/agent/recovery.h"
 
 #include <stdlib.h>
@@ -25,7 +25,7 @@ struct recovery {
 };
 
 struct known_list {
-    const struct agent_containerizer *of; /* NULL: containers for which none was chosen */
+    const struct agent_containerizer *of; /* NULL: containers without a containerizer */
     struct recovery *recovery;
     struct takeover taken;
 };
@@ -48,10 +48,11 @@ static void on_known(void *arg, const char *name, const struct mu_container_know
     struct recovery *r = list->recovery;
     const struct agent_containerizer *c =
         agent_containerizer_find(r->cfg.containerizers, r->cfg.count, name);
-    /* This function sees all containers once for each containerizer. Only the pass of
-     * on_unstarted() reports the problem. */
+    /* This function sees all containers once for each containerizer. To report a missing
+     * containerizer only once, check for it only in the pass of on_unstarted(). */
     if (name[0] != '\0' && c == NULL && list->of == NULL) {
-        /* Nobody could watch or stop this container, so the agent refuses to start. */
+        /* No containerizer could watch or stop this container, so the agent refuses to
+         * start. */
         fail(r, MU_E_UNSUPPORTED,
              mu_xasprintf("container %s was started by containerizer '%s', which "
                           "--containerizers leaves out",
@@ -134,7 +135,7 @@ void recovery_start(struct recovery *r)
             r->waiting--; /* it stays above 0, because on_unstarted() follows */
         }
     }
-    /* No event may come inside this call, because the agent's machine is in a step. */
+    /* No event may be sent inside this call, because the agent's machine is in a step. */
     (void)r->cfg.host->timer_start(r->cfg.host, 0, on_unstarted, r);
 }
 

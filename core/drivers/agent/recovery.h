@@ -1,5 +1,6 @@
 /* After a restart of the agent, this module asks the containerizers which containers
- * still run, and passes their answers to the agent's machine. Loop thread. */
+ * still run, and passes their answers to the agent's machine. Use this module only on the
+ * event loop's thread. */
 #ifndef MU_DRIVERS_AGENT_RECOVERY_H
 #define MU_DRIVERS_AGENT_RECOVERY_H
 
@@ -20,7 +21,8 @@ struct recovery_config {
 };
 
 struct recovery *recovery_create(const struct recovery_config *cfg);
-/* Call this once, while you handle AGENT_FX_RECOVER. No event comes inside the call. */
+/* Call this once, while you handle AGENT_FX_RECOVER. The callback `event` never runs
+ * inside this call. */
 void recovery_start(struct recovery *r);
 /* Call this after the containerizers and the host have stopped. r may be NULL. */
 void recovery_destroy(struct recovery *r);

@@ -1,9 +1,9 @@
 /* See sandbox.h.
  *
- * One job runs on a worker from its begin to its end: it makes the directory, and then
- * waits for the fetcher. The loop thread owns the pipe whose end stops the fetcher, and
- * reads the progress from the shared memory.
- */
+ * A job occupies a worker thread from start to finish. The worker creates the directory,
+ * and then waits for the fetcher process. The loop thread owns a pipe to the fetcher, and
+ * closes it to stop the fetcher. The loop thread also reads the progress from memory that
+ * it shares with the fetcher. */
 #include "drivers/agent/sandbox.h"
 
 #include <errno.h>
@@ -37,9 +37,9 @@ struct sandbox_job {
 
 /* ---- the directory, on a worker ---- */
 
-/* Make a file for the task's output. The containerizer appends to it. An earlier attempt
- * to start the same container may have left anything under this name, so follow no link,
- * and give only a plain file to the user. */
+/* Create a file for the task's output. The containerizer appends to it. An earlier
+ * attempt to start the same container may have left anything under this name, so do not
+ * follow links, and change the owner only if it is a plain file. */
 static int make_output(const struct sandbox_job *p,
                        const struct fetch_user *user,
                        const char *name,
@@ -62,7 +62,7 @@ static int make_output(const struct sandbox_job *p,
     return rc;
 }
 
-/* Make a directory in which the task can create files. */
+/* Create a directory in which the task can create files. */
 static int make_directory(const struct sandbox_job *p,
                           const struct fetch_user *user,
                           const char *path,
@@ -203,7 +203,8 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
         p->work_dir = mu_xstrdup(wish->work_dir);
         mu_resources_copy(&p->resources, wish->resources);
     }
-    /* The worker can set p->status before begin() returns. */
+    /* Do not assign the result to p->status directly, because the worker can set that
+     * field before begin() returns. */
     int rc = begin(p, wish->stall_ms);
     if (rc < 0) {
         p->status = rc;
@@ -215,7 +216,7 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
 void sandbox_cancel(struct sandbox_job *p)
 {
     p->is_cancelled = true;
-    /* A fetcher that runs, or that starts later, ends now. */
+    /* Closing the pipe stops the fetcher, even if the fetcher only starts later. */
     close_pipe(p, 1);
 }
 

@@ -87,7 +87,7 @@ static int take_value(int fd, char *buf, struct mu_error *err)
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
         return mu_fail(err, MU_E_INVALID, "it is no regular file");
     }
-    /* One byte more than allowed shows that the file is too long. */
+    /* Read one byte more than allowed, to detect a file that is too long. */
     ssize_t len = read_all(fd, buf, SECRETS_VALUE_MAX + 1);
     if (len < 0) {
         return mu_fail(err, (int)len, "%s", mu_strerror((int)len));
@@ -117,7 +117,7 @@ read_value(const char *dir, const char *source, char *buf, struct mu_error *err)
         return rc;
     }
     /* O_NONBLOCK: opening a pipe must not block the agent. fstat() later finds out that
-     * it is no regular file. */
+     * the pipe is not a regular file. */
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0) {
         int code = -errno;
@@ -145,7 +145,7 @@ int secrets_add(const char *dir,
     int rc = 0;
     for (size_t i = 0; i < secret_env->count && rc == 0; i++) {
         const struct mu_pair *e = &secret_env->v[i];
-        /* A later value overwrites the earlier one, so one buffer is enough. */
+        /* mu_pairs_set() copies the value, so all secrets can use the same buffer. */
         rc = read_value(dir, e->value, buf, err);
         if (rc < 0) {
             rc = mu_wrap(err, rc, "secret '%s' of variable %s", e->value, e->key);

@@ -1,4 +1,4 @@
-/* Sends signals to containers. Loop thread. */
+/* Sends signals to containers. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_SIGNALS_H
 #define MU_DRIVERS_SIGNALS_H
 
@@ -7,7 +7,7 @@
 #include "agent/agent.h"
 #include "drivers/agent/agent_containerizer.h"
 
-/* AGENT_FX_SIGNAL. `by` may be NULL. */
+/* Carry out AGENT_FX_SIGNAL. `by` may be NULL. */
 void signals_send(const struct mu_host *host,
                   const struct agent_containerizer *by,
                   const struct agent_effect *fx);

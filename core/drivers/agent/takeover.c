@@ -19,8 +19,8 @@ void takeover_add(struct takeover *t,
         mu_pairs_copy(env, k->spec.env);
         MU_VEC_PUSH(&t->envs, env);
         if (secrets_add(secrets_dir, &task->secret_env, env, &err) < 0) {
-            /* The task runs on. Only programs that are started in its container later
-             * lack the secret. */
+            /* The task keeps running. Only programs that are started in its container
+             * later lack the secret. */
             host->log(host, MU_WARN, "a running task's secret cannot be read",
                       "task=%s error=%s", task->id.s, err.text);
         }

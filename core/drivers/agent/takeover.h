@@ -1,6 +1,7 @@
 /* The list of containers that a containerizer must take over after a restart of the
  * agent. Each entry has the task's whole environment with its secrets, because programs
- * that are started in the container later need it. Loop thread. */
+ * that are started in the container later need it. Use this module only on the event
+ * loop's thread. */
 #ifndef MU_DRIVERS_TAKEOVER_H
 #define MU_DRIVERS_TAKEOVER_H
 
@@ -15,8 +16,8 @@ struct takeover { /* zeroed: empty */
     } envs; /* the environments with secrets */
 };
 
-/* Add a container. k is copied, but what it points to must stay valid. If a secret cannot
- * be read, this is logged. */
+/* Add a container. k is copied, but the data that it points to must stay valid. If a
+ * secret cannot be read, the function logs the error. */
 void takeover_add(struct takeover *t,
                   const struct mu_host *host,
                   const char *secrets_dir,

@@ -7,8 +7,9 @@
 #include "drivers/agent/attach/mount_points.h"
 #include "drivers/agent/disk/volumes.h"
 
-/* As in Mesos: the user that the task names, else the user of its framework. Without one,
- * or if --switch_user is off, the task runs as the user of the agent. */
+/* As in Mesos, choose the user that the task names, or else the user of its framework. If
+ * neither names a user, or if --switch_user is off, the task runs as the user of the
+ * agent. */
 static void choose_user(const struct agent_driver_config *cfg,
                         const struct mu_msg *msg,
                         struct mu_command *command)
@@ -40,8 +41,8 @@ void task_defaults_apply(const struct agent_driver_config *cfg,
                          const struct mu_msg *msg)
 {
     for (size_t i = 0; i < msg->task_count; i++) {
-        /* The message shows the task and its executor as const, but no other code refers
-         * to them yet. */
+        /* Drop the const of the task and its executor. This is safe, because no other
+         * code refers to them yet. */
         union {
             const struct mu_task_info *in;
             struct mu_task_info *out;

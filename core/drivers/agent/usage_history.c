@@ -14,7 +14,8 @@ void usage_history_begin(struct usage_history *h, int64_t mono_ms)
     h->has_reading = true; /* no CPU time was used yet */
 }
 
-/* Most tasks of a busy agent are young, so the memory grows with the task's age. */
+/* Make space for one more sample. The array grows gradually, because most tasks of a busy
+ * agent are young and have few samples. */
 static void make_room(struct usage_history *h)
 {
     if (h->count == USAGE_SAMPLES_MAX) {
@@ -31,8 +32,8 @@ static void make_room(struct usage_history *h)
 
 static uint32_t busy_milli(uint64_t from_us, uint64_t to_us, int64_t elapsed_ms)
 {
-    /* Some containerizers add up the processes that live. Then the sum shrinks when one
-     * of them ends. */
+    /* Some containerizers add up the CPU time of the living processes. That sum shrinks
+     * when a process ends. */
     uint64_t used_us = to_us > from_us ? to_us - from_us : 0;
     /* Microseconds per millisecond are thousandths of a core. */
     uint64_t milli = used_us / (uint64_t)(elapsed_ms > 0 ? elapsed_ms : 1);

@@ -1,8 +1,8 @@
 /* The usage of one task, or of the whole host, in the last hour.
  *
  * Containerizers count CPU time from the start of a container. This module turns two
- * readings into the number of cores that were busy between them. It reads no clock.
- */
+ * readings into the number of cores that were busy between the readings. The caller
+ * passes in the time. */
 #ifndef MU_DRIVERS_USAGE_HISTORY_H
 #define MU_DRIVERS_USAGE_HISTORY_H
 
@@ -22,10 +22,10 @@ struct usage_history {
     bool has_reading;
 };
 
-/* The container started at this monotonic time. Without this call, the first reading
- * gives no sample, because nobody knows for how long it counted. */
+/* Record that the container started at the monotonic time mono_ms. Without this call, the
+ * first reading gives no sample, because the period that it covers is unknown. */
 void usage_history_begin(struct usage_history *h, int64_t mono_ms);
-/* Add a reading. If the history is full, the oldest sample goes. */
+/* Add a reading. If the history is full, the oldest sample is dropped. */
 void usage_history_add(struct usage_history *h,
                        const struct mu_now *now,
                        const struct mu_container_usage *usage);

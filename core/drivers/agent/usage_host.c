@@ -8,7 +8,7 @@
 
 #include "base/parse.h"
 
-/* Enough for the lines that are read. They come first in both files. */
+/* Enough for the lines that this module needs, which are at the start of both files. */
 #define TEXT_MAX 2048u
 
 /* Read a number, with blanks before it, and move *at behind it. */
@@ -16,7 +16,7 @@ static bool take_number(const char **at, uint64_t *out)
 {
     const char *from = *at + strspn(*at, " ");
     size_t len = strspn(from, "0123456789");
-    char digits[24]; /* UINT64_MAX has 20 */
+    char digits[24]; /* UINT64_MAX has 20 digits */
     if (len >= sizeof(digits)) {
         return false;
     }

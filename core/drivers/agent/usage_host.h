@@ -8,7 +8,8 @@
  * few milliseconds on a large host, so call this on a worker thread. */
 MU_NODISCARD int usage_host_read(struct mu_container_usage *out);
 
-/* The two parsers. Return -EINVAL if a figure is missing. */
+/* Parse the contents of /proc/stat and /proc/meminfo. Both functions return -EINVAL if a
+ * value is missing. */
 MU_NODISCARD int usage_host_parse_cpu(const char *stat, struct mu_container_usage *out);
 MU_NODISCARD int usage_host_parse_mem(const char *meminfo,
                                       struct mu_container_usage *out);

@@ -14,7 +14,7 @@ struct usage_reporter {
     const struct mu_host *host;
     struct link_client *client;
     const struct usage_sampler *sampler;
-    struct mu_timer *timer; /* NULL: nobody wants reports */
+    struct mu_timer *timer; /* NULL: no reports are wanted */
     uint64_t link;
     uint64_t until_ms;
 };
@@ -23,10 +23,11 @@ static void add_row(void *arg, const void *data)
 {
     struct mu_msg *msg = arg;
     const struct mu_usage_row *row = data;
-    /* The host's row always comes, and it names the agent. */
+    /* The query always returns a row for the host, so the id is set even without
+     * tasks. */
     (void)snprintf(msg->agent_id.s, sizeof(msg->agent_id.s), "%s", row->agent_id);
-    /* The master shows only the newest values. The agent itself answers questions about
-     * the last hour. */
+    /* The master shows only the newest values. The agent itself answers queries about the
+     * last hour. */
     if (row->task_id != NULL && row->sample_count > 0) {
         mu_msg_add_usage(msg, row->task_id, row->framework_id,
                          &row->samples[row->sample_count - 1]);
@@ -64,7 +65,8 @@ void usage_reporter_want(struct usage_reporter *r, uint64_t link, uint64_t for_m
     bool is_new = r->timer == NULL || r->link != link;
     r->link = link;
     r->until_ms = r->host->now_ms(r->host) + for_ms;
-    /* The master repeats its wish. Only the first one starts the reports. */
+    /* The master repeats WANT_USAGE. Only the first message starts the reports, and later
+     * messages extend the time. */
     if (is_new) {
         usage_reporter_stop(r);
         report(r);

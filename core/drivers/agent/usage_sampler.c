@@ -1,7 +1,7 @@
 /* See usage_sampler.h.
  *
  * Time is divided into rounds. Each round takes the list of running tasks from the
- * machine and asks about each of them once. */
+ * machine and asks the containerizer of each task once for the task's usage. */
 #include "drivers/agent/usage_sampler.h"
 
 #include <stdio.h>
@@ -15,10 +15,11 @@
 
 enum {
     OPEN_MAX = 4,
-    /* Tasks of the same slot are asked together, so that the agent wakes up at most 30
-     * times in a round. */
+    /* A round is divided into this many time slots. The tasks of one slot are measured
+     * together, so that the agent wakes up at most 30 times in a round. */
     SLOTS = 30,
-    /* The host's first sample needs two readings. Do not let users wait for it. */
+    /* The host's first sample needs two readings. The first round begins early, so that
+     * users need not wait a whole interval for that sample. */
     FIRST_ROUND_MS = 1000,
 };
 
@@ -34,18 +35,20 @@ struct usage_sampler {
     struct usage_sampler_config cfg;
     struct usage_history of_host;
     bool is_host_asked;
-    struct mu_map tracked;          /* container id -> struct tracked */
-    MU_VEC(struct tracked *) list;  /* the tasks of this round */
-    size_t next;                    /* index in list: the first that was not asked */
-    size_t open;                    /* questions of this round without an answer */
-    uint64_t round;                 /* changes when open questions are given up */
-    uint64_t round_ms, patience_ms; /* when it began, and until when answers count */
+    struct mu_map tracked;         /* container id -> struct tracked */
+    MU_VEC(struct tracked *) list; /* the tasks of this round */
+    size_t next;                   /* index in list of the next task to ask about */
+    size_t open;                   /* questions of this round without an answer */
+    uint64_t round;                /* changes when open questions are given up */
+    /* round_ms is the start of the round. At patience_ms, the open questions are given
+     * up. */
+    uint64_t round_ms, patience_ms;
     struct mu_timer *timer;
     bool has_begun; /* the first round */
     bool is_stopped;
 };
 
-/* A question to a containerizer. The task may have ended before the answer comes. */
+/* A question to a containerizer. The task may have ended before the answer arrives. */
 struct question {
     struct usage_sampler *sampler;
     struct mu_container_id id;
@@ -88,13 +91,12 @@ static void on_host_read(void *arg)
 
 static void ask_host(struct usage_sampler *s)
 {
-    /* The workers may be busy with large downloads or removals. One question in their
-     * queue is enough. */
+    /* The workers may be busy with large downloads or removals. One pending reading in
+     * their queue is enough. */
     if (s->is_host_asked) {
         return;
     }
-    /* The kernel needs long for /proc/stat on a host with many CPUs, so a worker reads
-     * it. */
+    /* Reading /proc/stat is slow on a host with many CPUs, so a worker reads the file. */
     struct host_reading *r = MU_NEW(struct host_reading);
     r->sampler = s;
     s->is_host_asked = s->cfg.host->work(s->cfg.host, read_host, on_host_read, r) == 0;
@@ -113,7 +115,8 @@ static void on_usage(void *arg, int status, const struct mu_container_usage *usa
     if (t != NULL) {
         t->is_asked = false;
     }
-    /* An error is normal: the container has ended, and the machine hears of it soon. */
+    /* Ignore errors. An error normally means that the container has ended, and the
+     * machine is notified of that soon. */
     if (t != NULL && status == 0) {
         struct mu_now now = now_of(s);
         usage_history_add(&t->history, &now, usage);
@@ -130,7 +133,7 @@ static void on_usage(void *arg, int status, const struct mu_container_usage *usa
 
 static void ask(struct usage_sampler *s, struct tracked *t)
 {
-    /* Its containerizer still owes an answer from an earlier round. */
+    /* The task's containerizer has not yet answered the question of an earlier round. */
     if (t->is_asked) {
         return;
     }
@@ -145,14 +148,15 @@ static void ask(struct usage_sampler *s, struct tracked *t)
     }
 }
 
-/* The time since a new task began to run, for its first sample. Only the wall clock knows
- * it, and that clock can jump. */
+/* The time since a new task began to run, for its first sample. The start is recorded
+ * only as a wall-clock time, and that clock can jump. */
 static int64_t age_ms(const struct mu_local_task_row *row, int64_t wall_ms)
 {
     for (size_t i = 0; i < row->status_count; i++) {
         if (row->statuses[i].state == MU_TASK_RUNNING) {
             int64_t age = wall_ms - row->statuses[i].wall_ms;
-            /* A very short time would turn the work of the start into a huge load. */
+            /* Use at least 1 s. Divided by a very short time, the CPU time of the task's
+             * start would look like a huge load. */
             return age > 1000 ? age : 1000;
         }
     }
@@ -321,7 +325,7 @@ static void put_task(void *arg, const void *data)
     const struct mu_local_task_row *task = data;
     const struct tracked *t =
         is_running(task) ? mu_map_get(&rows->sampler->tracked, task->container->s) : NULL;
-    /* A new task has no figures yet. */
+    /* Skip a new task that no round has seen yet. */
     if (t != NULL) {
         struct mu_usage_row row = {
             .task_id = task->info->id.s,
@@ -335,7 +339,7 @@ static void put_task(void *arg, const void *data)
 static void copy_agent_id(void *arg, const void *data)
 {
     struct mu_agent_id *id = arg;
-    /* It is empty until the agent has registered for the first time. */
+    /* The id is empty until the agent has registered for the first time. */
     (void)snprintf(id->s, sizeof(id->s), "%s", ((const struct mu_agent_row *)data)->id);
 }
 

@@ -1,10 +1,10 @@
 /* Measures the CPU and memory of this host and of each running task every 15 seconds, and
  * keeps the last hour in memory.
  *
- * The questions to the containerizers are spread over the interval, and at most four wait
- * for an answer. So a thousand tasks cause no peak of load. A containerizer that does not
- * answer delays the others by one interval at most. Loop thread only.
- */
+ * The requests to the containerizers are spread over the interval, and at most four
+ * requests wait for an answer. So a thousand tasks cause no peak of load. A containerizer
+ * that does not answer delays the other measurements by one interval at most. Use this
+ * module only on the event loop's thread. */
 #ifndef MU_DRIVERS_USAGE_SAMPLER_H
 #define MU_DRIVERS_USAGE_SAMPLER_H
 
@@ -31,7 +31,8 @@ void usage_sampler_stop(struct usage_sampler *s);
 /* Call this after the containerizers and the host have stopped, because their answers may
  * arrive until then. s may be NULL. */
 void usage_sampler_destroy(struct usage_sampler *s);
-/* Answer MU_Q_LOCAL_USAGE. The row of the host comes only without a key. */
+/* Answer MU_Q_LOCAL_USAGE. The row for the whole host is included only if task_id is
+ * NULL. */
 int usage_sampler_query(const struct usage_sampler *s,
                         const char *task_id,
                         mu_row_cb cb,

@@ -1,5 +1,6 @@
-/* Adds the address of the master to the machine's row about the agent, because only the
- * link knows it. Loop thread only. */
+/* Adds the address of the master to the row that the agent's state machine returns for
+ * MU_Q_LOCAL_AGENT. The machine does not have this address. Only the link has it. Use
+ * this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_WITH_MASTER_H
 #define MU_DRIVERS_WITH_MASTER_H
 

@@ -1,5 +1,5 @@
 /* See attacher.h. An order goes through these steps: prepare the mount point, run the
- * program, and look at the list of mounts on a worker. */
+ * program, and check the list of mounts on a worker thread. */
 #include "drivers/agent/attach/attacher.h"
 
 #include <errno.h>
@@ -19,7 +19,7 @@ struct order {
     uint64_t token;
     bool is_attach;
     char *path;
-    struct program_run *run; /* NULL: it does not run */
+    struct program_run *run; /* NULL: the program does not run */
     int pid;
     int status;
     bool may_be_attached; /* after an error */
@@ -76,7 +76,7 @@ static void finish(void *arg)
     forget_order(o);
 }
 
-/* Answer in a later turn, because the machine may be in a step. */
+/* Answer in a later loop iteration, because the machine may be in a step. */
 static void finish_later(struct order *o)
 {
     (void)o->of->cfg.host->timer_start(o->of->cfg.host, 0, finish, o);
@@ -84,7 +84,7 @@ static void finish_later(struct order *o)
 
 /* ---- the program's answer ---- */
 
-/* On a worker. */
+/* Check that the list of mounts agrees with the program's answer. Runs on a worker. */
 static void look(void *arg)
 {
     struct order *o = arg;
@@ -100,7 +100,7 @@ static void look(void *arg)
     o->may_be_attached = o->status < 0;
 }
 
-/* Find out what the program says. Returns 0 if it says that it has done its work. */
+/* Interpret the program's answer. Returns 0 if the program reports success. */
 static int read_answer(struct order *o, const struct program_result *r)
 {
     struct volume_answer answer = {0};
@@ -113,8 +113,9 @@ static int read_answer(struct order *o, const struct program_result *r)
                             answer.error != NULL ? answer.error : answer.busy);
     } else if (r->status < 0) {
         o->status = mu_fail(&o->err, r->status, "%s", r->err.text);
-        /* After status -EIO, the program has noticed its failure, so the volume is at
-         * most half attached, and no task uses it. */
+        /* With -ENOEXEC, the program never started. With -EIO, the program has noticed
+         * its own failure, so the volume is at most half attached, and no task uses it.
+         * After any other error, the volume may be attached. */
         o->may_be_attached = r->status != -EIO && r->status != -ENOEXEC;
     } else if (rc < 0) {
         o->status =
@@ -149,9 +150,10 @@ static void on_ended(void *arg, const struct program_result *r)
 
 /* ---- the start of an order ---- */
 
-/* An agent whose journal was deleted does not know which volumes are attached. A second
- * mount of the same file system would destroy it. The machine orders a DETACH after this
- * error. */
+/* Create the mount point, and fail if something is already mounted there. This can happen
+ * if the agent's journal was deleted, so that the agent has no record of attached
+ * volumes. A second mount would destroy the file system. The machine orders a DETACH
+ * after this error. */
 static int prepare_mount_point(struct order *o, struct mu_error *err)
 {
     bool is_used = false;
@@ -174,7 +176,7 @@ static int prepare(struct order *o, struct mu_error *err)
     }
     int pid = earlier_runs_find(o->of->earlier);
     if (pid != 0) {
-        /* EBUSY lets a task wait. */
+        /* With EBUSY, the task waits instead of failing. */
         return mu_fail(err, -EBUSY,
                        "process %d of the volume program has not ended since the agent "
                        "was restarted",
@@ -183,9 +185,9 @@ static int prepare(struct order *o, struct mu_error *err)
     return o->is_attach ? prepare_mount_point(o, err) : 0;
 }
 
-/* Note the run before the program learns which volume is meant. If the agent dies
- * earlier, the program gets an empty input, so it cannot disturb the run of the next
- * agent. */
+/* Record the run in a file before the program receives its input, which names the volume.
+ * If the agent dies before the file exists, the program gets an empty input. So an
+ * unrecorded run cannot disturb the runs of the restarted agent. */
 static void on_started(void *arg, int pid)
 {
     struct order *o = arg;
@@ -239,7 +241,8 @@ void attacher_order(struct attacher *a, const struct agent_effect *fx)
 
 int attacher_check_program(const char *path, struct mu_error *err)
 {
-    /* The program does not run in the directory where the agent was started. */
+    /* The path must be absolute, because the program does not run in the agent's current
+     * directory. */
     return path[0] == '/' && access(path, X_OK) == 0
                ? 0
                : mu_fail(err, MU_E_INVALID, "'%s' is no absolute path of an executable",

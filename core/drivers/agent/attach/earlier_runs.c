@@ -19,7 +19,7 @@
 #include "drivers/agent/directories.h"
 
 #define STAT_MAX 1024u
-/* The fields of /proc/PID/stat after the name of the program. */
+/* The position of the start time in /proc/PID/stat, counted from the program's name. */
 #define START_TIME_FIELD 20
 
 struct run {
@@ -46,7 +46,7 @@ static bool read_file(const char *path, char *out, size_t size)
     return n > 0;
 }
 
-/* Return the number at the begin of text, or 0 if there is none. */
+/* Return the number at the start of text, or 0 if there is none. */
 static uint64_t read_number(const char *text)
 {
     mu_auto_free char *digits = mu_xstrndup(text, strspn(text, "0123456789"));
@@ -55,13 +55,13 @@ static uint64_t read_number(const char *text)
 }
 
 /* Return when the process has started, or 0 if it has ended. Together with the pid, this
- * tells a process from a later one with the same pid. */
+ * time distinguishes a process from a later process with the same pid. */
 static uint64_t start_of(int pid)
 {
     char path[64], text[STAT_MAX];
     (void)snprintf(path, sizeof(path), "/proc/%d/stat", pid);
     const char *at = read_file(path, text, sizeof(text)) ? strrchr(text, ')') : NULL;
-    /* A zombie has ended, too. Its state comes first. */
+    /* A zombie has ended, too. The state is the first field after the program's name. */
     if (at == NULL || strncmp(at, ") Z", 3) == 0) {
         return 0;
     }

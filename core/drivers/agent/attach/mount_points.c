@@ -15,8 +15,9 @@
 
 /* ---- names ---- */
 
-/* Write other characters as %XX, so that each name gives one file name. '.' only
- * separates the provider from the name. */
+/* Append a name. Write all characters except letters, digits, '-' and '_' as %XX, so that
+ * the result is a valid file name. Dots stay only if may_have_dots is set. The provider's
+ * dots are escaped, so the first dot separates the provider from the volume's name. */
 static void put_name(struct mu_buf *out, const char *name, bool may_have_dots)
 {
     for (const char *p = name != NULL ? name : ""; *p != '\0'; p++) {
@@ -69,7 +70,8 @@ int mount_point_make(const char *work_dir, const char *path, struct mu_error *er
     if (rc < 0) {
         return rc;
     }
-    /* An agent that may not do this has no containers with mounts of their own. */
+    /* Make base a shared mount (see mount_points.h). Ignore errors, because an agent that
+     * may not mount has no containers with their own copies of the mounts. */
     if (directories_is_mount(base) || mount(base, base, "none", MS_BIND, NULL) == 0) {
         (void)mount("none", base, "none", MS_SHARED, NULL);
     }
@@ -103,7 +105,8 @@ void mount_point_remove(const char *work_dir, const char *path)
 
 /* ---- mounts ---- */
 
-/* The kernel writes these characters of a path as \OOO, in octal digits. */
+/* Escape a path as /proc/self/mountinfo does. The kernel writes spaces, tabs, newlines
+ * and backslashes as \OOO, in octal digits. */
 static char *escape(const char *path)
 {
     struct mu_buf out;
@@ -131,8 +134,9 @@ static const char *field_of(const char *line, int number)
 
 int mount_point_is_used(const char *path, bool *out, struct mu_error *err)
 {
-    /* The kernel knows the mount by a path without links. Only the directory above is
-     * resolved, because it is on our own disk. */
+    /* The kernel lists a mount under its path without symbolic links. Resolve only the
+     * parent directory, which is on the agent's own disk. An access to the volume itself
+     * could hang. */
     const char *name = strrchr(path, '/');
     mu_auto_free char *above = mu_xstrndup(path, (size_t)(name - path));
     mu_auto_free char *real = realpath(above, NULL);

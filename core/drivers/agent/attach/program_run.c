@@ -15,7 +15,7 @@
 
 struct program_run {
     const struct mu_host *host;
-    char *name; /* for people: the program and its argument */
+    char *name; /* for error texts: the program and its argument */
     program_cb cb;
     mu_cb left;
     void *arg;
@@ -62,8 +62,8 @@ static void close_all(struct program_run *r)
     }
 }
 
-/* Read the bytes that are in the pipe. Do not wait for its end, because other processes
- * may keep it open. */
+/* Read the bytes that are in the pipe. Do not wait for end of file, because other
+ * processes may keep the pipe open. */
 static void read_rest(struct program_run *r)
 {
     int fd;
@@ -133,7 +133,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
     struct program_run *r = handle->data;
     (void)suggested;
     char *room = mu_buf_reserve(&r->answer, PIECE);
-    /* Without room, on_read() gets UV_ENOBUFS, and the answer is marked as too long. */
+    /* If the buffer is full, on_read() gets UV_ENOBUFS, and the answer is marked as too
+     * long. */
     *out = uv_buf_init(room, room != NULL ? PIECE : 0);
 }
 
@@ -151,7 +152,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 
 /* ---- the start ---- */
 
-/* The agent's settings may contain secrets, and they mean nothing to the program. */
+/* Start the program with only PATH and HOME in its environment. The agent's other
+ * variables may contain secrets, and the program does not need them. */
 static int spawn(struct program_run *r, const struct program_order *o)
 {
     /* NOLINTBEGIN(concurrency-mt-unsafe): no thread changes the environment */
@@ -202,7 +204,7 @@ struct program_run *program_run_begin(const struct mu_host *host,
     if (rc < 0) {
         r->result.status =
             mu_fail(&r->result.err, -ENOEXEC, "start '%s': %s", r->name, uv_strerror(rc));
-        close_all(r); /* cb follows in a later turn */
+        close_all(r); /* cb follows in a later loop iteration */
         return r;
     }
     r->is_running = true;

@@ -1,8 +1,9 @@
-/* One run of a program of the operator: it gets some text on stdin, and answers on
- * stdout. Its stderr is that of the agent.
+/* One run of a program that the operator provides. The program reads its input from
+ * stdin, and answers on stdout. It inherits the agent's stderr.
  *
- * The run is a session of its own, and ends when its process has ended. Processes that it
- * leaves behind, such as the server of a file system, go on. Loop thread. */
+ * The program runs in its own session (setsid). The run ends when the program's process
+ * has ended. Processes that the program leaves behind, such as the server of a file
+ * system, keep running. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_PROGRAM_RUN_H
 #define MU_DRIVERS_PROGRAM_RUN_H
 
@@ -12,8 +13,9 @@
 struct program_run;
 
 struct program_result {
-    /* 0: the program has ended with status 0. -ENOEXEC: it has not started. -EIO: it has
-     * ended with another status. Others: nobody knows how much it has done. */
+    /* 0: the program has ended with status 0. -ENOEXEC: the program has not started.
+     * -EIO: the program has ended with another status. After any other error, it is
+     * unknown how much the program has done. */
     int status;
     struct mu_error err;
     struct mu_slice answer;
@@ -22,22 +24,22 @@ struct program_result {
 typedef void (*program_cb)(void *arg, const struct program_result *result);
 
 struct program_order {
-    const char *program, *verb; /* the verb is its only argument */
-    struct mu_buf *input;       /* the run takes it over */
+    const char *program, *verb; /* the verb is the program's only argument */
+    struct mu_buf *input;       /* the run takes ownership */
     size_t answer_max;
-    uint64_t limit_ms; /* then it is killed */
+    uint64_t limit_ms; /* the program is killed after this time */
     /* Called within program_run_begin() if the program has started, before it gets its
      * input. */
     void (*started)(void *arg, int pid);
 };
 
-/* cb comes once, from the loop, unless program_run_leave() is called. */
+/* cb is called once, from the loop, unless program_run_leave() is called. */
 struct program_run *program_run_begin(const struct mu_host *host,
                                       const struct program_order *order,
                                       program_cb cb,
                                       void *arg);
-/* The agent ends. The program goes on, and nobody hears of its end. `left` comes from the
- * loop when the run is freed. */
+/* Abandon the run because the agent stops. The program keeps running, and its end is not
+ * reported. `left` is called from the loop when the run is freed. */
 void program_run_leave(struct program_run *r, mu_cb left, void *arg);
 
 #endif

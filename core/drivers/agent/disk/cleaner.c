@@ -31,11 +31,11 @@ struct job {
 };
 
 /* File systems reserve a part of the space for root. Count that part if the agent runs as
- * root, because it can then still start tasks on a disk that is full for others. */
+ * root, because root can still start tasks on a disk that is full for other users. */
 static void measure(const char *dir, struct agent_room *out)
 {
     struct statvfs st;
-    /* If this fails, the room stays zeroed, which means that it is unknown. */
+    /* If this fails, *out stays zeroed, which means that the space is unknown. */
     if (statvfs(dir, &st) < 0) {
         return;
     }
@@ -50,17 +50,18 @@ static void measure(const char *dir, struct agent_room *out)
     };
 }
 
-/* At the same time, a launch may make a directory here. It then makes the removed parents
- * again: see directories_make(). */
+/* Remove the empty directories above a sandbox. A launch may create a directory in one of
+ * them at the same time. That is safe, because directories_make() creates the removed
+ * parents again. */
 static void remove_empty_parents(const struct cleaner *c, const char *sandbox)
 {
     size_t len = strlen(c->agents);
     if (strncmp(sandbox, c->agents, len) != 0 || sandbox[len] != '/') {
-        return; /* the sandbox was made in another work_dir */
+        return; /* the sandbox was created in another work_dir */
     }
     mu_auto_free char *path = mu_xstrdup(sandbox);
-    /* rmdir() refuses a directory that is not empty. So this ends at the first one that
-     * is in use. */
+    /* rmdir() refuses a directory that is not empty. So the loop ends at the first
+     * directory that is in use. */
     do {
         *strrchr(path, '/') = '\0';
     } while (strlen(path) > len && rmdir(path) == 0);
@@ -98,7 +99,7 @@ static void start(struct cleaner *c, const char *sandbox)
     *j = (struct job){.of = c, .sandbox = sandbox == NULL ? NULL : mu_xstrdup(sandbox)};
     int rc =
         c->host->work(c->host, sandbox == NULL ? work_measure : work_remove, on_done, j);
-    /* The machine waits for an answer, so it also gets one if no worker can run. */
+    /* The machine waits for an answer, so answer even if no worker can run. */
     if (rc < 0) {
         j->status = mu_fail(&j->err, rc, "no worker: %s", mu_strerror(rc));
         (void)c->host->timer_start(c->host, 0, on_done, j);

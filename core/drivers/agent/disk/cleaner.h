@@ -2,8 +2,8 @@
  *
  * Each call is one job on a worker thread, so that neither the loop nor the journal waits
  * for a large directory. The caller must start only one removal at a time, because
- * several would slow down the disk for the tasks. Loop thread.
- */
+ * several removals would slow down the disk for the tasks. Use this module only on the
+ * event loop's thread. */
 #ifndef MU_DRIVERS_CLEANER_H
 #define MU_DRIVERS_CLEANER_H
 
@@ -13,8 +13,8 @@
 
 struct cleaner;
 
-/* room is the space after the job. It is zeroed if it cannot be measured. text gives the
- * reason if status is negative. */
+/* `room` describes the disk space after the job. It is zeroed if the measurement fails.
+ * text gives the reason if status is negative. */
 typedef void (*cleaner_cb)(void *arg,
                            const char *sandbox,
                            int status,

@@ -1,12 +1,13 @@
 /* Recognises the work directory of an agent of Mesos. Both programs use the same paths in
- * it, and each removes what it does not know there. Loop thread, at the agent's start. */
+ * it, and each program removes the files there that it does not recognise. Call this
+ * module on the event loop's thread, when the agent starts. */
 #ifndef MU_DRIVERS_MESOS_DIR_H
 #define MU_DRIVERS_MESOS_DIR_H
 
 #include <muster/host.h>
 
-/* Log a warning if an agent of Mesos has used this directory. It is no error, because
- * Muster may have replaced that agent. */
+/* Log a warning if an agent of Mesos has used this directory. This is not an error,
+ * because Muster may have replaced that agent. */
 void mesos_dir_warn(const struct mu_host *host, const char *work_dir);
 
 #endif

@@ -11,11 +11,12 @@
 
 #include "base/alloc.h"
 
-/* Each level keeps a directory open. Deeper trees are first moved to the top directory,
- * and removed from there. */
+/* Each level of the recursion keeps a directory open, so the depth is limited. Subtrees
+ * below this depth are first moved to the top directory, and removed from there. */
 #define LEVELS_MAX 32u
 #define MOVE_TRIES_MAX 1000u
-/* How often to empty a directory: processes that still run may write into it again. */
+/* How often to try to empty a directory. Processes that still run may write into it
+ * again. */
 #define PASSES_MAX 3u
 
 struct removal {
@@ -51,7 +52,7 @@ static void take_rights(int at, const char *name)
     if (fd >= 0) {
         char path[64];
         (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-        (void)chmod(path, 0700); /* if this fails, opening it fails too */
+        (void)chmod(path, 0700); /* if this fails, the next open fails too */
         close(fd);
     }
 }
@@ -98,7 +99,7 @@ static void move_to_top(struct removal *r, int at, const char *name)
         (void)snprintf(other, sizeof(other), "muster-removes-%u", r->moved++);
         rc = renameat(at, name, r->top, other);
         if (rc < 0 && errno != ENOTEMPTY && errno != EEXIST && errno != ENOTDIR) {
-            break; /* the name was free, so another name would not help */
+            break; /* not a name conflict, so another name would not help */
         }
     }
     if (rc < 0) {
@@ -108,8 +109,8 @@ static void move_to_top(struct removal *r, int at, const char *name)
 
 static void remove_entry(struct removal *r, int at, const char *name, unsigned level)
 {
-    /* Most entries are files. For a directory, Linux returns EISDIR, which saves a stat()
-     * for each file. */
+    /* Most entries are files. So try unlink first, which saves a stat() for each file.
+     * For a directory, Linux returns EISDIR. */
     if (unlinkat(at, name, 0) == 0 || errno == ENOENT) {
         return;
     }
@@ -122,7 +123,7 @@ static void remove_entry(struct removal *r, int at, const char *name, unsigned l
             return;
         }
         /* Linux returns EBUSY for a mount point, whatever is mounted there. So a
-         * directory that is "not empty" is no mount point and may be entered. */
+         * directory that is "not empty" is not a mount point and may be entered. */
         if (errno != ENOTEMPTY || pass == PASSES_MAX) {
             note_failure(r, name, -errno);
             return;
@@ -189,8 +190,8 @@ int remove_tree(const char *path,
 {
     mu_auto_free char *above = mu_xstrdup(path);
     char *slash = strrchr(above, '/');
-    /* Sandboxes are never directly below the root. A wrong path must not empty the host's
-     * disk. */
+    /* Refuse a path directly below "/", where no sandbox can be. A wrong path must not
+     * empty the host's disk. */
     if (slash == NULL || slash == above || slash[1] == '\0') {
         return mu_fail(err, MU_E_INVALID, "'%s' is no directory to remove", path);
     }
@@ -199,7 +200,7 @@ int remove_tree(const char *path,
      * directory with a link cannot lead the removal to other files. */
     int at = open(above, O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (at < 0) {
-        /* Somebody has removed the tree already, with the directory above it. */
+        /* ENOENT means that the tree and its parent directory are already removed. */
         return errno == ENOENT
                    ? 0
                    : mu_fail(err, -errno, "open '%s': %s", above, mu_strerror(-errno));

@@ -1,5 +1,6 @@
-/* See volumes.h. The calls on the loop thread are few and quick: they make, rename or
- * list one directory for each volume. This way their order is that of the operations. */
+/* See volumes.h. Some file system calls run on the loop thread, so that they happen in
+ * the same order as the operations. They are few and quick: they create, rename or list
+ * one directory for each volume. */
 #include "drivers/agent/disk/volumes.h"
 
 #include <dirent.h>
@@ -74,7 +75,7 @@ static char *mark_of(const struct volumes *v, const struct mu_uuid *operation)
     return mu_xasprintf("%s/meta/destroyed/%s", v->work_dir, operation->s);
 }
 
-/* Returns false if the resource is no volume. */
+/* Returns false if the resource is not a volume. */
 static bool read_volume(const struct mu_resource *r, struct resource_details *out)
 {
     return reservation_is_volume(r->role) &&
@@ -145,8 +146,8 @@ void volumes_mount(const char *work_dir,
     }
 }
 
-/* Somebody may have unmounted the disk since the agent started. Then the directory below
- * it has neither the data nor the space of the volume. */
+/* Check that a MOUNT disk is still mounted. If it was unmounted after the agent started,
+ * the bare mount point has neither the data nor the space of the volume. */
 static int check_disk(const struct volumes *v,
                       const struct resource_details *d,
                       struct mu_error *err)
@@ -176,8 +177,8 @@ static int make_all(struct volumes *v, const struct mu_operation *o, struct mu_e
 
 /* ---- DESTROY ---- */
 
-/* Move everything in the root of a disk to a directory there, because the root itself
- * stays. */
+/* Move everything in the root of a MOUNT disk into `trash`, a directory on the same disk.
+ * The root itself is a mount point, so it cannot be moved. */
 static int empty_root(const char *root, const char *trash, struct mu_error *err)
 {
     if (mkdir(trash, 0700) < 0 && errno != EEXIST) {
@@ -219,8 +220,8 @@ static int move_away(struct volumes *v,
     }
     mu_auto_free char *above = mu_xstrndup(trash, (size_t)(strrchr(trash, '/') - trash));
     int status = directories_make(above, 0700, err);
-    /* The directory may be missing because somebody has removed it, or because the agent
-     * was killed after this call and before it left its mark. */
+    /* The directory may be missing because it was removed from outside, or because an
+     * earlier agent process was killed between this rename() and leave_mark(). */
     if (status == 0 && rename(path, trash) < 0 && errno != ENOENT) {
         status = mu_fail(err, -errno, "remove '%s': %s", path, mu_strerror(-errno));
     }
@@ -241,7 +242,7 @@ static int leave_mark(const char *mark, struct mu_error *err)
     return status;
 }
 
-/* Move the data of all volumes away and list the places. */
+/* Move the data of all volumes away, and append its new paths to `trash`. */
 static int detach_all(struct volumes *v,
                       const struct mu_operation *o,
                       struct mu_strings *trash,
@@ -292,7 +293,8 @@ static void on_answer(void *arg)
 static void on_removed(void *arg)
 {
     struct job *j = arg;
-    /* The volume is gone for everybody. Only its space is not free yet. */
+    /* Report success even if the data could not be removed. The volume was already moved
+     * away, so no task can use it. Only its space is not free yet. */
     if (j->status < 0 && j->status != -ECANCELED) {
         const struct mu_host *host = j->of->host;
         host->log(host, MU_WARN, "data of a destroyed volume could not be removed",

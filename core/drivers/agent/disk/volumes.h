@@ -1,17 +1,19 @@
 /* The directories of persistent volumes. Their data outlives tasks, frameworks and the
- * agent. Only a DESTROY removes it.
+ * agent. Only a DESTROY operation removes the data.
  *
- * The paths are those of Mesos: <work_dir>/volumes/roles/ROLE/ID, with a space instead of
- * each '/' in ROLE. On a disk of its own, a volume is in the root of that disk.
+ * The paths are the same as in Mesos: <work_dir>/volumes/roles/ROLE/ID, with a space
+ * instead of each '/' in ROLE. A volume on a PATH or MOUNT disk is in the root directory
+ * of that disk instead.
  *
- * CREATE makes a directory, and keeps one that is there already. DESTROY first moves the
- * directory away, within the call. So a later CREATE with the same id gets an empty
- * directory at once. A worker then removes the data. After a restart the agent asks again
- * for a DESTROY whose end it has not journalled. A mark says that the directory was moved
- * already, so that the directory of the later CREATE is not removed.
+ * CREATE creates the directory, or keeps it if it already exists. DESTROY first moves the
+ * directory away, before volumes_apply() returns. So a later CREATE with the same id gets
+ * an empty directory at once. A worker then removes the moved data. After a restart, the
+ * agent repeats each DESTROY whose end is not in its journal. A marker on the disk
+ * records that the directory was already moved. So the repeated DESTROY does not remove
+ * the directory of the later CREATE.
  *
- * Loop thread, except where a comment says otherwise.
- */
+ * Use this module only on the event loop's thread, except where a comment says
+ * otherwise. */
 #ifndef MU_DRIVERS_VOLUMES_H
 #define MU_DRIVERS_VOLUMES_H
 
@@ -31,25 +33,25 @@ struct volumes *volumes_create(const struct mu_host *host,
                                bool (*is_mount)(const char *path),
                                volumes_cb cb,
                                void *arg);
-/* Carry out a CREATE or DESTROY. cb follows in a later turn of the loop. */
+/* Carry out a CREATE or DESTROY. cb follows in a later loop iteration. */
 void volumes_apply(struct volumes *v, const struct mu_operation *o);
-/* The agent will not ask for this operation again. */
+/* Remove the operation's marker, because the agent will not repeat this operation. */
 void volumes_forget(struct volumes *v, const struct mu_uuid *operation);
-/* Make running removals end soon. The next start of the agent goes on with them. */
+/* Make running removals end soon. The next start of the agent continues them. */
 void volumes_cancel(struct volumes *v);
 /* Call this after the host has stopped, because removals may run until then. v may be
  * NULL. */
 void volumes_destroy(struct volumes *v);
 
-/* Does each volume among r have its directory? Without this check, a task would start
- * with an empty one after somebody has unmounted the disk. Any thread. */
+/* Check that the directory of each volume in r exists. Without this check, a task would
+ * start with an empty directory if the disk has been unmounted. Any thread. */
 MU_NODISCARD int
 volumes_check(const char *work_dir, const struct mu_resources *r, struct mu_error *err);
-/* The directories of the volumes among r. Any thread. */
+/* Append the directories of the volumes in r to out. Any thread. */
 void volumes_directories(const char *work_dir,
                          const struct mu_resources *r,
                          struct mu_strings *out);
-/* Append the volumes among r to those of a container. */
+/* Append the persistent volumes in r to the volumes of a container. */
 void volumes_mount(const char *work_dir,
                    const struct mu_resources *r,
                    struct mu_volumes *out);

@@ -15,8 +15,8 @@
 
 enum { URI_EXTRACT = 1, URI_EXECUTABLE = 2, URI_HAS_OUTPUT_FILE = 4 };
 
-/* Each URI is a text of its own: a byte with flags, the URI, a NUL, the output file, and
- * a NUL. */
+/* Each URI is stored as a byte with flags, the URI, a NUL, the output file, and a NUL.
+ * The flags are added to '@', so that their byte is never NUL. */
 static void put_uri(struct mu_buf *texts, const struct mu_uri *u)
 {
     int flags = '@' | (u->extract ? URI_EXTRACT : 0) |
@@ -63,8 +63,8 @@ int fetch_board_create(struct fetch_map *m,
     }
     size_t len = sizeof(struct fetch_board) + texts.len;
     int fd = memfd_create("muster-fetch", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-    /* Without the seals, the fetcher could cut the memory, and the agent's next read
-     * would crash it. */
+    /* Without the seals, the fetcher could truncate the memory, and the agent would crash
+     * on its next read. */
     int rc = fd < 0 || ftruncate(fd, (off_t)len) < 0 ||
                      fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) < 0
                  ? -errno

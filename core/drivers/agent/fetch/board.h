@@ -1,9 +1,9 @@
 /* The memory that the agent shares with a fetcher.
  *
- * The agent fills in the order before it starts the fetcher, and does not change it any
- * more. The fetcher writes the rest. It runs as the task's user, so the agent must not
- * rely on anything that it reads there: a count may be wrong, and a text may have no end.
- */
+ * The agent writes the order (what to fetch, and as which user) before it starts the
+ * fetcher, and does not change the order later. The fetcher writes the progress and the
+ * result. The fetcher runs as the task's user, so the agent must not rely on anything
+ * that it reads there: a count may be wrong, and a string may lack its NUL. */
 #ifndef MU_FETCH_BOARD_H
 #define MU_FETCH_BOARD_H
 
@@ -34,11 +34,11 @@ struct fetch_board {
     /* ---- the progress ---- */
     atomic_uint at;      /* index of the current URI */
     atomic_ullong size;  /* of the current download; 0: unknown */
-    atomic_ullong bytes; /* that were copied or downloaded for the current URI */
+    atomic_ullong bytes; /* copied or downloaded so far for the current URI */
     struct unpack unpack;
 
     /* ---- the result ---- */
-    atomic_bool is_over; /* false at the end: the fetcher has died */
+    atomic_bool is_over; /* still false after the exit: the fetcher has died */
     int status;          /* 0 or a negative code */
     struct mu_error err;
 
@@ -52,16 +52,17 @@ struct fetch_map {
     int fd; /* only valid if board is not NULL */
 };
 
-/* The agent's side: make the memory and write the URIs into it. */
+/* The agent's side: create the memory and write the URIs into it. */
 MU_NODISCARD int
 fetch_board_create(struct fetch_map *m, const struct mu_uris *uris, struct mu_error *err);
 /* The fetcher's side: use the memory behind a descriptor. */
 MU_NODISCARD int fetch_board_attach(struct fetch_map *m, int fd);
 void fetch_board_release(struct fetch_map *m);
 /* The fetcher's side: read the URI that begins at texts + *at, and move *at to the next
- * one. Begin with 0. The texts belong to the board. */
+ * URI. Begin with *at = 0. The strings in *out belong to the board. */
 void fetch_board_uri(struct fetch_board *b, size_t *at, struct mu_uri *out);
-/* The agent's side: copy the error text. What is no valid text becomes '?'. */
+/* The agent's side: copy the error text. Invalid UTF-8 and control characters become
+ * '?'. */
 void fetch_board_error(const struct fetch_board *b, struct mu_error *out);
 
 #endif

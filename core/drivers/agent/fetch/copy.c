@@ -31,7 +31,7 @@ static int copy_bytes(
             }
             done += w > 0 ? w : 0;
         }
-        /* The agent reads this number to see whether the copy goes on. */
+        /* The agent reads this number to see whether the copy makes progress. */
         atomic_fetch_add(&b->bytes, n > 0 ? (unsigned long long)n : 0);
         if (n < 0 && errno != EINTR) {
             return mu_fail(err, -errno, "read: %s", mu_strerror(-errno));

@@ -4,8 +4,8 @@
 
 #include "drivers/agent/fetch/board.h"
 
-/* The path that a URI such as file:///etc/hosts names, or NULL if it is no local file.
- * The result points into uri. */
+/* The path that a URI such as file:///etc/hosts names, or NULL if the URI is not a local
+ * file. The result points into uri. */
 const char *copy_local_path(const char *uri);
 MU_NODISCARD int copy_file(struct fetch_board *b,
                            const char *path,

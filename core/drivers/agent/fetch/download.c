@@ -51,7 +51,7 @@ static void on_headers(void *arg,
                        size_t header_count)
 {
     struct download *d = arg;
-    /* Only the progress that users see needs the size. */
+    /* The size is needed only to show the progress to users. */
     const char *length = mu_http_header_get(headers, header_count, "Content-Length");
     struct mu_error none;
     uint64_t size = 0;
@@ -84,8 +84,8 @@ static void on_done(void *arg, const struct mu_http_answer *answer)
 {
     struct download *d = arg;
     d->is_over = true;
-    /* An earlier error, such as a full disk, has cancelled the download. It is the real
-     * reason. */
+    /* If an earlier error, such as a full disk, has cancelled the download, keep that
+     * error. It is the real reason. */
     if (d->status == 0 && answer->status < 0) {
         d->status = mu_fail(d->err, answer->status, "%s",
                             answer->error_text != NULL ? answer->error_text
@@ -149,7 +149,7 @@ static int run(struct download *d, const char *url)
     while (!d->is_over) {
         (void)uv_run(loop, UV_RUN_ONCE); /* only tells whether handles are left */
     }
-    /* The timer is in d, so wait until libuv has let go of it. */
+    /* The timer is in d, so wait until libuv has finished closing it. */
     uv_close((uv_handle_t *)&d->timer, on_closed);
     while (d->timer.data != NULL) {
         (void)uv_run(loop, UV_RUN_NOWAIT); /* as above */

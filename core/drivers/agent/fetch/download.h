@@ -5,8 +5,8 @@
 #include "drivers/agent/fetch/board.h"
 
 /* Blocks until the download is over. It fails if no byte arrives for b->stall_ms. There
- * is no limit for the whole download, because a large file on a slow line takes long, and
- * a second attempt would take as long. */
+ * is no time limit for the whole download, because a large file on a slow line takes
+ * long, and a second attempt would take as long. */
 MU_NODISCARD int download_file(struct fetch_board *b,
                                const char *url,
                                const char *name,

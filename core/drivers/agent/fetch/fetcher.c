@@ -24,8 +24,8 @@ bool fetcher_is_called(int argc, char *const *argv)
 }
 
 /* End this process, and the program that unpacks, when the agent has closed the pipe or
- * is dead. The main thread may hang in a write to a slow disk, so another thread waits
- * for it. */
+ * is dead. The main thread may hang in a write to a slow disk, so a second thread watches
+ * the pipe. */
 static void watch_agent(void *arg)
 {
     (void)arg;
@@ -106,7 +106,8 @@ int fetcher_run(void)
     }
     closefrom(FETCHER_FDS);
     umask(022);
-    /* The group is also that of the programs that unpack. */
+    /* Start a new process group. The unpacking programs inherit it, so watch_agent() can
+     * kill them together with this process. */
     if (setsid() < 0) {
         return 1;
     }

@@ -14,10 +14,12 @@ enum {
     FETCHER_FDS = 5,
 };
 
-/* Each executable that contains an agent asks this first, and then returns the result of
- * fetcher_run(). */
+/* Return true if this process was started as a fetcher. The main() of each executable
+ * that contains an agent calls this first. If the result is true, main() returns the
+ * result of fetcher_run(). */
 bool fetcher_is_called(int argc, char *const *argv);
-/* Main thread, before anything else. Returns the exit status. */
+/* Run the fetcher. Call this on the main thread, before anything else. Returns the exit
+ * status. */
 int fetcher_run(void);
 
 #endif

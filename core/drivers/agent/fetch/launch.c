@@ -44,8 +44,8 @@ int fetch_find_user(const char *name, struct fetch_user *out, struct mu_error *e
     return 0;
 }
 
-/* SSL_CERT_FILE usually names the public CAs, which libcurl needs. But beside
- * SSL_ENABLED, it names the certificate of this agent, as in old versions of Mesos. */
+/* SSL_CERT_FILE usually names the public CAs, which libcurl needs. But if SSL_ENABLED is
+ * set, SSL_CERT_FILE names the certificate of this agent, as in old versions of Mesos. */
 static bool has_public_authorities(void)
 {
     for (size_t i = 0; environ[i] != NULL; i++) {
@@ -56,7 +56,7 @@ static bool has_public_authorities(void)
     return true;
 }
 
-/* The agent's settings may contain secrets, and they mean nothing to the fetcher. */
+/* The agent's settings may contain secrets, and the fetcher does not need them. */
 static bool is_for_fetcher(const char *variable)
 {
     static const char *const hidden[] = {"MUSTER_", "MESOS_", "MARATHON_", "LIBPROCESS_",
@@ -88,8 +88,8 @@ static char **make_environment(void)
     return out;
 }
 
-/* The fetcher runs as the task's user, so it gets none of the agent's descriptors: not
- * even the log, which it could cut. */
+/* The fetcher runs as the task's user, so it gets none of the agent's descriptors. It
+ * does not even get the log, because it could truncate that file. */
 static int place_descriptors(posix_spawn_file_actions_t *actions,
                              const char *dir,
                              int board_fd,
@@ -105,8 +105,8 @@ static int place_descriptors(posix_spawn_file_actions_t *actions,
     if (rc == 0) {
         rc = posix_spawn_file_actions_adddup2(actions, life_fd, FETCHER_LIFE_FD);
     }
-    /* As root, the fetcher can enter the sandbox even if its user may not enter the
-     * directories above. */
+    /* Enter the sandbox before the fetcher switches to the task's user, who may have no
+     * access to the directories above the sandbox. */
     return rc == 0 ? posix_spawn_file_actions_addchdir_np(actions, dir) : rc;
 }
 
@@ -126,7 +126,8 @@ start(const char *dir, int board_fd, int life_fd, pid_t *out_pid, struct mu_erro
     (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
     int rc = place_descriptors(&actions, dir, board_fd, life_fd);
     if (rc == 0) {
-        /* This link also works after an upgrade has replaced the file. */
+        /* /proc/self/exe works even after an upgrade has replaced the agent's
+         * executable. */
         rc = posix_spawn(out_pid, "/proc/self/exe", &actions, &attributes, argv, envp);
     }
     (void)posix_spawn_file_actions_destroy(&actions);
@@ -138,7 +139,7 @@ start(const char *dir, int board_fd, int life_fd, pid_t *out_pid, struct mu_erro
 
 static int read_result(const struct fetch_board *b, int wait_status, struct mu_error *err)
 {
-    int status = b->status; /* the fetcher has ended, so nobody changes it */
+    int status = b->status; /* the fetcher has ended, so this cannot change */
     if (atomic_load(&b->is_over)) {
         if (status < 0) {
             fetch_board_error(b, err);
@@ -157,8 +158,9 @@ int fetch_run(const struct fetch_map *m,
               int life_fd,
               struct mu_error *err)
 {
-    /* posix_spawn() places one descriptor after the other. These copies are above all
-     * places, so that none is overwritten before its turn. */
+    /* posix_spawn() calls dup2() for one descriptor after the other. These copies have
+     * higher numbers than all targets, so that no dup2() overwrites a descriptor that is
+     * still needed. */
     int board_fd = fcntl(m->fd, F_DUPFD_CLOEXEC, FETCHER_FDS);
     int own_life_fd = fcntl(life_fd, F_DUPFD_CLOEXEC, FETCHER_FDS);
     pid_t pid = -1;

@@ -9,9 +9,9 @@
  * own user, or if the agent is not root: only root may switch. Blocks. */
 MU_NODISCARD int
 fetch_find_user(const char *name, struct fetch_user *out, struct mu_error *err);
-/* Fetch the URIs of m->board into dir. Blocks until the fetcher has ended, which it also
- * does when the other end of the pipe life_fd is closed. Returns the fetcher's status.
- * The agent must have no open copy of its end in a child process. */
+/* Fetch the URIs of m->board into dir. Blocks until the fetcher has ended, and returns
+ * the fetcher's status. life_fd is the read end of a pipe. Closing the write end stops
+ * the fetcher, so no child process of the agent may keep a copy of the write end open. */
 MU_NODISCARD int
 fetch_run(const struct fetch_map *m, const char *dir, int life_fd, struct mu_error *err);
 

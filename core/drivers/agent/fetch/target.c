@@ -36,8 +36,8 @@ static bool is_in_sandbox(const char *path)
 }
 
 /* An earlier archive may have put symbolic links into the sandbox. Refuse a file name
- * that leads out of the sandbox through one of them. No task runs here yet, so nobody can
- * add a link after this check. */
+ * that leads out of the sandbox through one of them. No task runs here yet, so no process
+ * can add a link after this check. */
 static int check_links(const char *name, struct mu_error *err)
 {
     mu_auto_free char *path = mu_xstrdup(name);
@@ -75,8 +75,9 @@ int target_choose(const struct mu_uri *u, char **out, struct mu_error *err)
     mu_auto_free char *name = u->output_file != NULL
                                   ? mu_xstrdup(u->output_file)
                                   : mu_xstrndup(base, strcspn(base, "?#"));
-    /* A task without a user of its own is fetched as root. A name that leads out of the
-     * sandbox could then overwrite any file of the host. */
+    /* If a task names no user, its files are fetched as the agent's user, which is often
+     * root. A name that leads out of the sandbox could then overwrite any file of the
+     * host. */
     if (name[0] == '\0' || name[0] == '/' || strcmp(name, "..") == 0 ||
         strncmp(name, "../", 3) == 0 || strstr(name, "/../") != NULL ||
         ends_with(name, "/..")) {

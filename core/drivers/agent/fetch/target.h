@@ -6,8 +6,9 @@
 #include <muster/error.h>
 #include <muster/task.h>
 
-/* Take the URI's output_file, or the last part of its path, and make the directories that
- * it names. Errors: the file would not be below the sandbox. The caller frees *out. */
+/* Choose the file name: the URI's output_file, or else the last part of the URI's path.
+ * Create the directories in that name. Fails if the file would not be below the sandbox.
+ * The caller frees *out. */
 MU_NODISCARD int target_choose(const struct mu_uri *u, char **out, struct mu_error *err);
 
 #endif

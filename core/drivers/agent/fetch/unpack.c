@@ -20,8 +20,8 @@ static bool ends_with(const char *s, const char *end)
     return n >= m && strcmp(s + n - m, end) == 0;
 }
 
-/* Other processes of the user can see the program's environment, and the address of a
- * proxy may contain a password. */
+/* Copy the environment without the proxy variables. Other processes of the user can see
+ * the program's environment, and the address of a proxy may contain a password. */
 static char **make_environment(void)
 {
     size_t count = 0, used = 0;
@@ -51,8 +51,7 @@ static char *first_problem(char *text)
     return line;
 }
 
-/* Read all messages of the program until it has closed them. Only the first part is
- * kept. */
+/* Read the program's stderr until the program closes it. Only the first part is kept. */
 static void read_messages(int fd, char *out, size_t cap)
 {
     char buf[1024];
@@ -129,10 +128,10 @@ int unpack_file(struct unpack *u, const char *name, struct mu_error *err)
 {
     static const char *const tars[] = {".tar",  ".tar.gz", ".tgz", ".tar.bz2",
                                        ".tbz2", ".tar.xz", ".txz"};
-    /* A name such as "-x.tar" would be an option, and tar takes "a:b.tar" for a file of
-     * another host. */
+    /* A name such as "-x.tar" would be an option, and tar treats "a:b.tar" as a file on
+     * another host. The prefix "./" prevents both. */
     mu_auto_free char *path = mu_xasprintf("./%s", name);
-    /* These come first, because ".tar.gz" also ends with ".gz". */
+    /* Check for tar archives first, because ".tar.gz" also ends with ".gz". */
     for (size_t i = 0; i < MU_COUNT_OF(tars); i++) {
         if (ends_with(name, tars[i])) {
             return run_program(u, (const char *[]){"tar", "-xf", path, NULL}, name, err);
@@ -160,8 +159,8 @@ uint64_t unpack_bytes(const struct unpack *u)
     if (f == NULL) {
         return 0;
     }
-    /* Reads and writes both show that the program is alive. Only the growth of the sum
-     * counts. */
+    /* Reads and writes both show that the program is alive. The caller only needs to see
+     * that the sum grows. */
     uint64_t sum = 0, n = 0;
     while (fgets(line, sizeof(line), f) != NULL) {
         /* NOLINTBEGIN(cert-err34-c): the kernel writes numbers that fit */

@@ -46,8 +46,8 @@ static void on_output(void *arg, int fd, const char *data, size_t len)
         if (c == '\n') {
             end_line(p);
         } else if (p->line_len < LINE_MAX_LEN) {
-            /* People read this line in terminals, which control characters could
-             * change. */
+            /* Replace control characters, because they could disturb the terminal of a
+             * user who reads this line. */
             p->line[p->line_len++] = c < ' ' || c == 0x7f ? ' ' : data[i];
         }
     }
@@ -61,7 +61,8 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
     struct mu_probe_outcome o = {.end = MU_PROBE_ANSWERED,
                                  .text = p->last[0] != '\0' ? p->last : how->message};
     if (how->engine_failed) {
-        /* The engine has a problem, which says nothing about the health of the task. */
+        /* The container engine has a problem, which says nothing about the health of the
+         * task. */
         o.end = MU_PROBE_NOT_MADE;
         o.text = how->message;
     } else if (how->timed_out) {

@@ -1,5 +1,5 @@
-/* Makes the attempts of COMMAND checks: the containerizer runs a program in the task's
- * container. Loop thread only. */
+/* Runs the attempts of COMMAND checks: the containerizer runs a program in the task's
+ * container. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_EXEC_PROBE_H
 #define MU_DRIVERS_EXEC_PROBE_H
 

@@ -50,7 +50,7 @@ struct net_probe {
 };
 
 /* If libcurl refuses an option, that is a bug here: the build requires a version that
- * knows all of them. */
+ * supports all options that this file sets. */
 #define SET(p, option, value)                                                            \
     do {                                                                                 \
         CURLcode set_status = curl_easy_setopt((p)->easy, option, value);                \
@@ -77,8 +77,8 @@ static void drop(struct net_probe *p)
     free(p);
 }
 
-/* Change "Connection refused" to "connection refused", because other words come before
- * it. */
+/* Change "Connection refused" to "connection refused", because the text becomes the end
+ * of a longer message. */
 static void lower_first(char *text)
 {
     if (text[0] >= 'A' && text[0] <= 'Z' && text[1] >= 'a' && text[1] <= 'z') {
@@ -92,8 +92,8 @@ static void explain(const struct net_probe *p, CURLcode result, char *out, size_
     if (result == CURLE_COULDNT_CONNECT) {
         (void)curl_easy_getinfo(p->easy, CURLINFO_OS_ERRNO, &os_errno);
     }
-    /* libcurl reports an answer without a status line as HTTP/0.9, which users do not
-     * know. */
+    /* libcurl reports an answer without a status line as HTTP/0.9. Users would not
+     * understand that, so use a plainer text. */
     bool is_no_http =
         p->is_http && (result == CURLE_OK || result == CURLE_UNSUPPORTED_PROTOCOL);
     const char *text = os_errno > 0 ? mu_strerror(-(int)os_errno)
@@ -129,7 +129,7 @@ static void finish(struct net_probe *p, CURLcode result)
         o.content_type = type;
         o.body = body;
     }
-    /* The callback may start other attempts, so this one must be gone before. */
+    /* The callback may start other attempts, so free this attempt first. */
     mu_probe_cb cb = p->cb;
     void *arg = p->arg;
     drop(p);
@@ -172,7 +172,7 @@ static void end_head(struct net_probe *p)
     long status = 0;
     (void)curl_easy_getinfo(p->easy, CURLINFO_RESPONSE_CODE, &status);
     if (status < 200 && status != 101) {
-        /* This counts only if no final answer follows. */
+        /* An interim status becomes the result only if no final answer follows. */
         p->interim = (int)status;
         return;
     }
@@ -225,8 +225,8 @@ on_open(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 
 /* ---- asking ---- */
 
-/* Write a path from a user so that it can stand in a request line. Forbidden characters
- * are escaped, so that they cannot end the line and add headers. */
+/* Append a path from a user in a form that is valid in a request line. Forbidden
+ * characters are escaped, so that they cannot end the line and add headers. */
 static void write_path(struct mu_buf *out, const char *path)
 {
     if (path == NULL || path[0] != '/') {
@@ -261,8 +261,8 @@ static void set_url(struct net_probe *p, const struct mu_probe *what)
 
 static void set_tls(struct net_probe *p)
 {
-    /* The check asks whether the task answers, not who it is. Many tasks have
-     * certificates that they signed themselves, or old software. */
+    /* The check asks whether the task answers, so the task's identity does not matter.
+     * Many tasks have certificates that they signed themselves, or old software. */
     SET(p, CURLOPT_SSL_VERIFYPEER, 0L);
     SET(p, CURLOPT_SSL_VERIFYHOST, 0L);
     SET(p, CURLOPT_CAINFO, NULL); /* do not read the file, as nothing is verified */
@@ -283,7 +283,7 @@ static void set_options(struct net_probe *p, const struct mu_probe *what)
     SET(p, CURLOPT_NOPROXY, "*");
     SET(p, CURLOPT_PATH_AS_IS, 1L);
     /* Connect anew each time, as a new client of the task does. An open connection would
-     * hide that the task accepts no others. */
+     * hide that the task accepts no new connections. */
     SET(p, CURLOPT_FRESH_CONNECT, 1L);
     SET(p, CURLOPT_FORBID_REUSE, 1L);
     SET(p, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -305,8 +305,8 @@ static void set_options(struct net_probe *p, const struct mu_probe *what)
     }
 }
 
-/* Many agents have no checks, so libcurl is loaded for the first one. With its libraries,
- * it needs 8 MB. */
+/* Many agents have no checks, so libcurl is loaded only for the first check. With its
+ * libraries, libcurl needs 8 MB. */
 static int start_curl(struct net_prober *n, struct mu_error *err)
 {
     const struct mu_host *host = n->host;
@@ -315,7 +315,7 @@ static int start_curl(struct net_prober *n, struct mu_error *err)
                  : curl_loop_create(host->loop(host), 1, on_turn, n, &n->curl, err);
     if (rc == 0 && n->headers == NULL) {
         /* Let the server close the connection first. Then the TIME_WAIT state, which
-         * keeps a port busy, is on its side. */
+         * keeps a port busy, is on the server's side. */
         n->headers = curl_slist_append(NULL, "Connection: close");
         const char *tls = curl_version_info(CURLVERSION_NOW)->ssl_version;
         n->has_openssl = tls != NULL && strncmp(tls, "OpenSSL", 7) == 0;
@@ -351,7 +351,7 @@ struct net_probe *net_probe_start(
     MU_ASSERT(p->easy != NULL); /* this fails only if memory runs out */
     set_options(p, what);
     /* libcurl has one time limit for the whole answer. Here the head and the body have
-     * different ones, so the host's timer is used. */
+     * different limits, so the host's timer is used. */
     p->timer = n->host->timer_start(n->host, what->timeout_ms, on_time, p);
     CURLMcode status = curl_multi_add_handle(curl_loop_multi(n->curl), p->easy);
     MU_ASSERT(status == CURLM_OK);

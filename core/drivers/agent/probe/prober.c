@@ -74,7 +74,7 @@ static void end(struct attempt *a, const struct mu_probe_outcome *o)
         p->cfg.done(p->cfg.arg, &a->what, o);
     }
     attempt_free(a);
-    /* This attempt has made room for another one. */
+    /* A waiting attempt can now start in place of this attempt. */
     start_waiting(p);
 }
 
@@ -98,7 +98,7 @@ static void refuse_as(struct attempt *a, enum mu_probe_end end, const char *text
     const struct mu_host *host = a->owner->cfg.host;
     /* The owner gets every outcome from the loop, never inside prober_start(). */
     a->refusal_end = end;
-    /* The caller's text is gone when the timer fires. */
+    /* Copy the text, because the caller's string is gone when the timer fires. */
     (void)snprintf(a->text, sizeof(a->text), "%s", text);
     a->refusal = host->timer_start(host, 0, on_refused, a);
 }
@@ -148,7 +148,7 @@ static void begin_inside(struct attempt *a)
     struct prober *p = a->owner;
     /* Without a pid, the network of the container is not known. */
     int is_own = a->what.pid > 0 ? netns_is_own(a->what.pid) : -ESRCH;
-    /* The container uses the host's network, so no other one has to be entered. */
+    /* If the container uses the host's network, there is no namespace to enter. */
     if (is_own > 0) {
         connect_with(a, -1);
         return;
@@ -169,8 +169,8 @@ static void begin_command(struct attempt *a)
     struct mu_error err;
     int rc = exec_probe_start(a->by, &a->what, on_ended, a, &a->exec, &err);
     if (rc < 0) {
-        /* These are problems of the agent or its container engine. All others are the
-         * task's. */
+        /* These three errors are problems of the agent or its container engine. Any other
+         * error is a failure of the task's check. */
         bool is_ours = rc == MU_E_UNAVAILABLE || rc == -EAGAIN || rc == -ECANCELED;
         refuse_as(a, is_ours ? MU_PROBE_NOT_MADE : MU_PROBE_FAILED, err.text);
     }
@@ -237,8 +237,8 @@ static void cancel(struct attempt *a)
             /* end() follows when the program has ended. */
             exec_probe_kill(a->exec);
         }
-        /* The attempt still counts as running, so that cancelled programs do not add
-         * up. */
+        /* The attempt still counts as running, so that PROBES_MAX also limits cancelled
+         * programs that have not ended yet. */
         return; /* the program or the worker thread ends later */
     }
     p->running_count--;
@@ -251,7 +251,7 @@ void prober_cancel(struct prober *p, uint64_t token)
         struct attempt *a = mu_list_entry(node, struct attempt, link);
         if (a->what.token == token && !a->is_cancelled) {
             cancel(a);
-            /* The cancelled attempt may have made room for another one. */
+            /* A waiting attempt may now start in place of the cancelled attempt. */
             start_waiting(p);
             return;
         }

@@ -1,9 +1,9 @@
-/* Makes the attempts of checks for the agent's state machine (domain/probe.h).
+/* Runs the attempts of health and readiness checks for the agent's state machine
+ * (domain/probe.h).
  *
- * At most PROBES_MAX attempts run at the same time. The others wait in order, and their
- * timeout begins only when they start. The prober does not fork, and no attempt has a
- * thread of its own. Loop thread only.
- */
+ * At most PROBES_MAX attempts run at the same time. Further attempts wait in order, and
+ * their timeout begins only when they start. The prober does not fork, and no attempt has
+ * a thread of its own. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_PROBER_H
 #define MU_DRIVERS_PROBER_H
 
@@ -24,8 +24,9 @@ struct prober_config {
 };
 
 struct prober *prober_create(const struct prober_config *cfg);
-/* Start an attempt. This takes over the memory that `what` owns. by is the task's
- * containerizer, for COMMAND checks. NULL: it is not among --containerizers. */
+/* Start an attempt. This takes over the memory that `what` owns. `by` is the task's
+ * containerizer, which COMMAND checks need. It is NULL if that containerizer is not among
+ * --containerizers. */
 void prober_start(struct prober *p,
                   struct mu_probe *what,
                   const struct agent_containerizer *by);

@@ -15,14 +15,16 @@
 enum {
     WAIT_MIN_MS = 50,
     WAIT_MAX_MS = 2000,
-    CALM_MS = 10 * 1000, /* after a link has worked for this long, the waits begin anew */
+    /* After a link has worked for this long, the pause between retries starts again at
+     * WAIT_MIN_MS. */
+    CALM_MS = 10 * 1000,
     /* The connection of an executor ends with its process, unless another process has
-     * inherited it. So the exit waits only for this long. */
+     * inherited it. So hold the event EXITED back for at most this long. */
     EXIT_WAIT_MS = 3000,
 };
 
 enum link_state {
-    LINK_GREETING, /* RegisterExecutor has come, and the agent connects to its sender */
+    LINK_GREETING, /* RegisterExecutor has arrived; the agent connects to its sender */
     LINK_UP,
     LINK_PAUSED,   /* a connection has broken; the timer sends ReconnectExecutor */
     LINK_RECALLED, /* the agent waits for ReregisterExecutor */
@@ -45,9 +47,9 @@ struct link {
     struct mu_container_id id;
     enum link_state state;
     struct v0_address address; /* of the executor */
-    uint64_t peer_id;          /* the same for the inbox */
+    uint64_t peer_id;          /* the inbox's id for this address */
     struct v0_peer *peer;      /* our connection to the executor; NULL: there is none */
-    bool is_heard;             /* its connection to us is open */
+    bool is_heard;             /* the executor's connection to us is open */
     bool has_warned;           /* since the link was up */
     struct mu_timer *timer;
     uint64_t wait_ms;
@@ -259,10 +261,11 @@ void executor_links_on_register(struct executor_links *all,
     greet(l, false);
 }
 
-/* ---- the return ---- */
+/* ---- reconnecting ---- */
 
-/* If our connection still works, the message follows all earlier ones on it. So the
- * executor's answer lists every task that it has got. */
+/* Send ReconnectExecutor. If our connection still works, this message follows all earlier
+ * messages on that connection. So the executor's answer lists every task that the
+ * executor has received. */
 static void recall(struct link *l)
 {
     struct agent_executor_view e;
@@ -277,8 +280,9 @@ static void recall(struct link *l)
     enter(l, LINK_RECALLED);
 }
 
-/* NULL: the agent waits for no ReregisterExecutor. An answer to an earlier call does not
- * list the tasks that were sent since. */
+/* Return the link if it waits for ReregisterExecutor, and NULL otherwise. An answer that
+ * arrives in another state is ignored. It belongs to an earlier ReconnectExecutor, so it
+ * does not list the tasks that were sent since. */
 static struct link *find_recalled(const struct executor_links *all,
                                   const struct mu_container_id *id,
                                   struct agent_executor_view *out)
@@ -436,9 +440,10 @@ void executor_links_on_lost(struct executor_links *all, uint64_t peer_id)
         return;
     }
     l->is_heard = false;
-    /* After its connection has ended, Mesos' library takes no tasks until it gets
-     * ReconnectExecutor. That message also makes it replace the connection, so a link
-     * that is not up needs no further one. */
+    /* After its connection has ended, Mesos' library accepts no tasks until it gets
+     * ReconnectExecutor. That message also makes the library replace its connection. So
+     * if the link is not up, the end of the connection is expected, and needs no further
+     * ReconnectExecutor. */
     if (l->state == LINK_UP) {
         pause_link(l);
     } else if (l->state == LINK_EXITED) {
@@ -458,7 +463,8 @@ void executor_links_apply(struct executor_links *all, const struct agent_effect 
             send_order(l, &e, &fx->msg);
         }
     } else if (fx->type == AGENT_FX_DISMISS) {
-        /* The machine still needs an exit that is held back. */
+        /* Keep a link that holds back the event EXITED, because the machine still needs
+         * that event. */
         if (l != NULL && l->state != LINK_EXITED) {
             remove_link(l);
         }

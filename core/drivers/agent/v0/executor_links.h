@@ -1,11 +1,14 @@
-/* The connections from the agent to the executors that speak the v0 protocol.
+/* The connections from the agent to the executors that speak the v0 protocol. These
+ * executors use Mesos' driver library, which the comments here call the "driver".
  *
- * A link is to such an executor what the stream of events is to one of the v1 API. The
- * agent's machine hears SUBSCRIBED when messages can flow in both directions, and
- * UNSUBSCRIBED when one of the two connections breaks. The executor does not come back by
- * itself, so the link calls it until it answers or its container ends.
+ * For a v0 executor, a link has the role that the stream of events has in the v1 API. A
+ * link needs two connections, one in each direction. The agent's machine gets SUBSCRIBED
+ * when messages can flow in both directions, and UNSUBSCRIBED when one of the two
+ * connections breaks. The executor does not reconnect by itself, so the link sends it
+ * ReconnectExecutor until it answers or its container ends.
  *
- * The caller has checked the sender of each message. Loop thread. */
+ * The caller has checked the sender of each message. Use this module only on the event
+ * loop's thread. */
 #ifndef MU_DRIVERS_V0_EXECUTOR_LINKS_H
 #define MU_DRIVERS_V0_EXECUTOR_LINKS_H
 
@@ -22,7 +25,8 @@ struct executor_links *executor_links_create(const struct executor_api_config *c
 /* Close all links without an event. */
 void executor_links_destroy(struct executor_links *all);
 
-/* Make the address under which the executor in this container knows the agent. */
+/* Build the address to which the executor in this container sends its messages for the
+ * agent. */
 MU_NODISCARD int executor_links_own_address(const struct executor_api_config *cfg,
                                             const struct mu_agent_info *agent,
                                             const struct mu_container_id *id,
@@ -30,7 +34,7 @@ MU_NODISCARD int executor_links_own_address(const struct executor_api_config *cf
                                             struct mu_error *err);
 
 /* Return true if another executor listens at this address. A driver obeys every message,
- * so the agent must not send it the tasks of somebody else. */
+ * so the agent must not send it the tasks of another executor. */
 bool executor_links_is_taken(const struct executor_links *all,
                              const struct v0_address *address,
                              const struct mu_agent_info *agent);
@@ -40,28 +44,31 @@ bool executor_links_is_taken(const struct executor_links *all,
 void executor_links_confirm_return(struct executor_links *all,
                                    const struct mu_container_id *id);
 
-/* The next three give the machine events, so do not call them during a step.
+/* The next three functions give events to the machine, so do not call them during a step.
  *
  * The executor has sent RegisterExecutor from this address. */
 void executor_links_on_register(struct executor_links *all,
                                 const struct mu_container_id *id,
                                 const struct v0_address *address);
-/* It has sent ReregisterExecutor with these tasks. The machine has its updates. */
+/* The executor has sent ReregisterExecutor with these tasks. The caller has already given
+ * the updates of that message to the machine. */
 void executor_links_on_reregister(struct executor_links *all,
                                   const struct mu_container_id *id,
                                   const struct mu_msg *tasks);
 /* The connection from this peer has ended. See lost() in inbox.h. */
 void executor_links_on_lost(struct executor_links *all, uint64_t peer_id);
-/* A message of the executor has come, so it has a connection to the agent. */
+/* A message of the executor has arrived, so the executor has a connection to the
+ * agent. */
 void executor_links_on_heard(struct executor_links *all,
                              const struct mu_container_id *id);
 /* The container has exited. Returns true if messages of its executor may still wait in
- * the socket. The link then gives the machine the event EXITED after them. */
+ * the socket. In that case, the link gives the machine the event EXITED after these
+ * messages. */
 bool executor_links_hold_exit(struct executor_links *all,
                               const struct mu_container_id *id,
                               const struct mu_container_exit *how);
 
-/* AGENT_FX_TELL, _RECALL and _DISMISS */
+/* Carry out AGENT_FX_TELL, AGENT_FX_RECALL or AGENT_FX_DISMISS. */
 void executor_links_apply(struct executor_links *all, const struct agent_effect *fx);
 
 #endif

@@ -1,5 +1,6 @@
 /* Decides which addresses an executor may announce. The agent connects to that address,
- * so an executor must not be able to point it at another host. Loop thread. */
+ * so an executor must not be able to direct the agent to another host. Use this module
+ * only on the event loop's thread. */
 #ifndef MU_DRIVERS_V0_REACH_H
 #define MU_DRIVERS_V0_REACH_H
 

@@ -27,7 +27,8 @@ struct call {
     struct mu_executor_id executor_id;
 };
 
-/* Returns false, which is the result for a sender who is no known peer. */
+/* Drop the message. Always returns false, which is a handler's result for a sender that
+ * is not a known executor. */
 static bool drop(const struct call *c, const char *why)
 {
     v0_inbox_drop(c->v->inbox, c->m, why);
@@ -94,7 +95,8 @@ static bool on_register(struct call *c, void *body)
     if (!find_executor(c, m->framework_id, m->executor_id) || !has_signed_in(c)) {
         return false;
     }
-    /* A second driver must not take the tasks of the first one. */
+    /* Refuse a second registration, so that another process cannot take over the
+     * executor's tasks. */
     if (e->address != NULL || (e->has_subscribed && !e->is_ending)) {
         return drop(c, "the executor has registered already");
     }
@@ -127,8 +129,9 @@ static bool on_reregister(struct call *c, void *body)
     if (!is_from_executor(c, m->framework_id, m->executor_id)) {
         return false;
     }
-    /* The executor answers a call of the agent's previous process. This process calls it
-     * again after the recovery. */
+    /* During the recovery, this message can only answer a ReconnectExecutor of the
+     * agent's previous process. Ignore it. This process sends its own ReconnectExecutor
+     * after the recovery. */
     if (c->executor.is_recovering) {
         return true;
     }
@@ -153,7 +156,8 @@ static bool on_update(struct call *c, void *body)
         return false;
     }
     /* After a restart of the agent, earlier updates may be missing. ReregisterExecutor
-     * brings all of them, so this one must not overtake them. */
+     * contains all unacknowledged updates. So drop this update until the executor has
+     * subscribed, or it would overtake the earlier updates. */
     if (c->executor.has_subscribed) {
         pass_update(c, m->update);
     }
@@ -198,7 +202,8 @@ static bool on_scheduler_data(struct call *c, void *body)
     if (scheduler == NULL || strcmp(scheduler, c->m->sender.text) != 0) {
         return drop(c, "the master has not named this address for the framework");
     }
-    /* A scheduler has no key. An agent that asks for keys at least checks the host. */
+    /* A scheduler has no key. So if the agent requires keys, it at least checks that the
+     * message comes from the scheduler's host. */
     bool is_open = t->check_key(t->arg, &c->executor.container_id, "");
     if (!is_open && strcmp(c->m->sender.ip, c->m->source) != 0) {
         return drop(c, "it does not come from the host of the scheduler");
@@ -261,7 +266,7 @@ static void on_lost(void *arg, uint64_t peer_id)
 
 /* ---- for the agent's driver ---- */
 
-/* The variables in the executor's own description win. */
+/* Set a variable, unless the executor's own description sets it. */
 static void set_variable(struct agent_effect *fx, const char *name, const char *value)
 {
     if (mu_pairs_get(&fx->task->command.env, name) == NULL &&
@@ -283,8 +288,8 @@ void v0_agent_add_environment(const struct v0_agent *v, struct agent_effect *fx)
         set_variable(fx, "MESOS_SLAVE_PID", own.text);
     }
     set_variable(fx, "LIBPROCESS_PORT", "0");
-    /* The driver listens on this address. Without it, it looks up the name of its host.
-     */
+    /* Mesos' driver library listens on LIBPROCESS_IP. Without this variable, the library
+     * resolves the name of its host. */
     uint32_t network = fx->task->container.network;
     if ((network == 0 || network == MU_NETWORK_HOST) && reach_is_local(own.ip)) {
         set_variable(fx, "LIBPROCESS_IP", own.ip);
