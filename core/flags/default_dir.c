@@ -24,7 +24,7 @@ struct default_dir_env default_dir_env(void)
     /* NOLINTEND(concurrency-mt-unsafe) */
 }
 
-/* Everybody may create directories in /tmp, so check who owns this one. */
+/* Every user may create directories in /tmp, so check the directory's owner. */
 static bool is_own_dir(const char *path, uid_t uid)
 {
     struct stat st;
@@ -37,7 +37,7 @@ static bool has_journal(const char *dir)
     return access(path, F_OK) == 0;
 }
 
-/* A directory that is not cleaned automatically. NULL: this user has none. */
+/* Return a directory that is not cleaned automatically, or NULL if this user has none. */
 static char *lasting_dir(const struct default_dir_env *env)
 {
     if (env->uid == 0) {

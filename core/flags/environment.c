@@ -71,8 +71,8 @@ static const struct {
     {"MESOSPHERE_KEYSTORE_PATH", "ssl_keystore_path"},
 };
 
-/* True if the text is empty or blank. Quotes that a shell would have removed do not
- * count. */
+/* True if the text is empty or blank. A pair of quotes with nothing between them is also
+ * blank, because a shell would have removed the quotes. */
 static bool is_blank(const char *text)
 {
     text += strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0;
@@ -89,8 +89,8 @@ look_up(const struct environment *e, const char *prefix, const char *name, bool 
     size_t prefix_len = strlen(prefix);
     size_t name_len = strlen(name);
     for (const char *const *v = e->envp; v != NULL && *v != NULL; v++) {
-        /* If an environment file begins with a byte-order mark, it becomes a part of the
-         * first name. */
+        /* If an environment file begins with a byte-order mark, the mark becomes a part
+         * of the first variable's name. */
         const char *entry = *v + (strncmp(*v, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0);
         if (strncmp(entry, prefix, prefix_len) != 0 ||
             strncasecmp(entry + prefix_len, name, name_len) != 0 ||
@@ -167,7 +167,8 @@ static bool take_by_any_name(const struct environment *e,
     return false;
 }
 
-/* Look for MARATHON_X, for MARATHON_DISABLE_X, and for the names with another prefix. */
+/* Look for MARATHON_X, for MARATHON_DISABLE_X, and for the names with the prefix
+ * MESOSPHERE_. */
 static bool take_marathons(const struct environment *e,
                            const char *name,
                            bool is_bool,
@@ -186,8 +187,8 @@ static bool take_marathons(const struct environment *e,
 }
 
 /* Many systems set SSL_CERT_FILE to the list of all public CAs, for all programs that use
- * OpenSSL. So such names count only beside SSL_ENABLED, which only old versions of Mesos
- * know. */
+ * OpenSSL. So Muster reads SSL_* variables only if SSL_ENABLED is true. Only old versions
+ * of Mesos use SSL_ENABLED. */
 static bool has_old_ssl_names(const struct environment *e)
 {
     const char *text = look_up(e, "", "ssl_enabled", true);
@@ -205,10 +206,11 @@ static bool take_libprocess(const struct environment *e,
              take_by_any_name(e, ENVIRONMENT_NONE, full_name, is_bool, out)));
 }
 
-/* `muster scheduler` takes the place of Marathon, so the variables of Marathon are meant
- * for it, also MARATHON_ZK. Those of Mesos belong to masters and agents. Two flags of
- * Marathon have our names and other values: a directory of Java plugins, and a time-out
- * in milliseconds. */
+/* `muster scheduler` takes the place of Marathon, so it reads Marathon's variables,
+ * including MARATHON_ZK. It ignores Mesos' variables, which belong to masters and agents.
+ * It also ignores Marathon's variables for plugin_dir and zk_session_timeout. In
+ * Marathon, these flags hold other kinds of values: a directory of Java plugins, and a
+ * time-out in milliseconds. */
 static bool take_for_scheduler(const struct environment *e,
                                const char *full_name,
                                bool is_bool,

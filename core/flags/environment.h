@@ -1,12 +1,12 @@
 /* Finds the environment variable that sets a flag.
  *
- * MUSTER_NAME has precedence over MESOS_NAME. For the app scheduler of a master,
- * MARATHON_NAME comes next. The flags ssl_* also have the names of Mesos' library:
- * LIBPROCESS_SSL_*, or SSL_* if SSL_ENABLED is true. The old names of a flag count too.
- * Variables that match no flag are ignored, because tasks, images and other programs also
- * use such names. An empty variable is ignored, unless the flag is a boolean. These
- * functions have no side effects, and any thread may call them.
- */
+ * For the flag --name, MUSTER_NAME has precedence over MESOS_NAME. For the app scheduler
+ * of a master, MARATHON_NAME is tried next. `muster scheduler` reads MARATHON_NAME but
+ * not MESOS_NAME. The flags ssl_* also accept the variables of Mesos' library libprocess:
+ * LIBPROCESS_SSL_*, or SSL_* if SSL_ENABLED is true. Variables with an old name of a flag
+ * work too. Variables that match no flag are ignored, because tasks, images and other
+ * programs also use such names. An empty variable is ignored, unless the flag is a
+ * boolean. These functions have no side effects, and any thread may call them. */
 #ifndef MU_FLAGS_ENVIRONMENT_H
 #define MU_FLAGS_ENVIRONMENT_H
 
@@ -26,7 +26,7 @@ enum environment_source {
 
 struct environment {
     const char *const *envp; /* NULL: empty */
-    uint32_t command;        /* enum options_command; 0: only MUSTER_ variables count */
+    uint32_t command;        /* enum options_command; 0: read only MUSTER_ variables */
     const struct flags_alias *aliases; /* NULL: none */
 };
 
@@ -39,7 +39,7 @@ struct environment_value {
 /* Find the value of a flag. full_name is its name on the command line. */
 struct environment_value
 environment_find(const struct environment *e, const char *full_name, uint32_t type);
-/* The same for a flag of Mesos or Marathon that Muster does not have. */
+/* Find the value of a flag of Mesos or Marathon that Muster does not have. */
 struct environment_value environment_find_foreign(const struct environment *e,
                                                   const struct foreign_flag *flag);
 

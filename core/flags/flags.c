@@ -87,7 +87,7 @@ void flags_set_command(struct flags *f, uint32_t command)
 static bool is_name(const char *name)
 {
     /* A name may take half of NAME_MAX_LEN. The other half is for the plugin's name,
-     * which comes in front of a plugin's flag. */
+     * which is the prefix of a plugin's flag. */
     if (name[0] < 'a' || name[0] > 'z' || strlen(name) >= NAME_MAX_LEN / 2) {
         return false;
     }
@@ -160,15 +160,15 @@ static int add_entry(struct flags *f, const struct mu_flag *flag, struct mu_erro
         }
     }
     struct entry *taken = find(f, e.full_name);
-    /* Several tables may declare the same global name with the same type. Then all of
-     * them get the value. */
+    /* Several tables may declare the same global name with the same type. Then all these
+     * tables get the value. */
     bool shares = taken != NULL && is_bare && is_global(f, taken) &&
                   taken->group != e.group && taken->flag->type == flag->type;
     /* Core gives this name up for the plugin's flag: see FLAGS_YIELDS. */
     if (taken != NULL && !shares && prefix != NULL &&
         f->groups.v[taken->group].src.prefix == NULL &&
         (taken->flag->bits & FLAGS_YIELDS) != 0) {
-        taken->full_name[0] = '\0'; /* find() does not find it any more */
+        taken->full_name[0] = '\0'; /* hides core's entry from find() */
         taken->is_first_name = false;
         taken = NULL;
     }
@@ -215,7 +215,7 @@ int flags_add(struct flags *f,
 
 /* ---- parsing ---- */
 
-/* The name that the user probably meant. NULL: no name is similar. */
+/* Return the name that the user probably meant, or NULL if no name is similar. */
 static const char *nearest_flag(const struct flags *f, const char *name)
 {
     MU_VEC(const char *) names = {0};
@@ -315,7 +315,7 @@ give(struct parse *p, const struct entry *first, const char *origin, const char 
             complain(p, "%s: %s", origin, err.text);
             return;
         }
-        /* `path` points into `value`, so free it only after the file was read. */
+        /* `path` points into `value`, so free `value` only after the file was read. */
         free(value);
         value = clean_value(first, content);
     }
@@ -329,8 +329,8 @@ give(struct parse *p, const struct entry *first, const char *origin, const char 
     }
 }
 
-/* Convert a name to lower case and underscores. Returns false if it cannot be a flag's
- * name. */
+/* Convert a name to lower case and underscores. Returns false if the name is empty or too
+ * long. */
 static bool normalise(const char *arg, size_t len, char *out)
 {
     if (len == 0 || len >= NAME_MAX_LEN) {
@@ -361,7 +361,7 @@ static struct entry *find_or_alias(struct parse *p, const char *name)
     return e;
 }
 
-/* The length of "no_" or "disable_" in front of the name. 0: it has neither. */
+/* Return the length of the name's prefix "no_" or "disable_", or 0 if it has neither. */
 static size_t negation_len(const char *name)
 {
     return strncmp(name, "no_", 3) == 0 ? 3 : strncmp(name, "disable_", 8) == 0 ? 8 : 0;
@@ -399,8 +399,8 @@ static void unknown(struct parse *p, const char *name)
 
 /* ---- flags that only Mesos or Marathon have ---- */
 
-/* Check the value of a flag that Muster does not have. This gives a warning or an
- * error. */
+/* Check the value of a flag that Muster does not have. Unless the value is harmless, the
+ * result is a warning or an error. */
 static void judge(struct parse *p,
                   const struct foreign_flag *flag,
                   const char *origin,
@@ -422,7 +422,7 @@ static bool was_judged(const struct parse *p, const struct foreign_flag *flag)
     return false;
 }
 
-/* Handle a flag that no table has. text is the part behind the '=', or NULL. */
+/* Handle a flag that no table has. text is the part after the '=', or NULL. */
 static void parse_foreign(struct parse *p, const char *name, const char *text, int *at)
 {
     const struct foreign_flag *flag = foreign_find(p->f->command, name);
@@ -449,7 +449,7 @@ static void parse_foreign(struct parse *p, const char *name, const char *text, i
 }
 
 /* Parse the argument at *at, which begins with "--". If its value is the next argument,
- * *at moves on. */
+ * *at advances to that argument. */
 static void parse_flag(struct parse *p, int *at)
 {
     const char *arg = p->in->argv[*at] + 2;
@@ -514,8 +514,9 @@ static bool is_service_link(const struct entry *e, const char *text)
            (strncmp(text, "tcp://", 6) == 0 || strncmp(text, "udp://", 6) == 0);
 }
 
-/* An agent's --master and --zk both say where the master is, so only the one from the
- * stronger source counts. If both come from MESOS_ variables, MESOS_MASTER counts. Hosts
+/* Return true if the environment variable for --master or --zk must be ignored. On an
+ * agent, both flags name the master, so only the flag from the source with the higher
+ * precedence is used. If both are set by MESOS_ variables, MESOS_MASTER is used. Hosts
  * with masters and agents often have one environment file for both, and MESOS_ZK in it is
  * meant for the master. */
 static bool is_outvoted(const struct parse *p,
@@ -524,8 +525,8 @@ static bool is_outvoted(const struct parse *p,
                         uint32_t source)
 {
     bool is_zk = strcmp(e->full_name, "zk") == 0;
-    /* `muster scheduler` stands for election at --zk, and finds its masters at
-     * --master. */
+    /* `muster scheduler` needs both flags: --zk for its own election, and --master to
+     * find the masters. */
     if ((!is_zk && strcmp(e->full_name, "master") != 0) ||
         p->f->command == OPTIONS_SCHEDULER) {
         return false;
@@ -611,8 +612,8 @@ int flags_parse(struct flags *f,
     struct parse p = {.f = f, .in = input, .errors = errors, .warnings = warnings};
     const struct environment env = {
         .envp = input->envp, .command = f->command, .aliases = f->aliases};
-    /* The arguments come first, because parse_environment() skips the flags that they
-     * set. */
+    /* Parse the arguments first, because parse_environment() skips the flags that the
+     * command line has set. */
     parse_arguments(&p);
     parse_environment(&p, &env);
     if (!input->known_only) {
@@ -626,8 +627,8 @@ int flags_parse(struct flags *f,
 /* ---- showing ---- */
 
 /* Hide the user and the secret in zk://USER:SECRET@HOST:PORT,.../PATH. The secret may
- * contain any character except '/', even '@'. So it ends at the last '@' before the
- * path. */
+ * contain any character except '/', even '@'. So the secret ends at the last '@' before
+ * the path. */
 static void hide_zk_secret(struct mu_buf *shown)
 {
     char *scheme = shown->data == NULL ? NULL : strstr(shown->data, "zk://");

@@ -6,13 +6,13 @@
  * `wait` of plugin `zk` is --zk_wait. A flag marked MU_FLAG_GLOBAL_NAME has no prefix. If
  * several tables declare the same global name, all of them get the value. The parser
  * reports every mistake, not just the first. Tables are borrowed, titles are copied.
- * Start-up only, main thread.
+ * Call these functions only during start-up, on the main thread.
  *
  * Users of Mesos and Marathon write flags in many ways, and the parser accepts all of
  * them: --name=value, --name value (not for booleans), and --name, --no-name and
- * --disable_name for booleans. Hyphens count as underscores, and upper case as lower
- * case. The value file:///path is read from that file.
- */
+ * --disable_name for booleans. In a name, hyphens are read as underscores, and upper case
+ * as lower case. If a value is file:///path, the parser uses the content of that file
+ * instead. */
 #ifndef MU_FLAGS_FLAGS_H
 #define MU_FLAGS_FLAGS_H
 
@@ -22,8 +22,9 @@
 struct flags;
 
 /* A bit for core's own flags, in addition to those of <muster/flag.h>. It marks a flag
- * that core got after plugins had been released. If a plugin declares the same name, the
- * plugin gets the value and core uses its default. */
+ * that is newer than some released plugins, which may already use its name. If a plugin
+ * declares the same name and cannot share the flag with core, the plugin gets the value
+ * and core uses its default. */
 #define FLAGS_YIELDS (1u << 31)
 
 /* Another bit for core's flags: the value is the path of a file, with or without
@@ -56,9 +57,9 @@ MU_NODISCARD int flags_add(struct flags *f,
 /* aliases ends with a zeroed entry and is borrowed. */
 void flags_set_aliases(struct flags *f, const struct flags_alias *aliases);
 
-/* Say which command (enum options_command) is being started. The parser then also accepts
- * the flags and environment variables that Mesos and Marathon have for it: see
- * foreign_flags.h and environment.h. */
+/* Set the command (enum options_command) that is being started. The parser then also
+ * accepts the flags and environment variables that Mesos and Marathon have for that
+ * command: see foreign_flags.h and environment.h. */
 void flags_set_command(struct flags *f, uint32_t command);
 
 struct flags_input {
@@ -85,7 +86,7 @@ MU_NODISCARD int flags_assign(struct flags *f,
 
 /* Call cb for every flag with its effective value as text, in the order of the tables.
  * The value is NULL if the flag is unset. Secrets are hidden. A global name that several
- * tables share comes only once. */
+ * tables share is reported only once. */
 void flags_each(const struct flags *f,
                 void (*cb)(void *arg, const char *full_name, const char *value),
                 void *arg);

@@ -10,7 +10,7 @@
 #define INDENT 26u
 #define WIDTH 80u
 
-/* The placeholder for the value, such as N in --port=N. NULL: a boolean needs none. */
+/* The placeholder for the value, such as N in --port=N. It is NULL for a boolean. */
 static const char *value_name(const struct mu_flag *flag)
 {
     if (flag->value_name != NULL) {
@@ -44,7 +44,7 @@ static void put_usage(struct mu_buf *out, const struct flags_shown *shown)
     }
 }
 
-/* Print the notes behind the help text, such as "(default: 5050)". */
+/* Print the remarks that follow the help text, such as "(default: 5050)". */
 static void put_notes(struct mu_buf *out, const struct mu_flag *flag)
 {
     if ((flag->bits & MU_FLAG_REQUIRED) != 0) {
@@ -124,7 +124,7 @@ void flags_help_roff(struct mu_buf *out, const char *text)
 {
     bool at_start = true;
     for (const char *p = text; *p != '\0'; p++) {
-        /* roff takes a line that begins with one of these for a command. */
+        /* roff treats a line that begins with '.' or '\'' as a command. */
         if (at_start && (*p == '.' || *p == '\'')) {
             (void)mu_buf_puts(out, "\\&");
         }

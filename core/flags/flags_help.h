@@ -9,7 +9,8 @@ struct flags;
 /* Print one section for each table: its title, then each flag with its type, help text
  * and default. Lines have at most 80 columns. */
 void flags_help_text(const struct flags *f, struct mu_buf *out);
-/* The same as .SH and .TP sections of a roff page. */
+/* Print the flags for a manual page in roff: a subsection (.SS) for each table that has
+ * flags, and a paragraph (.TP) for each flag. */
 void flags_help_man(const struct flags *f, struct mu_buf *out);
 /* Append text to a roff page. Backslashes, hyphens, and dots or quotes at the start of a
  * line are escaped. */

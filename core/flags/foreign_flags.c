@@ -29,7 +29,7 @@ static bool is_harmless(const struct foreign_flag *flag, const char *value)
         return strcasecmp(value, flag->harmless) == 0;
     }
     /* As in Mesos, an empty boolean is true. Every unknown word is true as well, so that
-     * a mistake such as "--registry_strict=yes" does not count as false. */
+     * a mistake such as "--registry_strict=yes" is not read as false. */
     bool is_false = strcasecmp(value, "false") == 0 || strcmp(value, "0") == 0;
     return is_false == (strcmp(flag->harmless, "false") == 0);
 }

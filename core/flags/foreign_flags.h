@@ -1,11 +1,10 @@
 /* Flags of Mesos and Marathon that this process does not have.
  *
- * Users start Muster with configurations that work for Mesos and Marathon. If a flag is
- * about a feature that Muster lacks, it must not stop the cluster, so Muster accepts it
- * with a warning. But Muster refuses a flag that would restrict access, because the user
- * would believe that the cluster is protected. The messages never show values, which may
- * be secrets. Main thread, during the start.
- */
+ * Users start Muster with configurations that work for Mesos and Marathon. A flag for a
+ * feature that Muster lacks must not stop the cluster, so Muster accepts the flag with a
+ * warning. But Muster refuses a flag that would restrict access, because the user would
+ * believe that the cluster is protected. The messages never show values, which may be
+ * secrets. Call these functions only during start-up, on the main thread. */
 #ifndef MU_FLAGS_FOREIGN_FLAGS_H
 #define MU_FLAGS_FOREIGN_FLAGS_H
 
@@ -30,15 +29,16 @@ struct foreign_flag {
     /* enum foreign_product. The environment variables of these products set the flag. */
     uint32_t products;
     uint32_t effect; /* enum foreign_effect */
-    /* The value that asks for Muster's normal behaviour, mostly the default. It is
-     * accepted without a warning. "true" and "false" mean that the flag is a boolean.
-     * NULL: there is no such value. */
+    /* The value that asks for Muster's normal behaviour, usually the default. It is
+     * accepted without a warning. If this value is "true" or "false", the flag is a
+     * boolean. NULL: there is no such value. */
     const char *harmless;
-    /* the reason for the message; NULL: the usual text for this effect */
+    /* The reason that the warning or error gives. NULL selects the usual text for this
+     * effect. */
     const char *why;
 };
 
-/* Ends with a zeroed entry. */
+/* Return the table of these flags. It ends with a zeroed entry. */
 const struct foreign_flag *foreign_table(void);
 /* Returns NULL if neither Mesos nor Marathon has this flag for that command. */
 const struct foreign_flag *foreign_find(uint32_t command, const char *name);

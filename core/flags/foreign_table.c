@@ -20,8 +20,8 @@ static const char one_election[] =
 static const char in_master[] = "the app scheduler runs inside of the master";
 static const char no_marathon[] = "--api does not name marathon";
 
-/* The columns are: name, commands, products, effect, the value that has no effect anyway,
- * and the reason for the message. See struct foreign_flag. */
+/* The columns are: name, commands, products, effect, the value that is accepted without a
+ * warning, and the reason that the warning or error gives. See struct foreign_flag. */
 static const struct foreign_flag table[] = {
     /* ---- Mesos: access ---- */
     {"firewall_rules", ALL, FOREIGN_MESOS, FOREIGN_GUARD, NULL, NULL},

@@ -45,7 +45,7 @@ static bool default_interface(const char *routes, char out_name[IF_NAMESIZE])
 }
 
 /* Docker, Podman, libvirt, LXC and Kubernetes give such names to the interfaces of their
- * networks. Other hosts cannot reach the addresses in them. */
+ * networks. Other hosts cannot reach the addresses in these networks. */
 static bool is_inner_network(const char *name)
 {
     static const char *const prefixes[] = {"docker", "br-",    "podman", "virbr",

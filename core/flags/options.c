@@ -144,8 +144,8 @@ static bool is_zk(const char *plugin)
     return plugin != NULL && strcmp(plugin, "zk") == 0;
 }
 
-/* `muster scheduler` stands for election at --zk, and --master says where the masters
- * are. */
+/* `muster scheduler` uses --zk for the election among app schedulers, and --master to
+ * find the masters. */
 static void select_for_scheduler(struct check *c, struct options_selection *out)
 {
     bool has_zk = mu_flags_string(c->flags, "zk") != NULL;
@@ -168,10 +168,10 @@ static void select_for_scheduler(struct check *c, struct options_selection *out)
 static const char *default_registry(const struct mu_flags *flags, const char *election)
 {
     if (is_zk(election)) {
-        return "zk"; /* other masters cannot read the disk of this one */
+        return "zk"; /* other masters cannot read this master's disk */
     }
-    /* The log needs a directory. Without one, the master keeps its records in memory
-     * only. */
+    /* The replicated log needs a directory. Without --work_dir, the master keeps its
+     * records in memory only. */
     return mu_flags_string(flags, "work_dir") != NULL ? "replicated_log" : "in_memory";
 }
 
@@ -182,12 +182,13 @@ static void select_registries(const struct mu_flags *flags, struct options_selec
         out->registry = default_registry(flags, out->election);
     }
     if (strcmp(out->registry, "log_storage") == 0) {
-        out->registry = "replicated_log"; /* the name that Mesos also accepts */
+        out->registry = "replicated_log"; /* Mesos accepts both names */
     }
     out->app_registry = mu_flags_string(flags, "app_registry");
     if (out->app_registry == NULL) {
-        /* Apps exist nowhere else, so they must survive the master. If the masters share
-         * a ZooKeeper, the apps are stored there. */
+        /* The registry holds the only copy of the apps, so that copy must outlive the
+         * master. If the master's registry is in memory and the masters share a
+         * ZooKeeper, store the apps in ZooKeeper. */
         bool is_lost = strcmp(out->registry, "in_memory") == 0;
         out->app_registry = is_lost && is_zk(out->election) ? "zk" : out->registry;
     }
@@ -220,8 +221,8 @@ int options_select(uint32_t command,
 
 /* ---- values ---- */
 
-/* The normalized URL, which the caller frees. NULL: the flag is missing or its value is
- * wrong. */
+/* Return the normalized URL, which the caller frees. Return NULL if the flag is missing
+ * or its value is invalid. */
 static char *check_zk_url(struct check *c, const char *flag)
 {
     const char *url = mu_flags_string(c->flags, flag);
@@ -239,7 +240,7 @@ static void check_zk_urls(struct check *c)
     mu_auto_free char *zk = check_zk_url(c, "zk");
     mu_auto_free char *master =
         options_master_url(c->flags) == NULL ? NULL : check_zk_url(c, "master");
-    /* Both URLs are normalized, so equal ones have equal texts. */
+    /* Both URLs are normalized, so they can be compared as strings. */
     bool is_same = zk == NULL || master == NULL || strcmp(zk, master) == 0;
     if (is_same && zk != NULL && master != NULL && c->command == OPTIONS_SCHEDULER) {
         complain(c,
@@ -254,7 +255,7 @@ static void check_zk_urls(struct check *c)
 static void check_ip(struct check *c, const char *flag)
 {
     const char *ip = mu_flags_string(c->flags, flag);
-    /* Large enough for both kinds of addresses. */
+    /* Large enough for an IPv4 or an IPv6 address. */
     struct in6_addr out;
     if (ip != NULL && uv_inet_pton(AF_INET, ip, &out) != 0 &&
         uv_inet_pton(AF_INET6, ip, &out) != 0) {
@@ -269,7 +270,8 @@ static void check_removals(struct check *c)
     struct mu_error err;
     uint32_t count = 0;
     uint64_t per_ms = 0;
-    /* This only checks the values. roles.c reads them again. */
+    /* This only checks the values. core/process/master_flags.c parses them again and uses
+     * them. */
     const char *rate = mu_flags_string(c->flags, "agent_removal_rate_limit");
     if (rate != NULL && mu_parse_rate(rate, &count, &per_ms, &err) < 0) {
         complain(c, "--agent_removal_rate_limit: %s", err.text);
@@ -302,8 +304,8 @@ static void check_zk(struct check *c, const struct options_selection *plugins)
     }
 }
 
-/* Other masters can only read this master's log if all of them use the right quorum. Only
- * the user knows how many masters there are, so the flag is required. */
+/* The masters can share a replicated log only if all of them use the right quorum. Only
+ * the user knows how many masters there are, so --quorum is required. */
 static void check_log_is_shared(struct check *c)
 {
     if (!mu_flags_is_set(c->flags, "quorum")) {
@@ -362,15 +364,15 @@ static void check_agent(struct check *c)
 
 static bool is_host_port(const char *text)
 {
-    /* An IPv6 address has colons too, so the port begins after the last one. */
+    /* An IPv6 address has colons too, so the port begins after the last colon. */
     const char *colon = strrchr(text, ':');
     uint64_t port = 0;
     return colon != NULL && colon != text && mu_parse_u64(colon + 1, &port, NULL) == 0 &&
            port >= 1 && port <= UINT16_MAX && strpbrk(text, "/@ \t") == NULL;
 }
 
-/* Convert "http://A:5050/, B:5050" to "A:5050,B:5050". NULL: one of the parts is not
- * HOST:PORT. */
+/* Convert "http://A:5050/, B:5050" to "A:5050,B:5050". Returns NULL if one of the parts
+ * is not HOST:PORT. */
 static char *read_masters(const char *text)
 {
     struct mu_buf out;
@@ -401,7 +403,7 @@ static char *resolve_fixed_master(struct check *c,
     bool is_given = mu_flags_is_set(c->flags, "master");
     bool is_scheduler = c->command == OPTIONS_SCHEDULER;
     /* Only agents and schedulers have fixed masters. The default of an agent's --master
-     * counts only if no election is chosen. */
+     * is used only if no election is chosen. */
     if ((c->command != OPTIONS_AGENT && !is_scheduler) || zk_url_is(master) ||
         (!is_scheduler && plugins->election != NULL && !is_given)) {
         return NULL;
@@ -442,7 +444,7 @@ static void resolve_work_dir(struct check *c, struct options *o)
         complain(c, "--work_dir: is empty");
         return;
     }
-    /* The host and the plugins need an absolute path. */
+    /* The plugin host (struct mu_host) and the plugins need an absolute path. */
     o->work_dir = file_absolute(given);
     struct mu_error err;
     if (file_prepare_dir(o->work_dir, &err) < 0) {
@@ -462,8 +464,8 @@ static bool is_loopback(const char *ip)
     return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
 }
 
-/* Run the command and read the address that it prints, as Mesos does. NULL: the command
- * fails or prints no address. */
+/* Run the command and read the address that it prints, as Mesos does. Returns NULL if the
+ * command fails or prints no address. */
 static char *discover_ip(struct check *c, const char *command)
 {
     char ip[INET6_ADDRSTRLEN + 2] = "";
@@ -508,14 +510,15 @@ static void resolve_listen_ips(struct check *c, struct options *o)
     o->marathon_ip = mu_xstrdup(marathons != NULL ? marathons : o->listen_ip);
 }
 
-/* options_check_ranges() has complained about a value that is no port. */
+/* Return 0 for a value that is not a valid port. options_check_ranges() has already
+ * reported such a value. */
 static uint16_t port_of(const struct check *c, const char *flag)
 {
     int64_t port = mu_flags_int(c->flags, flag);
     return port < 0 || port > UINT16_MAX ? 0 : (uint16_t)port;
 }
 
-/* Find the addresses to listen on, and those that others are told. */
+/* Find the addresses to listen on, and the addresses to advertise to other hosts. */
 static void resolve_addresses(struct check *c, struct options *o)
 {
     resolve_listen_ips(c, o);
@@ -536,8 +539,8 @@ static void resolve_addresses(struct check *c, struct options *o)
     if (hostname == NULL && !mu_flags_bool(c->flags, "hostname_lookup")) {
         hostname = o->advertise_ip;
     } else if (hostname == NULL) {
-        /* The system's name may belong to an address at which this process does not
-         * listen. */
+        /* With a loopback address, keep the name "localhost". The system's host name may
+         * resolve to an address at which this process does not listen. */
         if (!is_loopback(o->advertise_ip)) {
             /* after an error, the name stays "localhost" */
             (void)uv_os_gethostname(system_name, &size);
@@ -595,7 +598,7 @@ int options_resolve(uint32_t command,
     struct check c = {.command = command, .flags = flags, .errors = errors};
     *out = (struct options){
         .command = command, .roles = options_roles(command), .flags = flags};
-    /* Continue after each mistake, so that the user sees all of them at once. */
+    /* Continue after each mistake, so that the user sees all mistakes at once. */
     c.failed = options_select(command, flags, &out->plugins, errors) < 0;
     c.failed = !options_check_ranges(command, flags, errors) || c.failed;
     check_zk(&c, &out->plugins);

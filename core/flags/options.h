@@ -30,8 +30,9 @@ enum options_command {
 /* The names of the plugins to load. The strings belong to the flags. */
 struct options_selection {
     const char *election; /* NULL: this process needs none */
-    /* `muster scheduler` finds the masters with this plugin, and stands for election with
-     * `election`. NULL for other subcommands, and for a scheduler with fixed masters. */
+    /* `muster scheduler` uses two election plugins. With master_election it finds the
+     * leading master, and with `election` the app schedulers elect their own leader. NULL
+     * for other subcommands, and for a scheduler with fixed masters. */
     const char *master_election;
     const char *registry; /* NULL: no master in this process */
     /* NULL: no app scheduler in this process; often equal to registry */
@@ -53,11 +54,11 @@ struct options {
     char *marathon_ip;  /* address for the app scheduler's API */
     char *advertise_ip; /* address at which others reach this host */
     char *hostname;     /* advertised */
-    /* The ports to listen on. 0: the system chooses one, or this process does not have
-     * that role. */
+    /* The ports to listen on. A port is 0 if the system chooses it, or if this process
+     * does not have that role. */
     uint16_t master_port, marathon_port, agent_port;
-    /* The port of the master, or else of the app scheduler or agent. 0: the port that it
-     * listens on. */
+    /* The port that this process advertises for its master. A process without a master
+     * advertises it for its app scheduler or agent. 0: advertise the listening port. */
     uint16_t advertise_port;
     /* For an agent or scheduler: "host:port" of a fixed master, or several such addresses
      * with commas between them. NULL: the election names the master. */
@@ -67,37 +68,40 @@ struct options {
     bool log_json, is_quiet;
 };
 
-/* Convert "master" to OPTIONS_MASTER. 0: there is no such subcommand. */
+/* Convert a name such as "master" to its enum options_command. Returns 0 if there is no
+ * such subcommand. */
 uint32_t options_command_parse(const char *name);
 const char *options_command_name(uint32_t command);
 uint32_t options_roles(uint32_t command); /* enum mu_roles */
 
-/* The flags of a subcommand. The table ends with a zeroed entry. The caller frees it, but
- * not its strings, which are static. */
+/* The flags of a subcommand. The table ends with a zeroed entry. The caller frees the
+ * table, but not its strings, which are static. */
 struct mu_flag *options_table(uint32_t command);
-/* The flags that exactly these subcommands have, for the manual page. */
+/* Like options_table(), but return only the flags that belong to all subcommands in
+ * `commands` and to no other subcommand. The manual page uses this to group the flags. */
 struct mu_flag *options_table_of_exactly(uint32_t commands);
-/* Check each number and duration against the limits in the table. For each value outside
- * of its limits, append a line to errors and return false. */
+/* Check each number and duration against the limits in the table. Append a line to errors
+ * for each value outside of its limits. Returns false if there is such a value. */
 bool options_check_ranges(uint32_t command,
                           const struct mu_flags *flags,
                           struct mu_buf *errors);
 /* The old names of flags, for flags_set_aliases. */
 const struct flags_alias *options_aliases(void);
 
-/* The value of --master if it is a zk:// URL. Otherwise NULL. For masters and agents, it
- * means the same as --zk. */
+/* Return the value of --master if it is a zk:// URL, and NULL otherwise. For masters and
+ * agents, such a URL means the same as --zk. */
 const char *options_master_url(const struct mu_flags *flags);
 
-/* Find out which plugins to load. For mistakes, append a line each to errors and return
- * MU_E_INVALID. out then contains the valid part. */
+/* Find out which plugins to load. If there are mistakes, append one line for each to
+ * errors and return MU_E_INVALID. Even in that case, *out contains the valid part of the
+ * selection. */
 int options_select(uint32_t command,
                    const struct mu_flags *flags,
                    struct options_selection *out,
                    struct mu_buf *errors);
-/* Check all values and fill out. For mistakes, append a line each to errors and return
- * MU_E_INVALID. The caller releases out in any case. flags must stay valid as long as
- * out. */
+/* Check all values and write the options to *out. If there are mistakes, append one line
+ * for each to errors and return MU_E_INVALID. The caller releases *out even after an
+ * error. `flags` must stay valid as long as *out is used. */
 MU_NODISCARD int options_resolve(uint32_t command,
                                  const struct mu_flags *flags,
                                  struct options *out,

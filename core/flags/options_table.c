@@ -1,7 +1,7 @@
-/* The table of all core flags, from which the tables of the subcommands are made. Flags
- * from Mesos have the names and value formats of Mesos. The flags of the app scheduler
- * have those of Marathon, whose durations are whole milliseconds. Add a flag only
- * together with the code that reads it. */
+/* The table of all core flags. The table of each subcommand is a subset of it. Flags from
+ * Mesos have the names and value formats of Mesos. The flags of the app scheduler have
+ * the names and formats of Marathon, where a duration is a whole number of milliseconds.
+ * Add a flag only together with the code that reads it. */
 #include "flags/options.h"
 
 #include "base/alloc.h"
@@ -75,8 +75,8 @@ static const struct option option_table[] = {
     /* ---- addresses ---- */
     {OPTIONS_MASTER | OPTIONS_AGENT | OPTIONS_SCHEDULER,
      .flag = {"ip", MU_FLAG_STRING, 0, "0.0.0.0", "ADDRESS", "Address to listen on."}},
-    /* Everybody who reaches the APIs can run commands on this host. `muster local` is for
-     * trying Muster, so by default it serves only this host. */
+    /* Any client that can reach the APIs can run commands on this host. `muster local` is
+     * for trying Muster, so by default it serves only this host. */
     {OPTIONS_LOCAL,
      .flag = {"ip", MU_FLAG_STRING, 0, "127.0.0.1", "ADDRESS", "Address to listen on."}},
     {ALL,
@@ -87,48 +87,45 @@ static const struct option option_table[] = {
          {"http_address", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "ADDRESS",
           "Address for the app scheduler's API to listen on. Default: that of --ip."}},
     {ALL, .flag = {"advertise_ip", MU_FLAG_STRING, 0, NULL, "ADDRESS",
-                   "Address that others are told. Default: that of --ip, or of the "
-                   "network interface "
-                   "with the default route."}},
+                   "Address to advertise to other hosts. Default: that of --ip, or of "
+                   "the network interface with the default route."}},
     {ALL,
      {"advertise_port", MU_FLAG_INT, FLAGS_YIELDS, NULL, "PORT",
-      "Port that others are told, if a proxy or a container's network maps another one "
-      "to "
+      "Port to advertise to other hosts, if a proxy or a container's network maps it to "
       "--port."},
      1,
      PORT_MAX},
     {ALL, .flag = {"hostname", MU_FLAG_STRING, 0, NULL, "NAME",
-                   "Host name that others are told. Default: the system's."}},
-    {ALL,
-     .flag =
-         {"hostname_lookup", MU_FLAG_BOOL, 0, "true", NULL,
-          "Without --hostname: tell others the system's name; if false, the address."}},
+                   "Host name to advertise to other hosts. Default: the system's."}},
+    {ALL, .flag = {"hostname_lookup", MU_FLAG_BOOL, 0, "true", NULL,
+                   "Without --hostname: advertise the system's host name. If false, "
+                   "advertise the IP address."}},
     {MASTERS,
      {"port", MU_FLAG_INT, 0, "5050", "PORT",
-      "Port of the master's APIs. 0: a free one, which the log tells."},
+      "Port of the master's APIs. With 0, the system chooses a port, which is logged."},
      0,
      PORT_MAX},
     {OPTIONS_AGENT,
      {"port", MU_FLAG_INT, 0, "5051", "PORT",
-      "Port of the agent's APIs. 0: a free one, which the log tells."},
+      "Port of the agent's APIs. With 0, the system chooses a port, which is logged."},
      0,
      PORT_MAX},
     {SCHEDULERS,
      {"marathon_port", MU_FLAG_INT, 0, "8080", "PORT",
-      "Port of the app scheduler's API. 0: a free one, which the log tells."},
+      "Port of the app scheduler's API. With 0, the system chooses a port, which is "
+      "logged."},
      0,
      PORT_MAX},
     {OPTIONS_LOCAL,
      {"agent_port", MU_FLAG_INT, 0, "5051", "PORT",
-      "Port of the agent's APIs. 0: a free one, which the log tells."},
+      "Port of the agent's APIs. With 0, the system chooses a port, which is logged."},
      0,
      PORT_MAX},
     {OPTIONS_AGENT,
-     .flag =
-         {"master", MU_FLAG_STRING, 0, "127.0.0.1:5050", "HOST:PORT",
-          "Where the master is: HOST:PORT, or zk://HOST:PORT,.../PATH to follow the "
-          "leader, or file:///PATH of a file that holds one of both. Of several masters, "
-          "HOST:PORT,HOST:PORT,..., the agent finds the leading one."}},
+     .flag = {"master", MU_FLAG_STRING, 0, "127.0.0.1:5050", "HOST:PORT",
+              "Where the master is: HOST:PORT, or zk://HOST:PORT,.../PATH to follow the "
+              "leader, or file:///PATH of a file that holds either form. With a list, "
+              "HOST:PORT,HOST:PORT,..., the agent finds the leading master."}},
     {MASTERS,
      .flag = {"master", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "URL",
               "For command lines of Marathon: zk://HOST:PORT,.../PATH is the same as "
@@ -140,7 +137,7 @@ static const struct option option_table[] = {
      .flag = {"master", MU_FLAG_STRING, 0, "127.0.0.1:5050", "URL",
               "The masters of Muster or Mesos: zk://HOST:PORT,.../PATH to follow the "
               "leader, or HOST:PORT,HOST:PORT,..., or file:///PATH of a file that holds "
-              "one of both."}},
+              "either form."}},
 
     {ALL, .flag = {"access_control_allow_origin", MU_FLAG_LIST, MU_FLAG_GLOBAL_NAME, NULL,
                    "ORIGIN,...",
@@ -153,10 +150,12 @@ static const struct option option_table[] = {
      .flag = {"credentials", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
               "File with the names and secrets of people, agents and masters: "
               "JSON as in Mesos, or a name and a secret on each line."}},
-    {ALL, .flag = {"http_credentials", MU_FLAG_STRING,
-                   MU_FLAG_SECRET | FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE|USER:PASSWORD",
-                   "More names that can sign in: such a file, or USER:PASSWORD as in "
-                   "Marathon, which also makes everybody sign in."}},
+    {ALL,
+     .flag =
+         {"http_credentials", MU_FLAG_STRING, MU_FLAG_SECRET | FLAGS_FILE | FLAGS_YIELDS,
+          NULL, "FILE|USER:PASSWORD",
+          "More names that can sign in: a file with names and secrets, or USER:PASSWORD "
+          "as in Marathon. With USER:PASSWORD, all clients must sign in."}},
     {ALL,
      .flag = {"credential", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
               "File with the name and the secret with which this process signs in to "
@@ -200,7 +199,7 @@ static const struct option option_table[] = {
                    "Default: true when --ssl_cert_file is given."}},
     {ALL,
      .flag = {"ssl_cert_file", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
-              "Certificate of this host, and those between it and its CA, as PEM. "
+              "Certificate of this host, with any intermediate certificates, as PEM. "
               "Changed files are used without a restart."}},
     {ALL,
      .flag = {"ssl_key_file", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
@@ -234,10 +233,11 @@ static const struct option option_table[] = {
      .flag = {"ssl_keystore_password", MU_FLAG_STRING, FLAGS_YIELDS | MU_FLAG_SECRET,
               NULL, "PASSWORD", "Password of --ssl_keystore_path, or file:///PATH."}},
     {SCHEDULERS, .flag = {"https_address", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "ADDRESS",
-                          "Address for that port. Default: that of --http_address."}},
+                          "Address for --https_port. Default: that of --http_address."}},
     {SCHEDULERS,
      {"https_port", MU_FLAG_INT, FLAGS_YIELDS, "8443", "PORT",
-      "That port. 0: a free one, which the log tells."},
+      "Port for https, with --ssl_keystore_path. With 0, the system chooses a port, "
+      "which is logged."},
      0,
      PORT_MAX},
     {SCHEDULERS,
@@ -325,13 +325,13 @@ static const struct option option_table[] = {
                        "1/10mins; one that "
                        "comes back before its turn is left alone. Default: no limit."}},
     {MASTERS,
-     .flag =
-         {"recovery_agent_removal_limit", MU_FLAG_STRING, 0, "100%", "PERCENT",
-          "If more of the known agents than this have not come back in time after a "
-          "failover, none of them becomes unreachable until enough others are back."}},
+     .flag = {"recovery_agent_removal_limit", MU_FLAG_STRING, 0, "100%", "PERCENT",
+              "If more than this share of the known agents has not come back in time "
+              "after a failover, no missing agent becomes unreachable until enough "
+              "agents are back."}},
     {MASTERS,
      {"registry_gc_interval", MU_FLAG_DURATION, 0, "15mins", NULL,
-      "Time between two looks for records of agents that are too old or too many."},
+      "Time between two scans for records of agents that are too old or too many."},
      SECOND,
      YEAR},
     {MASTERS,
@@ -341,7 +341,8 @@ static const struct option option_table[] = {
      10 * YEAR},
     {MASTERS,
      {"registry_max_agent_count", MU_FLAG_INT, 0, "102400", NULL,
-      "Most unreachable agents, and most gone ones, to remember; the oldest go first."},
+      "Maximum number of unreachable agents, and of gone agents, to remember. The oldest "
+      "are forgotten first."},
      1,
      100000000},
     {MASTERS,
@@ -431,7 +432,7 @@ static const struct option option_table[] = {
      YEAR},
     {SCHEDULERS,
      {"task_launch_confirm_timeout", MU_FLAG_INT, 0, "300000", "MS",
-      "Time for a launched task to be heard of, in milliseconds."},
+      "Time to wait for the first status of a launched task, in milliseconds."},
      1,
      YEAR},
     {SCHEDULERS,
@@ -473,7 +474,7 @@ static const struct option option_table[] = {
      PORT_MAX},
     {SCHEDULERS,
      {"local_port_max", MU_FLAG_INT, 0, "20000", "PORT",
-      "Service ports to give to apps end before this one."},
+      "Apps get only service ports that are below this port."},
      1,
      PORT_MAX},
 
@@ -483,18 +484,20 @@ static const struct option option_table[] = {
     {OPTIONS_SCHEDULER,
      .flag = {"mesos_authentication_principal", MU_FLAG_STRING, 0, NULL, "NAME",
               "Name with which the app scheduler signs in to the masters."}},
-    {OPTIONS_SCHEDULER, .flag = {"mesos_authentication_secret", MU_FLAG_STRING,
-                                 MU_FLAG_SECRET, NULL, "SECRET",
-                                 "Its secret. Better use a file, because every user of "
-                                 "this host can see the arguments of a program."}},
-    {OPTIONS_SCHEDULER, .flag = {"mesos_authentication_secret_file", MU_FLAG_STRING,
-                                 FLAGS_FILE, NULL, "FILE", "File with its secret."}},
+    {OPTIONS_SCHEDULER,
+     .flag = {"mesos_authentication_secret", MU_FLAG_STRING, MU_FLAG_SECRET, NULL,
+              "SECRET",
+              "Secret of --mesos_authentication_principal. A file is safer, because "
+              "every user of this host can see the arguments of a program."}},
+    {OPTIONS_SCHEDULER,
+     .flag = {"mesos_authentication_secret_file", MU_FLAG_STRING, FLAGS_FILE, NULL,
+              "FILE", "File with the secret of --mesos_authentication_principal."}},
 
     /* ---- agent ---- */
     {AGENTS, .flag = {"resources", MU_FLAG_STRING, 0, NULL, "RESOURCES",
                       "What to offer: 'cpus:4;mem:4096;disk:10000;ports:[31000-32000]', "
-                      "or the same as a "
-                      "JSON list in the form of Mesos. What is not named is found out."}},
+                      "or the same as a JSON list in the form of Mesos. Resources that "
+                      "are not named are detected."}},
     {AGENTS, .flag = {"default_role", MU_FLAG_STRING, FLAGS_YIELDS, "*", "ROLE",
                       "Role of the resources that name none."}},
     {AGENTS,
@@ -527,19 +530,18 @@ static const struct option option_table[] = {
      DAY},
     {AGENTS,
      {"registration_backoff_factor", MU_FLAG_DURATION, 0, "1secs", NULL,
-      "The first new try to register comes within this time, each further one within "
-      "twice the last, up to 1mins. When another master leads the first try comes within "
+      "Longest wait before the first retry to register. The limit doubles with each "
+      "retry, up to 1mins. After a change of the leader, the first attempt waits at most "
       "a tenth of this time."},
      1,
      MINUTE},
     {AGENTS, .flag = {"gc_delay", MU_FLAG_DURATION, 0, "1weeks", NULL,
                       "Time for which the sandbox of an ended task is kept, while the "
                       "disk has room."}},
-    {AGENTS,
-     .flag = {"gc_disk_headroom", MU_FLAG_STRING, FLAGS_YIELDS, "0.1", "SHARE",
-              "The fuller the disk of --work_dir, the sooner the oldest sandboxes of "
-              "ended tasks "
-              "are removed. When only this share of it is free none is kept. 0 to 1."}},
+    {AGENTS, .flag = {"gc_disk_headroom", MU_FLAG_STRING, FLAGS_YIELDS, "0.1", "SHARE",
+                      "The fuller the disk of --work_dir, the sooner the oldest "
+                      "sandboxes of ended tasks are removed. When only this share of the "
+                      "disk is free, no such sandbox is kept. 0 to 1."}},
     {AGENTS,
      {"disk_watch_interval", MU_FLAG_DURATION, FLAGS_YIELDS, "1mins", NULL,
       "How often to measure the room on the disk of --work_dir."},
@@ -547,7 +549,7 @@ static const struct option option_table[] = {
      DAY},
     {AGENTS,
      {"fetcher_stall_timeout", MU_FLAG_DURATION, FLAGS_YIELDS, "1mins", NULL,
-      "A task fails if a download for it brings nothing for this long."},
+      "A task fails if a download for it receives no data for this long."},
      1,
      YEAR},
 
@@ -558,9 +560,10 @@ static const struct option option_table[] = {
                       "Directory with the secrets that tasks may get: the source of a "
                       "secret is the path "
                       "of a file in it."}},
-    {AGENTS, .flag = {"volume_program", MU_FLAG_STRING, 0, NULL, "PATH",
-                      "Program that attaches external volumes to this host and detaches "
-                      "them. Without it the agent gets no apps that have some."}},
+    {AGENTS,
+     .flag = {"volume_program", MU_FLAG_STRING, 0, NULL, "PATH",
+              "Program that attaches external volumes to this host and detaches them. "
+              "Without this flag, the agent gets no apps with external volumes."}},
     {AGENTS,
      {"volume_program_timeout", MU_FLAG_DURATION, 0, "2mins", NULL,
       "A run of --volume_program that takes longer is killed."},
@@ -579,8 +582,9 @@ static const struct option option_table[] = {
               "status and verify: json prints an object for each log, a line each."}},
     {OPTIONS_LOG, .flag = {"values", MU_FLAG_BOOL, 0, "false", NULL,
                            "dump: print values whole, however long they are."}},
-    {OPTIONS_LOG, .flag = {"map", MU_FLAG_BOOL, 0, "false", NULL,
-                           "dump: at the end, the entries that the records add up to."}},
+    {OPTIONS_LOG,
+     .flag = {"map", MU_FLAG_BOOL, 0, "false", NULL,
+              "dump: at the end, print the map that results from the records."}},
     {OPTIONS_LOG, .flag = {"registry", MU_FLAG_STRING, 0, "replicated_log", "NAME",
                            "Registry plugin that wrote the log."}},
     {OPTIONS_LOG, .flag = {"plugin_dir", MU_FLAG_STRING, 0, NULL, "DIR",

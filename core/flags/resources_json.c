@@ -27,7 +27,7 @@ static int refuse(const struct entry *e, const char *what)
     return mu_fail(e->err, MU_E_INVALID, "resource '%s': %s", e->name, what);
 }
 
-/* False if the text has characters with a meaning in the text form. */
+/* False if the string is NULL or empty, or contains a delimiter of the text form. */
 static bool is_word(const char *text)
 {
     return text != NULL && text[0] != '\0' && strpbrk(text, "()[]{}:;, \t\r\n") == NULL;
@@ -37,7 +37,8 @@ static const char *role_of(const struct entry *e)
 {
     const json_t *reservations = json_object_get(e->json, "reservations");
     size_t count = json_array_size(reservations);
-    /* Each reservation refines the previous one, so the last role counts. */
+    /* Each reservation refines the previous one, so the last reservation has the
+     * resource's role. */
     if (count > 0) {
         const json_t *last = json_array_get(reservations, count - 1);
         return json_string_value(json_object_get(last, "role"));
@@ -113,8 +114,8 @@ static int put_value(const struct entry *e)
                      "scalar.value, RANGES with ranges.range and SET with set.item");
 }
 
-/* The source of a disk that is not a part of the one with the work_dir. NULL: it has
- * none. */
+/* Return the member disk.source, or NULL if the resource has none. A disk with a source
+ * is separate from the disk that holds the work_dir. */
 static const json_t *source_of(const struct entry *e)
 {
     return json_object_get(json_object_get(e->json, "disk"), "source");
@@ -124,7 +125,7 @@ static const json_t *source_of(const struct entry *e)
 static int put_entry(struct entry *e)
 {
     /* A resource with one of these members is different from what its name says. It is a
-     * separate disk, for example, or one that tasks may lose at any time. */
+     * separate disk, for example, or a resource that tasks may lose at any time. */
     static const char *const unsupported[] = {"disk", "revocable", "shared",
                                               "provider_id"};
     if (source_of(e) != NULL) {
@@ -175,7 +176,8 @@ int resources_json_disks(const char *given,
 int resources_json_to_text(const char *given, char **out_text, struct mu_error *err)
 {
     char first = given[strspn(given, " \t\r\n")];
-    /* An object is wrong too, but the messages below explain that better. */
+    /* A JSON object is not a valid value either. It is still parsed as JSON, because the
+     * error messages below explain the mistake better than those of the text parser. */
     if (first != '[' && first != '{') {
         *out_text = mu_xstrdup(given);
         return 0;

@@ -61,7 +61,7 @@ take_piece(struct parts *p, const char *piece, size_t len, struct mu_error *err)
         piece += SCHEME_LEN;
         len -= SCHEME_LEN;
     }
-    /* The login counts for all servers, but some users repeat it for each one. */
+    /* The login applies to all servers, but some users repeat it for each server. */
     if (p->login_len > 0 && len >= p->login_len &&
         memcmp(piece, p->login, p->login_len) == 0) {
         piece += p->login_len;

@@ -1,12 +1,13 @@
 /* Converts ZooKeeper's address from the forms that users write to the form that plugins
- * read: zk://[USER:SECRET@]HOST[:PORT],.../PATH. No side effects, any thread. */
+ * read: zk://[USER:SECRET@]HOST[:PORT],.../PATH. The functions have no side effects, and
+ * any thread may call them. */
 #ifndef MU_FLAGS_ZK_URL_H
 #define MU_FLAGS_ZK_URL_H
 
 #include <muster/error.h>
 
-/* True if the text begins with zk://, in upper or lower case. Blanks in front are
- * ignored. text may be NULL. */
+/* True if the text begins with zk://, in upper or lower case. Leading blanks are ignored.
+ * text may be NULL. */
 bool zk_url_is(const char *text);
 
 /* Normalize a URL. These forms are accepted too: zk://A/mesos,B/mesos and

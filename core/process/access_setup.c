@@ -43,7 +43,8 @@ static bool is_master(const struct access_setup *s)
     return (s->options->roles & MU_ROLE_MASTER) != 0;
 }
 
-/* Masters and app schedulers have people who sign in, and agents do not. */
+/* Only processes with an app scheduler, which include all masters, have --credentials and
+ * sessions for people who sign in. Agents have neither. */
 static bool has_scheduler(const struct access_setup *s)
 {
     return (s->options->roles & MU_ROLE_SCHEDULER) != 0;
@@ -97,7 +98,8 @@ static int read_credentials(const struct access_setup *s,
     return status < 0 ? mu_wrap(err, status, "--%s: file '%s'", flag, path) : 0;
 }
 
-/* Mesos gives this flag a file, and Marathon "user:password". */
+/* In Mesos, --http_credentials names a file. In Marathon, its value is
+ * "user:password". */
 static int read_http_credentials(struct access_setup *s, struct mu_error *err)
 {
     const char *value = text_flag(s, "http_credentials");
@@ -113,7 +115,7 @@ static int read_http_credentials(struct access_setup *s, struct mu_error *err)
                : status;
 }
 
-/* Read a flag whose value is JSON, or the path of a file with it. *out stays NULL if the
+/* Read a flag whose value is JSON, or the path of a JSON file. *out stays NULL if the
  * flag is not set. */
 static int read_json(const struct access_setup *s,
                      const char *flag,
@@ -168,7 +170,7 @@ static int read_token_key(struct access_setup *s, struct mu_error *err)
 
 /* ---- this process as a client of others ---- */
 
-/* The flags of Marathon for signing in to the masters. */
+/* Read Marathon's flags for signing in to the masters. */
 static int read_marathons_own(struct access_setup *s, struct mu_error *err)
 {
     const char *principal = text_flag(s, "mesos_authentication_principal");
@@ -214,8 +216,10 @@ static int read_own(struct access_setup *s, struct mu_error *err)
     return status;
 }
 
-/* All masters have the same list, so they can sign in to each other with its first entry.
- * The masters of an app scheduler may be those of Mesos, which must not get it. */
+/* Without --credential, a master uses the first entry of --credentials. All masters have
+ * the same list, so they can sign in to each other with that entry. `muster scheduler`
+ * has no such default, because its masters may be Mesos masters, which must not receive
+ * the entry. */
 static const struct credentials *own_credential(const struct access_setup *s)
 {
     return s->own != NULL || !is_master(s) ? s->own : s->users;
@@ -233,7 +237,8 @@ static void make_authorization(struct access_setup *s)
 
 /* ---- the gate ---- */
 
-/* Marathon protects everything if it has a user and a password. */
+/* True if --http_credentials is "user:password". As in Marathon, all clients must then
+ * sign in, both to read and to change. */
 static bool has_pair(const struct access_setup *s)
 {
     const char *value = text_flag(s, "http_credentials");
@@ -246,8 +251,9 @@ static void find_realms(const struct access_setup *s, bool out[ACCESS_REALM_COUN
     out[ACCESS_READ] = has_pair(s) || mu_flags_bool(f, "authenticate_http_readonly");
     out[ACCESS_CHANGE] = has_pair(s) || mu_flags_bool(f, "authenticate_http_readwrite");
     out[ACCESS_MEMBERS] = is_master(s) && mu_flags_bool(f, "authenticate_agents");
-    /* A framework can run commands on all hosts. So a cluster that is closed to other
-     * people is closed to frameworks too, unless the operator says otherwise. */
+    /* A framework can run commands on all hosts. So if people must sign in to make
+     * changes, frameworks must sign in too, unless --authenticate_http_frameworks is
+     * given. */
     out[ACCESS_FRAMEWORKS] =
         is_master(s) && (mu_flags_is_set(f, "authenticate_http_frameworks")
                              ? mu_flags_bool(f, "authenticate_http_frameworks")

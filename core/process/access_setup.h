@@ -1,5 +1,6 @@
 /* Reads the flags and files that say who may use this process, and sets the gate of the
- * HTTP server. Without such flags, there is no gate. Loop thread. */
+ * HTTP server. The gate (core/access) authenticates each request and applies the access
+ * rules. Without such flags, there is no gate. Loop thread. */
 #ifndef MU_PROCESS_ACCESS_SETUP_H
 #define MU_PROCESS_ACCESS_SETUP_H
 
@@ -18,7 +19,7 @@ MU_NODISCARD int access_setup_open(struct rt_host *services,
                                    const struct options *options,
                                    struct access_setup **out,
                                    struct mu_error *err);
-/* NULL: nobody has to sign in, and there are no rules. */
+/* Returns NULL if no client has to sign in and there are no rules. */
 struct access_gate *access_setup_gate(const struct access_setup *s);
 /* Call this after the server was destroyed. NULL is accepted. */
 void access_setup_close(struct access_setup *s);

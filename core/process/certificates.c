@@ -1,8 +1,8 @@
 /* See certificates.h.
  *
- * Two sets of flags lead here. Those of Mesos (--ssl_cert_file) protect every port and
- * the connections between the members. Those of Marathon (--ssl_keystore_path) add one
- * port for its API. */
+ * Two sets of flags configure TLS. Mesos' flags (--ssl_cert_file) protect every port and
+ * the connections between the members of the cluster. Marathon's flags
+ * (--ssl_keystore_path) add one https port for the app scheduler's API. */
 #include "process/certificates.h"
 
 #include <stdlib.h>
@@ -14,14 +14,17 @@
 #include "host/host.h"
 #include "tls/tls_context.h"
 
-/* tls_context_refresh() reads a changed file at the second call that sees it. */
+/* The time between two calls of tls_context_refresh(). That function reloads a changed
+ * file only when two calls in a row have seen the same new file. */
 #define LOOK_MS 2000u
 
 struct certificates {
     const struct mu_host *host;
     struct tls_context *ports, *marathon;
-    /* If only the leader's port for https is open, the standbys ask it there. Its other
-     * port is plain. */
+    /* With --disable_http, the app scheduler's API has only its https port, so a standby
+     * needs TLS to send requests to the leader's API. This context serves those
+     * connections. It also allows plain connections, because the leader's master port
+     * does not use TLS. */
     struct tls_context *leader;
     struct mu_timer *timer;
 };
@@ -77,7 +80,8 @@ static int open_ports(struct rt_host *services,
         return mu_fail(err, MU_E_INVALID, "--ssl_enabled needs --ssl_cert_file");
     }
     if (settings.require_client_cert && !has_ca) {
-        /* Otherwise everybody with a certificate for a web site could come in. */
+        /* Without a CA of the cluster, any client with a public web site certificate
+         * would be accepted. */
         return mu_fail(err, MU_E_INVALID,
                        "--ssl_require_client_cert needs --ssl_ca_file or --ssl_ca_dir");
     }
@@ -110,7 +114,7 @@ static int open_marathon(struct certificates *c,
     int status = tls_context_create(&settings, &c->marathon, err);
     if (status == 0 && closes_plain) {
         settings.allow_plain = true;
-        settings.log = NULL; /* the other one reports problems with the file */
+        settings.log = NULL; /* c->marathon reports problems with the file */
         status = tls_context_create(&settings, &c->leader, err);
     }
     return status < 0 ? mu_wrap(err, status, "--ssl_keystore_path") : 0;

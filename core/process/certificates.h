@@ -1,4 +1,5 @@
-/* The TLS settings of this process, as the flags give them, and the files behind them. */
+/* Builds the TLS contexts of this process from the flags, and reloads the certificate
+ * files when they change. Loop thread. */
 #ifndef MU_PROCESS_CERTIFICATES_H
 #define MU_PROCESS_CERTIFICATES_H
 
@@ -9,8 +10,8 @@ struct options;
 struct rt_host;
 struct tls_context;
 
-/* Read the files. Without flags for TLS, this succeeds too. From then on, the files are
- * read again when they change. Errors name the flag. */
+/* Read the certificate files, and read them again whenever they change. The call also
+ * succeeds if no TLS flag is given. Errors name the flag. */
 MU_NODISCARD int certificates_open(struct rt_host *services,
                                    const struct options *options,
                                    struct certificates **out,
@@ -18,11 +19,13 @@ MU_NODISCARD int certificates_open(struct rt_host *services,
 /* Call this when no connection is left. c may be NULL. */
 void certificates_close(struct certificates *c);
 
-/* For the ports of this process. NULL: they are plain. */
+/* The context for the ports of this process. NULL if the ports do not use TLS. */
 const struct tls_context *certificates_for_ports(const struct certificates *c);
-/* For the connections to other members. NULL: they are plain. */
+/* The context for connections to other masters and agents. NULL if these connections do
+ * not use TLS. */
 const struct tls_context *certificates_for_members(const struct certificates *c);
-/* For the additional port of the app scheduler's API. NULL: there is none. */
+/* The context for the additional https port of the app scheduler's API. NULL if there is
+ * no such port. */
 const struct tls_context *certificates_for_marathon(const struct certificates *c);
 /* Returns whether the app scheduler's plain port stays closed. */
 bool certificates_close_plain(const struct certificates *c);

@@ -130,8 +130,8 @@ static void on_master(void *arg, const void *data)
 static int query_masters(const struct core_calls *calls, mu_row_cb cb, void *arg)
 {
     struct masters_query q = {.roster = calls->drivers->roster, .cb = cb, .arg = arg};
-    /* The election can name this master before it leads. Only the master's machine knows
-     * who really leads. */
+    /* The election can name this master before it leads. Only the master's state machine
+     * knows which master really leads. */
     const struct role_drivers *d = calls->drivers;
     int rc = d->remote != NULL
                  ? remote_master_query(d->remote, on_master, &q)
@@ -150,7 +150,7 @@ static int core_query(
         return query_registry(calls, key, cb, arg);
     }
     /* The types are numbered by role: first the app scheduler's, then the master's, then
-     * the agent's. The types above these are handled already. */
+     * the agent's. The types with still higher numbers were handled above. */
     if (type >= MU_Q_LOCAL_AGENT) {
         return calls->drivers->agent == NULL
                    ? MU_E_UNSUPPORTED
@@ -250,7 +250,8 @@ static int core_operate(const struct mu_core *c,
 
 /* ---- programs in containers ---- */
 
-/* The container of a running task, and its containerizer. NULL: not found. */
+/* The container of a running task, and its containerizer `by`. `by` is NULL if the task
+ * was not found. */
 struct place {
     const struct runtime *runtime;
     const struct runtime_plugin *by;
@@ -326,7 +327,8 @@ void core_calls_stop(struct core_calls *calls)
     agent_api_stop(calls->drivers->agent_api);
 }
 
-/* Another program can write the log, such as journald or a shell. */
+/* With --external_log_file, the log file is written by another program, such as journald
+ * or a shell. */
 static const char *log_file_of(const struct options *o)
 {
     const char *external = mu_flags_string(o->flags, "external_log_file");

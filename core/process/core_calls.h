@@ -1,6 +1,6 @@
 /* The functions that api plugins call: submit a command, query rows, watch events, run a
- * program in a container, read files. Each goes to the driver of the role that can
- * answer. Loop thread. */
+ * program in a container, read files. Each call is passed to the driver of the role that
+ * can answer it. Loop thread. */
 #ifndef MU_PROCESS_CORE_CALLS_H
 #define MU_PROCESS_CORE_CALLS_H
 
@@ -11,15 +11,15 @@
 
 struct runtime;
 
-/* NULL: this process does not have the role. */
+/* A member is NULL if this process does not have that role. */
 struct role_drivers {
     struct master_driver *master;
     struct scheduler_driver *scheduler;
     struct agent_driver *agent;
-    struct roster *roster;         /* of the masters, or of the app schedulers */
-    struct remote_master *remote;  /* beside `scheduler`, if there is no master here */
-    struct master_api *master_api; /* Mesos' operator API, beside `master` */
-    struct agent_api *agent_api;   /* the same beside `agent` */
+    struct roster *roster;         /* list of the masters, or of the app schedulers */
+    struct remote_master *remote;  /* set if there is a scheduler but no master */
+    struct master_api *master_api; /* Mesos' operator API of `master` */
+    struct agent_api *agent_api;   /* Mesos' operator API of `agent` */
 };
 
 struct core_calls {
@@ -39,8 +39,9 @@ void core_calls_init(struct core_calls *calls,
                      const struct role_drivers *drivers);
 /* The table for a plugin that was compiled for this minor version of the ABI. */
 const struct mu_core *core_calls_for(const struct core_calls *calls, uint32_t abi_minor);
-/* End the programs that api plugins run in containers. Call this before the api plugins
- * stop. calls must stay valid until the containerizers have stopped. */
+/* End the programs that api plugins run in containers, and stop the operator APIs of the
+ * master and the agent. Call this before the api plugins stop. calls must stay valid
+ * until the containerizers have stopped. */
 void core_calls_stop(struct core_calls *calls);
 
 #endif

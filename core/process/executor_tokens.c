@@ -21,7 +21,7 @@
 struct token_maker {
     const struct mu_host *host;
     bool is_required;
-    struct access_gate *gate; /* NULL: it does not need the key */
+    struct access_gate *gate; /* NULL: no gate has been given the key */
     uint8_t key[KEY_BYTES];
 };
 
@@ -33,7 +33,7 @@ static int read_key(const char *path, uint8_t *key)
     }
     ssize_t n = read(fd, key, KEY_BYTES);
     close(fd);
-    return n == KEY_BYTES ? 0 : -ENOENT; /* a short file was not written to its end */
+    return n == KEY_BYTES ? 0 : -ENOENT; /* a short file is an incomplete write */
 }
 
 static int write_key(const struct mu_host *host, const char *path, uint8_t *key)
@@ -81,8 +81,8 @@ int executor_tokens_open(const struct mu_host *host,
     return 0;
 }
 
-/* Most agents have no custom executors. So OpenSSL, which needs 5 MB, is loaded for the
- * first one. */
+/* Most agents have no custom executors. So OpenSSL, which needs 5 MB, is loaded only when
+ * the first token is signed or checked. */
 static bool can_sign(const struct token_maker *m)
 {
     struct mu_error err;
@@ -170,8 +170,9 @@ static void make_key(void *arg,
     if (!m->is_required || !can_sign(m)) {
         return;
     }
-    /* The signed text of a token never has a space, and this text has one. So nobody can
-     * use a key as the signature of a token. */
+    /* The executor's key and the signature of a token are both computed with m->key. The
+     * signed text of a token never contains a space, but this text does. So an executor's
+     * key is never valid as the signature of a token. */
     mu_auto_free char *text = mu_xasprintf("key %s", container->s);
     struct digest d;
     digest_sign(m->key, sizeof(m->key), text, strlen(text), &d);
@@ -191,6 +192,7 @@ static bool check_key(void *arg, const struct mu_container_id *container, const 
     if (wanted[0] == '\0') {
         return false; /* OpenSSL is missing */
     }
+    /* Compare digests in constant time, so that the timing does not reveal the key. */
     struct digest x, y;
     digest_of(wanted, strlen(wanted), &x);
     digest_of(key, strlen(key), &y);

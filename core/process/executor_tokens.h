@@ -1,6 +1,6 @@
-/* The tokens with which custom executors sign in at their agent. An executor may speak
- * only for itself. The key for the tokens is a file of the agent, so that they stay valid
- * when the agent restarts. Loop thread. */
+/* The tokens with which custom executors sign in at their agent. A token is valid only
+ * for the executor that it was issued to. The agent keeps the signing key in a file, so
+ * that the tokens stay valid when the agent restarts. Loop thread. */
 #ifndef MU_PROCESS_EXECUTOR_TOKENS_H
 #define MU_PROCESS_EXECUTOR_TOKENS_H
 
@@ -11,7 +11,8 @@ struct token_maker;
 
 /* Read the key from <work_dir>/meta/executor_key, or create it. With is_required, an
  * executor without a token is refused. A wrong token is always refused.
- * gate, which may be NULL, gets the key for the operator API. */
+ * If gate is not NULL, it receives the key, so that executors can also use their tokens
+ * for the operator API. */
 MU_NODISCARD int executor_tokens_open(const struct mu_host *host,
                                       const char *work_dir,
                                       bool is_required,

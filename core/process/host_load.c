@@ -13,7 +13,7 @@ void host_load_refresh(struct rt_host *services)
                                         "system/load_15min"};
     double load[3] = {0, 0, 0};
     double page = (double)sysconf(_SC_PAGESIZE);
-    (void)getloadavg(load, 3); /* zeroes where there is none */
+    (void)getloadavg(load, 3); /* on failure, the values stay 0 */
     for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
         rt_host_gauge(services, names[i], load[i]);
     }

@@ -110,7 +110,7 @@ int log_tool_prepare(const char *action,
         .registry = mu_flags_string(flags, "registry"),
     };
     if (strcmp(out->registry, "log_storage") == 0) {
-        out->registry = "replicated_log"; /* the name that Mesos also accepts */
+        out->registry = "replicated_log"; /* Mesos accepts both names */
     }
     /* Check everything, so that the user sees all mistakes at once. */
     int dir = check_work_dir(out->work_dir, errors);
@@ -149,7 +149,7 @@ static int finish_printing(int status, struct mu_buf *errors)
     if (status == 0 && fflush(stdout) != 0) {
         status = errno > 0 ? -errno : -EIO;
     }
-    /* EPIPE: the reader, such as `head`, wants no more */
+    /* EPIPE: the reader, such as `head`, has closed the pipe, which needs no message */
     if (status < 0 && status != -EPIPE) {
         (void)mu_buf_printf(errors, "the answer is not whole: %s\n", mu_strerror(status));
     }

@@ -1,7 +1,7 @@
 /* The command `muster log`. It asks a registry plugin about the contents of its files
- * while no master uses them. The plugin knows the format. The core gives it a function to
- * read journals, and prints the answer. Runs on the main thread without a loop.
- */
+ * while no master uses these files. The plugin knows the format. The core gives the
+ * plugin a function to read journals, and prints the answer. Runs on the main thread
+ * without a loop. */
 #ifndef MU_PROCESS_LOG_TOOL_H
 #define MU_PROCESS_LOG_TOOL_H
 
@@ -19,13 +19,14 @@ struct log_tool {
 
 /* The usage text with an explanation of the actions. */
 const char *log_tool_usage(void);
-/* Check the command line. action is the word after "log", or NULL if there is none. For
- * mistakes, append a line each to errors and return MU_E_INVALID. */
+/* Check the command line. action is the word after "log", or NULL if there is none. If
+ * there are mistakes, append one line for each to errors and return MU_E_INVALID. */
 MU_NODISCARD int log_tool_prepare(const char *action,
                                   const struct mu_flags *flags,
                                   struct log_tool *out,
                                   struct mu_buf *errors);
-/* MU_E_UNSUPPORTED: the plugin has no files that can be read this way. */
+/* Choose the registry plugin that reads the files. Returns MU_E_UNSUPPORTED if the plugin
+ * has no inspect(). */
 MU_NODISCARD int
 log_tool_bind(struct log_tool *t, const struct mu_plugin *plugin, struct mu_error *err);
 /* Print the answer to stdout and append problems to errors. Returns the exit status. */

@@ -1,7 +1,8 @@
-/* The entry point of muster. Commands for users, such as `muster app list`, go to
- * core/cli. For all others it prepares the process (signals, limit of open files, crash
- * report), turns the command line into options and plugins (startup.c), and runs them
- * (process.c). */
+/* The entry point of muster. Commands for users, such as `muster app list`, are passed to
+ * core/cli. The agent also starts this program as the fetcher of a task's files
+ * (core/drivers/agent/fetch). For all other commands, this file prepares the process
+ * (signals, limit of open files, crash report), turns the command line into options and
+ * plugins (startup.c), and runs them (process.c). */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -45,8 +46,8 @@ static void release_places(struct places *p)
 }
 
 /* Raise the soft limit of open files, because each connection needs a descriptor. Return
- * the old limits. Tasks get those, because programs that use select() need the soft limit
- * of 1024. */
+ * the old limits. Tasks get the old limits, because programs that use select() need the
+ * soft limit of 1024. */
 static struct rlimit raise_descriptor_limit(void)
 {
     struct rlimit before = {0, 0};

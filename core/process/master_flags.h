@@ -1,4 +1,5 @@
-/* Gives the master's machine the values of its flags. */
+/* Copies the values of the master's flags into the configuration of the master's state
+ * machine. */
 #ifndef MU_PROCESS_MASTER_FLAGS_H
 #define MU_PROCESS_MASTER_FLAGS_H
 
@@ -6,7 +7,7 @@
 
 struct mu_flags;
 
-/* Fill in the members that come from flags. Texts belong to f. */
+/* Fill in the members that come from flags. The strings belong to f. */
 void master_flags_read(const struct mu_flags *f, struct master_config *m);
 
 #endif

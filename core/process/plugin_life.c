@@ -15,7 +15,7 @@ static struct runtime_plugin *find(struct runtime *rt, uint32_t kind, const char
 {
     for (size_t i = 0; i < rt->plugin_count; i++) {
         const struct mu_plugin *p = rt->plugins[i].plugin;
-        /* The options leave out the plugins that this process does not need. */
+        /* name is NULL if this process does not need such a plugin. */
         if (name != NULL && p->kind == kind && strcmp(p->name, name) == 0 &&
             &rt->plugins[i] != rt->master_election) {
             return &rt->plugins[i];
@@ -107,7 +107,8 @@ int plugins_start(struct runtime *rt, uint32_t kind, struct mu_error *err)
 }
 
 /* The state of one plugins_stop(). `left` is the number of plugins that have not stopped,
- * plus one until the next turn of the loop. So cb never runs inside plugins_stop(). */
+ * plus one. A timer subtracts the extra one in the next loop iteration, so cb never runs
+ * inside plugins_stop(). */
 struct stopping {
     size_t left;
     mu_cb cb;
@@ -123,7 +124,7 @@ static void count_down(struct stopping *s)
     if (--s->left > 0) {
         return;
     }
-    /* cb may begin the next step of the stop, so free s before. */
+    /* cb may begin the next step of the stop, so free s first. */
     mu_cb cb = s->cb;
     void *arg = s->arg;
     free(s);

@@ -1,10 +1,9 @@
 /* See process.h.
  *
- * A stop is a sequence of asynchronous steps (enum step). step_on() begins the next one,
+ * A stop is a sequence of asynchronous steps (enum step). step_on() begins the next step,
  * and each step's callback leads back to step_on(). The first SIGTERM or SIGINT begins
- * the stop. A second signal, or the deadline, ends it at once and prints which handles
- * are still open.
- */
+ * the stop. A second signal, or the deadline, ends the process at once and prints which
+ * handles are still open. */
 #include "process/process.h"
 
 #include <errno.h>
@@ -47,7 +46,7 @@ enum step {
     STEP_REGISTRY,
     STEP_CONTAINERIZER,
     STEP_HTTP,
-    STEP_WORK,    /* work of the roles that is under way still uses them */
+    STEP_WORK,    /* wait for worker threads, which still use the roles */
     STEP_DESTROY, /* all plugins have stopped, so no callback follows */
     STEP_HOST,
     STEP_GONE,
@@ -70,7 +69,7 @@ struct process {
     struct certificates *certificates;
     enum step step;
     bool stop_requested, gave_up;
-    uint64_t signalled_ms; /* when the last signal came */
+    uint64_t signalled_ms; /* when the last signal arrived */
     int exit_code;
 };
 
@@ -102,8 +101,7 @@ static void begin_stop(void *arg)
 static void request_stop(struct runtime *rt, int exit_code, const char *reason)
 {
     struct process *p = mu_container_of(rt, struct process, rt);
-    /* If an error and a signal both stop the process, the exit code tells of the
-     * error. */
+    /* If an error and a signal both stop the process, the exit code reports the error. */
     p->exit_code = exit_code > p->exit_code ? exit_code : p->exit_code;
     int level = exit_code == 0 ? MU_INFO : MU_ERROR;
     if (p->stop_requested) {
@@ -112,13 +110,14 @@ static void request_stop(struct runtime *rt, int exit_code, const char *reason)
     }
     p->stop_requested = true;
     host_of(p)->log(host_of(p), level, "stopping", "reason=%s", reason);
-    /* The caller may be a plugin or a role that the stop would end. So begin in the next
-     * loop turn, when they have returned. */
+    /* The caller may be a plugin or a role that the stop would end. So begin the stop in
+     * the next loop iteration, after the caller has returned. */
     (void)host_of(p)->timer_start(host_of(p), 0, begin_stop, p);
 }
 
-/* For SIGHUP: logrotate has renamed the log file. Open a new one under the descriptor of
- * the old one, because all loggers use that number. */
+/* Open the log file at the start, or again after SIGHUP, when logrotate has renamed the
+ * file. The new file takes over the descriptor of the old file, because all loggers use
+ * that number. */
 static int open_log_file(const char *path, int *fd, struct mu_error *err)
 {
     int opened = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY, 0644);
@@ -173,8 +172,8 @@ static void on_signal(uv_signal_t *handle, int number)
         }
         return;
     }
-    /* `timeout` and shells send a signal to the process and to its group, so it can
-     * arrive twice. */
+    /* `timeout` and shells send a signal to the process and to its group, so the signal
+     * can arrive twice. */
     bool is_echo = host_of(p)->now_ms(host_of(p)) - p->signalled_ms < SIGNAL_ECHO_MS;
     if (p->stop_requested && is_echo) {
         return;
@@ -287,8 +286,8 @@ static int64_t wall_ms(void *arg)
 
 /* ---- starting ---- */
 
-/* Each agent keeps connections open, so allow as many as the limit of open files
- * permits. main.c has raised that limit. */
+/* Each agent keeps connections open, so allow as many connections as the limit of open
+ * files permits. main.c has raised that limit. */
 static size_t max_connections(size_t max_files)
 {
     if (max_files < OWN_DESCRIPTORS + CONNECTIONS_MIN) {
@@ -395,7 +394,8 @@ static void announce(const struct process *p, const struct startup *s)
     mu_buf_release(&plugins);
     log_line_each(p, MU_WARN, "a flag is not taken as it is, going on",
                   mu_buf_str(&s->warnings));
-    /* flags_each() takes no const argument, but log_flag() only reads it. */
+    /* The union removes `const`, because flags_each() passes a plain void pointer.
+     * log_flag() only reads the host. */
     union {
         const struct mu_host *in;
         void *out;
@@ -427,7 +427,8 @@ static int listen_one(struct process *p,
     return mu_wrap(err, status, "--%s", place->flag);
 }
 
-/* The app scheduler's API can have a second port, for https, or only that one. */
+/* The app scheduler's API can have a second port for https. With --disable_http, it has
+ * only the https port. */
 static int listen_for_marathon(struct process *p, struct mu_error *err)
 {
     const struct options *o = p->rt.options;
@@ -491,8 +492,8 @@ static int start(struct process *p, const struct startup *s, struct mu_error *er
         (void)mu_fail(err, status, "plugins cannot be set up");
     }
     mu_buf_release(&errors);
-    /* The roles advertise the ports, and the system may choose them. So listen first. No
-     * request is handled before uv_run() begins. */
+    /* The roles advertise the ports, and the system may choose the port numbers. So
+     * listen first. No request is handled before uv_run() begins. */
     if (status == 0) {
         status = listen_all(p, err);
     }
@@ -521,8 +522,7 @@ int process_run(const struct startup *s)
         (void)uv_signal_start(&p->signals[i], on_signal, signal_numbers[i]);
     }
     if (start(p, s, &err) < 0) {
-        /* A part of the plugins and roles may have started, so end them in the usual
-         * order. */
+        /* Some plugins and roles may have started, so end them in the usual order. */
         request_stop(&p->rt, 1, err.text);
     }
     (void)uv_run(&p->loop, UV_RUN_DEFAULT);

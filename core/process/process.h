@@ -1,4 +1,4 @@
-/* Runs the process after the command line was checked: it makes the loop, the host, the
+/* Runs the process after the command line was checked: it creates the loop, the host, the
  * plugins, the listeners and the roles, and ends them in the reverse order. */
 #ifndef MU_PROCESS_PROCESS_H
 #define MU_PROCESS_PROCESS_H

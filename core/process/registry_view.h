@@ -7,7 +7,7 @@
 
 #include "process/roles.h"
 
-/* Maximum size for the buffer that gets a reason. */
+/* Maximum size of a buffer for registry_explain(). */
 #define REGISTRY_WHY_MAX 4096u
 
 /* Append the reason why the store does not answer. Appends nothing if no reason is

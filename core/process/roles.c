@@ -1,12 +1,11 @@
 /* See roles.h. This file connects the roles of this process to each other and to the
  * plugins.
  *
- * At the start, the agent comes before the master and the api plugins, because it locks
- * the work_dir and fails if another process uses it. At a stop, the master resigns first,
- * so that another master is elected while the rest of this process ends. Then the api
- * plugins, the agent, the app scheduler and the master end one after another (enum
- * stopping). process.c stops the other plugins.
- */
+ * At the start, the agent starts before the master and the api plugins, because the agent
+ * locks the work_dir and fails if another process uses that directory. At a stop, the
+ * master resigns first, so that another master is elected while the rest of this process
+ * ends. Then the api plugins, the agent, the app scheduler and the master end one after
+ * another (enum stopping). process.c stops the other plugins. */
 #include "process/roles.h"
 
 #include <stdio.h>
@@ -57,7 +56,8 @@ struct roles {
     struct mu_member self;
     struct mu_agent_info agent_info;
     struct role_drivers drivers;
-    /* NULL: the master of this process tells who leads */
+    /* Watches the election for an agent. NULL if the agent has a fixed master or a master
+     * in this process, or if there is no agent. */
     struct leader_detector *detector;
     struct join_server *joins; /* NULL: this process admits no hosts */
     struct token_maker *executor_tokens;
@@ -116,7 +116,7 @@ static void on_standing_by(void *arg)
 static void on_open(void *arg)
 {
     struct roles *r = arg;
-    /* The app scheduler is a framework, and a master takes frameworks only after it has
+    /* The app scheduler is a framework, and a master accepts frameworks only after it has
      * read the registry. */
     scheduler_driver_connected(r->drivers.scheduler, true);
 }
@@ -216,7 +216,7 @@ static void on_abdicate(void *arg)
     struct roles *r = arg;
     /* The scheduler asks for this inside its own step. The end of the leadership is
      * another step of the scheduler, and steps must not nest. So wait for the next loop
-     * turn. */
+     * iteration. */
     if (r->abdicate == NULL) {
         r->abdicate = r->host->timer_start(r->host, 0, on_abdicate_turn, r);
     }
@@ -254,11 +254,11 @@ static void on_lease(void *arg)
 static void on_shutdown(void *arg, const char *text)
 {
     struct roles *r = arg;
-    /* Somebody asked for this end, so it is not an error. */
+    /* This shutdown was requested, so it is not an error. */
     r->runtime->request_stop(r->runtime, 0, text);
 }
 
-/* ---- making the roles ---- */
+/* ---- creating the roles ---- */
 
 static const char *text_flag(const struct mu_flags *f, const char *name)
 {
@@ -271,15 +271,15 @@ static uint64_t ms_flag(const struct mu_flags *f, const char *name)
     return (uint64_t)mu_flags_int(f, name);
 }
 
-/* How the other candidates of the election see this process. port is the one that it
- * listens on. */
+/* Fill r->self, which describes this process to the other candidates of the election.
+ * `port` is the port that this process listens on. */
 static void make_self(struct roles *r, uint16_t port)
 {
     struct runtime *rt = r->runtime;
     const struct options *o = rt->options;
     mu_uuid_make(r->host->random(r->host), r->host->random(r->host), &r->master_id);
-    /* Others use the advertised address. Behind a proxy, it differs from the address on
-     * which this process listens. */
+    /* Other hosts use the advertised address. Behind a proxy, that address differs from
+     * the address on which this process listens. */
     r->self = (struct mu_member){
         .struct_size = sizeof(r->self),
         .id = r->master_id.s,
@@ -362,20 +362,22 @@ static int make_join_server(struct roles *r, struct mu_error *err)
     if (dir == NULL) {
         return 0;
     }
-    /* New agents follow the leader, or this master if it is the only one. */
+    /* With --zk, new agents find the leader through ZooKeeper. Otherwise they connect to
+     * this master. */
     const char *zk = text_flag(o->flags, "zk");
     mu_auto_free char *self = mu_xasprintf("%s:%u", o->hostname, r->self.port);
     int rc = join_server_create(r->host, dir, zk != NULL ? zk : self, &r->joins, err);
     return rc < 0 ? mu_wrap(err, rc, "--secure_dir") : 0;
 }
 
-/* `muster scheduler`: the master is somewhere else. */
+/* For `muster scheduler`, whose master runs in another process. */
 static void make_remote_master(struct roles *r)
 {
     struct runtime *rt = r->runtime;
     const struct runtime_plugin *masters = rt->master_election;
     make_self(r, rt->marathon_port);
-    /* The API of the other schedulers is at the same port as the rest. */
+    /* This process has no master port. The port that it advertises is already the port of
+     * the app scheduler's API. */
     r->self.app_port = r->self.port;
     const struct remote_master_config cfg = {
         .host = r->host,
@@ -397,8 +399,9 @@ static void make_remote_master(struct roles *r)
     r->drivers.remote = remote_master_create(&cfg);
 }
 
-/* Mesos needs the name of a user for each task. Like Marathon, take the one that this
- * process runs as. The agents of Muster choose the user themselves, if this is NULL. */
+/* Mesos needs the name of a user for each task. So without --mesos_user, `muster
+ * scheduler` names the user that this process runs as, like Marathon. Inside a master,
+ * the result is NULL instead, and Muster's agents choose the user themselves. */
 static const char *find_user(const struct roles *r, char own[256])
 {
     const char *given = text_flag(r->runtime->options->flags, "mesos_user");
@@ -477,8 +480,8 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
     mu_text_set(&a->hostname, o->hostname);
     mu_text_set(&a->ip, o->advertise_ip);
     mu_text_set(&a->version, MUSTER_VERSION);
-    /* --advertise_port is the port of the master if this process has one, as in `muster
-     * local`. */
+    /* --advertise_port is the port of the master if this process runs a master, as in
+     * `muster local`. */
     bool is_mapped = o->advertise_port != 0 && r->drivers.master == NULL;
     a->port = is_mapped ? o->advertise_port : r->runtime->agent_port;
     a->abilities = AGENT_ABILITIES;
@@ -591,7 +594,7 @@ static int make_agent(struct roles *r, struct mu_error *err)
 /* Give the api plugins the functions of the core that they may call. */
 static void attach_apis(struct roles *r)
 {
-    /* The drivers do not exist yet. Until then, the calls refuse. */
+    /* The drivers do not exist yet. Until they are created, the calls return errors. */
     core_calls_init(&r->calls, r->runtime, r->roles, &r->drivers);
     for (size_t i = 0; i < r->runtime->options->plugins.api_count; i++) {
         const struct mu_plugin *plugin = r->runtime->apis[i]->plugin;
@@ -656,8 +659,9 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
         make_scheduler(r);
     }
     if ((roles & MU_ROLE_SCHEDULER) != 0) {
-        /* If this process was frozen, its lease may have expired while requests waited in
-         * the sockets. The guard finds that out before a request is answered. */
+        /* If this process was frozen, its lease on the leadership may have expired while
+         * requests waited in the sockets. The guard checks the lease before a request is
+         * answered. */
         http_server_set_guard(rt->http, "master", on_lease, r);
         http_server_set_guard(rt->http, "marathon", on_lease, r);
     }

@@ -1,14 +1,13 @@
-/* The roles of this process (master, agent), and struct runtime, which contains
- * everything that they share. process.c fills struct runtime and calls the functions
- * below.
+/* The roles of this process (master, app scheduler, agent), and struct runtime, which
+ * contains everything that they share. process.c fills struct runtime and calls the
+ * functions below.
  *
- * At the start, process.c makes the loop and the host, calls `create` of each plugin,
- * opens the HTTP listeners and calls roles_start. roles_start tells the plugins what they
- * need before they start (`listen`, `attach`). It starts the plugins in the order
- * containerizer, registry, election, then the roles, and the api plugins last. roles_stop
- * stops the api plugins and then the roles. process.c stops the remaining plugins and
- * destroys all of them. Loop thread.
- */
+ * At the start, process.c creates the loop and the host, calls `create` of each plugin,
+ * opens the HTTP listeners and calls roles_start. Before the plugins start, roles_start
+ * passes them their callbacks and the core's functions (`listen`, `attach`). roles_start
+ * then starts the plugins in the order containerizer, registry, election, then the roles,
+ * and the api plugins last. roles_stop stops the api plugins and then the roles.
+ * process.c stops the remaining plugins and destroys all of them. Loop thread. */
 #ifndef MU_PROCESS_ROLES_H
 #define MU_PROCESS_ROLES_H
 
@@ -37,15 +36,16 @@ struct runtime {
     struct rt_host *services;
     const struct mu_host *host; /* for the core itself */
     struct http_server *http;
-    struct access_gate *gate;      /* NULL: nobody has to sign in */
+    struct access_gate *gate;      /* NULL: no client has to sign in */
     const struct options *options; /* options->flags: the core's flags */
-    struct flags *flags;           /* those of the plugins too */
+    struct flags *flags;           /* all flags, including those of the plugins */
     int64_t start_wall_ms;
     /* 0: this process does not listen there */
     uint16_t master_port, marathon_port, agent_port;
     bool has_tls; /* marathon_port speaks TLS */
 
-    /* One for each kind and name, and master_election. */
+    /* One instance for each pair of kind and name, plus the instance for
+     * master_election. */
     struct runtime_plugin plugins[RUNTIME_PLUGINS_MAX];
     size_t plugin_count;
     /* Pointers into `plugins`, in the order of the flags. NULL if options->plugins names
@@ -56,9 +56,9 @@ struct runtime {
     struct runtime_plugin *apis[OPTIONS_PLUGINS_MAX];
 
     struct roles *roles;
-    /* Stop the process in an orderly way. The stop begins later, from the loop. exit_code
-     * 0: somebody asked for it, so the reason is logged as info. Other codes are errors.
-     * Further calls can only raise the exit code. */
+    /* Stop the process in an orderly way. The stop begins later, from the loop. An
+     * exit_code of 0 means that the stop was requested, so the reason is logged as info.
+     * Other codes are errors. Further calls can only raise the exit code. */
     void (*request_stop)(struct runtime *rt, int exit_code, const char *reason);
 };
 
@@ -69,7 +69,7 @@ MU_NODISCARD int roles_start(struct runtime *rt, uint32_t roles, struct mu_error
 bool roles_retire(struct runtime *rt);
 /* Call this once, after roles_start. cb runs from the loop when all roles have ended. */
 void roles_stop(struct runtime *rt, mu_cb cb, void *arg);
-/* Free what roles_start has made, also after roles_start has failed. Call this after all
+/* Free what roles_start has created, even if roles_start has failed. Call this after all
  * plugins have stopped and before they are destroyed (see agent_driver_destroy). */
 void roles_destroy(struct runtime *rt);
 

@@ -1,10 +1,9 @@
 /* See startup.h. The texts of the help and of --version are in startup_help.c.
  *
- * Phase 1 parses only the core's flags, to find out which plugins to load. These are
- * loaded and checked. Phase 2 parses all flags, because the tables of the plugins are
- * known now. The mistakes of all steps are collected, so that one run reports all of
- * them.
- */
+ * Phase 1 parses only the core's flags, to find out which plugins to load. These plugins
+ * are then loaded and checked. Phase 2 parses all flags, because by then the flag tables
+ * of the plugins are known. The mistakes of all steps are collected, so that one run
+ * reports every mistake. */
 #include "process/startup.h"
 
 #include <stdlib.h>
@@ -30,8 +29,8 @@ struct arguments {
     struct startup_ask ask;
 };
 
-/* True if arg is this flag. Like the flag parser, it ignores the case and accepts hyphens
- * for underscores. */
+/* True if arg is this flag. Like the flag parser, this function ignores the case and
+ * accepts hyphens for underscores. */
 static bool is_flag(const char *arg, const char *name)
 {
     if (strncmp(arg, "--", 2) != 0) {
@@ -160,8 +159,9 @@ static int add_plugin(struct startup *s, const struct mu_plugin *p, struct mu_er
     return status;
 }
 
-/* Load a plugin and add its flags. Does nothing if the plugin is chosen already, as for
- * both --registry and --app_registry. After an error, errors has a new line. */
+/* Load a plugin and add its flags. Does nothing if the plugin is already chosen, for
+ * example when --registry and --app_registry name the same plugin. On an error, appends a
+ * line to s->errors. */
 static int choose(struct startup *s, uint32_t kind, const char *name)
 {
     if (name == NULL) {
@@ -227,14 +227,14 @@ static int select_and_load(struct startup *s,
         (void)add_core(s); /* a new parser, to which the plugins' tables are added */
         status = choose_all(s, &selection);
     }
-    /* `selection` borrows its names from the first parser, so free that one last. */
+    /* `selection` borrows its names from the first parser, so free that parser last. */
     flags_destroy(first);
     return status;
 }
 
 /* Plugins read ZooKeeper's address from --zk, so store the normalized URL there, even if
- * the user gave it with --master. A wrong URL stays as it is, and options_resolve reports
- * it. */
+ * the user gave it with --master. An invalid URL is left unchanged, and options_resolve
+ * reports the mistake. */
 static void hand_on_zk_url(struct startup *s)
 {
     const char *url = mu_flags_string(s->core, "zk");
@@ -249,7 +249,8 @@ static void hand_on_zk_url(struct startup *s)
     }
 }
 
-/* The plugin is loaded already if the app schedulers elect their leader with it, too. */
+/* Find or load an election plugin. The plugin is already loaded if the app schedulers
+ * also use it to elect their own leader. */
 static int find_election(const struct startup *s,
                          const char *name,
                          const struct mu_plugin **out,
@@ -265,9 +266,10 @@ static int find_election(const struct startup *s,
     return loader_open(s->loader, MU_KIND_ELECTION, name, out, err);
 }
 
-/* `muster scheduler` follows the election of the masters at --master, and stands for
- * another one at --zk. So this instance of the plugin gets flags of its own, in which
- * --zk has the value of --master. */
+/* `muster scheduler` follows the election of the masters at --master, and is a candidate
+ * in a second election at --zk. The plugin always reads its address from --zk. So the
+ * instance that follows the masters gets a separate set of flags, in which --zk has the
+ * value of --master. */
 static int choose_master_election(struct startup *s,
                                   const struct startup_input *in,
                                   const struct arguments *a)
@@ -291,7 +293,7 @@ static int choose_master_election(struct startup *s,
                                           .argv = a->rest.v,
                                           .envp = in->envp,
                                           .known_only = true};
-        struct mu_buf told; /* the first parser reports the same */
+        struct mu_buf told; /* discarded: s->flags reports the same mistakes */
         mu_buf_init(&told, TEXT_MAX);
         status = flags_parse(s->master_flags, &input, &told, &told);
         mu_buf_release(&told);
@@ -321,8 +323,8 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
         (void)mu_buf_append(&s->out, mu_buf_str(&s->errors), s->errors.len);
         return STARTUP_PRINTED;
     }
-    /* If a plugin could not be loaded, its flags are unknown. So unknown flags are not
-     * reported then. */
+    /* If a plugin could not be loaded, its flags are unknown. In that case, do not report
+     * unknown flags. */
     int parsed = parse(s, in, a, loaded < 0, &s->errors);
     hand_on_zk_url(s);
     int resolved = options_resolve(s->command, s->core, &s->options, &s->errors);
@@ -330,8 +332,8 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     return loaded < 0 || parsed < 0 || resolved < 0 ? STARTUP_REFUSED : STARTUP_RUN;
 }
 
-/* For `muster log`, load one registry plugin. Its flags are not needed, because it is not
- * started. */
+/* For `muster log`, load one registry plugin. The plugin's flags are not needed, because
+ * the plugin is not started. */
 static enum startup_outcome
 prepare_log(struct startup *s, const struct startup_input *in, const struct arguments *a)
 {

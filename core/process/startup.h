@@ -27,8 +27,8 @@ struct startup_input {
 enum startup_outcome {
     STARTUP_RUN = 0, /* start the roles with the options in struct startup */
     STARTUP_LOG,     /* call log_tool_run */
-    STARTUP_PRINTED, /* print out; exit status 0 */
-    STARTUP_REFUSED, /* print errors; exit status 1 */
+    STARTUP_PRINTED, /* print the buffer `out`; exit status 0 */
+    STARTUP_REFUSED, /* print the buffer `errors`; exit status 1 */
     /* No command, or an unknown one: print errors; exit status 2, as for mistakes in the
      * commands for users. */
     STARTUP_NO_COMMAND,
@@ -38,7 +38,7 @@ struct startup {
     uint32_t command; /* enum options_command; 0: none given */
     struct loader *loader;
     struct flags *flags;
-    struct flags *master_flags; /* of the election of the masters; NULL: none */
+    struct flags *master_flags; /* for the masters' election plugin; NULL: none */
     struct mu_flag *core_table;
     const struct mu_flags *core;
     struct options options; /* of STARTUP_RUN */
@@ -49,7 +49,7 @@ struct startup {
     struct mu_buf out, errors, warnings;
 };
 
-/* Fill s, which must be zeroed. The caller releases it in any case. */
+/* Fill s, which must be zeroed. The caller releases s after every outcome. */
 enum startup_outcome startup_prepare(struct startup *s, const struct startup_input *in);
 void startup_release(struct startup *s);
 

@@ -215,8 +215,8 @@ static void put_foreign_flags(bool refused, struct mu_buf *out)
     const char *separator = "";
     for (const struct foreign_flag *f = foreign_table(); f->name != NULL; f++) {
         bool is_refused = f->effect == FOREIGN_GUARD;
-        /* These flags work when their plugin is loaded, so they belong to neither
-         * list. */
+        /* FOREIGN_PLUGIN flags work when their plugin is loaded, so they belong to
+         * neither list. */
         if (is_refused == refused && f->effect != FOREIGN_PLUGIN) {
             (void)mu_buf_printf(out, "%s\\-\\-%s", separator, f->name);
             separator = ",\n";

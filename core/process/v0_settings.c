@@ -8,8 +8,8 @@
 struct v0_settings v0_settings_read(struct runtime *rt)
 {
     const struct mu_flags *f = rt->options->flags;
-    /* If the v1 API requires frameworks to sign in, the v0 protocol does too. Otherwise
-     * it would be a way around the sign-in. */
+    /* If the v1 API requires frameworks to sign in, the v0 protocol does too. Otherwise a
+     * framework could use v0 to avoid the sign-in. */
     bool must_sign_in = mu_flags_bool(f, "authenticate_frameworks") ||
                         access_gate_must_sign_in(rt->gate, ACCESS_FRAMEWORKS);
     const struct v0_settings s = {
@@ -21,7 +21,8 @@ struct v0_settings v0_settings_read(struct runtime *rt)
                             : must_sign_in,
         .reregister_ms = mu_flags_duration_ms(f, "driver_reregister_timeout"),
     };
-    /* This is no error, because Mesos also starts with this combination of flags. */
+    /* No driver can sign in, but this is not an error, because Mesos also starts with
+     * this combination of flags. */
     if (s.is_on && must_sign_in && !access_gate_has_passwords(rt->gate)) {
         rt->host->log(rt->host, MU_INFO,
                       "schedulers that use libmesos cannot register: they must sign in, "

@@ -1,4 +1,5 @@
-/* Reads the flags for the drivers of schedulers (core/v0/scheduler). */
+/* Reads the master's flags for schedulers that use libmesos, Mesos' driver library. These
+ * schedulers speak the v0 protocol (core/v0/scheduler). */
 #ifndef MU_PROCESS_V0_SETTINGS_H
 #define MU_PROCESS_V0_SETTINGS_H
 

@@ -35,7 +35,7 @@ static bool format_ip(const char *ip, size_t len, char out[V0_IP_MAX])
     if (inet_pton(AF_INET6, text, &bytes) != 1) {
         return false;
     }
-    /* A socket for both families shows a peer of IPv4 as ::ffff:10.0.0.7. */
+    /* A dual-stack socket reports an IPv4 peer as ::ffff:10.0.0.7. */
     return IN6_IS_ADDR_V4MAPPED(&bytes)
                ? inet_ntop(AF_INET, &bytes.s6_addr[12], out, V0_IP_MAX) != NULL
                : inet_ntop(AF_INET6, &bytes, out, V0_IP_MAX) != NULL;

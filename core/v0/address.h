@@ -1,9 +1,10 @@
-/* The address of a party of the v0 protocol, such as "slave(1)@10.0.0.7:5051". Mesos
- * calls it a pid. One process can have several names on its port.
+/* The address of a party of the v0 protocol (see README.md), such as
+ * "slave(1)@10.0.0.7:5051". Mesos calls such an address a pid. One process can have
+ * several names on its port.
  *
- * Peers choose their addresses, and we write them into requests. So a name has only
- * harmless characters, and the host is an IP address, which needs no look-up. No I/O. Any
- * thread may call these functions. */
+ * Peers choose their addresses, and we write these addresses into HTTP requests. So a
+ * name may contain only harmless characters, and the host must be an IP address, which
+ * needs no DNS lookup. No I/O. Any thread may call these functions. */
 #ifndef MU_V0_ADDRESS_H
 #define MU_V0_ADDRESS_H
 
@@ -22,17 +23,17 @@ struct v0_address {
     char text[V0_NAME_MAX + V0_IP_MAX + 8]; /* equal addresses have equal texts */
 };
 
-/* MU_E_INVALID: err says which part is wrong. */
+/* Parse "name@ip:port". Errors: MU_E_INVALID, and err names the invalid part. */
 MU_NODISCARD int
 v0_address_parse(const char *text, struct v0_address *out, struct mu_error *err);
-/* The same from the parts. */
+/* Like v0_address_parse(), but build the address from its three parts. */
 MU_NODISCARD int v0_address_make(const char *name,
                                  const char *ip,
                                  uint32_t port,
                                  struct v0_address *out,
                                  struct mu_error *err);
 /* Write the IP address of "ip:port" in the form that struct v0_address has. The result is
- * "" if there is none. */
+ * "" if endpoint contains no IP address. */
 void v0_ip_of(const char *endpoint, char out[V0_IP_MAX]);
 
 #endif

@@ -21,8 +21,9 @@ struct route {
 struct v0_inbox {
     struct v0_inbox_config cfg;
     struct route *routes;
-    struct v0_address self; /* empty if the config names none */
-    /* Random, so that nobody can choose an address that has the id of another peer. */
+    struct v0_address self; /* empty if cfg has no valid address */
+    /* Random, so that a sender cannot choose an address that has the id of another
+     * peer. */
     uint64_t seed;
     uint64_t period_end_ms;
     unsigned warnings; /* in this period */
@@ -39,7 +40,8 @@ void v0_inbox_drop(struct v0_inbox *in, const struct v0_message *m, const char *
     bool is_warning = in->warnings < WARNINGS_MAX;
     in->warnings += is_warning ? 1 : 0;
     h->counter_add(h, "v0/messages_dropped", 1);
-    /* The log leaves out the sender's name, because it helps to pose as that sender. */
+    /* The log leaves out the sender's name, because a reader of the log could use the
+     * name to pose as that sender. */
     h->log(h, is_warning ? MU_WARN : MU_DEBUG, "message of a driver dropped",
            "type=%s driver=%s from=%s cause=%s", m->type->short_name, m->sender.endpoint,
            m->source, why);
@@ -94,9 +96,10 @@ bool v0_inbox_has_rival(const struct v0_inbox *in, const struct v0_message *m)
     return http_crowd_keeps_another(m->exchange, v0_inbox_peer_id(in, &m->sender));
 }
 
-/* ---- the way of a message ---- */
+/* ---- delivery of a message ---- */
 
-/* A message that waits. It points into its request, which lives as long as it does. */
+/* A message that waits. The message points into its HTTP request, which stays valid
+ * during the wait. */
 struct waiting {
     struct v0_inbox *inbox;
     struct v0_message message;

@@ -1,7 +1,8 @@
 /* See outbox.h.
  *
- * A peer that its owner has closed is leaving. It stays in the outbox until it has a
- * connection and has given all its bytes to the stream, which then sends the rest. */
+ * After its owner has closed a peer, the peer is called "leaving". A leaving peer stays
+ * in the outbox until it has a connection and has given all its bytes to the stream,
+ * which then sends the rest. */
 #include "v0/outbox.h"
 
 #include <errno.h>
@@ -19,7 +20,8 @@
 
 enum {
     WARNING_PERIOD_MS = 10 * 1000,
-    /* Up to half of the queue is bytes that the stream has taken. */
+    /* The queue also holds bytes that the stream has already accepted. They fill at most
+     * half of the buffer (see flush()). */
     QUEUE_ROOM_BYTES = 2 * V0_QUEUE_MAX_BYTES,
 };
 
@@ -35,9 +37,9 @@ struct v0_peer {
     struct v0_address from, to;
     struct mu_stream *stream; /* NULL: the peer has failed */
     struct mu_buf queue;      /* requests */
-    size_t taken_bytes;       /* the stream has this much of the queue */
+    size_t taken_bytes;       /* bytes of the queue that the stream accepted */
     llhttp_t parser;          /* of the answers */
-    bool is_open;             /* opened() has come */
+    bool is_open;             /* opened() has been called */
     /* After a failure, this timer reports the status and the reason. */
     struct mu_timer *report;
     int status;
@@ -94,7 +96,8 @@ static void on_report(void *arg)
     end_peer(p, p->status, why);
 }
 
-/* The owner may be in a call of ours, so it hears of the failure later. */
+/* The owner may be inside a call of this module right now, so a timer reports the failure
+ * later. */
 static void fail(struct v0_peer *p, int status, const char *why)
 {
     const struct mu_host *h = p->box->host;
@@ -110,15 +113,16 @@ static size_t waiting_bytes(const struct v0_peer *p)
     return p->queue.len - p->taken_bytes;
 }
 
-/* Give the queue to the stream, as far as that has room. This can free a leaving peer. */
+/* Write as much of the queue to the stream as the stream accepts. This can free a leaving
+ * peer. */
 static void flush(struct v0_peer *p)
 {
     if (!p->is_open || p->stream == NULL) {
         return;
     }
     while (waiting_bytes(p) > 0) {
-        /* A closed stream keeps its unsent bytes for a while, and no limit counts them.
-         * So give the stream only small pieces. */
+        /* A closed stream keeps its unsent bytes for a while, and the limits of the
+         * outbox do not cover these bytes. So give the stream only small pieces. */
         size_t len = waiting_bytes(p) < MU_STREAM_LOW_BYTES ? waiting_bytes(p)
                                                             : MU_STREAM_LOW_BYTES;
         if (p->box->host->stream_write(p->stream, p->queue.data + p->taken_bytes, len) <
@@ -165,8 +169,9 @@ static int on_answer(llhttp_t *parser)
 
 static const llhttp_settings_t answer_settings = {.on_headers_complete = on_answer};
 
-/* Some drivers never answer. Others answer 404 if the name is gone, while their process
- * lives on or another one has its port. */
+/* Some drivers never answer. Other drivers answer 404 if the addressed name no longer
+ * exists. That happens when the driver has stopped but its process still runs, or when
+ * another process has taken over the port. */
 static void on_data(void *arg, const char *data, size_t len)
 {
     struct v0_peer *p = arg;
@@ -249,7 +254,7 @@ void v0_peer_send(struct v0_peer *p, const ProtobufCMessage *m)
     flush(p);
 }
 
-/* Give up the oldest leaving peers, until the others are within the limits. */
+/* Drop the oldest leaving peers until the remaining peers are within the limits. */
 static void limit_leaving(struct v0_outbox *box)
 {
     size_t count = 0, bytes = 0;

@@ -29,9 +29,9 @@ MU_API int mu_buf_append(struct mu_buf *b, const void *data, size_t len);
 MU_API int mu_buf_puts(struct mu_buf *b, const char *s);
 MU_API int mu_buf_putc(struct mu_buf *b, char c);
 MU_API int mu_buf_printf(struct mu_buf *b, const char *fmt, ...) MU_PRINTF(2, 3);
-/* Make room for len more bytes and return the address to write them to. The caller then
- * adds the number of bytes that it wrote to b->len. Returns NULL and sets the overflow
- * flag if the buffer would exceed its maximum. */
+/* Reserve space for len more bytes and return the address to write them to. The caller
+ * then adds the number of bytes that it wrote to b->len. Returns NULL and sets the
+ * overflow flag if the buffer would exceed its maximum. */
 MU_API char *mu_buf_reserve(struct mu_buf *b, size_t len);
 /* Remove the first len bytes. */
 MU_API void mu_buf_consume(struct mu_buf *b, size_t len);

@@ -3,10 +3,9 @@
  *
  * A function that can fail returns 0 or a positive count on success, and a negative code
  * on failure. Test the return value, not err->code: err may be NULL, and functions write
- * it only when they fail. The text begins with the thing that failed. It is in lower
- * case, has names in single quotes, and has no newline and no full stop. Every thread may
- * call these functions.
- */
+ * *err only when they fail. The text begins with the thing that failed. The text is in
+ * lower case, has names in single quotes, and has no newline and no full stop. Any thread
+ * may call these functions. */
 #ifndef MU_ERROR_H
 #define MU_ERROR_H
 
@@ -14,8 +13,8 @@
 
 MU_EXTERN_C_BEGIN
 
-/* Name, code, text. The codes begin at -20001, because errno and libuv use codes down to
- * about -4096. */
+/* Each row has a name, a code and a text. The codes begin at -20001, because errno and
+ * libuv use codes down to about -4096. */
 #define MU_ERRORS(X)                                                                     \
     X(MU_E_FENCED, -20001, "a newer leader has taken over writing")                      \
     X(MU_E_NOT_LEADER, -20002, "not the leader")                                         \
@@ -50,8 +49,8 @@ struct mu_error {
 MU_API int mu_fail(struct mu_error *err, int code, const char *fmt, ...) MU_PRINTF(3, 4);
 /* Put the formatted text and ": " in front of the text in err. Returns code. */
 MU_API int mu_wrap(struct mu_error *err, int code, const char *fmt, ...) MU_PRINTF(3, 4);
-/* The text of a code from MU_ERRORS or errno. Never NULL. The string is static, and any
- * thread may call this. */
+/* Return the text of a code from MU_ERRORS or of a negative errno value. The result is
+ * never NULL. The string is static, and any thread may call this. */
 MU_API const char *mu_strerror(int code);
 
 MU_EXTERN_C_END

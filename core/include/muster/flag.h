@@ -1,13 +1,12 @@
-/* Command-line flags. The core and each plugin declare theirs in a table and read the
- * values through typed getters.
+/* Command-line flags. The core and each plugin declare their flags in a table and read
+ * the values through typed getters.
  *
  * Names are in lower case with underscores, as in Mesos. On the command line, users may
  * write hyphens instead. The flag `wait` of the plugin `zk` is `--zk_wait`. A flag with
- * MU_FLAG_GLOBAL_NAME has no prefix, for names that users of Mesos know. The command line
- * has precedence over the environment variable MUSTER_<NAME>, which has precedence over
- * the default. If the value is `file:///path`, the flag's value is the content of that
- * file.
- */
+ * MU_FLAG_GLOBAL_NAME has no such prefix. Use that bit for names that users know from
+ * Mesos. The command line has precedence over the environment variable MUSTER_<NAME>,
+ * which has precedence over the default. If the value is `file:///path`, the flag's value
+ * is the content of that file. */
 #ifndef MU_FLAG_H
 #define MU_FLAG_H
 
@@ -30,14 +29,15 @@ enum mu_flag_bits {
     MU_FLAG_REPEATABLE = 1u << 2,
     MU_FLAG_HIDDEN = 1u << 3,
     MU_FLAG_DEPRECATED = 1u << 4,
-    MU_FLAG_GLOBAL_NAME = 1u << 5, /* the plugin's name is not put in front */
+    MU_FLAG_GLOBAL_NAME = 1u << 5, /* no prefix with the plugin's name */
 };
 
 struct mu_flag {
     const char *name;
     uint32_t type, bits;
     const char *default_text; /* NULL: unset */
-    /* Shown in --help as --name=VALUE_NAME. NULL: the type gives the name. */
+    /* Shown in --help as --name=VALUE_NAME. If this is NULL, --help derives the
+     * placeholder from the type. */
     const char *value_name;
     const char *help; /* one or more sentences, with units */
 };
@@ -46,8 +46,8 @@ struct mu_flag {
 struct mu_flags;
 
 /* A getter aborts the process if the table has no such flag or the flag has another type.
- * Returned strings belong to the values. mu_flags_string() returns NULL for a flag
- * without a value. */
+ * Returned strings belong to the struct mu_flags. mu_flags_string() returns NULL for a
+ * flag without a value. */
 MU_API const char *mu_flags_string(const struct mu_flags *f, const char *name);
 MU_API bool mu_flags_bool(const struct mu_flags *f, const char *name);
 MU_API int64_t mu_flags_int(const struct mu_flags *f, const char *name);

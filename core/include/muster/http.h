@@ -23,7 +23,7 @@ struct mu_http_header {
  * http_reply, http_stream_end or http_stream_abort. If the client disconnects earlier and
  * an on_close callback is set, the exchange ends with that callback. Do not use the
  * pointer afterwards. Without an on_close callback, answer the exchange even if the
- * client has gone. */
+ * client has disconnected. */
 struct mu_http_exchange;
 
 /* The request. It is valid until the exchange ends. */
@@ -47,8 +47,8 @@ struct mu_http_request {
      */
     const char *const *params;
     size_t param_count;
-    /* The name with which the sender has signed in. NULL: it has not, and did not have
-     * to. Since 0.4. */
+    /* The name with which the sender has signed in. NULL if the sender has not signed in
+     * and was not required to. Since 0.4. */
     const char *principal;
 };
 
@@ -58,10 +58,10 @@ typedef void (*mu_http_handler_cb)(void *arg,
 typedef void (*mu_http_closed_cb)(void *arg);
 
 /* A route of http_serve() in struct mu_host, since 0.4. listener is "master", "marathon"
- * or "agent". pattern is a path such as "/v2/apps", with a segment that varies as in
- * "/files/{name}", or with a variable rest as in "/v2/apps/{id...}". That rest may
- * contain slashes or be empty. If several patterns match a path, the one with the longest
- * literal text wins. */
+ * or "agent". pattern is a path such as "/v2/apps", which may have a variable segment as
+ * in "/files/{name}", or a variable tail as in "/v2/apps/{id...}". The tail may contain
+ * slashes or be empty. If several patterns match a path, the one with the longest literal
+ * text wins. */
 struct mu_http_route {
     uint32_t struct_size;
     enum mu_action action;
@@ -70,7 +70,7 @@ struct mu_http_route {
     void *arg;
 };
 
-/* Writes the body of an answer that the server makes itself, such as 400, 408 or 413.
+/* Writes the body of an answer that the server generates itself, such as 400, 408 or 413.
  * text is a phrase: "Not Found", or the exact problem. Append the body to out_body and
  * set *out_type to a static Content-Type. */
 struct mu_buf;
@@ -83,7 +83,7 @@ enum mu_http_limits {
     MU_HTTP_BODY_MAX = 8 * 1024 * 1024, /* a longer request body is answered with 413 */
 };
 
-/* The value of the header called name, or NULL. Upper and lower case are the same. */
+/* The value of the header called name, or NULL. The name is not case-sensitive. */
 MU_API const char *
 mu_http_header_get(const struct mu_http_header *headers, size_t count, const char *name);
 /* Decode the percent escapes in len bytes at src. With in_query, '+' means a blank. cap
@@ -92,8 +92,8 @@ mu_http_header_get(const struct mu_http_header *headers, size_t count, const cha
 MU_API MU_NODISCARD int
 mu_http_decode(const char *src, size_t len, bool in_query, char *out, size_t cap);
 /* Decode the value of the query parameter called name into out. n selects one of several
- * parameters with that name, from 0. Returns the value's length, MU_E_NOT_FOUND, -E2BIG
- * or MU_E_INVALID. The value of `?name` without '=' has the length 0. */
+ * parameters with that name; the first is 0. Returns the value's length, MU_E_NOT_FOUND,
+ * -E2BIG or MU_E_INVALID. The value of `?name` without '=' has the length 0. */
 MU_API int
 mu_http_query_get(const char *query, const char *name, size_t n, char *out, size_t cap);
 MU_API const char *mu_http_status_text(int status);
@@ -105,8 +105,8 @@ struct mu_http_call; /* one running request */
 struct mu_http_answer {
     /* The HTTP status, or a negative code if there is no complete answer. -ECONNREFUSED
      * means that the system of the other host refused the connection, so no process
-     * listens there. After -EHOSTUNREACH, there was no connection, so nothing was sent.
-     * -ETIMEDOUT means that the answer took too long. */
+     * listens there. -EHOSTUNREACH means that no connection was established, so nothing
+     * was sent. -ETIMEDOUT means that the answer took too long. */
     int status;
     const char *error_text; /* what failed, if status is negative; else NULL */
     const struct mu_http_header *headers;
@@ -120,8 +120,8 @@ struct mu_http_answer {
  * follow redirects and never uses a proxy. */
 enum mu_http_ask_bits {
     /* Follow up to 10 redirects to http and https URLs, for GET and HEAD only. The user
-     * and password of the URL and the headers Authorization and Cookie go to the first
-     * host only. */
+     * and password of the URL and the headers Authorization and Cookie are sent to the
+     * first host only. */
     MU_HTTP_FOLLOW = 1u << 0,
     /* Use the proxies from the environment variables that curl reads: http_proxy,
      * https_proxy, all_proxy and no_proxy. The last three may also be in upper case. */
@@ -129,8 +129,9 @@ enum mu_http_ask_bits {
     /* The server is a master or an agent of this cluster. If the cluster uses TLS, the
      * request does too, although its URL begins with http://. Since 0.4. */
     MU_HTTP_TO_MEMBER = 1u << 2,
-    /* Sign in with the credential of this process (--credential). Only for requests that
-     * this process makes for itself, not for those that it passes on. Since 0.4. */
+    /* Sign in with the credential of this process (--credential). Use this only for
+     * requests that this process makes for itself, not for requests that it forwards.
+     * Since 0.4. */
     MU_HTTP_AS_MEMBER = 1u << 3,
 };
 
@@ -159,9 +160,9 @@ struct mu_http_ask {
      * status is -ECANCELED. */
     void (*on_done)(void *arg, const struct mu_http_answer *answer);
     void *arg;
-    /* Use a new connection for this request. On a connection that was kept open, the
-     * client repeats the request by itself if the connection turns out to be dead. The
-     * server may then execute the request twice. */
+    /* Use a new connection for this request. Without this option, the client may reuse an
+     * open connection, and it repeats the request by itself if that connection turns out
+     * to be dead. The server may then execute the request twice. */
     bool at_most_once;
     /* enum mu_http_ask_bits, since 0.2. The member has 64 bits so that it lies outside
      * the struct of ABI 0.1. A smaller member would lie in that struct's padding, which

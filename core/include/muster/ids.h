@@ -41,8 +41,9 @@ struct mu_uuid {
     char s[MU_UUID_TEXT];
 };
 
-/* Check text and copy it to out, which is the member s of one of these structs. what
- * names the id in the error text, for example "task id". Returns 0 or MU_E_INVALID. */
+/* Check text and copy it to out, which is the member s of one of these structs. The
+ * argument `what` names the id in the error text, for example "task id". Returns 0 or
+ * MU_E_INVALID. */
 MU_API MU_NODISCARD int mu_id_parse(
     const char *what, const char *text, char *out, size_t out_size, struct mu_error *err);
 #define MU_ID_SET(id_ptr, what, text, err)                                               \

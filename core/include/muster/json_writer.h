@@ -29,11 +29,11 @@ MU_API void mu_jw_string(struct mu_jw *w, const char *s); /* NULL becomes null *
 MU_API void mu_jw_string_len(struct mu_jw *w, const char *s, size_t len);
 MU_API void mu_jw_int(struct mu_jw *w, int64_t v);
 MU_API void mu_jw_uint(struct mu_jw *w, uint64_t v);
-/* The shortest exact form: 1, 0.3, 0.125. */
+/* Write a number of thousandths in the shortest exact form: 1, 0.3, 0.125. */
 MU_API void mu_jw_milli(struct mu_jw *w, int64_t milli);
-/* Always with a decimal point: 1.0, 0.3. */
+/* Write a number of thousandths, always with a decimal point: 1.0, 0.3. */
 MU_API void mu_jw_milli_double(struct mu_jw *w, int64_t milli);
-/* The shortest text that a parser reads as the same number. Infinity and NaN become
+/* Write the shortest text that a parser reads as the same number. Infinity and NaN become
  * null. */
 MU_API void mu_jw_double(struct mu_jw *w, double v);
 MU_API void mu_jw_bool(struct mu_jw *w, bool v);

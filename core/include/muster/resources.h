@@ -1,12 +1,11 @@
 /* Resources with exact arithmetic. A resource has a name and a role, and its value is a
- * number, a list of ranges or a set of texts.
+ * number, a list of ranges or a set of strings.
  *
  * Numbers are in thousandths: CPUs in thousandths of a CPU, memory and disk in
  * thousandths of a MiB. A struct mu_resources is always sorted by name and role and has
- * no empty entries. Its ranges are sorted and merged where they touch. Adding merges
- * entries with the same name and role. Subtracting a part that is not there is an error
- * and changes nothing.
- */
+ * no empty entries. Its ranges are sorted and merged where they touch. When resources are
+ * added, entries with the same name and role are merged. Subtracting a part that is not
+ * there is an error and changes nothing. */
 #ifndef MU_RESOURCES_H
 #define MU_RESOURCES_H
 
@@ -23,7 +22,9 @@ struct mu_range {
 
 struct mu_resource {
     char *name;
-    char *role; /* "*": unreserved. Since 0.5, details may follow it after a space */
+    /* "*" means unreserved. Since 0.5, a space and the details of a reservation or volume
+     * may follow the role's name. */
+    char *role;
     uint32_t type;
     int64_t scalar_milli;
     struct mu_range *ranges;
@@ -46,12 +47,13 @@ MU_API bool mu_resources_equal(const struct mu_resources *a,
                                const struct mu_resources *b);
 MU_API bool mu_resources_contains(const struct mu_resources *whole,
                                   const struct mu_resources *part);
-/* MU_E_INVALID: two values with the same name have different types, or a number would
- * overflow. dst then stays as it was. */
+/* Add `more` to dst. Returns MU_E_INVALID and leaves dst unchanged if two values with the
+ * same name have different types, or if a number would overflow. */
 MU_API MU_NODISCARD int mu_resources_add(struct mu_resources *dst,
                                          const struct mu_resources *more,
                                          struct mu_error *err);
-/* MU_E_INVALID: dst does not contain `less`. dst then stays as it was. */
+/* Subtract `less` from dst. Returns MU_E_INVALID and leaves dst unchanged if dst does not
+ * contain `less`. */
 MU_API MU_NODISCARD int mu_resources_subtract(struct mu_resources *dst,
                                               const struct mu_resources *less,
                                               struct mu_error *err);
@@ -75,7 +77,8 @@ MU_API MU_NODISCARD int mu_resources_add_item(struct mu_resources *dst,
 
 /* The sum over all roles, in thousandths. 0 if there is no such resource. */
 MU_API int64_t mu_resources_scalar(const struct mu_resources *r, const char *name);
-/* role NULL: the first entry with that name. Returns NULL if there is none. */
+/* Return the entry with this name and role, or NULL if there is none. If role is NULL,
+ * return the first entry with the name. */
 MU_API const struct mu_resource *
 mu_resources_find(const struct mu_resources *r, const char *name, const char *role);
 /* True if the ranges called "ports" of any role contain this port. */

@@ -12,8 +12,8 @@
 
 MU_EXTERN_C_BEGIN
 
-/* Name, number, and whether the state is terminal. The names and numbers are those of
- * Mesos. */
+/* Each row has a state's name, its number, and whether the state is terminal. The names
+ * and numbers are those of Mesos. */
 #define MU_TASK_STATES(X)                                                                \
     X(TASK_STARTING, 0, false)                                                           \
     X(TASK_RUNNING, 1, false)                                                            \
@@ -83,7 +83,8 @@ MU_API void mu_strings_add(struct mu_strings *s, const char *text);
 MU_API bool mu_strings_equal(const struct mu_strings *a, const struct mu_strings *b);
 
 struct mu_uri {
-    /* output_file is a path below the sandbox. NULL: the last part of the URI's path. */
+    /* output_file is a path below the sandbox. If it is NULL, the file is named after the
+     * last part of the URI's path. */
     char *uri, *output_file;
     bool extract, executable, cache;
 };
@@ -101,8 +102,8 @@ struct mu_command {
     bool has_value, shell; /* shell: /bin/sh -c runs the value */
     /* If shell is false, this is the program. NULL: the image's own entrypoint. */
     char *value;
-    /* Used if shell is false, as in Mesos: args[0] is argv[0] of a task without an image.
-     * A Docker image gets all of them as arguments. */
+    /* These are used only if shell is false, as in Mesos. For a task without an image,
+     * args[0] is argv[0]. A Docker image gets all args as its arguments. */
     struct mu_strings args;
     struct mu_pairs env;
     struct mu_uris uris;
@@ -123,8 +124,9 @@ enum mu_network_mode {
 
 struct mu_volume {
     char *container_path;
-    /* NULL: the agent creates it in the sandbox. "../../NAME", in a task of a group: the
-     * directory NAME that all tasks of its executor share. */
+    /* If this is NULL, the agent creates the volume in the sandbox. In a task of a task
+     * group, "../../NAME" means the directory NAME that all tasks of the same executor
+     * share. */
     char *host_path;
     bool read_only;
 };
@@ -161,7 +163,7 @@ struct mu_container_info {
     uint32_t type;      /* enum mu_container_type */
     char *image;        /* NULL: a native container without an image */
     uint32_t network;   /* enum mu_network_mode */
-    char *network_name; /* USER */
+    char *network_name; /* for MU_NETWORK_USER */
     char *hostname;
     bool privileged, force_pull;
     struct mu_port_mappings ports;
@@ -204,17 +206,18 @@ struct mu_check {
     char *name;      /* READINESS */
     char *path;      /* HTTP, HTTPS */
     char *command;   /* COMMAND: for /bin/sh -c */
-    /* The wait before the first attempt. As in Marathon, only COMMAND checks and those
-     * with is_inside have it. All others run for the first time within 5 seconds. */
+    /* The wait before the first attempt. As in Marathon, the wait applies only to COMMAND
+     * checks and to checks with is_inside. All other checks run for the first time within
+     * 5 seconds. */
     uint64_t delay_ms;
     uint64_t interval_ms, timeout_ms;
     /* Failures are ignored for this long after the task's start, or until the first
      * success if that comes earlier. */
     uint64_t grace_ms;
-    /* HEALTH: the instance is replaced after more failures in a row than this. 0:
-     * never. */
+    /* For HEALTH checks: the instance is replaced when the number of failures in a row
+     * exceeds this value. With 0, the instance is never replaced. */
     uint32_t max_failures;
-    uint16_t *statuses; /* HTTP statuses that mean success; none: 200 to 399 */
+    uint16_t *statuses; /* HTTP statuses that mean success; if empty, 200 to 399 */
     size_t status_count;
 };
 struct mu_checks {
@@ -229,16 +232,16 @@ MU_API struct mu_check *mu_checks_add(struct mu_checks *c);
 MU_API void mu_check_add_status(struct mu_check *c, uint16_t status);
 MU_API bool mu_checks_equal(const struct mu_checks *a, const struct mu_checks *b);
 
-/* The latest results of one check of one task. The times are wall-clock times, 0 if it
- * has not happened yet. */
+/* The latest results of one check of one task. The times are wall-clock times. A time is
+ * 0 if that event has not happened yet. */
 struct mu_check_result {
-    bool is_known;     /* false: no result yet, at most a cause */
+    bool is_known;     /* false: no result yet, but `cause` may be set */
     bool is_good;      /* healthy, ready, or succeeded */
-    uint32_t failures; /* in a row; ignored ones do not count */
+    uint32_t failures; /* in a row, without the ignored failures */
     int64_t first_success_ms, last_success_ms, last_failure_ms;
     char *cause; /* of the last failure, such as "connection refused" */
-    /* Of the last attempt: the HTTP status, the exit status of a COMMAND check, or 1 if a
-     * TCP check could connect. */
+    /* The outcome of the last attempt: the HTTP status, the exit status of a COMMAND
+     * check, or 1 if a TCP check could connect. */
     int32_t status;
     char *content_type, *body; /* with keep_response */
 };
@@ -253,7 +256,8 @@ MU_API void mu_check_results_copy(struct mu_check_results *dst,
                                   const struct mu_check_results *src);
 MU_API struct mu_check_result *mu_check_results_add(struct mu_check_results *r);
 
-/* The task may use more than it has asked for, if the host has it. */
+/* A value for the members of struct mu_limits. The task may use more of the resource than
+ * it has asked for, as far as the host has the resource. */
 #define MU_UNLIMITED (-1)
 struct mu_limits { /* 0: as much as the task has asked for */
     int64_t cpus_milli, mem_milli;
@@ -267,15 +271,16 @@ enum mu_executor_type {
 };
 
 /* Filled once, never changed afterwards, and shared by reference count, like struct
- * mu_task_info. The core creates it, and it may grow at its end. */
+ * mu_task_info. The core creates this struct, and later ABI versions may append members
+ * to it. */
 struct mu_executor_info {
     uint32_t refs; /* changed by ref and unref only */
     uint32_t type; /* enum mu_executor_type */
     struct mu_executor_id id;
     struct mu_framework_id framework_id;
     char *name, *source;
-    struct mu_resources resources; /* of the executor itself, beside those of its tasks */
-    struct mu_command command;     /* CUSTOM */
+    struct mu_resources resources; /* for the executor itself, without its tasks */
+    struct mu_command command;     /* for MU_EXECUTOR_CUSTOM */
     struct mu_container_info container;
     struct mu_pairs labels;
     bool has_shutdown_grace;
@@ -285,8 +290,8 @@ struct mu_executor_info {
     size_t wire_len;
 };
 
-/* Since 0.7. An external volume lies on storage outside of the agent. The agent attaches
- * it for as long as a task uses it. */
+/* Since 0.7. An external volume is on storage outside of the agent. The agent attaches
+ * the volume for as long as a task uses it. */
 struct mu_external_volume {
     char *container_path;
     bool read_only;
@@ -329,7 +334,9 @@ struct mu_task_info {
     struct mu_pairs secret_env;
     struct mu_limits limits;
     /* since 0.5 */
-    char *role; /* of the offer that the task was launched with; NULL: the framework's */
+    /* The role of the offer that the task was launched with. NULL: the framework's
+     * role. */
+    char *role;
     const struct mu_executor_info *executor; /* NULL: the agent runs the command itself */
     /* The tasks of one group start together and have the same uuid. Empty: no group. */
     struct mu_uuid group;
@@ -347,7 +354,8 @@ struct mu_task_info {
 MU_API struct mu_task_info *mu_task_info_create(void);
 MU_API struct mu_task_info *mu_task_info_ref(const struct mu_task_info *t);
 MU_API void mu_task_info_unref(const struct mu_task_info *t);
-/* The same for executors. Since 0.5. */
+/* Create, ref and unref for executors, with the same rules as for struct mu_task_info.
+ * Since 0.5. */
 MU_API struct mu_executor_info *mu_executor_info_create(void);
 MU_API struct mu_executor_info *mu_executor_info_ref(const struct mu_executor_info *e);
 MU_API void mu_executor_info_unref(const struct mu_executor_info *e);
@@ -357,13 +365,13 @@ struct mu_task_status {
     struct mu_framework_id framework_id;
     struct mu_agent_id agent_id;
     struct mu_container_id container_id;
-    /* Empty if the master made this status. Then nobody acknowledges it. */
+    /* Empty if the master created this status. Such a status is not acknowledged. */
     struct mu_uuid uuid;
     uint32_t state;  /* enum mu_task_state */
     uint32_t source; /* enum mu_status_source */
     /* A reason of Mesos, such as "REASON_CONTAINER_LAUNCH_FAILED". "": none. */
     char reason[64];
-    char message[512]; /* a longer one is cut and ends with "..." */
+    char message[512]; /* a longer message is cut and ends with "..." */
     int64_t wall_ms;
     bool has_healthy, healthy;
     char ip[46]; /* the container's address; "": unknown */

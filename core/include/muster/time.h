@@ -25,9 +25,9 @@ mu_duration_parse(const char *text, uint64_t *out_ms, struct mu_error *err);
  * 1024. */
 MU_API MU_NODISCARD int
 mu_bytes_parse(const char *text, uint64_t *out_bytes, struct mu_error *err);
-/* Write thousandths of a MiB, as resources have them, in the form for people: "512 MB" or
- * "5.2 GB". Rounded down, so that the text never promises more than there is. out holds
- * MU_SIZE_TEXT bytes. Since 0.4. */
+/* Format a size for people, such as "512 MB" or "5.2 GB". mib_milli is in thousandths of
+ * a MiB, the unit of resources. The size is rounded down, so that the text never promises
+ * more than there is. out holds MU_SIZE_TEXT bytes. Since 0.4. */
 MU_API void mu_size_format(int64_t mib_milli, char *out);
 
 MU_EXTERN_C_END

@@ -17,7 +17,7 @@ struct v0_book {
     mu_cb written;
     void *arg;
     struct mu_timer *turn;
-    unsigned writes; /* that are not done */
+    unsigned writes; /* number of unfinished writes */
     bool is_changed; /* since the last write began */
     mu_cb closed_cb;
     void *closed_arg;
@@ -32,7 +32,8 @@ static void encode(void *arg, const struct v0_entry *entry)
     struct records *records = arg;
     struct mu_buf text;
     struct mu_jw w;
-    /* The size of a framework's info has a limit far below this one. */
+    /* The size of a framework's info is limited to far less than
+     * MU_JOURNAL_RECORD_MAX. */
     mu_buf_init(&text, MU_JOURNAL_RECORD_MAX);
     mu_jw_init(&w, &text);
     mu_jw_object_begin(&w);
@@ -149,7 +150,7 @@ void v0_book_changed(struct v0_book *b)
     if (b == NULL) {
         return;
     }
-    /* All changes during one write share the next one. */
+    /* All changes that happen during one write are stored together by the next write. */
     b->is_changed = true;
     if (b->turn == NULL && b->writes == 0) {
         b->turn = b->host->timer_start(b->host, 0, on_turn, b);
@@ -169,7 +170,8 @@ struct v0_book *v0_book_open(const struct mu_host *host,
     struct v0_book *b = MU_NEW(struct v0_book);
     *b = (struct v0_book){
         .host = host, .found = found, .list = list, .written = written, .arg = arg};
-    /* A driver knows its master by the port, so another port means another master. */
+    /* A driver identifies its master by address and port. To the drivers, a master on
+     * another port is a different master, so each port has its own file. */
     b->path = mu_xasprintf("%s/drivers-%u.journal", host->work_dir(host), port);
     if (access(b->path, F_OK) == 0) {
         open_file(b);

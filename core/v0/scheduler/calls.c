@@ -1,4 +1,4 @@
-/* See calls.h. The calls that this file makes borrow their parts from the message. */
+/* See calls.h. The calls that this file builds borrow their parts from the message. */
 #include "v0/scheduler/calls.h"
 
 #include <stdlib.h>
@@ -28,7 +28,7 @@ const ProtobufCMessageDescriptor *const v0_call_types[V0_CALL_TYPE_COUNT] = {
     MESSAGE(framework_to_executor),
 };
 
-/* A call, and room for the parts that it can point to. */
+/* A call, and storage for the parts that it can point to. */
 struct draft {
     Mesos__V1__Scheduler__Call call;
     bool is_forced;

@@ -42,8 +42,9 @@ static int check_address(const struct v0_dial_rules *r,
                          struct mu_error *err)
 {
     enum reach reach = reach_of(ip);
-    /* Debian gives the name of a host the address 127.0.1.1, and connections from that
-     * host come from 127.0.0.1. */
+    /* Treat all loopback addresses as equal. Debian resolves the host's own name to
+     * 127.0.1.1, so a local driver names that address, although its connections come from
+     * 127.0.0.1. */
     bool is_own = strcmp(ip, source) == 0 ||
                   (reach == REACH_HOST && reach_of(source) == REACH_HOST);
     if (is_own && reach != REACH_NONE) {
@@ -66,9 +67,9 @@ static int check_address(const struct v0_dial_rules *r,
     return 0;
 }
 
-/* Return the key under which attempts from this address count. For IPv6 it is the /64
- * prefix, because one customer of a provider has such a network. All loopback addresses
- * count as one host. */
+/* Return the key under which attempts from this address are counted. For IPv6 the key is
+ * the /64 prefix, because a provider gives a whole /64 network to one customer. All
+ * loopback addresses count as one host. */
 static uint64_t source_key(const char *source)
 {
     uint8_t bytes[16] = {0};

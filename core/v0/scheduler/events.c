@@ -32,8 +32,8 @@ static void send_registered(const struct job *j,
     j->cb(j->arg, j->reader->was_registered ? &again.base : &first.base);
 }
 
-/* The address to which the driver sends data for the executors of this agent. With an
- * empty one, it sends them to the master. */
+/* The address to which the driver sends data for the executors of this agent. If the
+ * address is empty, the driver sends the data to the master. */
 static char *agent_address(const struct job *j, const struct mu_offer *o)
 {
     struct v0_address a;
@@ -69,8 +69,9 @@ static void send_update(const struct job *j, Mesos__V1__TaskStatus *status)
     update.slave_id = status->agent_id;
     update.status = status;
     update.timestamp = status->timestamp;
-    /* A driver acknowledges only an update with both a uuid and a pid. All others must
-     * have neither. Acknowledgements go to the master, so the pid names the master. */
+    /* A driver acknowledges only an update with both a uuid and a pid. An update that
+     * needs no acknowledgement must have neither. Acknowledgements go to the master, so
+     * the pid names the master. */
     if (status->has_uuid) {
         update.has_uuid = 1;
         update.uuid = status->uuid;

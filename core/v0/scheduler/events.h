@@ -1,5 +1,6 @@
-/* Creates the messages that the master sends to the driver of a scheduler. They have the
- * contents of the events of the v1 API. No I/O. Any thread may call this. */
+/* Creates the messages that the master sends to the driver of a scheduler (Mesos' library
+ * libmesos). The messages have the same contents as the events of the v1 API. No I/O. Any
+ * thread may call this. */
 #ifndef MU_V0_SCHEDULER_EVENTS_H
 #define MU_V0_SCHEDULER_EVENTS_H
 
@@ -11,15 +12,18 @@
 
 struct v0_reader {
     const struct mu_member *master;
-    const char *master_address; /* as this driver knows it */
+    const char *master_address; /* the master's address that this driver uses */
     const struct mu_framework_info *framework;
-    bool was_registered; /* at this master: SUBSCRIBED then has another name */
+    /* True if the driver was already registered at this master. SUBSCRIBED is then sent
+     * as FrameworkReregisteredMessage. */
+    bool was_registered;
 };
 
 typedef void (*v0_event_cb)(void *arg, const ProtobufCMessage *m);
 
-/* Call cb for each v0 message that msg becomes. Drivers know no heartbeats, no inverse
- * offers and no status of operations. The v0 message is valid during the call. */
+/* Convert msg to v0 messages, and call cb for each of them. Heartbeats, inverse offers
+ * and status updates of operations produce no message, because drivers do not support
+ * them. The v0 message is valid during the call. */
 void v0_events_each(const struct mu_msg *msg,
                     const struct v0_reader *reader,
                     v0_event_cb cb,

@@ -1,7 +1,8 @@
 /* See links.h.
  *
- * A step of the master can close any link, and free its driver. So after a step, a
- * function finds the driver again by its address or its link, or does not use it. */
+ * A step of the master's state machine can close any link and free that link's struct
+ * driver. So a function that needs the driver after a step must look it up again, by its
+ * address or by its link. */
 #include "v0/scheduler/links.h"
 
 #include <inttypes.h>
@@ -18,15 +19,17 @@
 #include "v0/scheduler/dial_rules.h"
 #include "v0/scheduler/events.h"
 
-/* Each link needs two open files. Strangers can make orphans, so they have a limit of
- * their own. */
+/* Each link needs two open files. Any unknown sender can create an orphan (see enum
+ * state), so orphans have a separate limit. */
 enum { DRIVERS_MAX = 2048, ORPHANS_MAX = 1024 };
 
 enum state {
-    REMEMBERED, /* it had a link, and the master is not open */
+    REMEMBERED, /* had a link; waits until the master leads and is ready */
     DIALING,    /* its SUBSCRIBE waits for the connection */
     LINKED,
-    ORPHAN, /* it believes that it has a link, and gets an error when the timer ends */
+    /* The driver believes that it has a link, but has none. It gets an error when its
+     * timer expires. */
+    ORPHAN,
     STATES,
 };
 
@@ -43,27 +46,30 @@ struct driver {
     struct v0_links *links;
     uint32_t state;
     struct v0_address address;
-    struct v0_address master; /* as the driver knows it */
+    struct v0_address master; /* the master's address that the driver uses */
     char source[V0_IP_MAX];   /* of its last SUBSCRIBE */
     const char *principal;    /* NULL: it has not signed in to this process */
-    struct v0_call subscribe; /* the last one; an orphan may have none */
-    /* The master has made this SUBSCRIBE, and the driver has sent nothing since. */
+    struct v0_call subscribe; /* the last SUBSCRIBE; an orphan may have none */
+    /* The master has repeated this SUBSCRIBE on the driver's behalf, and the driver has
+     * sent nothing since. */
     bool is_resumed;
     bool is_accepted;       /* the master has accepted this SUBSCRIBE */
-    bool was_registered;    /* the driver has subscribed again on a living link */
+    bool was_registered;    /* the driver has subscribed again on an open link */
     bool is_leaving;        /* it has sent TEARDOWN or DEACTIVATE, or has got an error */
     struct v0_peer *peer;   /* DIALING, LINKED */
     uint64_t link;          /* LINKED */
     struct mu_timer *timer; /* ORPHAN */
 };
 
-/* An error that waits until its driver is out of the address book. A driver answers an
- * error with TEARDOWN. If a master took it back after a crash, that would end the tasks
- * of its successor. */
+/* An error message that is held back until the driver has been removed from the address
+ * book on disk. A driver answers an error with TEARDOWN. If the master crashed while the
+ * driver was still in the book, the restarted master would resume the driver's link and
+ * accept that TEARDOWN. This would kill the tasks of the scheduler that has replaced the
+ * driver. */
 struct held_error {
     struct v0_address driver, master;
     char *text;
-    bool is_next; /* the running write of the book leaves the driver out */
+    bool is_next; /* the book's current write omits the driver */
 };
 
 struct v0_links {
@@ -93,7 +99,7 @@ static struct driver *find_link(const struct v0_links *l, uint64_t link)
     return l->by_link.count > 0 ? mu_map_get(&l->by_link, key_of(link).s) : NULL;
 }
 
-/* Give the driver another link, or none with 0. Returns the old one. */
+/* Set the driver's link, where 0 means no link. Returns the previous link. */
 static uint64_t set_link(struct driver *d, uint64_t link)
 {
     uint64_t old = d->link;
@@ -176,7 +182,7 @@ struct v0_contact v0_links_contact(const struct v0_links *l, const struct v0_add
 
 /* ---- errors ---- */
 
-/* The driver stops when it gets this. d may be without a connection. */
+/* Send an error, which makes the driver stop. This also works if d has no connection. */
 static void send_error(struct driver *d, const char *text)
 {
     Mesos__Internal__FrameworkErrorMessage m =
@@ -259,8 +265,8 @@ static void on_orphan_waited(void *arg)
     forget(d);
 }
 
-/* A driver that watches ZooKeeper registers again by itself, and an error would end it.
- * So the error waits. */
+/* A driver that watches ZooKeeper registers again by itself, and an error would stop that
+ * driver. So send the error only after reregister_ms. */
 static void make_orphan(struct driver *d)
 {
     const struct v0_links_config *cfg = &d->links->cfg;
@@ -277,21 +283,22 @@ static void tell_closed(const struct v0_links *l, uint64_t link)
     }
 }
 
-/* As in Mesos, only a forced SUBSCRIBE replaces a connected scheduler. The others come
- * from a scheduler that has lost its master, and may have been replaced meanwhile. */
+/* As in Mesos, only a forced SUBSCRIBE replaces a connected scheduler. An unforced
+ * SUBSCRIBE comes from a scheduler that has lost its master. Another scheduler may have
+ * replaced that scheduler meanwhile. */
 static bool is_replaced(const struct driver *d)
 {
     const struct v0_links *l = d->links;
     uint64_t link = l->cfg.master->link_of(l->cfg.arg, framework_of(d)->id.s);
     const struct driver *other = find_link(l, link);
-    /* The driver of a resumed link may have been replaced already. So it yields to a
-     * driver that has sent a SUBSCRIBE itself. */
+    /* The driver of a resumed link may have been replaced already. So a resumed link
+     * yields to a driver that has sent a SUBSCRIBE itself. */
     bool yields = other != NULL && (other == d || (other->is_resumed && !d->is_resumed));
     return link != 0 && !d->subscribe.is_forced && !yields;
 }
 
-/* Give the driver a new link, and pass on its SUBSCRIBE. Its old link ends afterwards, so
- * that the framework is never without a scheduler. */
+/* Give the driver a new link, and pass on its SUBSCRIBE. The driver's old link ends
+ * afterwards, so that the framework is never without a scheduler. */
 static void begin_link(struct driver *d)
 {
     const struct v0_links *l = d->links;
@@ -314,13 +321,14 @@ static void begin_link(struct driver *d)
 
 static void dial(struct driver *d);
 
-/* The SUBSCRIBE that the driver would send if it knew that its link has ended. */
+/* Turn d->subscribe into the SUBSCRIBE that the driver would send if it knew that its
+ * link has ended. */
 static void prepare_resume(struct driver *d)
 {
     d->is_resumed = true;
     d->subscribe.is_forced = false;
-    /* The driver may have revived its roles since. Needless offers do less harm than
-     * missing ones. */
+    /* Clear the list of suppressed roles, because the driver may have revived these roles
+     * since its SUBSCRIBE. Needless offers do less harm than missing offers. */
     mu_strings_release(&d->subscribe.msg.roles);
 }
 
@@ -344,7 +352,8 @@ static void on_broken(void *arg, int status, const char *why)
                "framework=%s driver=%s cause=%s", framework_of(d)->id.s,
                d->address.endpoint, why);
     }
-    /* One attempt only: a process that accepts and closes must not keep us busy. */
+    /* Reconnect only once. Otherwise a process that accepts each connection and closes it
+     * again would cause an endless loop. */
     if (link != 0 && is_in_book(d) && !d->is_resumed && status != MU_E_NOT_FOUND) {
         prepare_resume(d);
         dial(d);
@@ -368,7 +377,8 @@ static void dial(struct driver *d)
 
 /* ---- calls ---- */
 
-/* Agents cannot know who has signed in. So they get the address only if nobody must. */
+/* Agents cannot check whether a driver has signed in. So they get the driver's address
+ * only if frameworks do not have to sign in. */
 static void add_address(const struct driver *d, struct mu_framework_info *info)
 {
     mu_text_set(&info->driver, d->links->cfg.must_sign_in ? NULL : d->address.text);
@@ -389,8 +399,9 @@ static void subscribe_linked(struct driver *d, struct v0_call *call)
     const struct v0_links *l = d->links;
     const char *id = call->msg.framework->id.s;
     bool is_same = strcmp(id, framework_of(d)->id.s) == 0;
-    /* A driver repeats its first SUBSCRIBE until the answer has come. Only that one is
-     * forced, or without an id. The machine answers again and changes nothing. */
+    /* A driver repeats its first SUBSCRIBE until the answer arrives. Only a driver's
+     * first SUBSCRIBE is forced or lacks a framework id. The master's machine answers the
+     * repetition again and changes nothing. */
     bool is_repeated = (id[0] == '\0' || (is_same && call->is_forced)) &&
                        !d->is_resumed && !d->is_leaving;
     if (is_repeated) {
@@ -398,7 +409,7 @@ static void subscribe_linked(struct driver *d, struct v0_call *call)
         return;
     }
     /* The driver has ignored offers while it looked for its master, and may still hold
-     * others. So rescind them all. */
+     * older offers. DEACTIVATE makes the master rescind all its offers. */
     uint64_t link = d->link;
     bool was_registered = is_same && !call->is_forced && !d->is_resumed;
     struct mu_msg deactivate;
@@ -434,7 +445,7 @@ int v0_links_subscribe(struct v0_links *l,
         return status;
     }
     d = d != NULL ? d : add(l, &m->sender, &m->receiver);
-    mark_leaving(d);           /* its entry in the book is out of date */
+    mark_leaving(d);           /* its address book entry is out of date */
     drop_held(l, &d->address); /* a new process may have the address */
     d->principal = principal;
     memcpy(d->source, m->source, sizeof(d->source));
@@ -453,8 +464,9 @@ static int call_unlinked(struct v0_links *l,
                          struct mu_error *err)
 {
     struct driver *d = mu_map_get(&l->by_address, m->sender.text);
-    /* A replaced scheduler sends these two after its error, with the id that its
-     * successor uses. */
+    /* A replaced scheduler sends TEARDOWN or DEACTIVATE after its error, with the
+     * framework id that its successor now uses. That driver is stopping, so it does not
+     * become an orphan. */
     bool is_last =
         call->msg.type == MU_MSG_TEARDOWN || call->msg.type == MU_MSG_DEACTIVATE;
     if (d == NULL && !is_last && l->orphans < ORPHANS_MAX) {
@@ -544,8 +556,8 @@ bool v0_links_send(struct v0_links *l, uint64_t link, const struct mu_msg *msg)
         mark_leaving(d);
     }
     /* Send no SUBSCRIBED on a resumed link, because the driver has not asked for it. A
-     * new process at the same address would take it as the answer to its own SUBSCRIBE,
-     * and so take over the framework of the old process. */
+     * new process at the same address would mistake the message for the answer to its own
+     * SUBSCRIBE, and so take over the framework of the old process. */
     if (msg->type != MU_MSG_SUBSCRIBED || !d->is_resumed) {
         const struct v0_reader reader = {l->cfg.self, d->master.text, framework_of(d),
                                          d->was_registered};
@@ -557,7 +569,7 @@ bool v0_links_send(struct v0_links *l, uint64_t link, const struct mu_msg *msg)
 static void stand_by(struct driver *d)
 {
     if (!is_in_book(d)) {
-        forget(d); /* it has left, or it will repeat its SUBSCRIBE or its call */
+        forget(d); /* the driver has left, or will repeat its SUBSCRIBE or call */
     } else if (d->state != REMEMBERED) {
         v0_peer_close(mu_steal(&d->peer));
         move(d, REMEMBERED);
@@ -575,7 +587,8 @@ void v0_links_close(struct v0_links *l, uint64_t link)
         stand_by(d);
         return;
     }
-    /* An operator has removed the framework, and the driver would never notice. */
+    /* If the driver is not leaving, an operator has removed the framework. Without an
+     * error, the driver would never notice. */
     if (!d->is_leaving) {
         send_error(d, "Framework has been removed");
     }
@@ -587,7 +600,8 @@ void v0_links_resume(struct v0_links *l)
     mu_map_foreach_safe (e, &l->by_address) {
         struct driver *d = e->value;
         /* The credentials may have changed with the restart, and only the driver can
-         * prove that it has them. */
+         * prove that it has valid credentials. So the master does not resume the link,
+         * but waits for the driver to sign in and register again. */
         if (d->state == REMEMBERED && l->cfg.must_sign_in && d->principal == NULL) {
             make_orphan(d);
         } else if (d->state == REMEMBERED) {
@@ -659,7 +673,7 @@ void v0_links_start(struct v0_links *l)
 void v0_links_stop(struct v0_links *l, mu_cb cb, void *arg)
 {
     v0_book_close(l->cfg.host, mu_steal(&l->book), cb, arg);
-    v0_links_forget(l); /* the book keeps them */
+    v0_links_forget(l); /* the drivers stay in the address book's file */
 }
 
 void v0_links_destroy(struct v0_links *l)

@@ -13,10 +13,12 @@
 #include "v0/scheduler/sign_in.h"
 
 enum {
-    /* How often a waiting call asks whether the link of its driver has begun. */
+    /* The interval at which the server checks, for a waiting call, whether the link of
+     * its driver has begun. */
     EXPECT_MS = 20,
-    /* The size limit for messages of unknown senders. They only need SUBSCRIBE, which is
-     * shorter. Decoding a hostile message can take a hundred times its size in memory. */
+    /* The size limit for messages of unknown senders. Such senders only need SUBSCRIBE,
+     * which fits into this limit. Decoding a hostile message can take a hundred times its
+     * size in memory. */
     STRANGER_MAX_BYTES = 512 * 1024,
 };
 
@@ -42,7 +44,9 @@ static bool is_suspect(const struct v0_server *s,
            (strcmp(c->source, m->source) != 0 || v0_inbox_has_rival(s->inbox, m));
 }
 
-/* Drivers never repeat a call, so a call that comes too early waits. */
+/* Drivers never repeat a call, so the server delays calls instead of dropping them. A
+ * call waits if its driver's link is about to begin, or if the call exceeds the rate
+ * limit. */
 static uint64_t on_wait(void *arg, const struct v0_message *m)
 {
     const struct v0_server *s = arg;
@@ -59,7 +63,7 @@ static uint64_t on_wait(void *arg, const struct v0_message *m)
                                  s->settings.must_sign_in ? c.principal : NULL, m->peer);
 }
 
-/* The principal of a SUBSCRIBE. A link keeps the one with which it began. */
+/* The principal of a SUBSCRIBE. A link keeps the principal with which it began. */
 static const char *principal_of(const struct v0_server *s,
                                 const struct v0_message *m,
                                 const struct v0_contact *c)
@@ -68,7 +72,7 @@ static const char *principal_of(const struct v0_server *s,
     return passed != NULL ? passed : c->principal;
 }
 
-/* status is that of reading the call. */
+/* `status` is the result of v0_call_read() for this call. */
 static int subscribe(struct v0_server *s,
                      const struct v0_message *m,
                      const char *principal,
@@ -77,7 +81,8 @@ static int subscribe(struct v0_server *s,
                      struct mu_error *err)
 {
     if (principal == NULL && s->settings.must_sign_in) {
-        /* The text goes to the log too, which leaves out the names of drivers. */
+        /* Use only the endpoint, because this text is also logged, and the log must not
+         * show the names of drivers (see v0_inbox_drop()). */
         status = mu_fail(err, -EACCES, "Framework at %s is not authenticated",
                          m->sender.endpoint);
     }

@@ -1,5 +1,5 @@
-/* See sign_in.h. The dial rules limit how many attempts begin, and each one has a time
- * limit. So the list of attempts is short. */
+/* See sign_in.h. The rules in dial_rules.h limit how many attempts begin, and each
+ * attempt has a time limit. So the list of attempts is short. */
 #include "v0/scheduler/sign_in.h"
 
 #include <inttypes.h>
@@ -27,7 +27,7 @@
 
 enum {
     ATTEMPT_MS = 15 * 1000, /* as in Mesos */
-    PASS_MS = 60 * 1000,    /* the longest wait of a driver between two SUBSCRIBE */
+    PASS_MS = 60 * 1000,    /* a driver's longest wait between SUBSCRIBE calls */
     BODY_MAX_BYTES = 4096,
 };
 
@@ -44,13 +44,13 @@ struct attempt {
     struct v0_sign_in *owner;
     struct mu_list node;
     uint32_t state;
-    /* The part of the driver that signs in, and the scheduler for which it does that. */
+    /* `helper` is the part of the driver that signs in on behalf of `scheduler`. */
     struct v0_address helper, scheduler;
     char source[V0_IP_MAX];
-    struct v0_peer *peer; /* to the helper; NULL when it has passed */
+    struct v0_peer *peer; /* to the helper; NULL in the state PASSED */
     struct mu_timer *end;
     char challenge[320];
-    const char *principal; /* when it has passed */
+    const char *principal; /* set in the state PASSED */
 };
 
 struct v0_sign_in {
@@ -135,8 +135,8 @@ static int begin(struct v0_sign_in *s,
     if (status < 0) {
         return status;
     }
-    /* The driver for Go signs in from another port than its scheduler's, so compare only
-     * the hosts. No driver signs in from another host. */
+    /* The driver for Go signs in from a port that differs from its scheduler's port, so
+     * compare only the hosts. No driver signs in from another host. */
     if (strcmp(scheduler.ip, m->sender.ip) != 0) {
         return mu_fail(err, MU_E_INVALID, "it signs in for a scheduler on the host %s",
                        scheduler.ip);
@@ -176,7 +176,7 @@ static bool on_authenticate(void *arg, const struct v0_message *m)
     return false;
 }
 
-/* After this message, the driver begins again. */
+/* After this message, the driver begins a new sign-in. */
 static void end_with_error(struct attempt *a, const char *text)
 {
     Mesos__Internal__AuthenticationErrorMessage error = INIT(ERROR);
@@ -225,8 +225,9 @@ static void pass(struct attempt *a, const char *principal)
 static void judge(struct attempt *a, const char *peer, const ProtobufCBinaryData *data)
 {
     const struct v0_sign_in_config *cfg = &a->owner->cfg;
-    /* A driver with a credential always signs in. Mesos refuses it if the cluster has no
-     * credentials, although the same driver would be welcome without one. */
+    /* A driver with a credential always signs in. If the cluster has no credentials,
+     * Mesos refuses such a driver, although it would accept the same driver without a
+     * credential. Muster lets the driver pass without a principal. */
     if (!cfg->must_sign_in && !access_gate_has_passwords(cfg->gate)) {
         pass(a, NULL);
         return;

@@ -1,16 +1,16 @@
-/* Plugins of the kind "api": each offers an HTTP API, such as that of Mesos, that of
- * Marathon or one of your own, and translates it for the core.
+/* Plugins of the kind "api": each plugin offers an HTTP API and translates its requests
+ * for the core. The API can be that of Mesos, that of Marathon, or your own.
  *
- * Such a plugin works with the functions of struct mu_core. It queries views and watches
- * events. It changes the state with commands for the app scheduler and with calls of
- * Mesos' operator API, and in no other way. Loop thread only. query calls back before it
- * returns; submit, watch and operate never do. Rows and all that they point to are valid
- * during the callback only.
+ * Such a plugin works with the functions of struct mu_core. It watches events, and it
+ * queries views. A view (enum mu_query_type) is a read-only list of structs, called rows.
+ * The plugin changes the state with commands for the app scheduler and with calls of
+ * Mesos' operator API, and in no other way. Loop thread only. query() calls its callback
+ * before it returns. submit(), watch() and operate() never do so. Rows and all that they
+ * point to are valid during the callback only.
  *
  * If this process does not run the role that must answer, the result is MU_E_UNSUPPORTED.
- * If it runs the role but does not lead, the result is MU_E_NOT_LEADER. The app scheduler
- * returns MU_E_UNAVAILABLE while it loads the apps.
- */
+ * If the process runs the role but does not lead, the result is MU_E_NOT_LEADER. The app
+ * scheduler returns MU_E_UNAVAILABLE while it loads the apps. */
 #ifndef MU_KIND_API_H
 #define MU_KIND_API_H
 
@@ -29,29 +29,32 @@ enum mu_roles {
 
 /* ---- commands for the app scheduler ---- */
 
+/* The comments say how each command uses the members of struct mu_command_request. */
 enum mu_command_type {
     /* apps: complete definitions, which are created or replaced. ids: apps that are
      * deleted in the same deployment, for example because they are missing in a replaced
-     * group. With neither, the deployment is empty and succeeds at once. */
+     * group. If both lists are empty, the deployment is empty and succeeds at once. */
     MU_CMD_APPS_PUT = 1,
     MU_CMD_APP_DELETE,  /* ids: the apps */
     MU_CMD_APP_RESTART, /* ids: the apps */
     /* ids: the tasks. With `scale`, a deployment reduces the instances of their apps, so
      * that the tasks are not replaced. */
     MU_CMD_TASKS_KILL,
-    /* ids[0]: the deployment. With `force`, it stops and the apps stay as they are.
-     * Otherwise a new deployment undoes its changes. */
+    /* ids[0]: the deployment. With `force`, the deployment stops and the apps stay as
+     * they are. Without `force`, a new deployment undoes the changes of the stopped
+     * deployment. */
     MU_CMD_DEPLOYMENT_STOP,
     MU_CMD_QUEUE_RESET, /* ids[0]: the app whose launch delay is reset */
     MU_CMD_ABDICATE,    /* give up leadership */
     /* since 0.2 */
-    /* ids[0]: a URL that gets the events until it is removed. */
+    /* ids[0]: a URL that receives the events until MU_CMD_CALLBACK_REMOVE removes the
+     * URL. */
     MU_CMD_CALLBACK_ADD,
     MU_CMD_CALLBACK_REMOVE, /* ids[0]: the URL */
-    /* Since 0.4. ids[0]: an app that exists. apps: older definitions of it, each with its
-     * own version_ms. They become versions that the app can go back to, and nothing is
-     * deployed. The result has those that were stored: only as many are kept as
-     * --zk_max_versions allows. */
+    /* Since 0.4. ids[0]: an app that exists. apps: older definitions of that app, each
+     * with its own version_ms. The definitions become versions that the app can be rolled
+     * back to, and nothing is deployed. Only as many versions are kept as
+     * --zk_max_versions allows. The result lists the versions that were stored. */
     MU_CMD_APP_VERSIONS_ADD,
 };
 
@@ -66,9 +69,9 @@ struct mu_command_request {
     bool create_only;            /* APPS_PUT: fail with MU_E_EXISTS if an app exists */
     const char *client_ip, *uri; /* for the event MU_EV_API_POST */
     /* since 0.2 */
-    /* APPS_PUT: groups to create. They exist even without apps, until a command names
-     * them or a parent in gone_groups. The groups of an app exist without being named
-     * here. */
+    /* APPS_PUT: groups to create. Such a group exists even without apps, until a command
+     * lists the group or one of its parents in gone_groups. The groups that contain an
+     * app exist without being named here. */
     const char *const *groups;
     size_t group_count;
     const char *const *gone_groups;
@@ -77,7 +80,8 @@ struct mu_command_request {
      * stored. */
     bool dry_run;
     /* Since 0.7. TASKS_KILL, without scale: also destroy the persistent volumes of the
-     * instances. An id may also be that of a home (MU_Q_HOMES), where no task runs. */
+     * instances. `ids` may also name a home (see struct mu_home_row) in which no task
+     * runs. */
     bool wipe;
 };
 
@@ -87,8 +91,8 @@ struct mu_command_result { /* valid during the callback */
      * MU_E_UNAVAILABLE or MU_E_LIMIT. */
     int status;
     const char *text; /* on failure: what is wrong, with the name of the app or task */
-    /* MU_E_INVALID: the JSON path of the wrong member, such as "/dependencies". NULL: the
-     * whole object. */
+    /* MU_E_INVALID: the JSON path of the wrong member, such as "/dependencies". NULL if
+     * the error concerns the whole object. */
     const char *path;
     int64_t version_ms;
     /* NULL if there is no deployment: after a kill without `scale`, or a stop with
@@ -109,6 +113,8 @@ typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result)
 
 /* ---- views ---- */
 
+/* The comments give the type of each view's rows, their order ("by id"), and the meaning
+ * of the argument `key` of query(). */
 enum mu_query_type {
     MU_Q_APPS = 1, /* struct mu_app_row, by id; key: an app's id */
     /* struct mu_app_row with only `app` filled, newest first. key: the app's id,
@@ -124,13 +130,13 @@ enum mu_query_type {
     /* Since 0.3: struct mu_app_row, by id, for all apps in the group `key` and in its
      * subgroups. */
     MU_Q_APPS_BELOW,
-    /* Since 0.6, the same views of pods. The views above do not contain pods, so that
-     * older plugins do not take them for apps without a command. */
+    /* Since 0.6: the next three views show pods. The views above do not contain pods, so
+     * that older plugins do not mistake pods for apps without a command. */
     MU_Q_PODS,          /* struct mu_app_row, by id; key: a pod's id */
     MU_Q_POD_VERSIONS,  /* as MU_Q_APP_VERSIONS */
     MU_Q_POD_INSTANCES, /* struct mu_app_task_row with `containers`; key: a pod's id */
     /* Since 0.7: struct mu_home_row for each instance of an app with persistent volumes,
-     * also for those that do not run; key: the app's id */
+     * including instances that do not run; key: the app's id */
     MU_Q_HOMES,
     MU_Q_MASTER = 20, /* one struct mu_master_row */
     MU_Q_AGENTS,      /* struct mu_agent_row */
@@ -139,24 +145,24 @@ enum mu_query_type {
     MU_Q_TASKS,
     MU_Q_OFFERS, /* struct mu_offer_row */
     /* Since 0.4: struct mu_usage_row for each task whose usage is known; key: an agent's
-     * id. The agents begin to report when somebody asks, and stop after a minute without
-     * a question. So the first answer may be empty. */
+     * id. The agents begin to report their usage when this view is queried, and stop
+     * after a minute without a query. So the first answer may be empty. */
     MU_Q_USAGE,
     /* Since 0.4: struct mu_member_row for each master of the cluster. The leader comes
      * first. */
     MU_Q_MASTERS,
-    /* Since 0.5: struct mu_executor_row. Executors of tasks with a command of their own
-     * are left out. */
+    /* Since 0.5: struct mu_executor_row. The view leaves out the executors of tasks that
+     * have their own command. */
     MU_Q_EXECUTORS,
-    /* Since 0.5: struct mu_role_row, by name: roles with frameworks, resources, a weight
-     * or a quota, and the roles above them. */
+    /* Since 0.5: struct mu_role_row, by name. The view has each role with frameworks,
+     * resources, a weight or a quota, and the ancestors of these roles. */
     MU_Q_ROLES,
     MU_Q_LOCAL_AGENT = 40, /* one struct mu_agent_row: this process's agent */
     /* struct mu_local_task_row; live tasks come before completed ones */
     MU_Q_LOCAL_TASKS,
-    /* Since 0.4: struct mu_usage_row for each running task, with the last hour; key: a
-     * task's id. The row of the whole host comes first if there is no key. The tasks have
-     * the order of MU_Q_LOCAL_TASKS. */
+    /* Since 0.4: struct mu_usage_row for each running task, with the samples of the last
+     * hour; key: a task's id. Without a key, the first row describes the whole host. The
+     * tasks have the order of MU_Q_LOCAL_TASKS. */
     MU_Q_LOCAL_USAGE,
     /* struct mu_flag_row: the flags of this process. Secrets are hidden. */
     MU_Q_FLAGS = 60,
@@ -198,7 +204,8 @@ struct mu_local_volume {
     const char *container_path, *persistence_id;
     int64_t size_milli;
 };
-/* Since 0.7: where an instance of an app with persistent volumes lives. */
+/* Since 0.7. A home is the place of one instance of an app with persistent volumes: an
+ * agent, and the instance's volumes on that agent. */
 struct mu_home_row {
     const char *id;   /* "shop_db.UUID", as in the labels of the reservations */
     const char *uuid; /* the end of the id */
@@ -226,7 +233,7 @@ struct mu_app_task_row {
     /* Since 0.6: POD_INSTANCES only, in the order of the definition. */
     const struct mu_container_row *containers;
     size_t container_count;
-    const struct mu_home_row *home; /* since 0.7; NULL: it has no persistent volumes */
+    const struct mu_home_row *home; /* since 0.7; NULL: no persistent volumes */
 };
 struct mu_group_row {
     const char *id;
@@ -258,7 +265,7 @@ struct mu_deployment_row {
     size_t step_count;
     size_t current_step;     /* the first step is 1; 0: not begun */
     const char *waiting_for; /* one phrase that says what the deployment waits for */
-    const char *const *pods; /* since 0.6: those of `affected` that are pods */
+    const char *const *pods; /* since 0.6: the ids in `affected` that are pods */
     size_t pod_count;
 };
 /* Since 0.2, a key of MU_Q_QUEUE. The answer then also contains apps that have nothing to
@@ -299,7 +306,7 @@ struct mu_master_row {
 enum mu_member_state {
     MU_MEMBER_LEADS = 1,
     MU_MEMBER_STANDS_BY,
-    MU_MEMBER_AWAY, /* it stood for election before, and does not now */
+    MU_MEMBER_AWAY, /* it was a candidate earlier, but is not one now */
 };
 struct mu_member_row { /* since 0.4 */
     const struct mu_member *member;
@@ -322,20 +329,22 @@ struct mu_agent_row {
     const char *work_dir; /* LOCAL_AGENT only */
     const char *waiting_for;
     /* LOCAL_AGENT only: "host:port" of the master that the agent is connected to or tries
-     * to reach. NULL: it knows none. */
+     * to reach. NULL if the agent knows no master. */
     const char *master;
-    /* LOCAL_AGENT only: why the agent accepts no new tasks. NULL: it accepts them. */
+    /* LOCAL_AGENT only: why the agent accepts no new tasks. NULL if the agent accepts new
+     * tasks. */
     const char *unwell;
     /* Since 0.5, MU_Q_AGENTS only: the same resources with the details of reservations
      * and volumes, see struct mu_resource. */
     const struct mu_resources *total_detailed, *used_detailed, *offered_detailed;
-    /* Since 0.6. deactivated: MU_Q_AGENTS only. */
-    bool deactivated; /* an operator has said that it gets no more tasks */
+    /* Since 0.6. The member `deactivated` is set in MU_Q_AGENTS only. */
+    bool deactivated; /* by an operator, so the agent gets no more tasks */
     uint32_t drain;   /* enum mu_drain_state */
     bool drain_has_grace, drain_marks_gone;
     uint64_t drain_grace_ms;
     int64_t drain_began_ms; /* wall clock */
-    /* Since 0.8, MU_Q_AGENTS only: its rows in MU_Q_TASKS that are not completed. */
+    /* Since 0.8, MU_Q_AGENTS only: the number of this agent's rows in MU_Q_TASKS that are
+     * not completed. */
     size_t task_count;
 };
 struct mu_framework_row {
@@ -355,7 +364,8 @@ struct mu_framework_row {
     const char *const *capabilities; /* "PARTITION_AWARE" and so on */
     size_t capability_count;
     const struct mu_pairs *labels;
-    /* Since 0.8: its rows in MU_Q_TASKS that are not completed. */
+    /* Since 0.8: the number of this framework's rows in MU_Q_TASKS that are not
+     * completed. */
     size_t task_count;
 };
 /* Since 0.5. */
@@ -369,8 +379,9 @@ struct mu_role_row {
     uint64_t weight_milli;
     const char *const *frameworks; /* ids */
     size_t framework_count;
-    /* Each sum includes the roles below. allocated: by tasks and executors; what was not
-     * reserved has the role "*". reserved: also what is free. */
+    /* Each sum includes the descendants of the role. `allocated` is what tasks and
+     * executors hold. In that sum, resources that were not reserved have the role "*".
+     * `reserved` also includes reserved resources that are free. */
     const struct mu_resources *allocated, *offered, *reserved;
     /* The quota. NULL: none. `limit` also contains limits of 0. */
     const struct mu_resources *guarantee, *limit;
@@ -385,7 +396,7 @@ struct mu_task_row {
 struct mu_local_task_row {
     const struct mu_task_info *info;
     const struct mu_container_id *container;
-    const char *containerizer, *sandbox; /* its name; the absolute path */
+    const char *containerizer, *sandbox; /* the plugin's name; an absolute path */
     uint32_t state;
     bool completed;
     int64_t pid;
@@ -397,7 +408,7 @@ struct mu_local_task_row {
 struct mu_usage_sample {
     int64_t wall_ms;
     uint64_t mem_bytes;
-    /* since the sample before; 1000 is one core */
+    /* CPU use since the previous sample. 1000 is one core. */
     uint32_t cpu_milli;
     uint32_t processes; /* 0: not known */
 };
@@ -406,7 +417,8 @@ struct mu_usage_row {
     const char *framework_id, *agent_id;
     const struct mu_usage_sample *samples; /* oldest first */
     size_t sample_count;
-    /* LOCAL_USAGE only; NULL: not measured yet, or the row of the host */
+    /* LOCAL_USAGE only. NULL if the task has not been measured yet, and in the row of the
+     * host. */
     const struct mu_container_usage *latest;
 };
 struct mu_offer_row {
@@ -441,6 +453,7 @@ typedef void (*mu_row_cb)(void *arg, const void *row);
 
 /* ---- events from the app scheduler ---- */
 
+/* The comments name the members of struct mu_event that each event sets. */
 enum mu_event_type {
     MU_EV_API_POST = 1,    /* app, client_ip, uri */
     MU_EV_STATUS_UPDATE,   /* task, text = message */
@@ -458,13 +471,13 @@ enum mu_event_type {
     MU_EV_LEADERSHIP_LOST,      /* the last event of a watch: end the streams */
     /* since 0.2; plugins of ABI 0.1 do not get these events */
     MU_EV_HEALTH_CHANGED, /* task, check: its result has changed */
-    MU_EV_HEALTH_FAILED,  /* task, check: a failure that counts */
+    MU_EV_HEALTH_FAILED,  /* task, check: a failure that is not ignored */
     MU_EV_HEALTH_KILL,    /* task, text = reason: the task is replaced */
     /* task: the result of all its health checks has changed */
     MU_EV_INSTANCE_HEALTH_CHANGED,
     MU_EV_HEALTH_CHECK_ADDED,   /* app, check */
     MU_EV_HEALTH_CHECK_REMOVED, /* app_id, version_ms, check */
-    /* Since 0.6; older plugins do not get these events. Pods have them in place of
+    /* Since 0.6; older plugins do not get these events. For pods, these events replace
      * MU_EV_API_POST. */
     MU_EV_POD_CREATED, /* app, client_ip, uri */
     MU_EV_POD_UPDATED, /* app, client_ip, uri */
@@ -492,8 +505,9 @@ typedef void (*mu_event_cb)(void *arg, const struct mu_event *ev);
 /* Since 0.6: the answer to a call of Mesos' operator API. Valid during the callback. */
 struct mu_operator_answer {
     uint32_t struct_size;
-    int status;       /* HTTP */
-    const char *body; /* JSON if the status is 200 and there is an answer, else a text */
+    int status; /* HTTP */
+    /* JSON if the status is 200 and the call has a result. Plain text otherwise. */
+    const char *body;
     size_t len;
 };
 typedef void (*mu_operator_cb)(void *arg, const struct mu_operator_answer *answer);
@@ -514,7 +528,7 @@ enum mu_file_verb {
 struct mu_file_ask {
     uint32_t struct_size;
     uint32_t role;         /* whose files: MU_ROLE_MASTER or MU_ROLE_AGENT */
-    const char *principal; /* who asks; NULL: nobody has signed in */
+    const char *principal; /* the client's name; NULL: not signed in */
     uint32_t verb;         /* enum mu_file_verb */
     const char *path;
     /* For MU_FILE_READ. offset -1 asks for the file's size only. length -1 asks for as
@@ -537,7 +551,7 @@ struct mu_file_part {
     const void *data;
     size_t len;
     int64_t offset, size; /* where the data begins; the size of the whole file */
-    bool has_more;        /* file_next() brings the next part */
+    bool has_more;        /* file_next() fetches the next part */
     bool is_broken;       /* reading failed before the end of the file */
 };
 struct mu_file; /* one request; the caller closes it */
@@ -564,13 +578,13 @@ struct mu_core {
     int (*query)(
         const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg);
     struct mu_watch *(*watch)(const struct mu_core *c, mu_event_cb cb, void *arg);
-    void (*unwatch)(struct mu_watch *w); /* no event comes after this */
+    void (*unwatch)(struct mu_watch *w); /* no event is delivered after this */
 
-    /* The rest exists since 0.4. */
+    /* The members below exist since 0.4. */
 
     /* Connect to the HTTP server of an agent. The agent makes the connection to this
-     * master, so it needs no open port. MU_E_NOT_FOUND: no such agent is connected.
-     * MU_E_UNSUPPORTED: its version cannot do this. */
+     * master, so the agent needs no open port. MU_E_NOT_FOUND: no such agent is
+     * connected. MU_E_UNSUPPORTED: the agent's version cannot do this. */
     int (*agent_connect)(const struct mu_core *c,
                          const char *agent_id,
                          const struct mu_stream_events *events,
@@ -579,7 +593,7 @@ struct mu_core {
                          struct mu_error *err);
     /* Run a program in the container of a task on this process's agent. The rules are
      * those of the same functions in containerizer.h. MU_E_NOT_FOUND: the task does not
-     * run here. MU_E_UNSUPPORTED: its containerizer cannot do this. */
+     * run here. MU_E_UNSUPPORTED: the task's containerizer cannot do this. */
     int (*exec)(const struct mu_core *c,
                 const char *task_id,
                 const struct mu_exec_spec *spec,
@@ -592,9 +606,9 @@ struct mu_core {
     void (*exec_pause)(struct mu_exec_call *x, bool is_paused);
     void (*exec_resize)(struct mu_exec_call *x, uint16_t rows, uint16_t columns);
 
-    /* Since 0.6. Make one call of Mesos' v1 operator API as principal, which may be NULL.
-     * role is MU_ROLE_MASTER or MU_ROLE_AGENT. json is the body of the request. Calls
-     * that stream their answer are refused. cb runs once, later. */
+    /* Since 0.6. Make one call of Mesos' v1 operator API on behalf of `principal`, which
+     * may be NULL. role is MU_ROLE_MASTER or MU_ROLE_AGENT. json is the body of the
+     * request. Calls that stream their answer are refused. cb runs once, later. */
     int (*operate)(const struct mu_core *c,
                    uint32_t role,
                    const char *principal,
@@ -610,9 +624,11 @@ struct mu_core {
                                  const struct mu_file_ask *ask,
                                  mu_file_cb cb,
                                  void *arg);
-    /* Ask for the next part of a copy. If this returns an error, none will come. */
+    /* Ask for the next part of a MU_FILE_COPY request. If this returns an error, no part
+     * follows. */
     int (*file_next)(struct mu_file *f);
-    /* End the request. No part comes after this. The callback may call this, too. */
+    /* End the request. No part is delivered afterwards. The request's callback may call
+     * file_close(), too. */
     void (*file_close)(struct mu_file *f);
     /* Call cb with each name that the principal can read, and its path on the host. */
     void (*file_roots)(const struct mu_core *c,
@@ -623,8 +639,8 @@ struct mu_core {
 
     /* Since 0.8. Read a view in parts, so that a long answer does not delay other
      * requests. The cluster may change between two parts. Each row then shows its object
-     * at that time, and no object comes twice. MU_Q_TASKS and MU_Q_APP_TASKS have several
-     * parts, and other views have one. type and key are those of query(). */
+     * at that time, and no object is reported twice. MU_Q_TASKS and MU_Q_APP_TASKS have
+     * several parts, and other views have one. type and key are those of query(). */
     struct mu_reader *(*read_begin)(const struct mu_core *c,
                                     uint32_t type,
                                     const char *key);
@@ -636,9 +652,9 @@ struct mu_core {
 
 struct mu_api_ops {
     uint32_t struct_size;
-    /* Called once, between create and start. Tells the plugin the roles of this process
-     * and gives it the functions of the core, which stay valid as long as the instance.
-     * Register HTTP routes in start. */
+    /* Called once, between create and start. It passes the roles of this process and the
+     * functions of the core to the plugin. The functions stay valid as long as the
+     * instance. Register HTTP routes in start. */
     void (*attach)(void *instance, uint32_t roles, const struct mu_core *core);
 };
 

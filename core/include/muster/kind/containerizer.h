@@ -2,12 +2,12 @@
  * over after the agent restarts.
  *
  * A container continues to run when the agent stops. The agent's journal holds what the
- * agent knows of it, and `recover` finds out which containers still run. The output of a
- * container always goes to the files stdout and stderr in its sandbox. The agent may
- * repeat every call. destroy works in every state of a container and may be called again.
- * One instance serves one agent, which its containers name in a label. Loop thread only.
- * The plugin calls each callback exactly once, never inside the call that asked for it.
- */
+ * agent knows about each container, and `recover` finds out which containers still run.
+ * The output of a container always goes to the files stdout and stderr in its sandbox.
+ * The agent may repeat every call. destroy works in every state of a container and may be
+ * called again. One instance of the plugin serves one agent, and each container has a
+ * label that names this agent. Loop thread only. The plugin calls each callback exactly
+ * once, never inside the call that asked for it. */
 #ifndef MU_KIND_CONTAINERIZER_H
 #define MU_KIND_CONTAINERIZER_H
 
@@ -28,8 +28,9 @@ struct mu_container_spec {
     /* The complete environment without MESOS_SANDBOX. The plugin sets that variable to
      * the path that the container sees. */
     const struct mu_pairs *env;
-    /* The agent's absolute work_dir. It tells this agent's containers from those of other
-     * agents on the host, so that forgotten ones can be removed. */
+    /* The agent's absolute work_dir. The plugin uses this label to distinguish this
+     * agent's containers from those of other agents on the host, so that it can remove
+     * containers that the agent has forgotten. */
     const char *agent_label;
 };
 
@@ -60,7 +61,7 @@ struct mu_container_status { /* of a launched container */
     uint32_t struct_size;
     const char *ip; /* "": unknown, or the host's address */
     int64_t pid;    /* on the host; 0: unknown */
-    /* the plugin's name for it, such as a Docker container id; "": none */
+    /* the plugin's name for the container, such as a Docker container id; "": none */
     const char *detail;
 };
 
@@ -73,7 +74,8 @@ struct mu_container_usage {
 };
 
 struct mu_containerizer_events {
-    /* The last event of each launched or recovered container. It comes once. */
+    /* The last event of each launched or recovered container. The plugin reports it
+     * once. */
     void (*exited)(void *arg,
                    const struct mu_container_id *id,
                    const struct mu_container_exit *how);
@@ -89,9 +91,9 @@ typedef void (*mu_status_cb)(void *arg, int status, const char *error_text);
 typedef void (*mu_usage_cb)(void *arg,
                             int status,
                             const struct mu_container_usage *usage);
-/* Called once for each known container. If it runs, is_running is true and `container` is
- * set. If it does not run, `how` tells how it ended. `how` is NULL if the container never
- * started. */
+/* Called once for each known container. If the container runs, is_running is true and
+ * `container` is set. Otherwise `how` describes how the container ended. `how` is NULL if
+ * the container never started. */
 typedef void (*mu_recovered_cb)(void *arg,
                                 const struct mu_container_id *id,
                                 bool is_running,
@@ -113,19 +115,19 @@ struct mu_exec_spec {
     bool has_stdin;             /* false: its stdin is /dev/null */
     /* After this time, all processes of the program get SIGKILL. 0: no limit. */
     uint64_t timeout_ms;
-    /* Since 0.4. Run the program on a terminal of its own, with this size. The program
-     * leads its session. Its output then comes with fd 1 only. has_stdin must be true.
-     * The core adds TERM to env, and ends the input with Ctrl-D. */
+    /* Since 0.4. Run the program on a terminal of its own, with this size. The program is
+     * the session leader. All its output is then reported with fd 1. has_stdin must be
+     * true. The core adds TERM to env, and ends the input with Ctrl-D. */
     bool has_terminal;
     uint16_t rows, columns;
 };
 struct mu_exec_exit {
     uint32_t struct_size;
-    bool has_status;     /* false: it did not start, or nobody knows how it ended */
+    bool has_status;     /* false: it did not start, or it is unknown how it ended */
     int32_t wait_status; /* as from waitpid */
     bool timed_out;
-    /* The container engine did not answer. Then this result says nothing about the
-     * program or its container. */
+    /* The container engine did not answer. In that case, this result contains no
+     * information about the program or its container. */
     bool engine_failed;
     const char *message; /* one phrase for users, never NULL */
 };
@@ -133,11 +135,11 @@ struct mu_exec_exit {
 struct mu_exec_events {
     /* A piece of the program's output. fd is 1 or 2. */
     void (*output)(void *arg, int fd, const char *data, size_t len);
-    /* The last event. It comes exactly once, also when the container ends or the agent
-     * stops. */
+    /* The last event. The plugin reports it exactly once, even when the container ends or
+     * the agent stops. */
     void (*ended)(void *arg, const struct mu_exec_exit *how);
-    /* Optional (NULL). After exec_write has returned -EAGAIN, this tells that it accepts
-     * data again. */
+    /* Optional (NULL). After exec_write has returned -EAGAIN, this event reports that
+     * exec_write accepts data again. */
     void (*writable)(void *arg);
 };
 
@@ -148,14 +150,16 @@ struct mu_containerizer_ops {
     void (*listen)(void *instance,
                    const struct mu_containerizer_events *events,
                    void *arg);
-    /* Can the plugin run this container? 1: yes. 0: no, it is of another kind. Negative:
-     * it is of the plugin's kind but cannot run, and err says why. No I/O. */
+    /* Check, without I/O, whether the plugin can run this container. Return 1 if it can,
+     * and 0 if the container is of a kind that the plugin does not handle. If the
+     * container is of the plugin's kind but cannot run, return a negative code and put
+     * the reason into err. */
     int (*can_run)(void *instance,
                    const struct mu_container_spec *spec,
                    struct mu_error *err);
-    /* Called once, after start and before any launch. The plugin calls on_each for every
-     * container in `known` that is its own, whether it still runs or not, and then cb. It
-     * destroys all other containers with this agent's label. */
+    /* Called once, after start and before any launch. The plugin calls on_each for each
+     * of its own containers in `known`, whether the container still runs or not. Then it
+     * calls cb. The plugin destroys all other containers with this agent's label. */
     int (*recover)(void *instance,
                    const struct mu_container_known *known,
                    size_t count,
@@ -168,16 +172,17 @@ struct mu_containerizer_ops {
                   mu_launched_cb cb,
                   void *arg,
                   struct mu_error *err);
-    /* Send a signal to the container's processes: to the whole group of a native
-     * container, to process 1 of a Docker container. SIGTERM asks the container to stop.
-     * It must also reach programs that a shell has started, so that they can end properly
-     * before destroy. -ESRCH: the container has ended. */
+    /* Send a signal to the container's processes: to the whole process group of a native
+     * container, or to process 1 of a Docker container. SIGTERM asks the container to
+     * stop. The signal must also reach programs that a shell has started, so that they
+     * can end properly before destroy. -ESRCH: the container has ended. */
     int (*kill)(void *instance,
                 const struct mu_container_id *id,
                 int signal_number,
                 struct mu_error *err);
-    /* Stop the container at once, even while its image is pulled or it starts. Remove
-     * everything that is left of it, then call cb. For an unknown id, cb gets 0. */
+    /* Stop the container at once, even while its image is being pulled or while it is
+     * starting. Remove everything that is left of the container, then call cb. For an
+     * unknown id, cb gets 0. */
     void (*destroy)(void *instance,
                     const struct mu_container_id *id,
                     mu_status_cb cb,
@@ -194,11 +199,11 @@ struct mu_containerizer_ops {
                  mu_usage_cb cb,
                  void *arg,
                  struct mu_error *err);
-    /* These four exist since 0.2; implement all or none. exec runs a program in a running
-     * container, even in one that an older version of the plugin started. The program
-     * runs in the task's namespaces and cgroups, as the task's user, and with its
-     * environment, working directory and limits. -ESRCH: the container does not run. If
-     * exec returns an error, no event follows. */
+    /* The next four functions exist since 0.2. Implement all of them or none. exec runs a
+     * program in a running container, even in one that an older version of the plugin
+     * started. The program runs in the task's namespaces and cgroups, as the task's user,
+     * and with the task's environment, working directory and limits. -ESRCH: the
+     * container does not run. If exec returns an error, no event follows. */
     int (*exec)(void *instance,
                 const struct mu_container_id *id,
                 const struct mu_exec_spec *spec,
@@ -208,31 +213,31 @@ struct mu_containerizer_ops {
                 struct mu_error *err);
     /* Write to the program's stdin, at most MU_EXEC_UNREAD_MAX bytes. len 0 ends the
      * input. -EPIPE: the program reads no more. -EAGAIN: more than MU_EXEC_UNREAD_MAX
-     * bytes would wait for the program. Then nothing was accepted, and writable()
-     * follows. */
+     * bytes would wait for the program. After -EAGAIN, nothing was accepted, and
+     * writable() follows. */
     int (*exec_write)(struct mu_exec *x, const void *data, size_t len);
     /* Send SIGKILL to all processes of the program. ended() follows. If the program has a
-     * terminal, its user has gone: send SIGHUP first, and SIGKILL a second later to what
-     * still runs. */
+     * terminal, this call means that the terminal's user has left. In that case send
+     * SIGHUP first, and one second later send SIGKILL to the processes that still run. */
     void (*exec_kill)(struct mu_exec *x);
-    /* Pause or continue the program's output. While it is paused, the plugin does not
-     * call output(), and the program waits as soon as the buffers are full. ended() also
-     * waits until the output has been delivered. exec_kill or the timeout ends the
+    /* Pause or continue the program's output. While the output is paused, the plugin does
+     * not call output(), and the program waits as soon as the buffers are full. ended()
+     * also waits until the output has been delivered. exec_kill or the timeout ends the
      * pause. */
     void (*exec_pause)(struct mu_exec *x, bool is_paused);
-    /* Since 0.3, optional (NULL). Tell how far a launch is that has not been answered
-     * yet: append a text such as "pulling image 'x': 12 MB of 80 MB", and change
+    /* Since 0.3, optional (NULL). Report the progress of a launch whose callback has not
+     * run yet. Append a text such as "pulling image 'x': 12 MB of 80 MB", and change
      * *out_mark whenever the launch has made progress. The scheduler gives up a launch
-     * that makes no progress for too long. -ESRCH: there is nothing to tell. */
+     * that makes no progress for too long. -ESRCH: there is nothing to report. */
     int (*progress)(void *instance,
                     const struct mu_container_id *id,
                     uint64_t *out_mark,
                     struct mu_buf *text);
-    /* Since 0.4, optional (NULL): terminals for exec, see mu_exec_spec.has_terminal. This
-     * changes the terminal's size. */
+    /* Since 0.4, optional (NULL): change the size of a program's terminal. A plugin that
+     * has this function supports terminals for exec: see mu_exec_spec.has_terminal. */
     void (*exec_resize)(struct mu_exec *x, uint16_t rows, uint16_t columns);
-    /* Since 0.6, optional (NULL). Remove the images that no container uses, except those
-     * with these names. excluded NULL: no exceptions. */
+    /* Since 0.6, optional (NULL). Remove the images that no container uses, except the
+     * images that `excluded` names. If `excluded` is NULL, there are no exceptions. */
     void (*prune_images)(void *instance,
                          const struct mu_strings *excluded,
                          mu_status_cb cb,

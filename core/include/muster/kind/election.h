@@ -3,9 +3,8 @@
  *
  * Each new leadership has a higher epoch than all earlier ones, on any master. The plugin
  * reports `lost` before another master can be elected, and never reports `elected` twice
- * without `lost` in between. Loop thread only. Callbacks that answer a call come exactly
- * once, never inside that call.
- */
+ * without `lost` in between. Loop thread only. Callbacks that answer a call run exactly
+ * once, never inside that call. */
 #ifndef MU_KIND_ELECTION_H
 #define MU_KIND_ELECTION_H
 
@@ -13,8 +12,8 @@
 
 MU_EXTERN_C_BEGIN
 
-/* Describes a master. The plugin copies the strings that it gets. The strings in events
- * are valid during the callback. */
+/* Describes a master. The plugin copies the strings that it receives. The strings in
+ * events are valid during the callback. */
 struct mu_member {
     uint32_t struct_size;
     const char *id;       /* a UUID, new at each start of the master */
@@ -36,13 +35,14 @@ struct mu_election_events {
     void (*leader)(void *arg, const struct mu_member *leader);
 };
 
-/* Since 0.4: gets all masters that stand for election, including this one. The master
- * that has stood the longest comes first. */
+/* Since 0.4. Receives all masters that stand for election, including this master. The
+ * master that has been a candidate for the longest time is first. */
 typedef void (*mu_members_cb)(void *arg,
                               const struct mu_member *const *members,
                               size_t count);
 
-/* Since 0.8. mark 0: nobody knows which mark the entry has. */
+/* Since 0.8. Receives the result of change_mark(). mark is 0 if the current mark of the
+ * entry is unknown. */
 typedef void (*mu_mark_cb)(void *arg, uint64_t mark);
 
 struct mu_election_ops {
@@ -56,30 +56,35 @@ struct mu_election_ops {
     /* Begin to report the leader. */
     int (*detect)(void *instance, struct mu_error *err);
     /* Optional (NULL): remove a member whose process is known to have ended, so that the
-     * others need not wait for its session to expire. proof says how this is known. Do
-     * nothing if the entry belongs to another member by now. */
+     * other members need not wait for its session to expire. proof describes how the
+     * caller knows that the process has ended. Do nothing if the member's entry in the
+     * election belongs to another member by now. */
     int (*depose)(void *instance,
                   const struct mu_member *member,
                   const char *proof,
                   struct mu_error *err);
-    /* Optional: the time, on host->now_ms, until which this master certainly leads even
-     * if it hears nothing more from the election. 0: it does not lead. NULL: no limit.
-     * The core asks before it acts as the leader, because a process that was frozen may
-     * read requests before its timers run. */
+    /* Optional: return the time, on the clock of host->now_ms, until which this master
+     * certainly leads even if it receives nothing more from the election. Return 0 if
+     * this master does not lead. If this function is NULL, the leadership has no time
+     * limit. The core calls the function before it acts as the leader, because a process
+     * that was frozen may read requests before its timers run. */
     uint64_t (*lease_ms)(void *instance);
     /* Since 0.4, optional: begin to report the members of the election. cb gets the
-     * complete list when it is known, and again after each change. It may come before
-     * or after the events that belong to the same change. Called at most once. */
+     * complete list when it is known, and again after each change. cb may run before or
+     * after the events that belong to the same change. The core calls watch_members at
+     * most once. */
     int (*watch_members)(void *instance,
                          mu_members_cb cb,
                          void *arg,
                          struct mu_error *err);
-    /* Since 0.8, optional, and only together with depose_marked: give the entry of this
-     * master, which leads, another mark. Marks are greater than 0 and never repeat. cb
-     * gets the new mark. If this returns an error, cb is not called. */
+    /* Since 0.8, optional, and only together with depose_marked: give this master's entry
+     * in the election a new mark, while this master leads. A mark is a number that
+     * depose_marked must present to remove the entry, so a new mark makes the earlier
+     * marks useless. Marks are greater than 0 and never repeat. cb gets the new mark. If
+     * this returns an error, cb is not called. */
     int (*change_mark)(void *instance, mu_mark_cb cb, void *arg, struct mu_error *err);
-    /* Since 0.8: like depose, for a leader that may be alive. Do nothing if its entry is
-     * not member->znode, or does not have this mark any more. */
+    /* Since 0.8: like depose, but for a leader that may be alive. Do nothing if the
+     * leader's entry is not member->znode, or if the entry no longer has this mark. */
     int (*depose_marked)(void *instance,
                          const struct mu_member *member,
                          uint64_t mark,

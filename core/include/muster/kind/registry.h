@@ -1,13 +1,12 @@
 /* Plugins of the kind "registry": they store the state of the master and of the app
- * scheduler. A store is a durable map from text keys, such as "agents/<id>" or
- * "apps/<id>/<version>", to bytes, in the order of the keys.
+ * scheduler. A store is a durable map from string keys to bytes, sorted by key. Examples
+ * of keys are "agents/<id>" and "apps/<id>/<version>".
  *
  * Several stores with different names can be open at once. Only one process writes at a
  * time: `recover` makes the caller's epoch the only writer, and commits of earlier epochs
- * fail. A commit changes all its keys or none. It is acknowledged when it is as durable
- * as the plugin promises. The owner may commit again before the last commit is
- * acknowledged; callbacks come in the order of the calls.
- */
+ * fail. A commit changes all its keys or none. The plugin acknowledges a commit when the
+ * commit is as durable as the plugin promises. The owner may commit again before the last
+ * commit is acknowledged. The callbacks run in the order of the calls. */
 #ifndef MU_KIND_REGISTRY_H
 #define MU_KIND_REGISTRY_H
 
@@ -29,8 +28,8 @@ struct mu_registry_op {
 };
 
 struct mu_registry_events {
-    /* Another master writes now, or may write while this process cannot. The leadership
-     * is over: all pending and later commits fail. */
+    /* Another master is now the writer, or may become the writer while this process
+     * cannot write. The leadership is over: all pending and later commits fail. */
     void (*fenced)(void *arg);
 };
 
@@ -43,8 +42,8 @@ typedef void (*mu_registry_entry_cb)(void *arg,
 typedef void (*mu_registry_done_cb)(void *arg, int status, const char *error_text);
 
 enum mu_registry_bits {
-    /* The data exists only in this process and is lost when it ends. It does not contain
-     * what another master wrote while that one led. */
+    /* The data exists only in this process and is lost when the process ends. The data
+     * does not include what other masters wrote while they led. */
     MU_REGISTRY_PRIVATE = 1u << 0,
 };
 
@@ -73,9 +72,9 @@ struct mu_registry_inspection {
     /* Print a line of the answer. line has no newline. */
     void (*put)(void *arg, const char *line);
     /* Read a journal without changing it. on_record runs before this returns. A damaged
-     * file is not an error: on_record gets the intact records, and the report tells where
-     * the damage is. Errors: -EWOULDBLOCK (a process has the file open; the text names
-     * it), errno codes. */
+     * file is not an error: on_record gets the intact records, and the report shows where
+     * the damage is. Errors: -EWOULDBLOCK (a process has the file open; the error text
+     * names the process), errno codes. */
     int (*journal_read)(void *arg,
                         const char *path,
                         mu_journal_visit_cb on_record,
@@ -102,9 +101,9 @@ struct mu_registry_ops {
                    mu_registry_done_cb cb,
                    void *arg,
                    struct mu_error *err);
-    /* Change all these keys or none. ops are copied. If this returns an error, cb never
-     * runs: -E2BIG (a key or value is too long; the text names it), MU_E_INVALID (recover
-     * has not succeeded yet). */
+    /* Apply all of `ops` or none of them. The plugin copies `ops`. If this returns an
+     * error, cb never runs: -E2BIG (a key or value is too long; the error text names the
+     * key), MU_E_INVALID (recover has not succeeded yet). */
     int (*commit)(struct mu_registry_store *s,
                   const struct mu_registry_op *ops,
                   size_t count,
@@ -114,11 +113,11 @@ struct mu_registry_ops {
     void (*close)(struct mu_registry_store *s, mu_cb closed_cb, void *arg);
     uint32_t bits; /* enum mu_registry_bits */
     /* Optional (NULL). Answer a question of `muster log`. This works without an instance
-     * and writes nothing. 0: no problem was found. 1: the answer names problems.
-     * Negative: the files cannot be read. */
+     * and writes nothing. Return 0 if no problem was found, 1 if the answer reports
+     * problems, and a negative code if the files cannot be read. */
     int (*inspect)(const struct mu_registry_inspection *what, struct mu_error *err);
     /* explain and describe are optional (NULL). They must also work for a store that is
-     * not open, because standby masters are asked too. */
+     * not open, because the core also calls them on standby masters. */
     /* Append the reason why the store does not answer, as one phrase for an operator:
      * "nothing can be written: 1 of 3 replicas answer, 2 are needed". Append nothing if
      * no reason is known. */
@@ -128,8 +127,9 @@ struct mu_registry_ops {
     void (*describe)(void *instance, const char *name, struct mu_jw *w);
 };
 
-/* A check for registry plugins: do all keys and values respect the limits? -E2BIG, or
- * MU_E_INVALID for an empty key. The text names the key and the limit. Any thread. */
+/* A helper for registry plugins: check that all keys and values are within the limits.
+ * Returns -E2BIG if a limit is exceeded, or MU_E_INVALID for an empty key. The error text
+ * names the key and the limit. Any thread. */
 MU_API MU_NODISCARD int mu_registry_check_ops(const struct mu_registry_op *ops,
                                               size_t count,
                                               struct mu_error *err);
