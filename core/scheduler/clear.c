@@ -40,7 +40,8 @@ void scheduler_clear(struct scheduler *s)
         &s->reconcile.all_timer, &s->reconcile.unsure_timer, &s->scale_timer,
         &s->demand.timer,        &s->store.retry_timer,      &s->store.slow_timer,
         &s->load_timer};
-    /* The registry's answers to these commits come too late for this leadership. */
+    /* Forget the commits in progress. The registry's answers would refer to state that is
+     * freed here. */
     answers_forget(s);
     offers_release(s);
     struct mu_list *n;
@@ -50,10 +51,11 @@ void scheduler_clear(struct scheduler *s)
     mu_omap_foreach (e, &s->apps) {
         struct sched_app *a = e->value;
         a->deployment = NULL;
-        /* The next leader needs the record of the delay, so nothing may remove it. */
+        /* The next leader needs the record of the app's launch delay. Clear the flag, so
+         * that the calls below do not remove that record from the registry. */
         a->launch.is_recorded = false;
     }
-    /* app_free() demands that an app has no tasks, so they go first. */
+    /* app_free() requires an app without tasks, so free the tasks first. */
     clear_tasks(s);
     clear_apps(s);
     homes_clear(s);

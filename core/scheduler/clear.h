@@ -1,10 +1,10 @@
-/* Drops all state that belongs to one leadership. */
+/* Drops all state that the scheduler has built since this process became the leader. */
 #ifndef MU_SCHEDULER_CLEAR_H
 #define MU_SCHEDULER_CLEAR_H
 
 struct scheduler;
 
-/* Waiting commands must have been answered. */
+/* The caller must first answer all waiting commands, with commands_fail_all(). */
 void scheduler_clear(struct scheduler *s);
 
 #endif

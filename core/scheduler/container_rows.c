@@ -21,7 +21,7 @@ static void fill(const struct sched_task *t,
     };
     out->has_exited = container_exit_status(c, &out->exit_status);
     struct check_slice slice = containers_checks_of(t->def->pod, definition);
-    /* Nobody checks a container that does not run. */
+    /* Checks run only while the container runs. */
     if (c->state != MU_TASK_RUNNING || slice.first + slice.count > t->results.count) {
         return;
     }

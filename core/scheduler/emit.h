@@ -1,8 +1,8 @@
-/* Adds effects to those of this step.
+/* Appends effects to the output of the current scheduler_step().
  *
- * Events borrow their texts from an arena, and app definitions from references in
- * arena_apps. Both last until the next step begins. Everything else belongs to the
- * effect. */
+ * A published event (SCHED_FX_EVENT) borrows its strings from s->arena, and its app
+ * definitions from the references in s->arena_apps. Both stay valid until the next step
+ * begins. An effect owns all its other data. */
 #ifndef MU_SCHEDULER_EMIT_H
 #define MU_SCHEDULER_EMIT_H
 
@@ -11,7 +11,8 @@
 #include "scheduler/deployments/planner.h"
 #include "scheduler/scheduler.h"
 
-/* A step begins: its effects go to out, and the borrowed values of the last step end. */
+/* Begin a step whose effects are appended to out. This frees the values that the effects
+ * of the previous step borrowed. */
 void emit_begin(struct scheduler *s, struct scheduler_effects *out);
 struct scheduler_effect *emit(struct scheduler *s, uint32_t type);
 void emit_log(struct scheduler *s, int level, const char *fmt, ...)

@@ -62,8 +62,8 @@ void emit_instance_event(struct scheduler *s, const struct sched_task *t)
 
 void emit_task_event(struct scheduler *s, const struct sched_task *t, const char *message)
 {
-    /* As Marathon, send two events for each change: one about the task and one about the
-     * instance. */
+    /* Like Marathon, send two events for each change: one about the task and one about
+     * the instance. */
     struct mu_event *ev = emit_task_news(s, MU_EV_STATUS_UPDATE, t);
     ev->text = mu_arena_strdup(&s->arena, message != NULL ? message : "");
     ev->condition = row_condition(t);
@@ -87,7 +87,7 @@ void emit_deployment_event(struct scheduler *s,
 {
     struct mu_deployment_row *row = MU_ARENA_NEW(&s->arena, struct mu_deployment_row);
     row_of_deployment(d, row);
-    /* Copy the texts, because d may be freed before the driver publishes the event. */
+    /* Copy the strings, because d may be freed before the driver publishes the event. */
     row->id = mu_arena_strdup(&s->arena, row->id);
     row->affected = keep_texts(s, row->affected, row->affected_count);
     row->pods = keep_texts(s, row->pods, row->pod_count);

@@ -1,5 +1,5 @@
-/* Events about tasks and deployments. They borrow from the machine until the next step
- * begins. */
+/* Emits the events that notify subscribers about tasks and deployments. The events borrow
+ * their data from the machine until the next step begins. */
 #ifndef MU_SCHEDULER_EMIT_EVENTS_H
 #define MU_SCHEDULER_EMIT_EVENTS_H
 
@@ -8,7 +8,8 @@
 struct deployment;
 struct sched_task;
 
-/* Emit an event with a copy of the current state of t. The caller may add to it. */
+/* Emit an event with a copy of the current state of t. The caller may set more members of
+ * the returned event. */
 struct mu_event *
 emit_task_news(struct scheduler *s, uint32_t type, const struct sched_task *t);
 /* Emit a status update event and an instance event about t. */

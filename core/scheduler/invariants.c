@@ -1,7 +1,6 @@
 /* Checks the rules that must hold between two steps. The scheduler updates its counters
- * and tables with each change. This file computes them again from the beginning and
- * compares, so it is slow.
- */
+ * and tables with each change. This file computes the counters and tables from scratch
+ * and compares the results, so the check is slow. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -55,7 +54,7 @@ check_queue(const struct scheduler *s, const struct sched_app *a, struct mu_erro
         return mu_fail(err, MU_E_INVALID,
                        "app '%.64s': wants %u, but the queue disagrees", a->id, e->want);
     }
-    /* Only the timer ends a delay. Without it the app would wait for ever. */
+    /* Only the timer ends a delay. Without the timer, the app would wait for ever. */
     if (e->want > 0 && queue_is_delayed(s, a) && !mu_heap_has(&e->timer.node)) {
         return mu_fail(err, MU_E_INVALID, "app '%.64s': delayed without a timer", a->id);
     }
@@ -79,8 +78,8 @@ check_app(const struct scheduler *s, const struct sched_app *a, struct mu_error 
         return mu_fail(err, MU_E_INVALID, "app '%.64s' is nothing any more", a->id);
     }
     for (size_t i = 0; i < a->versions.count; i++) {
-        /* next_version() in commands/propose.c must give a greater version than all of
-         * these. */
+        /* next_version() in commands/propose.c must return a version that is greater than
+         * every stored version. */
         int64_t version = a->versions.v[i]->version_ms;
         if (version > s->last_version_ms ||
             (i > 0 && a->versions.v[i - 1]->version_ms >= version)) {
@@ -97,8 +96,8 @@ check_app(const struct scheduler *s, const struct sched_app *a, struct mu_error 
     return rc != 0 ? rc : check_queue(s, a, err);
 }
 
-/* Does the deployment wait for an app of its current step? A running deployment must,
- * because it would have gone to its next step otherwise. */
+/* Does the deployment wait for an app of its current step? A running deployment must wait
+ * for some app. Otherwise it would have advanced to its next step. */
 static bool waits(const struct scheduler *s, const struct deployment *d)
 {
     if (d->current == 0 || d->current > d->plan.step_count) {
@@ -251,8 +250,8 @@ static int check_tree(const struct scheduler *s, struct mu_error *err)
     return 0;
 }
 
-/* If apps are ready to launch, the master must not suppress its offers, or REVIVE must be
- * due. */
+/* Apps that are ready to launch need offers. So if offers are suppressed, a timer must be
+ * set to send REVIVE. */
 static int check_asking(const struct scheduler *s, struct mu_error *err)
 {
     bool is_heard = s->link == LINK_SUBSCRIBED && s->framework_stored;
@@ -263,7 +262,7 @@ static int check_asking(const struct scheduler *s, struct mu_error *err)
                : 0;
 }
 
-/* Check the tables that requests walk instead of all apps. */
+/* Check the indexes that save requests from iterating over all apps. */
 static int check_index(const struct scheduler *s, struct mu_error *err)
 {
     size_t with_tasks = 0, waiting = 0, ready = 0, in_needs = 0;

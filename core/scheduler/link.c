@@ -41,13 +41,15 @@ static void send_info(struct scheduler *s, enum mu_msg_type type)
          * `checkpoint`. */
         .checkpoint = true,
         /* PARTITION_AWARE: the master reports TASK_UNREACHABLE instead of TASK_LOST when
-         * an agent is away. MOVES: it leaves agents itself (moves/leaving.h). */
+         * an agent is disconnected. MOVES: this scheduler itself moves its tasks off an
+         * agent that is drained (moves/leaving.h). */
         .capabilities = MU_CAP_PARTITION_AWARE | MU_CAP_TASK_KILLING_STATE |
                         MU_CAP_MOVES | (s->cfg.has_own_checks ? MU_CAP_MUSTER : 0u) |
                         (has_many_roles ? MU_CAP_MULTI_ROLE : 0u),
     };
     if (has_many_roles) {
-        /* Tasks that were launched before have the first role. */
+        /* Mesos cannot reserve resources for the role "*", so persistent volumes need a
+         * second role. Keep "*" too, because existing tasks use it. */
         mu_strings_add(&f.roles, s->cfg.role);
         mu_strings_add(&f.roles, homes_role(s));
     }
@@ -100,7 +102,7 @@ void link_on_disconnected(struct scheduler *s)
 
 void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
 {
-    /* The answer is repeated or late. */
+    /* Ignore a SUBSCRIBED message that is repeated or late. */
     if (s->link != LINK_SUBSCRIBING) {
         return;
     }
@@ -118,12 +120,12 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
     emit_log(s, MU_INFO, "subscribed to the master: framework=%s", s->framework_id.s);
     emit_event(s, MU_EV_SCHEDULER_REGISTERED)->text =
         mu_arena_strdup(&s->arena, s->framework_id.s);
-    /* Offers that were declined over an earlier link may still be held back. So let
-     * demand_settle() ask for them if an app needs them. */
+    /* The master may still hold back resources that were declined over an earlier link.
+     * Let demand_settle() send REVIVE if an app needs offers. */
     s->demand.suppressed = false;
     s->demand.new_work = true;
-    /* Do not start the timer again. Otherwise a link that breaks often would postpone it
-     * for ever. */
+    /* Do not restart a timer that is already set. Otherwise a link that breaks often
+     * would postpone the killing of surplus tasks for ever. */
     if (!s->surplus_goes && !mu_heap_has(&s->scale_timer.node)) {
         timer_set(s, &s->scale_timer,
                   later_ms(s->now.mono_ms, s->cfg.scale_apps_initial_ms));
@@ -135,18 +137,19 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
             task_send_kill(s, t);
             task_touch(s, t);
         }
-        /* Without a master, no task leaves its agent. */
+        /* No task was moved off its agent while the link was down. Resume the moves. */
         if (t->is_leaving) {
             app_mark_dirty(s, t->app);
         }
     }
-    /* Answers about tasks may be lost with the last link. */
+    /* The master's answers about tasks may have been lost when the previous link
+     * broke. */
     homes_suspect_tasks(s, NULL);
     reconcile_begin(s);
 }
 
 /* The master has removed this framework and all its tasks. So forget the tasks and the
- * framework id. The next subscription makes a new framework. */
+ * framework id. The next subscription creates a new framework. */
 static void on_removed(struct scheduler *s)
 {
     mu_map_foreach (e, &s->tasks) {
@@ -166,8 +169,7 @@ void link_on_error(struct scheduler *s, const struct mu_msg *m)
 {
     const char *text = m->text != NULL ? m->text : "";
     emit_log(s, MU_ERROR, "the master refused the subscription: reason=%s", text);
-    /* Mesos has no error code for this. Only the text says that the framework was
-     * removed. */
+    /* Mesos has no error code for a removed framework, so match the text of the error. */
     bool removed = s->link == LINK_SUBSCRIBING && !MU_ID_EMPTY(s->framework_id) &&
                    strstr(text, "has been removed") != NULL;
     /* The master ends the stream after ERROR. The scheduler subscribes again when the

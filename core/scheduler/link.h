@@ -1,4 +1,5 @@
-/* The link to the master, and the subscription. */
+/* Tracks the connection to the master, and subscribes the app scheduler as a framework.
+ * states.h lists the states of this link. */
 #ifndef MU_SCHEDULER_LINK_H
 #define MU_SCHEDULER_LINK_H
 
@@ -13,7 +14,8 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m);
 void link_on_error(struct scheduler *s, const struct mu_msg *m);
 /* Subscribe if there is a link and the apps are loaded. */
 void link_subscribe(struct scheduler *s);
-/* Tell the master if the framework needs another role than before. */
+/* Send UPDATE_FRAMEWORK if the framework needs an additional role to reserve resources
+ * for persistent volumes (homes/homes.h). */
 void link_settle(struct scheduler *s);
 
 #endif

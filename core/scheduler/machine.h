@@ -1,6 +1,6 @@
-/* struct scheduler: everything that the app scheduler knows. It owns everything, and the
- * pointers between its parts are borrowed. Each part has a header of its own, which also
- * says which module changes it.
+/* struct scheduler: the whole state of the app scheduler. The struct owns all its parts,
+ * and the pointers between the parts are borrowed. Each part has its own header, which
+ * also names the module that changes the part.
  *
  * scheduler_step() runs the timers that are due and handles the event. Both mark the apps
  * that they change as dirty. Then settle() decides for each dirty app which tasks to kill
@@ -36,7 +36,7 @@ struct sched_stats {
 };
 
 struct scheduler {
-    struct scheduler_config cfg; /* owns its texts */
+    struct scheduler_config cfg; /* owns its strings */
     struct mu_prng prng;
     struct mu_now now;
     uint32_t state; /* enum sched_state */
@@ -59,8 +59,9 @@ struct scheduler {
     struct mu_map tasks;       /* id -> struct sched_task */
     struct mu_map agents;      /* id -> struct sched_agent: tasks/agents.c */
     struct mu_omap with_tasks; /* id -> struct sched_app: the apps that have tasks */
-    /* All tasks, and those that are not confirmed. reconcile.c asks about them in slices,
-     * and moves each task that it has asked about to the end of the list. */
+    /* `known` lists all tasks. `unheard` lists the tasks that the master has not
+     * confirmed yet. tasks/reconcile.c asks the master about a limited number of tasks at
+     * a time, and moves each task that it has asked about to the end of the list. */
     struct mu_list known, unheard;
     size_t unheard_count;
     uint32_t unsure_count; /* tasks in CLASS_UNSURE */
@@ -74,13 +75,13 @@ struct scheduler {
      * first subscription, so that agents can report their tasks first. */
     bool surplus_goes;
     struct sched_timer scale_timer;
-    struct leaving leaving; /* agents that must be left: moves/leaving.c */
+    struct leaving leaving; /* agents to move tasks off: moves/leaving.c */
 
-    /* From a missing instance to a launched task: the files of launch. */
+    /* Launching the missing instances of apps: the files in launch/. */
     struct launch_queue queue;
     struct mu_omap needs; /* what the ready apps need of an offer: matching/needs.h */
     struct demand demand;
-    struct sched_offers offers; /* that came in this step */
+    struct sched_offers offers; /* that arrived in this step */
     struct launches launches;
 
     struct homes homes; /* of resident apps: homes/homes.c and homes/settle.c */

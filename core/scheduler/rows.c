@@ -10,8 +10,8 @@
 
 const char *row_condition(const struct sched_task *t)
 {
-    /* These are Marathon's names. It has one name for the three ways in which a task can
-     * be gone. */
+    /* These are Marathon's names. Marathon uses "Gone" for three different states of
+     * Mesos. */
     static const char *const names[MU_TASK_STATE_COUNT] = {
         [MU_TASK_STAGING] = "Staging",
         [MU_TASK_STARTING] = "Starting",
@@ -59,7 +59,7 @@ static bool is_storing(const struct sched_task *t)
 
 static const char *task_waiting_for(const struct sched_task *t)
 {
-    /* Name only the first obstacle. The later ones do not matter until it is gone. */
+    /* Name only the first obstacle. Later obstacles do not matter yet. */
     if (t->kill == KILL_DECIDED) {
         return "the registry to store that it is to end";
     }
@@ -83,8 +83,8 @@ static const char *task_waiting_for(const struct sched_task *t)
 
 void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
 {
-    /* No agent checks a task that does not run, so its last results say nothing about
-     * it. */
+    /* No agent checks a task that does not run, so the last check results of such a task
+     * are outdated. */
     bool runs = t->state == MU_TASK_RUNNING;
     *out = (struct mu_app_task_row){
         .id = t->id,

@@ -1,4 +1,5 @@
-/* How users see a task and a deployment. Rows borrow from the machine. Pure. */
+/* Fills the rows that describe a task or a deployment to users, in query results and
+ * events. A row borrows its data from the scheduler. These functions change no state. */
 #ifndef MU_SCHEDULER_ROWS_H
 #define MU_SCHEDULER_ROWS_H
 

@@ -3,8 +3,7 @@
  * The scheduler goes from STOPPED to LOADING, where it reads the registry, and then to
  * READY. It can go back to STOPPED at any time. Then it drops all state, because another
  * leader may change the registry. When this process leads again, it loads everything from
- * there.
- */
+ * the registry. */
 #include "scheduler/scheduler.h"
 
 #include <stdlib.h>
@@ -102,7 +101,7 @@ void scheduler_destroy(struct scheduler *s)
         return;
     }
     /* The calls below emit effects, such as answers to waiting commands. The caller has
-     * given no list for them, so drop them. */
+     * given no list for them, so drop the effects. */
     struct scheduler_effects dropped = {0};
     emit_begin(s, &dropped);
     commands_fail_all(s, MU_E_NOT_LEADER, "the scheduler ends");
@@ -140,8 +139,8 @@ static void stop(struct scheduler *s)
     if (s->state == SCHED_STOPPED) {
         return;
     }
-    /* Answer the commands first. scheduler_clear() frees those whose change is being
-     * stored. */
+    /* Answer the commands first. scheduler_clear() frees the commands whose change is
+     * being stored. */
     commands_fail_all(s, MU_E_NOT_LEADER,
                       "leadership was lost; whether the change was stored is not known");
     scheduler_clear(s);
@@ -168,10 +167,10 @@ static const char *reason_of(const struct scheduler_event *ev)
     return ev->text != NULL && ev->text[0] != '\0' ? ev->text : mu_strerror(ev->status);
 }
 
-/* Read the registry, again if the last attempt failed halfway. */
+/* Start to read the registry. This is also called to retry after a failed attempt. */
 static void load(struct scheduler *s)
 {
-    /* The failed attempt may have loaded a part of the records. */
+    /* A failed attempt may have loaded some of the records. */
     scheduler_clear(s);
     emit(s, SCHED_FX_LOAD)->epoch = s->epoch;
 }
@@ -271,15 +270,17 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
         for (size_t i = 0; i < m->status_count; i++) {
             task_on_update(s, &m->statuses[i], i == 0 ? &m->results : NULL);
         }
-        /* An UPDATE with heartbeat_ms reports how far the launch of a task is. */
+        /* An UPDATE with heartbeat_ms reports the progress of a task's launch. */
         if (m->heartbeat_ms > 0) {
             const struct mu_task_status *st = &m->statuses[0];
-            struct scheduler_container *c; /* its instance counts */
+            struct scheduler_container *c; /* not needed: progress is kept per instance */
             launch_time_on_progress(s, task_of_update(s, &st->task_id, &c), st->message,
                                     m->heartbeat_ms);
         }
     } else if (m->type == MU_MSG_FAILURE && MU_ID_EMPTY(m->executor_id)) {
-        /* With an executor, an instance of a pod has ended. Its containers tell that. */
+        /* A FAILURE without an executor id reports a lost agent. A FAILURE with an
+         * executor id reports the end of a pod instance. That case is ignored, because
+         * the status updates of the containers report the end too. */
         emit_log(s, MU_WARN, "the master reports a lost agent: agent=%s", m->agent_id.s);
         leaving_forget(s, &m->agent_id);
     } else if (m->type == MU_MSG_INVERSE_OFFERS || m->type == MU_MSG_RESCIND_INVERSE) {
@@ -332,9 +333,9 @@ static void dispatch(struct scheduler *s, const struct scheduler_event *ev)
     }
 }
 
-/* Bring apps and deployments up to date. Each of them may mark others as dirty, so repeat
- * this until none is. Apps come first, because a deployment's progress depends
- * on them. */
+/* Bring apps and deployments up to date. Updating an app or a deployment may mark others
+ * as dirty, so repeat until nothing is dirty. Apps come first, because the progress of a
+ * deployment depends on its apps. */
 static void converge(struct scheduler *s)
 {
     for (;;) {
@@ -374,8 +375,8 @@ void scheduler_step(struct scheduler *s,
 {
     s->now = ev->now;
     emit_begin(s, out);
-    /* Overdue timers come first, so that the event finds the state that a tick in time
-     * would have left. */
+    /* Run overdue timers first. The event then finds the same state as if the timers had
+     * fired on time. */
     run_timers(s);
     dispatch(s, ev);
     /* The event may have set a timer that is due at once. */

@@ -6,12 +6,11 @@
  * stored its change. A refused command changes nothing. The registry also stores the
  * record of a task before the master is asked to launch it.
  *
- * A deployment looks at the current state of its tasks after each event, and does not
- * count events. So lost or repeated events cannot leave it stuck.
+ * After each event, a deployment examines the current state of its tasks. It does not
+ * count events, so a lost or repeated event cannot leave the deployment stuck.
  *
- * The effects belong to the list that the driver passes in. The driver carries them out
- * and releases the list. core/drivers/scheduler_driver.c is that driver.
- */
+ * The effects belong to the list that the driver passes in. The driver carries out the
+ * effects and releases the list. core/drivers/scheduler_driver.c is that driver. */
 #ifndef MU_SCHEDULER_H
 #define MU_SCHEDULER_H
 
@@ -23,32 +22,37 @@
 struct scheduler;
 
 struct scheduler_config {
-    /* Of the framework. scheduler_create() copies them. */
+    /* These strings describe the framework to the master. scheduler_create() copies
+     * them. */
     const char *name, *user, *role, *hostname, *webui_url;
     const char *principal; /* NULL: none */
     /* The network of native containers in the mode container/bridge. NULL: the agent's
      * default. */
     const char *bridge_name;
-    /* The owner runs the checks itself, when the machine sends SET_CHECKS. */
+    /* The driver runs the checks of tasks itself, instead of the agents. The machine
+     * requests the checks with the message SET_CHECKS. */
     bool has_own_checks;
     uint64_t seed;
-    /* Most of these members are flags. core/flags/options_table.c explains them and holds
-     * their defaults. */
+    /* Most of the following members come from command-line flags.
+     * core/flags/options_table.c explains them and holds their defaults. */
     uint64_t failover_timeout_ms;
-    uint64_t decline_ms;             /* the filter of a declined offer */
+    uint64_t decline_ms;             /* how long declined resources are held back */
     uint64_t min_revive_interval_ms; /* the longest pause before the next REVIVE */
     uint64_t reconcile_initial_ms, reconcile_interval_ms;
     uint64_t scale_apps_initial_ms, scale_apps_interval_ms;
     uint64_t launch_confirm_timeout_ms, launch_timeout_ms;
     uint64_t kill_retry_ms;
-    uint64_t draining_ms; /* leave an agent so long before its maintenance begins */
+    /* Start to move tasks off an agent this many milliseconds before its maintenance
+     * begins. */
+    uint64_t draining_ms;
     uint32_t max_tasks_per_offer;
-    /* Service ports are chosen from this range, without local_port_max. */
+    /* Service ports are chosen from this range. local_port_max is excluded. */
     uint16_t local_port_min, local_port_max;
-    uint32_t max_versions; /* kept of each app */
+    uint32_t max_versions; /* versions kept per app */
     uint32_t max_running_deployments;
-    /* Append to out, for people, why the registry does not answer. Append nothing if no
-     * reason is known. The machine calls this during a step or a query. May be NULL. */
+    /* Append to out a message for users that explains why the registry does not answer.
+     * Append nothing if no reason is known. The machine calls this during a step or a
+     * query. May be NULL. */
     void (*explain_registry)(void *arg, struct mu_buf *out);
     void *explain_arg;
 };
@@ -75,8 +79,9 @@ struct scheduler_container {
     char *name;
     uint32_t state;   /* of its task */
     int64_t since_ms; /* wall clock: when it got this state */
-    char *message;    /* of the update that brought the state; NULL: none */
-    /* The update that the registry is storing. The record does not have it. */
+    char *message;    /* of the update that set the state; NULL: none */
+    /* The uuid of the status update that the registry is storing right now. This member
+     * is not part of the stored record. */
     struct mu_uuid storing_uuid;
 };
 struct scheduler_containers {
@@ -95,22 +100,23 @@ struct scheduler_task_record {
     uint16_t *ports;
     size_t port_count;
     struct mu_pairs attributes; /* of the agent, for constraints */
-    /* The check results at the time when the record was written. A new leader shows them
-     * until the task's agent is back. */
+    /* The check results at the time when the record was written. A new leader shows these
+     * results until the task's agent has registered again. */
     struct mu_check_results results;
     struct scheduler_containers containers; /* of an instance of a pod */
     struct mu_uuid home_id; /* of an instance of a resident app; empty: none */
 };
 /* The change that a deployment makes to one app. */
 struct scheduler_change {
-    /* The definitions before and after the deployment, as references of their own. `from`
-     * is NULL for a new app, and `to` for a deleted one. */
+    /* The definitions before and after the deployment, as counted references that this
+     * struct owns. `from` is NULL for a new app, and `to` for a deleted one. */
     const struct mu_app *from, *to;
     char *app_id;
     /* Replace the tasks although they run the wanted configuration. */
     bool restart;
-    /* A record names the versions instead of holding the definitions. The definitions are
-     * in the records of these versions. 0: none. */
+    /* The versions of `from` and `to`, or 0 if there is no such definition. The stored
+     * deployment contains only these numbers. The definitions are in the
+     * SCHED_REC_VERSION records. */
     int64_t from_ms, to_ms;
 };
 struct scheduler_deployment_record {
@@ -133,7 +139,7 @@ struct scheduler_delay_record {
      * configuration. */
     int64_t config_ms;
     int64_t failed_ms; /* wall time of the last failure */
-    uint64_t delay_ms; /* counts from failed_ms */
+    uint64_t delay_ms; /* measured from failed_ms */
 };
 enum mark_kind { MARK_GROUP = 1, MARK_CALLBACK };
 struct scheduler_mark_record {
@@ -141,7 +147,8 @@ struct scheduler_mark_record {
     char *name;         /* the id of a group, or a URL */
     int64_t version_ms; /* version of the change that created the group */
 };
-/* The home of an instance of a resident app: homes/homes.h. */
+/* A home: the reserved resources and persistent volumes of one instance on one agent. See
+ * homes/homes.h. */
 struct scheduler_home_record {
     struct mu_uuid id;
     char *app_id;
@@ -151,7 +158,7 @@ struct scheduler_home_record {
     struct mu_resources resources;
     uint16_t *ports;
     size_t port_count;
-    bool is_made;     /* false: it has no data, or none yet */
+    bool is_made;     /* a task may have written data there */
     bool is_given_up; /* its volumes must be destroyed */
     bool is_kept;     /* no instance is wanted there, but the data is kept */
 };
@@ -160,7 +167,7 @@ struct scheduler_record {
     /* Delete the record. Only the members that its key needs are set. */
     bool remove;
     struct mu_framework_id framework_id;
-    const struct mu_app *app;                       /* a reference of its own */
+    const struct mu_app *app;                       /* an owned reference */
     struct scheduler_deployment_record *deployment; /* owned */
     struct scheduler_task_record *task;             /* owned */
     struct scheduler_failure_record *failure;       /* owned */
@@ -177,7 +184,7 @@ enum scheduler_event_type {
      * registry. */
     SCHED_EV_START,
     /* Leadership was lost. The machine drops all state, fails the waiting commands, and
-     * ends the watches with MU_EV_LEADERSHIP_LOST. */
+     * ends the event subscriptions (watches) with MU_EV_LEADERSHIP_LOST. */
     SCHED_EV_STOP,
     /* record: one record of the registry, after SCHED_FX_LOAD. */
     SCHED_EV_ENTRY,
@@ -215,8 +222,8 @@ enum scheduler_effect_type {
     SCHED_FX_SEND,
     /* token, reply: the answer to a command. */
     SCHED_FX_REPLY,
-    /* event: publish it to the watches. It borrows from the machine and is valid until
-     * the next step. */
+    /* event: publish it to the subscribers. It borrows from the machine and is valid
+     * until the next step. */
     SCHED_FX_EVENT,
     /* Give up leadership and run for election again. Either a user asked for it, or the
      * machine has stopped by itself, because another leader may write to the registry or
@@ -231,7 +238,7 @@ struct scheduler_reply {
     int64_t version_ms;
     struct mu_uuid deployment_id; /* empty: none */
     struct mu_strings conflicts;
-    const struct mu_app **apps; /* references of their own */
+    const struct mu_app **apps; /* owned references */
     size_t app_count;
     /* The steps of a dry run. They are borrowed from the machine, and valid until the
      * next step. */
@@ -263,14 +270,15 @@ void scheduler_destroy(struct scheduler *s);
 void scheduler_step(struct scheduler *s,
                     const struct scheduler_event *ev,
                     struct scheduler_effects *out);
-/* Monotonic time at which the machine needs the next event, a SCHED_EV_TICK at the
- * latest. MU_NEVER_MS: it waits for no time. */
+/* Return the monotonic time at which the next timer is due. If no other event arrives by
+ * then, the driver must send SCHED_EV_TICK. Returns MU_NEVER_MS if no timer is set. */
 uint64_t scheduler_deadline_ms(const struct scheduler *s);
 /* Check the rules that must hold between two steps. For tests; it is slow. */
 int scheduler_check(const struct scheduler *s, struct mu_error *err);
 
-/* Call cb for each row of a query, from MU_Q_APPS to MU_Q_SCHEDULER. The machine needs
- * now to say how long a delay still lasts. */
+/* Call cb for each row of a query. `type` is in the range from MU_Q_APPS to
+ * MU_Q_SCHEDULER. The parameter `now` is used to compute the remaining time of a
+ * delay. */
 int scheduler_query(const struct scheduler *s,
                     const struct mu_now *now,
                     uint32_t type,
@@ -282,9 +290,9 @@ struct scheduler_task_place {
     char app_id[MU_APP_ID_MAX];
     char task_id[MU_ID_MAX];
 };
-/* Read the rows of MU_Q_APP_TASKS in parts: call cb for up to max rows behind the place.
- * Between two parts, the tasks may change. Returns 1 if more rows may follow, 0 at the
- * end, or a negative code as scheduler_query(). */
+/* Read the rows of MU_Q_APP_TASKS in parts: call cb for up to max rows that follow
+ * `place`. Between two parts, the tasks may change. Returns 1 if more rows may follow, 0
+ * at the end, or a negative error code, like scheduler_query(). */
 int scheduler_read_tasks(const struct scheduler *s,
                          const struct mu_now *now,
                          const char *app_id,

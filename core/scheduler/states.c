@@ -31,7 +31,8 @@ static const struct mu_sm_state task_phases[TASK_PHASE_COUNT] = {
 const struct mu_sm task_phase_sm = {"app task", task_phases, TASK_PHASE_COUNT};
 
 static const struct mu_sm_state kill_states[KILL_STATE_COUNT] = {
-    /* A user's command stores the decision itself. */
+    /* A user's kill command skips KILL_DECIDED, because the command's own commit stores
+     * the decision. */
     [KILL_NONE] = {"none", MU_SM_INITIAL, TO(KILL_DECIDED) | TO(KILL_STORED)},
     [KILL_DECIDED] = {"decided", 0, TO(KILL_STORED)},
     /* A task whose record says that it is being killed begins in this state. */
@@ -50,10 +51,11 @@ static const struct mu_sm_state home_states[HOME_STATE_COUNT] = {
     /* A home that is not stored in time, or not wanted any more, is given up. */
     [HOME_PLANNED] = {"planned", MU_SM_INITIAL, TO(HOME_ASKED) | TO(HOME_GIVEN_UP)},
     /* The record does not tell whether the master was asked. So a home that is loaded
-     * from the registry begins in this state, unless it was made. */
+     * from the registry begins in this state, unless the record has is_made or
+     * is_given_up set. */
     [HOME_ASKED] = {"asked", MU_SM_INITIAL, TO(HOME_MADE) | TO(HOME_GIVEN_UP)},
-    /* If the first task never reached the agent, the request to make the home may be lost
-     * too. The home then returns to HOME_ASKED. */
+    /* If the first task never reached the agent, the request to create the home's volumes
+     * may have been lost too. The home then returns to HOME_ASKED. */
     [HOME_MADE] = {"made", MU_SM_INITIAL, TO(HOME_ASKED) | TO(HOME_GIVEN_UP)},
     [HOME_GIVEN_UP] = {"given up", MU_SM_INITIAL | MU_SM_FINAL, 0},
 };

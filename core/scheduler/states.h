@@ -1,5 +1,5 @@
 /* The states of the scheduler, of its link to the master, of its tasks and of its
- * deployments. states.c has the allowed moves. Pure. */
+ * deployments. states.c lists the allowed transitions. */
 #ifndef MU_SCHEDULER_STATES_H
 #define MU_SCHEDULER_STATES_H
 
@@ -38,15 +38,17 @@ enum deployment_state {
     DEPLOYMENT_ENDING,
     DEPLOYMENT_STATE_COUNT
 };
-/* Of a home: homes/homes.h explains it. */
+/* The state of a home, which is the reserved resources and persistent volumes of one
+ * instance. See homes/homes.h. */
 enum home_state {
-    /* The registry stores the record. The master does not know of the home. */
+    /* The registry is storing the home's record. The master does not know the home
+     * yet. */
     HOME_PLANNED,
     /* The master was asked to reserve the resources and to create the volumes. No offer
-     * has shown them yet. */
+     * has contained the volumes yet. */
     HOME_ASKED,
     HOME_MADE,
-    /* Somebody has given up the home. Its volumes must be destroyed. */
+    /* A user or the scheduler has given up the home. Its volumes must be destroyed. */
     HOME_GIVEN_UP,
     HOME_STATE_COUNT
 };

@@ -1,5 +1,5 @@
-/* The timers of the scheduler. One heap holds them all. scheduler_step() runs those that
- * are due. */
+/* The timers of the scheduler. One heap holds them all. scheduler_step() runs the timers
+ * that are due. */
 #ifndef MU_SCHEDULER_TIMERS_H
 #define MU_SCHEDULER_TIMERS_H
 
@@ -14,7 +14,7 @@ struct scheduler;
 enum sched_timer_kind {
     TIMER_TASK = 1,
     TIMER_APP,  /* end of a launch delay */
-    TIMER_WALK, /* a restart may look at all tasks of an app again */
+    TIMER_WALK, /* a restart may scan all tasks of an app again */
     TIMER_RECONCILE,
     TIMER_UNSURE,
     TIMER_SCALE,
@@ -23,7 +23,7 @@ enum sched_timer_kind {
     TIMER_STORE_SLOW,
     TIMER_LOAD,
     TIMER_LEAVING, /* the maintenance of an agent begins or ends */
-    TIMER_HOMES,   /* a home was not made in time */
+    TIMER_HOMES,   /* the volumes of a home were not created in time */
 };
 struct sched_timer {
     struct mu_heap_node node;
@@ -33,7 +33,7 @@ struct sched_timer {
 /* Let t fire at monotonic time at_ms. MU_NEVER_MS switches it off. */
 void timer_set(struct scheduler *s, struct sched_timer *t, uint64_t at_ms);
 /* Switch off the next timer that is due and return it. NULL: none is due. Timers with
- * equal times come in the order in which they were set. */
+ * equal times are returned in the order in which they were set. */
 struct sched_timer *timer_take_due(struct scheduler *s);
 
 static inline uint64_t later_ms(uint64_t from_ms, uint64_t by_ms)

@@ -1,5 +1,5 @@
-/* Answers queries and metrics from the scheduler's tables. The rows are valid during the
- * callback. */
+/* Answers queries and metrics from the scheduler's tables. A row is valid only during the
+ * callback that receives it. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,7 +29,7 @@
 
 #define WAITING_TEXT_MAX 8192u
 
-/* Marathon's count of running tasks contains the healthy and the unhealthy ones. */
+/* Marathon's count of running tasks includes the healthy and the unhealthy tasks. */
 static uint32_t running_of(const uint32_t shown[SHOWN_COUNT])
 {
     return shown[SHOWN_RUNNING] + shown[SHOWN_HEALTHY] + shown[SHOWN_UNHEALTHY];
@@ -71,8 +71,8 @@ static void show_app(const struct sched_app *a, mu_row_cb cb, void *arg)
     cb(arg, &row);
 }
 
-/* Apps and pods have views of their own. A deleted app may still have tasks, but users do
- * not see it. */
+/* A query lists either apps or pods, never both. A deleted app may still have tasks, but
+ * users do not see it. */
 static bool is_shown(const struct sched_app *a, bool pods)
 {
     return a != NULL && a->def != NULL && (a->def->pod != NULL) == pods;
@@ -89,8 +89,8 @@ query_app(const struct scheduler *s, const char *id, bool pods, mu_row_cb cb, vo
     return 1;
 }
 
-/* Visit the apps or pods below a group, or all of them if it is NULL. They are neighbours
- * in s->apps, because that is sorted by id. */
+/* Visit the apps or pods below a group, or all apps or pods if `group` is NULL. The apps
+ * of a group are adjacent in s->apps, because that map is sorted by id. */
 static int query_apps_below(
     const struct scheduler *s, const char *group, bool pods, mu_row_cb cb, void *arg)
 {
@@ -124,8 +124,9 @@ static int query_versions(
     return (int)a->versions.count;
 }
 
-/* Why the scheduler cannot answer. If it is stopped, another master may know the answer.
- * If it is loading, it will know the answer soon. */
+/* Return the error code for a query while the scheduler is not ready. MU_E_NOT_LEADER
+ * means that another master may have the answer. MU_E_UNAVAILABLE means that this
+ * scheduler is loading and can answer soon. */
 static int not_ready(const struct scheduler *s)
 {
     return s->state == SCHED_STOPPED ? MU_E_NOT_LEADER : MU_E_UNAVAILABLE;
@@ -156,7 +157,8 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
         home_row_make(t->home, &home);
         row.home = &home.row;
     }
-    /* The row itself cannot hold a text that changes with the time. */
+    /* row_of_task() sets waiting_for only to strings that already exist. Explanations
+     * that depend on the current time are built here, in `text`. */
     if (moves_explain(q->s, t, q->now_ms, &text) ||
         (row.waiting_for != NULL && explain_put_first_check(t, q->now_ms, &text))) {
         row.waiting_for = mu_buf_str(&text);
@@ -188,16 +190,16 @@ query_tasks(const struct scheduler *s, const char *key, const struct task_query 
         return a != NULL ? show_tasks(a, q) : 0;
     }
     int rows = 0;
-    /* This table only has the apps with tasks, so the query is fast even if there are
-     * many others. */
+    /* This table only has the apps with tasks, so the query is fast even if many apps
+     * have no tasks. */
     mu_omap_foreach (e, &s->with_tasks) {
         rows += show_tasks(e->value, q);
     }
     return rows;
 }
 
-/* Show tasks of one app, from the one at `at`. Returns the first one that max leaves
- * over, or NULL. */
+/* Pass up to *max tasks of one app to the callback, starting at `at`. Returns the next
+ * entry to visit, or NULL at the end of the app's tasks. */
 static const struct mu_omap_entry *show_some(const struct mu_omap_entry *at,
                                              const struct task_query *q,
                                              struct scheduler_task_place *place,
@@ -276,7 +278,7 @@ query_deployments(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void
         struct mu_buf text;
         mu_buf_init(&text, WAITING_TEXT_MAX);
         row_of_deployment(d, &row);
-        /* The text is made for each query, because it contains times. */
+        /* The explanation is built anew for each query, because it contains times. */
         waiting_put_deployment(s, d, now_ms, &text);
         row.waiting_for = mu_buf_str(&text);
         cb(arg, &row);
@@ -297,7 +299,8 @@ static void show_queue(const struct scheduler *s,
     needs_counts(e, &counts);
     struct mu_buf text;
     mu_buf_init(&text, WAITING_TEXT_MAX);
-    /* With MU_QUEUE_WITH_STARTING, the query also lists apps that want nothing. */
+    /* With MU_QUEUE_WITH_STARTING, the query also lists apps that have no more instances
+     * to launch. */
     if (e->want > 0) {
         waiting_put_launch(s, a, now_ms, &text);
     } else {
@@ -319,7 +322,8 @@ static void show_queue(const struct scheduler *s,
         .last_used_ms = e->last_used_ms,
         .waiting_for = mu_buf_str(&text),
     };
-    /* Marathon's summary names all reasons, even those that no offer was refused for. */
+    /* Marathon's summary names all reasons, even reasons that caused no offer to be
+     * declined. */
     for (uint32_t i = 0; i < MATCH_REASON_COUNT; i++) {
         row.rejects[i].reason = match_reason_name(i);
         row.rejects[i].declined = counts.declined[i];
@@ -354,7 +358,7 @@ static int query_queue(
 static void
 self_waiting_for(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
 {
-    /* Name only the first obstacle. The later ones do not matter until it is gone. */
+    /* Name only the first obstacle. Later obstacles do not matter yet. */
     uint64_t slow_ms = store_slow_ms(s, now_ms);
     if (s->state == SCHED_STOPPED) {
         (void)mu_buf_puts(out, "an election: this master stands by");
@@ -400,8 +404,8 @@ int scheduler_query(const struct scheduler *s,
                     mu_row_cb cb,
                     void *arg)
 {
-    /* This row says why the scheduler cannot answer other queries, so it is always
-     * there. */
+    /* This query works in every state, because its row explains why the scheduler cannot
+     * answer other queries. */
     if (type == MU_Q_SCHEDULER) {
         return query_self(s, now->mono_ms, cb, arg);
     }
@@ -457,7 +461,8 @@ void scheduler_metrics(const struct scheduler *s,
         waiting += a->launch.want > 0;
     }
     uint64_t silent_seconds = store_slow_ms(s, s->now.mono_ms) / 1000;
-    /* The names have the form of Marathon's metrics, and some are the same. */
+    /* The names have the form of Marathon's metrics, and some names are identical to
+     * Marathon's. */
     const struct {
         const char *name;
         double value;

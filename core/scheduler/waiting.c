@@ -22,7 +22,7 @@
 
 #define NO_OFFERS_MS 5000u
 
-/* ---- instances that start, or whose agent is away ---- */
+/* ---- instances that start, or whose agent is unreachable ---- */
 
 /* The number of tasks in one class, and the task that has waited for the longest time. */
 struct late {
@@ -55,7 +55,7 @@ static struct late find_late(const struct sched_app *a, enum task_class class)
     return late;
 }
 
-/* The result is 0 if the time is still to come. */
+/* The result is 0 if since_ms is in the future. */
 static uint64_t seconds_since(uint64_t since_ms, uint64_t now_ms)
 {
     return now_ms > since_ms ? (now_ms - since_ms) / 1000 : 0;
@@ -70,7 +70,7 @@ static void put_starting(const struct sched_app *a, uint64_t now_ms, struct mu_b
     (void)mu_buf_printf(
         out, ", %" PRIu32 " starting, the first for %" PRIu64 " s: the agent on %s ",
         late.count, seconds_since(late.since_ms, now_ms), late.first->host->name);
-    /* Without a report of the agent, only the usual steps can be named. */
+    /* If the agent has not reported its progress, list the usual steps of a launch. */
     if (late.first->doing != NULL) {
         (void)mu_buf_printf(out, "is %s", late.first->doing);
     } else {
@@ -90,7 +90,8 @@ put_unreachable(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
         ", %" PRIu32 " unreachable, the first for %" PRIu64 " s: the agent "
         "on %s is away",
         late.count, seconds_since(late.since_ms, now_ms), late.first->host->name);
-    /* A deleted app has no definition, so use the one that the task was launched from. */
+    /* A deleted app has no definition, so use the definition that the task was launched
+     * from. */
     const struct mu_app *def = a->def != NULL ? a->def : late.first->def;
     if (def->unreachable.disabled) {
         (void)mu_buf_puts(out, ", and unreachableStrategy forbids a replacement");
@@ -119,7 +120,8 @@ void waiting_put_on_its_way(const struct sched_app *a,
 
 /* ---- deployments ---- */
 
-/* The word for an instance of def that is up. It depends on the app's checks. */
+/* Return the word that describes an instance of def that is up. The word depends on the
+ * app's checks. */
 static const char *up_means(const struct mu_app *def)
 {
     bool health = false, readiness = false;
@@ -138,7 +140,7 @@ static void
 put_progress(const struct sched_app *a, const struct goal *g, struct mu_buf *out)
 {
     const uint32_t *new = a->tally.n[0], *old = a->tally.n[1];
-    /* A restart replaces the old instances, so they are no progress. */
+    /* A restart replaces the old instances, so old instances do not count as progress. */
     bool all = g->mode != GOAL_RESTART;
     uint32_t up = new[CLASS_UP] + (all ? old[CLASS_UP] : 0);
     uint32_t settling = new[CLASS_SETTLING] + new[CLASS_FRESH] +
@@ -154,8 +156,9 @@ put_progress(const struct sched_app *a, const struct goal *g, struct mu_buf *out
     }
 }
 
-/* For how long has the master offered nothing, although the scheduler asks for offers? 0:
- * not long. After REVIVE, the master offers within seconds what is free. */
+/* Return how long the master has sent no offer although the scheduler asks for offers.
+ * Returns 0 if that time is below NO_OFFERS_MS, because the master may need a few seconds
+ * after REVIVE to offer the free resources. */
 static uint64_t without_offers_ms(const struct scheduler *s, uint64_t now_ms)
 {
     const struct demand *d = &s->demand;
@@ -164,8 +167,9 @@ static uint64_t without_offers_ms(const struct scheduler *s, uint64_t now_ms)
     return is_asking && now_ms - since_ms >= NO_OFFERS_MS ? now_ms - since_ms : 0;
 }
 
-/* An instance of a resident app can only start where its volumes are. NULL: the missing
- * instances have none yet. */
+/* An app with persistent volumes can start an instance only in a home, on the agent that
+ * has the volumes (homes/homes.h). Return a home of the app that has its volumes and
+ * waits for a task, or NULL if there is none. */
 static const struct sched_home *awaited_home(const struct scheduler *s,
                                              const struct sched_app *a)
 {
@@ -183,7 +187,7 @@ void waiting_put_launch(const struct scheduler *s,
                         uint64_t now_ms,
                         struct mu_buf *out)
 {
-    /* Name only the first obstacle. The later ones do not matter until it is gone. */
+    /* Name only the first obstacle. Later obstacles do not matter yet. */
     uint64_t left = backoff_left(&a->launch.backoff, now_ms);
     if (left > 0) {
         (void)mu_buf_printf(out, "delayed after a failure for another %" PRIu64 " s",
@@ -197,7 +201,7 @@ void waiting_put_launch(const struct scheduler *s,
     } else if (s->launches.paused_until_ms > now_ms) {
         (void)mu_buf_puts(out, "the registry could not store the last launch");
     } else if (awaited_home(s, a) != NULL) {
-        /* The host may be drained, away or full. Only the master knows which. */
+        /* The host may be drained, unreachable or full. Only the master knows which. */
         (void)mu_buf_printf(out,
                             "an offer of %s, which has the volumes of the instance "
                             "('muster node list' shows whether this host takes tasks)",
@@ -234,7 +238,8 @@ static void app_waiting_for(const struct scheduler *s,
     if (ending > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " ending", ending);
         struct late late = find_late(a, CLASS_KILLING);
-        /* Name the host: its agent may be away, although the master does not know it. */
+        /* Name the host, because its agent may be down even if the master has not noticed
+         * that yet. */
         if (late.first != NULL) {
             bool is_away = late.first->state == MU_TASK_UNREACHABLE;
             (void)mu_buf_printf(out, " (the oldest on %s%s)", late.first->host->name,
@@ -274,7 +279,8 @@ void waiting_put_deployment(const struct scheduler *s,
     for (size_t i = 0; i < step->count; i++) {
         const struct sched_app *a = app_get(s, step->actions[i].app_id);
         if (a != NULL && a->deployment == d && !goal_is_reached(a)) {
-            /* One app is enough, because a step may have thousands. */
+            /* Describe only the first app that waits, because a step may have thousands
+             * of apps. */
             app_waiting_for(s, a, now_ms, out);
             return;
         }

@@ -1,4 +1,5 @@
-/* Explains to users in words why apps and deployments wait. Pure. */
+/* Builds the messages that explain to users why apps and deployments wait. These
+ * functions change no state. */
 #ifndef MU_SCHEDULER_WAITING_H
 #define MU_SCHEDULER_WAITING_H
 
@@ -8,14 +9,15 @@ struct deployment;
 struct sched_app;
 struct scheduler;
 
-/* Return true if the app has instances that are starting, or whose agent is away. */
+/* Return true if the app has instances that are starting, or whose agent is
+ * unreachable. */
 bool waiting_is_on_its_way(const struct sched_app *a);
 /* Append ", 2 starting: ..., 1 unreachable: ...", or nothing. */
 void waiting_put_on_its_way(const struct sched_app *a,
                             uint64_t now_ms,
                             struct mu_buf *out);
 
-/* Append the reason why the missing instances of a are not launched yet. */
+/* Append the reason why the app's missing instances have not been launched yet. */
 void waiting_put_launch(const struct scheduler *s,
                         const struct sched_app *a,
                         uint64_t now_ms,

@@ -128,7 +128,7 @@ static bool is_in_use(const struct sched_app *a, const struct mu_app *version)
 {
     const struct mu_app *from =
         a->deployment != NULL ? a->deployment->changes[a->change].from : NULL;
-    /* A user may undo the deployment, and that brings this version back. */
+    /* A user may undo the deployment, which restores the version `from`. */
     if (from != NULL && from->version_ms == version->version_ms) {
         return true;
     }

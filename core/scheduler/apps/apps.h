@@ -9,7 +9,8 @@
 #include "scheduler/moves/moves.h"
 #include "scheduler/tasks/tally.h"
 
-/* Bytes of an app's id. A task id begins with it, and has at most 255 bytes. */
+/* The maximum length of an app id, in bytes. A task id begins with the app id and may
+ * have at most 255 bytes. */
 #define APP_ID_MAX 218u
 
 struct app_versions { /* ascending by version_ms */
@@ -33,12 +34,13 @@ struct sched_app {
     } checked;
     struct deployment *deployment; /* the running deployment of this app; NULL: none */
     size_t change;                 /* index of the app in deployment->changes */
-    /* A restart is running. It replaces all tasks whose version is older. 0: no
-     * restart. */
+    /* The version of the running restart, which replaces all tasks with an older version.
+     * 0 if no restart is running. */
     int64_t restart_ms;
     struct launch_entry launch;
     struct mu_list dirty; /* in scheduler.dirty_apps */
-    /* Mono time when a restart last looked at all tasks to choose victims; 0: never. */
+    /* The monotonic time at which a restart last scanned all tasks to choose the tasks to
+     * kill. 0: never. */
     uint64_t walked_ms;
     struct sched_timer walk_timer;
 };
@@ -47,7 +49,7 @@ struct sched_app *app_get(const struct scheduler *s, const char *id);
 /* The current definition. NULL: there is no such app. */
 const struct mu_app *app_definition(const struct scheduler *s, const char *id);
 struct sched_app *app_make(struct scheduler *s, const char *id);
-/* converge() in scheduler.c looks at the app before the step ends. */
+/* Have converge() in scheduler.c update the app before the step ends. */
 void app_mark_dirty(struct scheduler *s, struct sched_app *a);
 void app_free_if_idle(struct scheduler *s, struct sched_app *a);
 /* The app must have no tasks, and must want no instances. */
@@ -57,8 +59,8 @@ void app_add_version(struct sched_app *a, const struct mu_app *def);
 void app_drop_version(struct sched_app *a, int64_t version_ms);
 void app_versions_release(struct app_versions *v);
 const struct mu_app *app_version(const struct sched_app *a, int64_t version_ms);
-/* Append the versions that must be removed when a new one is added: the oldest ones that
- * nothing refers to. out gets references of its own. */
+/* Append to out the versions that must be removed when a new version is added. These are
+ * the oldest versions that nothing refers to. out owns the appended references. */
 void app_prunable(const struct scheduler *s,
                   const struct sched_app *a,
                   struct app_versions *out);

@@ -26,17 +26,17 @@ void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *d
         failure_release(a->failure);
         a->failure = NULL;
     }
-    /* The failures of one configuration say nothing about another one, so end the launch
-     * delay. */
+    /* Failures of the old configuration do not predict failures of the new one. So end
+     * the launch delay when the configuration changes. */
     if (def == NULL || before == NULL || before->last_config_ms != def->last_config_ms ||
         !mu_app_same_config(before, def)) {
         queue_reset(s, a);
     }
     if (before != NULL) {
-        mu_app_unref(before); /* the tree's */
+        mu_app_unref(before); /* the reference that s->tree held */
     }
     mu_app_unref(before);
-    /* With another definition, other tasks may be outdated. */
+    /* The definition has changed, so decide again which tasks are outdated. */
     task_judge_all(s, a);
     app_mark_dirty(s, a);
 }

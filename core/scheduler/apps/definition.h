@@ -4,7 +4,7 @@
 
 #include "scheduler/apps/apps.h"
 
-/* Make def the current definition of a. NULL deletes the app. This also updates the tree,
+/* Make def the current definition of a. NULL deletes the app. This also updates s->tree,
  * the service ports in use and the list of versions. */
 void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *def);
 

@@ -82,12 +82,12 @@ int service_ports_assign(const struct scheduler *s,
                          uint32_t *uses,
                          struct mu_error *err)
 {
-    /* The ports of a pod are those of the host, and it has no service ports. */
+    /* A pod has only host ports, and no service ports. */
     if (app->pod != NULL) {
         return 0;
     }
-    /* Count the ports that the user chose first, so that none of them is given to another
-     * definition. */
+    /* First count the ports that the user chose, so that the loop below does not assign
+     * one of these ports again. */
     service_ports_count(s, app, uses, 1);
     for (size_t i = 0; i < ports_defined(app); i++) {
         if (service_port(app, i) != 0) {

@@ -7,18 +7,20 @@
 struct scheduler;
 
 struct service_ports {
-    uint32_t *uses; /* for each port from cfg.local_port_min on: how many apps use it */
-    size_t range;   /* number of these ports */
+    uint32_t *uses; /* uses[i]: how many apps use port cfg.local_port_min + i */
+    size_t range;   /* number of elements in uses */
 };
 
-/* Count the ports of app that lie in the range of the scheduler. by is 1 or -1. */
+/* Add `by`, which is 1 or -1, to the counter in `uses` of each service port of app. Ports
+ * outside the configured range are ignored. */
 void service_ports_count(const struct scheduler *s,
                          const struct mu_app *app,
                          uint32_t *uses,
                          int by);
-/* Choose a number for each service port of app that is 0. As in Marathon, it takes a port
- * of old if possible, else the lowest free one. uses is a copy of s->port_uses and is
- * updated. Returns 0, or MU_E_LIMIT if all ports are in use. */
+/* Choose a number for each service port of app that is 0. Like Marathon, reuse a port of
+ * the previous definition `old` if possible, and otherwise choose the lowest free port.
+ * `uses` is the caller's copy of s->ports.uses, and this function updates the copy.
+ * Returns 0, or MU_E_LIMIT if all ports are in use. */
 int service_ports_assign(const struct scheduler *s,
                          struct mu_app *app,
                          const struct mu_app *old,

@@ -14,8 +14,9 @@ static bool runs(const struct sched_task *t, const struct mu_app *def)
     if (t->version_ms == def->version_ms) {
         return true;
     }
-    /* The registry has lost the version of the task, and t->def is another one. So
-     * compare the task's version with the last change of the configuration. */
+    /* If the registry has lost the definition that the task was launched from, t->def is
+     * a substitute with another version. In that case, compare the task's version with
+     * the last change of the configuration. */
     if (t->def->version_ms != t->version_ms) {
         return t->version_ms >= def->last_config_ms;
     }

@@ -1,10 +1,11 @@
-/* Which tasks run the configuration that their app shall have.
+/* Decides which tasks run the wanted configuration, which is the configuration in their
+ * app's current definition.
  *
- * A deployment replaces the other tasks. So a task stays when its app returns to the
- * configuration that the task was launched from. It also stays when a change only
- * concerns the scheduler, such as another number of instances. A restart replaces all
- * tasks that are older than itself.
- */
+ * A deployment replaces only the tasks that run a different configuration. So a task
+ * keeps running when its app returns to the configuration that the task was launched
+ * from. A task also keeps running when a change concerns only the scheduler, such as a
+ * new number of instances. A restart replaces all tasks whose version is older than the
+ * restart. */
 #ifndef MU_SCHEDULER_APPS_WANTED_H
 #define MU_SCHEDULER_APPS_WANTED_H
 
@@ -13,20 +14,20 @@
 struct sched_app;
 struct sched_task;
 
-/* Return true if the app has a task that runs another configuration than def and is not
+/* Return true if the app has a task that runs a configuration other than def and is not
  * being killed. */
 bool wanted_lacks(const struct sched_app *a, const struct mu_app *def);
 
-/* Update is_old of all tasks of a. task_judge_all() calls this, and then counts the tasks
- * again. */
+/* Update is_old of all tasks of the app. task_judge_all() calls this, and then counts the
+ * tasks again. */
 void wanted_judge_all(struct sched_app *a);
-/* Does t run another configuration than the wanted one? The caller stores the answer in
- * t->is_old. */
+/* Return true if t is outdated: t does not run the wanted configuration, or a restart
+ * replaces t. The caller stores the answer in t->is_old. */
 bool wanted_is_old(const struct sched_task *t);
 
 /* The version of t that users and constraints see. Clients consider a task outdated if
- * its version is older than the last change of the configuration. So a task that still
- * runs the wanted configuration has at least the version of that change. */
+ * its version is older than the last change of the configuration. So for a task that is
+ * not outdated, the result is at least the version of that change. */
 int64_t wanted_version(const struct sched_task *t);
 
 #endif

@@ -1,6 +1,6 @@
 /* See add_versions.h. Rules that concern other apps, such as free service ports, are not
  * checked here. A rollback sends the old definition as a new one, and put_apps() checks
- * it then. */
+ * these rules during the rollback. */
 #include "scheduler/commands/add_versions.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@ static int by_version(const void *a, const void *b)
     return ((*x)->version_ms > (*y)->version_ms) - ((*x)->version_ms < (*y)->version_ms);
 }
 
-/* before: the next older version of the request, or NULL */
+/* `before` is the next older version in the same request, or NULL. */
 static int check_version(const struct sched_app *a,
                          const struct mu_app *version,
                          const struct mu_app *before,
@@ -37,7 +37,7 @@ static int check_version(const struct sched_app *a,
                        a->def->pod != NULL ? "a pod" : "an app", text,
                        a->def->pod != NULL ? "none" : "a pod");
     }
-    /* The keys of the registry have no room for a sign. */
+    /* A registry key contains the version as 20 digits, without a minus sign. */
     if (version->version_ms <= 0) {
         return mu_fail(&o->err, MU_E_INVALID, "version %s is not after 1970", text);
     }
@@ -72,8 +72,8 @@ void add_versions(const struct scheduler *s, struct proposal *p, struct outcome 
     for (size_t i = 0; i < c->apps.count && o->status == 0; i++) {
         o->status = check_version(a, c->apps.v[i], i > 0 ? c->apps.v[i - 1] : NULL, o);
     }
-    /* Versions that the app already has stay. The newest of the given ones get the free
-     * places. */
+    /* An app keeps at most max_versions versions, and its existing versions are not
+     * removed. If the given versions do not all fit, add only the newest of them. */
     size_t max = s->cfg.max_versions;
     size_t room = max > a->versions.count ? max - a->versions.count : 0;
     size_t first = c->apps.count > room ? c->apps.count - room : 0;

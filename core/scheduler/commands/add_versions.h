@@ -1,5 +1,5 @@
-/* The command that stores older versions of an app, so that users can go back to them.
- * Only the app's list of versions changes. */
+/* The command that stores older versions of an app, so that users can roll back to these
+ * versions. Only the app's list of versions changes. */
 #ifndef MU_SCHEDULER_COMMANDS_ADD_VERSIONS_H
 #define MU_SCHEDULER_COMMANDS_ADD_VERSIONS_H
 

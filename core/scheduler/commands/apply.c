@@ -37,8 +37,8 @@ static uint32_t event_type(const struct deployment *d, const struct mu_app *app)
                             : MU_EV_POD_UPDATED;
 }
 
-/* Tell the watches what a client has asked for. As in Marathon, an app that is deleted
- * has no such event, but a pod has. */
+/* Publish events that report the client's request. As in Marathon, deleting a pod has
+ * such an event, but deleting an app does not. */
 static void emit_requests(struct scheduler *s, const struct proposal *p)
 {
     const struct deployment *d = p->deployment;
@@ -82,11 +82,13 @@ static void apply_tree(struct scheduler *s, struct proposal *p)
 static void begin_deployment(struct scheduler *s, struct proposal *p)
 {
     struct deployment *d = p->deployment;
-    /* The client gets the id of the running deployment instead. */
+    /* A running deployment already does this work. The client gets that deployment's id,
+     * so no new deployment begins. */
     if (proposal_is_under_way(p)) {
         return;
     }
-    /* The client has the id of this deployment, and may wait for its end. */
+    /* A deployment without steps is over at once. Publish its success anyway, because the
+     * client has the deployment's id and may wait for this event. */
     if (d->plan.step_count == 0) {
         emit_deployment_event(s, MU_EV_DEPLOYMENT_SUCCESS, d, NULL);
         return;
@@ -97,9 +99,10 @@ static void begin_deployment(struct scheduler *s, struct proposal *p)
     p->deployment = NULL;
 }
 
-/* Deployment d, which killed tasks with scale=true, is undone. So its apps get back the
- * instances that these tasks had. If a user kills one of the tasks with scale=true once
- * more, the app must lose an instance again. Clear is_scaled, so that this happens. */
+/* Deployment d, which killed tasks with scale=true, is being undone, so its apps return
+ * to their earlier number of instances. If a user kills one of the tasks with scale=true
+ * once more, the app must lose an instance again. Clear is_scaled, so that this
+ * happens. */
 static void forget_victims(struct scheduler *s, const struct deployment *d)
 {
     for (size_t i = 0; i < d->victims.count; i++) {
@@ -124,7 +127,8 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
                                                     : "stopped by a user");
         }
     }
-    /* This comes before the kills: see task_must_be_awaited(). */
+    /* Give up the homes before killing their tasks, because task_must_be_awaited()
+     * depends on the state of a task's home. */
     for (size_t i = 0; i < p->given_up.count; i++) {
         struct sched_home *h = home_get(s, p->given_up.v[i]);
         if (h != NULL) {
@@ -154,7 +158,8 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     if (reset != NULL) {
         queue_reset(s, reset);
     }
-    /* The answer needs p->deployment, and begin_deployment() takes it out of p. */
+    /* The answer needs p->deployment, so send it before begin_deployment() removes the
+     * deployment from p. */
     reply_done(s, p);
     if (p->changes_tree) {
         begin_deployment(s, p);

@@ -1,8 +1,8 @@
 /* Handles the commands of users, one after the other. The scheduler checks a change and
- * stores it. Only then does it apply the change, send events and answer. The next command
- * has to wait until then. So each command sees the result of all earlier ones, and a
- * change that the registry refuses has no effect.
- */
+ * stores it. Only after the registry has stored the change does the scheduler apply it,
+ * send events and answer. The next command waits for that answer. So each command sees
+ * the result of all earlier ones, and a change that the registry refuses has no
+ * effect. */
 #include "scheduler/commands/commands.h"
 
 #include <errno.h>
@@ -23,7 +23,7 @@
 #include "scheduler/store/commits.h"
 #include "scheduler/store/records.h"
 
-#define COMMANDS_MAX 1000u /* commands that wait for their turn */
+#define COMMANDS_MAX 1000u /* maximum length of the queue */
 
 /* ---- creation and release ---- */
 
@@ -90,7 +90,8 @@ void commands_fail_all(struct scheduler *s, int status, const char *text)
 
 /* ---- making the change ---- */
 
-/* The registry begins to store p, or could not store it. */
+/* Set is_being_cancelled on the deployments that p cancels. is_storing is true when the
+ * commit of p begins, and false when the commit has failed. */
 static void mark_cancelled(struct scheduler *s, const struct proposal *p, bool is_storing)
 {
     for (size_t i = 0; i < p->cancelled.count; i++) {
@@ -156,16 +157,17 @@ static void run_reset(struct scheduler *s, struct queued_command *c)
     struct proposal *p = MU_NEW(struct proposal);
     struct record_list records = {0};
     p->command = c;
-    /* Otherwise the next leader would restore the delay. */
+    /* Remove the record of the launch delay, or the next leader would restore the
+     * delay. */
     if (a->launch.is_recorded) {
         record_delay_removal(&records, id);
     }
     commit_or_apply(s, p, &records);
 }
 
-/* The command changes nothing, as far as this process knows. But another process may lead
- * already and may have changed the apps. A write shows that, because the registry refuses
- * it. So write the framework id again. */
+/* The command changes nothing, as far as this process knows. But another process may have
+ * become the leader and changed the apps. In that case the registry refuses every write
+ * from this process. So write the framework id again, as a test of leadership. */
 static void record_presence(const struct scheduler *s, struct record_list *out)
 {
     record_framework(out, &s->framework_id);

@@ -1,4 +1,5 @@
-/* The queue of commands. Users give them, and each gets one answer. */
+/* The queue of user commands, such as defining or restarting an app. Each command gets
+ * exactly one answer. */
 #ifndef MU_SCHEDULER_COMMANDS_COMMANDS_H
 #define MU_SCHEDULER_COMMANDS_COMMANDS_H
 

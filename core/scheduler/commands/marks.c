@@ -24,7 +24,7 @@ static void put(struct scheduler *s, uint32_t kind, const char *name, int64_t ve
 {
     int64_t *mark = MU_NEW(int64_t);
     *mark = version_ms;
-    /* The table returns the mark that it had under this name, if there was one. */
+    /* mu_omap_put() returns the replaced value, or NULL. */
     free(mu_omap_put(table_of(s, kind), name, mark));
 }
 
@@ -69,7 +69,7 @@ static bool is_changed(const struct proposal *p, const char *name)
 /* Is id the group itself, or below it? */
 static bool is_within(const char *id, const char *group)
 {
-    /* Compare nothing for the root, because every id begins with '/'. */
+    /* For the root group, compare zero bytes, because every id begins with '/'. */
     size_t len = strcmp(group, "/") == 0 ? 0 : strlen(group);
     return strncmp(id, group, len) == 0 && (id[len] == '/' || id[len] == '\0');
 }
@@ -119,8 +119,8 @@ static bool is_gone(const struct proposal *p, const char *group)
     return false;
 }
 
-/* As in Marathon, a group stays when its last app or group is deleted. So give it a
- * mark. */
+/* As in Marathon, a group stays when its last app or group is deleted. So add a mark for
+ * the parent group of id. */
 static void keep_parent(const struct scheduler *s,
                         struct proposal *p,
                         const char *id,
@@ -132,7 +132,7 @@ static void keep_parent(const struct scheduler *s,
         return; /* the root always exists */
     }
     *slash = '\0';
-    /* The command may also delete the parent, or make an app of it. */
+    /* The command may also delete the parent, or replace the parent with an app. */
     if (!is_gone(p, parent) && !is_taken_by_app(s, p, parent)) {
         add_group(s, p, parent, o);
     }

@@ -7,8 +7,9 @@
 #include "scheduler/matching/ports.h"
 #include "scheduler/tasks/containers.h"
 
-/* The name is the end of the task's id, which is the name of a directory too. There is no
- * '.' in it, so that the rest of the id is the instance. */
+/* A container's name is the last part of its task id, and the task id is also used as a
+ * directory name. The name must not contain '.', because the last '.' of the task id
+ * separates the instance id from the name. */
 static int check_name(const char *name, struct mu_error *err)
 {
     size_t len = name != NULL ? strlen(name) : 0;
@@ -85,7 +86,8 @@ static int check_volumes(const struct mu_pod *p, struct mu_error *err)
     return 0;
 }
 
-/* The master refuses executors with less. Then each instance would fail. */
+/* The master refuses an executor with fewer resources than these, so every instance would
+ * fail. */
 static int check_executor(const struct mu_pod *p, struct mu_error *err)
 {
     return p->executor_cpus_milli >= 10 && p->executor_mem_milli >= 32000 &&
@@ -117,7 +119,7 @@ static int check_containers(const struct mu_app *app, struct mu_error *err)
                          endpoints, ports_defined(app));
 }
 
-/* The agent would refuse each instance. */
+/* Without exactly one network, the agent would refuse every instance. */
 static int check_network(const struct mu_app *app, struct mu_error *err)
 {
     return app->network_mode != MU_APP_NET_NONE && app->network_names.count <= 1

@@ -79,7 +79,7 @@ void proposal_deploy_again(struct proposal *p, const struct mu_app *app)
 void proposal_note_under_way(struct scheduler *s, struct proposal *p, const char *app_id)
 {
     const struct sched_app *a = app_get(s, app_id);
-    /* An answer has room for one deployment, so keep the first. */
+    /* An answer can name only one deployment, so keep the first one found. */
     if (a != NULL && a->deployment != NULL && MU_ID_EMPTY(p->under_way)) {
         p->under_way = a->deployment->id;
         p->under_way_version_ms = a->deployment->version_ms;

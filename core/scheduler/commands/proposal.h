@@ -1,5 +1,6 @@
-/* A command, and everything that it changes. propose.c fills the proposal, the registry
- * stores it, and then it is applied. */
+/* A proposal is a user's command together with all changes that the command will make.
+ * propose.c fills the proposal, the registry stores the changes, and then apply.c applies
+ * them. */
 #ifndef MU_SCHEDULER_COMMANDS_PROPOSAL_H
 #define MU_SCHEDULER_COMMANDS_PROPOSAL_H
 
@@ -20,12 +21,12 @@ struct queued_command {  /* a copy of the request */
     char *client_ip, *uri;
 };
 
-/* Why a command is refused. status is 0 if it is not. */
+/* Why a command is refused. status is 0 if the command is accepted. */
 struct outcome {
     int status;
     struct mu_error err;
-    const char *path;            /* the wrong member of the request */
-    struct mu_strings conflicts; /* ids of the deployments that are in the way */
+    const char *path;            /* the invalid member of the request */
+    struct mu_strings conflicts; /* ids of the deployments that lock the apps */
     bool refuses_tree;           /* emit MU_EV_GROUP_CHANGE_FAILED */
 };
 
@@ -35,8 +36,8 @@ struct mark_change {
     char *name;
 };
 
-/* Everything that a command changes. Nothing of it is applied before the registry has
- * stored it. */
+/* Everything that a command changes. No change is applied before the registry has stored
+ * the whole proposal. */
 struct proposal {
     struct queued_command *command;
     bool changes_tree;             /* the command may change apps or groups */
@@ -67,8 +68,8 @@ struct proposal {
 void queued_command_free(struct queued_command *c);
 void proposal_free(struct proposal *p); /* accepts NULL */
 
-/* Add a change to the new deployment. from is NULL for a new app, and to for a deleted
- * one. */
+/* Add a change to the new deployment. `from` is NULL for a new app, and `to` is NULL for
+ * a deleted app. */
 void proposal_add_change(struct proposal *p,
                          const char *id,
                          const struct mu_app *from,
@@ -76,11 +77,11 @@ void proposal_add_change(struct proposal *p,
 /* Return true if the new deployment changes this app. */
 bool proposal_has_app(const struct proposal *p, const char *id);
 /* Deploy app without a new version, to replace the tasks that run another configuration.
- * They are left over from a deployment that was stopped. */
+ * Such tasks are left over from a deployment that was stopped. */
 void proposal_deploy_again(struct proposal *p, const struct mu_app *app);
-/* The app is already defined as the command wants it. If a deployment is still working on
- * that, the client gets the id of that deployment. A new one would have no steps and be
- * over at once. */
+/* Call this when the app already has the definition that the command asks for. If a
+ * deployment is still rolling out that definition, the client gets the id of that
+ * deployment. A new deployment would have no steps and would report success too early. */
 void proposal_note_under_way(struct scheduler *s, struct proposal *p, const char *app_id);
 /* Does a running deployment already do everything that the command asks for? */
 bool proposal_is_under_way(const struct proposal *p);

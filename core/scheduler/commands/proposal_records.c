@@ -40,9 +40,10 @@ static void record_change(const struct scheduler *s,
     }
 }
 
-/* The end of a deployment gives up the volumes of the apps that it deletes. The registry
- * must have that when record_ended() removes the deployment. Otherwise the next leader
- * would keep the volumes for ever, or give them to a new app with the same id. */
+/* When a deployment ends, the homes (persistent volumes) of the apps that it deleted are
+ * given up. Store those homes in the same commit in which record_ended() removes the
+ * deployment. Otherwise the next leader would keep the volumes for ever, or give them to
+ * a new app with the same id. */
 static void record_given_up(const struct scheduler *s, struct record_list *out)
 {
     if (s->homes.given_up == 0) {
@@ -56,9 +57,9 @@ static void record_given_up(const struct scheduler *s, struct record_list *out)
     }
 }
 
-/* Remove the records of finished deployments together with this change. Their own removal
- * may not be stored yet. If the next leader found such a record, it would run that
- * deployment again and undo this change. */
+/* Remove the records of finished deployments together with this change. The separate
+ * commits that remove these records may not be durable yet. If the next leader found such
+ * a record, it would run that deployment again and undo this change. */
 static void record_ended(const struct scheduler *s, struct record_list *out)
 {
     mu_list_foreach (n, &s->deployments) {
@@ -74,7 +75,8 @@ void proposal_record(const struct scheduler *s,
                      struct record_list *out)
 {
     const struct deployment *d = p->deployment;
-    /* Records follow the order of the decisions, so given-up homes precede new apps. */
+    /* Write the records in the order of the decisions: first the homes that were given
+     * up, then the new apps. */
     if (d != NULL && d->change_count > 0) {
         record_given_up(s, out);
     }
@@ -98,7 +100,8 @@ void proposal_record(const struct scheduler *s,
     }
     for (size_t i = 0; i < p->kills.count; i++) {
         record_task(out, task_get(s, p->kills.v[i].s));
-        /* The task itself changes only after the registry has stored this. */
+        /* Set the flag only in the record. The task in memory changes after the registry
+         * has stored the record. */
         out->v[out->count - 1].task->killing = true;
     }
     for (size_t i = 0; i < p->given_up.count; i++) {

@@ -1,4 +1,5 @@
-/* The records that store a proposal. They go to the registry in one commit. */
+/* Builds the registry records for a proposal (proposal.h). The registry stores all of
+ * them in one commit. */
 #ifndef MU_SCHEDULER_COMMANDS_PROPOSAL_RECORDS_H
 #define MU_SCHEDULER_COMMANDS_PROPOSAL_RECORDS_H
 

@@ -1,8 +1,7 @@
-/* Works out what a command changes: it validates the request, gives versions and service
- * ports, makes the new deployment, and finds the running deployments that are in its way.
- * The state of the scheduler stays the same, except for the newest version and the random
- * numbers.
- */
+/* Works out what a command changes: it validates the request, assigns versions and
+ * service ports, creates the new deployment, and finds the running deployments that
+ * conflict with the new one. The state of the scheduler stays the same, except for
+ * s->last_version_ms and the random number generator. */
 #include "scheduler/commands/propose.h"
 
 #include <stdlib.h>
@@ -31,7 +30,8 @@ static const char locked_text[] =
     "App is locked by one or more deployments. Override with the option '?force=true'. "
     "View details at '/v2/deployments/<DEPLOYMENT_ID>'.";
 
-/* The wall time as a new version. Each version is greater than the one before it. */
+/* Return a new version. A version is normally the wall time, but it is always greater
+ * than the previous version. */
 static int64_t next_version(struct scheduler *s)
 {
     int64_t next = s->last_version_ms + 1;
@@ -86,11 +86,12 @@ propose_named(struct scheduler *s, struct proposal *p, bool deletes, struct outc
 
 static bool is_visible(const struct sched_task *t)
 {
-    /* Users see only these tasks: see count_task() in views.c. */
+    /* Users see only launched tasks, as in show_tasks() in views.c. */
     return t != NULL && t->phase == TASK_LAUNCHED;
 }
 
-/* Find the home with this id, which a user has named. */
+/* Find the home that a user has named. The part of id after the last '.' is the uuid of
+ * the home. */
 static const struct sched_home *find_home(const struct scheduler *s, const char *id)
 {
     const struct sched_home *found = NULL;
@@ -122,8 +123,8 @@ static void propose_kill(struct scheduler *s, struct proposal *p)
 static void scale_down_by_one(struct scheduler *s, struct proposal *p, const char *id)
 {
     struct deployment *d = p->deployment;
-    /* The command may name several tasks of the app. Then the app has a change
-     * already. */
+    /* The command may name several tasks of the app. If an earlier task has already added
+     * a change for the app, update that change. */
     for (size_t i = 0; i < d->change_count; i++) {
         if (strcmp(d->changes[i].app_id, id) == 0) {
             struct mu_app *to = mu_app_clone(d->changes[i].to);
@@ -229,8 +230,8 @@ static bool is_cancelled(const struct proposal *p, const struct deployment *d)
     return false;
 }
 
-/* The running deployment of a will be cancelled. The new one also kills the tasks that
- * users named for it. */
+/* The app's running deployment will be cancelled. Copy its victims, which are the tasks
+ * that users asked to kill, to the new deployment. */
 static void
 keep_victims(struct scheduler *s, struct proposal *p, const struct sched_app *a)
 {
@@ -243,8 +244,8 @@ keep_victims(struct scheduler *s, struct proposal *p, const struct sched_app *a)
     }
 }
 
-/* Find the running deployments of the same apps. With force they are cancelled. Without
- * it the command is refused. */
+/* Find the running deployments of the same apps. With force, those deployments are
+ * cancelled. Without force, the command is refused. */
 static void find_conflicts(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     bool force = p->command->force || p->command->type == MU_CMD_DEPLOYMENT_STOP;
@@ -254,10 +255,11 @@ static void find_conflicts(struct scheduler *s, struct proposal *p, struct outco
         if (a == NULL || a->deployment == NULL) {
             continue;
         }
-        /* A command that undoes a deployment must not complete its restart or kill its
-         * victims. */
+        /* A command that undoes a deployment must not complete that deployment's restart
+         * or kill its victims. */
         if (p->command->type != MU_CMD_DEPLOYMENT_STOP) {
-            /* If this interrupts a restart, the new deployment completes it. */
+            /* If the command interrupts a restart, the new deployment completes the
+             * restart. */
             c->restart = c->restart || (a->restart_ms != 0 && c->to != NULL &&
                                         c->to->last_config_ms == a->restart_ms);
             keep_victims(s, p, a);
@@ -275,9 +277,9 @@ static void find_conflicts(struct scheduler *s, struct proposal *p, struct outco
     }
 }
 
-/* The command may contain apps that are already defined as it wants them. If it cancels
- * the deployments that were still working on them, the new deployment takes over that
- * work. */
+/* Some apps in the command may already have the requested definition, and so have no
+ * change in the new deployment. If the command cancels a deployment that is still rolling
+ * out such an app, add the app to the new deployment, which finishes that work. */
 static void take_over(struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->results.count; i++) {
@@ -337,8 +339,9 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
     collect_pruned(s, p);
 }
 
-/* A deployment that deletes an app also destroys its volumes, at the end. If the command
- * cancels the deployment, but does not bring the app back, nobody else would do that. */
+/* A deployment that deletes an app destroys the app's volumes when the deployment ends. A
+ * cancelled deployment never gets there. So give up the volumes here, unless the command
+ * restores the app. */
 static void give_up_deleted(const struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->cancelled.count; i++) {
@@ -368,7 +371,8 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
      * older versions all leave the current definitions as they are. */
     p->changes_tree = !kills && !stops && !is_callback && !adds_versions;
     if (p->changes_tree) {
-        /* Even if the deployment stays without steps, its version dates the changes. */
+        /* Create the deployment even if it will have no steps, because the changes take
+         * their version from it. */
         p->deployment = new_deployment(s);
     }
     switch ((enum mu_command_type)c->type) {
@@ -397,7 +401,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         break;
     case MU_CMD_CALLBACK_ADD:
     case MU_CMD_CALLBACK_REMOVE:
-        break; /* marks_propose() does it */
+        break; /* marks_propose() handles callbacks */
     case MU_CMD_APP_VERSIONS_ADD:
         add_versions(s, p, o);
         break;

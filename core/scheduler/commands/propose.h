@@ -6,7 +6,8 @@ struct outcome;
 struct proposal;
 struct scheduler;
 
-/* Fill p from its command, or o with the reason why the command is refused. */
+/* Fill p with the changes that p->command asks for. If the command is refused, fill o
+ * with the reason. */
 void propose(struct scheduler *s, struct proposal *p, struct outcome *o);
 
 #endif

@@ -17,21 +17,22 @@
 #include "scheduler/deployments/deployments.h"
 #include "scheduler/machine.h"
 
-/* Set the times of app, which replaces old at time now. old is NULL for a new app. */
+/* Set the timestamps of `app`, which replaces `old` at the time `now`. `old` is NULL for
+ * a new app. */
 static void stamp(struct mu_app *app, const struct mu_app *old, int64_t now)
 {
     app->version_ms = now;
     app->last_scaling_ms = now;
     app->last_config_ms = now;
-    /* Clients consider tasks outdated that are older than the last change of the
-     * configuration. If the running tasks may stay, that time must stay too. */
+    /* Clients consider a task outdated if it is older than last_config_ms. So keep
+     * last_config_ms if the running tasks need not be replaced. */
     if (old != NULL && app_same_task(old, app)) {
         app->last_config_ms = old->last_config_ms;
     }
 }
 
-/* Refuse invalid regular expressions. No place would match them, so the app would wait
- * for ever. */
+/* Refuse invalid regular expressions. No agent or disk would match such an expression, so
+ * the app would wait for ever. */
 static int check_expressions(const struct mu_constraint *v,
                              size_t count,
                              const char *path,
@@ -65,8 +66,10 @@ static int check_constraints(const struct mu_app *app, struct outcome *o)
     return rc;
 }
 
-/* The framework can get another role from a master of Muster, but not from one of
- * Mesos. */
+/* Persistent volumes need reserved resources, and nothing can be reserved for the role
+ * "*". A Muster master in the same process lets the framework add a second role (link.c).
+ * The master of another process (cfg.has_own_checks) may be a Mesos master, so the
+ * configured role must not be "*" in that case. */
 static int
 check_role(const struct scheduler *s, const struct mu_app *app, struct outcome *o)
 {
@@ -80,8 +83,8 @@ check_role(const struct scheduler *s, const struct mu_app *app, struct outcome *
                    "--mesos_role=NAME");
 }
 
-/* While an app is being deleted, a user can bring it back with its data. Then the same
- * rules hold as for an update. */
+/* While an app is being deleted, a user can define it again and keep its data. The new
+ * definition is then checked like an update of the deleted definition. */
 static int check_volumes(const struct scheduler *s,
                          const struct mu_app *old,
                          const struct mu_app *given,
@@ -105,7 +108,8 @@ static int put_app(struct scheduler *s,
                    struct outcome *o)
 {
     const struct mu_app *old = app_definition(s, given->id);
-    /* An app cannot become a pod, because clients would lose sight of it. */
+    /* An app cannot become a pod, and a pod cannot become an app. Clients list apps and
+     * pods separately, so the service would seem to disappear. */
     bool is_other_kind = old != NULL && (old->pod != NULL) != (given->pod != NULL);
     if (old != NULL && (p->command->create_only || is_other_kind)) {
         return mu_fail(&o->err, MU_E_EXISTS, "%s with id [%s] already exists.",
@@ -124,8 +128,8 @@ static int put_app(struct scheduler *s,
     }
     struct mu_app *app = mu_app_clone(given);
     app_pod_collect_checks(app);
-    /* Choose the service ports before the comparison. Otherwise an app that leaves them
-     * to Muster would look changed each time. */
+    /* Choose the service ports before the comparison. Otherwise an app that lets Muster
+     * choose its ports would look changed in every request. */
     rc = service_ports_assign(s, app, old, port_uses, &o->err);
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);

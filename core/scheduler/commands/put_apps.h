@@ -10,7 +10,7 @@ struct scheduler;
 
 /* Add the given apps to p, or fill o with the reason why one of them is refused. */
 void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o);
-/* Is app the same as old, except for its times? old may be NULL. */
+/* Is app the same as old, except for its timestamps? old may be NULL. */
 bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app);
 
 #endif

@@ -24,8 +24,8 @@ void reply_error(struct scheduler *s, uint64_t token, int status, const char *te
 void reply_done(struct scheduler *s, const struct proposal *p)
 {
     struct scheduler_reply *r = reply_begin(s, p->command->token, 0);
-    /* A running deployment already does what the client wants, so the client waits for
-     * that one. */
+    /* A running deployment already does what the client wants, so the reply names that
+     * deployment. */
     if (proposal_is_under_way(p)) {
         r->version_ms = p->under_way_version_ms;
         r->deployment_id = p->under_way;
@@ -50,7 +50,7 @@ void reply_refused(struct scheduler *s, uint64_t token, struct outcome *o)
 {
     struct scheduler_reply *r = reply_begin(s, token, o->status);
     r->text = mu_xstrdup(o->err.text);
-    /* Only an invalid request has a wrong member. */
+    /* Only the reply to an invalid request names a member of the request. */
     r->path = o->status == MU_E_INVALID ? mu_xstrdup(o->path) : NULL;
     r->conflicts = o->conflicts;
     o->conflicts = (struct mu_strings){0};

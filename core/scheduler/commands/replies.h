@@ -7,12 +7,13 @@
 struct outcome;
 struct proposal;
 
-/* The caller may add to the reply. */
+/* Emit a reply with this status. The caller may set more members of the returned
+ * reply. */
 struct scheduler_reply *reply_begin(struct scheduler *s, uint64_t token, int status);
 void reply_error(struct scheduler *s, uint64_t token, int status, const char *text);
-/* The change was made. */
+/* Answer that the change was applied. */
 void reply_done(struct scheduler *s, const struct proposal *p);
-/* The command is refused. This takes the conflicts of o. */
+/* Answer that the command is refused. The reply takes ownership of o->conflicts. */
 void reply_refused(struct scheduler *s, uint64_t token, struct outcome *o);
 /* Answer a dry run with the steps of the deployment. Nothing is stored, and no event is
  * sent. */

@@ -1,6 +1,6 @@
 /* See resident_check.h. The resources of an instance are reserved for as long as its data
- * exists. So an update can change neither the volumes nor the resources. The texts are
- * Marathon's. */
+ * exists. So an update can change neither the volumes nor the resources. The error
+ * messages about such updates are Marathon's. */
 #include "scheduler/commands/resident_check.h"
 
 #include <string.h>
@@ -43,7 +43,7 @@ check_paths(const struct mu_app *app, const char **out_path, struct mu_error *er
     return 0;
 }
 
-/* A fixed host port belongs to the reservation. */
+/* Fixed host ports are part of the reserved resources, so they must not change either. */
 static bool same_host_ports(const struct mu_app *a, const struct mu_app *b)
 {
     if (a->network_mode != b->network_mode || a->port_count != b->port_count ||

@@ -1,11 +1,13 @@
-/* Checks a new definition of an app that has persistent volumes. Pure. */
+/* Checks a new definition of an app that has persistent volumes. The check changes no
+ * state. */
 #ifndef MU_SCHEDULER_RESIDENT_CHECK_H
 #define MU_SCHEDULER_RESIDENT_CHECK_H
 
 #include <muster/app.h>
 
-/* old: the definition that app replaces; NULL: none. Returns 0 if neither of them has
- * persistent volumes. On an error, *out_path is the JSON path of the wrong member. */
+/* `old` is the definition that `app` replaces, or NULL for a new app. Always returns 0 if
+ * neither definition has persistent volumes. On an error, *out_path is the JSON path of
+ * the invalid member. */
 int resident_check(const struct mu_app *old,
                    const struct mu_app *app,
                    const char **out_path,

@@ -1,7 +1,7 @@
 /* Checks the rules that concern several apps: an app and a group may not have the same
- * id, two apps may not have the same volume, and no app may depend on itself. Only the
- * changed apps are checked, because the others kept the rules before.
- */
+ * id, two apps may not use the same external volume unless it is shared, and dependencies
+ * may not form a cycle. Only the changed apps are checked, because the other apps were
+ * checked when they were defined. */
 #include "scheduler/commands/tree_check.h"
 
 #include <string.h>
@@ -18,7 +18,8 @@ bool tree_is_below_app(const struct scheduler *s,
                        size_t count,
                        const char *id)
 {
-    /* Cut off one part of the id after the other, and look for an app with the rest. */
+    /* Check whether a parent path of the id is an app. For /a/b/c, try /a/b and then
+     * /a. */
     mu_auto_free char *above = mu_xstrdup(id);
     for (char *slash = strrchr(above, '/'); slash != NULL && slash != above;
          slash = strrchr(above, '/')) {
@@ -30,8 +31,9 @@ bool tree_is_below_app(const struct scheduler *s,
     return false;
 }
 
-/* Is id already the id of a group? This only looks at existing apps. New apps below id
- * are found when tree_is_below_app() checks them. */
+/* Return true if id is already a group, because an existing app below id remains after
+ * the changes. A new app below id is not found here. That clash is found when
+ * tree_check() calls tree_is_below_app() for the new app. */
 static bool above_an_app(const struct scheduler *s,
                          const struct scheduler_change *changes,
                          size_t count,
@@ -69,7 +71,7 @@ int tree_check(const struct scheduler *s,
             return mu_fail(err, MU_E_INVALID, "app id is longer than %u bytes",
                            APP_ID_MAX);
         }
-        /* Only a new id can clash with another one. */
+        /* Only the id of a new app can clash with a group or an app. */
         if (changes[i].from == NULL && (tree_is_below_app(s, changes, count, id) ||
                                         above_an_app(s, changes, count, id))) {
             return mu_fail(err, MU_E_INVALID, TREE_CLASH_TEXT);

@@ -1,6 +1,7 @@
 /* Checks the rules that concern several apps: an app and a group may not have the same
- * id, and no app may depend on itself. Only the changed apps are checked, because the
- * others already keep the rules. */
+ * id, two apps may not use the same external volume unless it is shared, and dependencies
+ * may not form a cycle. Only the changed apps are checked, because the other apps were
+ * checked when they were defined. */
 #ifndef MU_SCHEDULER_COMMANDS_TREE_CHECK_H
 #define MU_SCHEDULER_COMMANDS_TREE_CHECK_H
 
@@ -9,15 +10,16 @@
 /* Marathon's text for an id that is an app and a group. */
 #define TREE_CLASH_TEXT "Groups and Applications may not have the same identifier."
 
-/* Returns 0, or MU_E_INVALID with the wrong member in *out_path. changes must be
- * sorted. */
+/* Returns 0, or MU_E_INVALID with the JSON path of the invalid member in *out_path.
+ * changes must be sorted. */
 int tree_check(const struct scheduler *s,
                const struct scheduler_change *changes,
                size_t count,
                const char **out_path,
                struct mu_error *err);
 
-/* Return true if one of the groups above id will be an app after the changes. */
+/* Return true if a parent path of id, such as /a for /a/b, will be the id of an app after
+ * the changes. */
 bool tree_is_below_app(const struct scheduler *s,
                        const struct scheduler_change *changes,
                        size_t count,

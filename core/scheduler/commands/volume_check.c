@@ -1,5 +1,5 @@
-/* See volume_check.h. All volumes are sorted by name, so that those of the same name are
- * neighbours. This is fast enough for thousands of apps in one command. */
+/* See volume_check.h. All volumes are sorted by name, so that volumes with the same name
+ * are adjacent. This is fast enough for thousands of apps in one command. */
 #include "scheduler/commands/volume_check.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* Checks that each external volume which is not shared belongs to one app. Pure. */
+/* Checks that no two apps use the same external volume, unless the volume is shared. The
+ * check changes no state. */
 #ifndef MU_SCHEDULER_COMMANDS_VOLUME_CHECK_H
 #define MU_SCHEDULER_COMMANDS_VOLUME_CHECK_H
 

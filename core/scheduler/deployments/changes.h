@@ -9,10 +9,10 @@ void changes_sort(struct scheduler_change *changes, size_t count);
 /* Index of the first change whose id is >= id. */
 size_t
 changes_lower_bound(const struct scheduler_change *changes, size_t count, const char *id);
-/* Index of the change of this app. count: there is none. */
+/* Return the index of the change for this app, or `count` if the app has no change. */
 size_t changes_find(const struct scheduler_change *changes, size_t count, const char *id);
-/* The definition that the app will have. tree holds the current definitions. NULL: there
- * will be no such app. */
+/* Return the definition that the app will have after the changes, or NULL if the app will
+ * not exist. tree holds the current definitions. */
 const struct mu_app *changes_result(const struct scheduler_change *changes,
                                     size_t count,
                                     const struct mu_omap *tree,

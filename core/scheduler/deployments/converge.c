@@ -1,8 +1,8 @@
-/* Whenever a task of an app changes, the scheduler looks at all tasks of the app and
- * decides again. It does not count events. So a lost or repeated event cannot leave a
- * deployment stuck. After a failover a deployment starts with its first step again, and
- * finds that the earlier steps are already done.
- */
+/* Whenever a task of an app changes, the scheduler examines the current state of the
+ * app's tasks and decides again what to kill and to launch. The scheduler does not count
+ * events. So a lost or repeated event cannot leave a deployment stuck. After a failover a
+ * deployment starts with its first step again, and finds that the earlier steps are
+ * already done. */
 #include "scheduler/deployments/converge.h"
 
 #include <inttypes.h>
@@ -36,8 +36,9 @@ static uint32_t missing(uint32_t wanted, uint32_t there)
     return wanted > there ? wanted - there : 0;
 }
 
-/* A restart looks at all tasks of an app to choose the next one to kill. If the app has
- * more tasks than WALK_FREE, it does so at most once per WALK_PAUSE_MS. */
+/* A restart scans ("walks") all tasks of an app to choose the next task to kill. If the
+ * app has more than WALK_FREE tasks, the restart scans them at most once per
+ * WALK_PAUSE_MS. */
 #define WALK_FREE 500u
 #define WALK_PAUSE_MS 50u
 
@@ -58,9 +59,9 @@ static bool is_listed(const struct deployment *d, const struct sched_task *t)
     return false;
 }
 
-/* The order of the kills: first the instances that do not run, then the unhealthy ones.
- * Among equals, those that do not run the wanted configuration, or must leave their
- * agents, come first. */
+/* Return the rank of t. Lower ranks are killed first: instances that do not run, then
+ * unhealthy instances. If state and health are equal, an instance comes first if it is
+ * outdated or must leave its agent. */
 static uint32_t rank_of(const struct sched_task *t)
 {
     static const uint32_t by_health[] = {
@@ -130,10 +131,10 @@ static void kill_all(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* A restart begins to look at all tasks of the app. It wants to choose victims whenever a
- * new instance is up. For a large app this would take quadratic time. So this returns
- * false if the last time was a moment ago, and the timer lets the scheduler choose
- * several victims at once. */
+/* Return true if a restart may scan all tasks of the app now. A restart chooses tasks to
+ * kill whenever a new instance is up, which would take quadratic time for a large app. So
+ * if the last scan of a large app was very recent, set a timer and return false. The
+ * delayed scan then chooses several tasks at once. */
 static bool begin_walk(struct scheduler *s, struct sched_app *a)
 {
     uint64_t again_ms = later_ms(a->walked_ms, WALK_PAUSE_MS);
@@ -145,8 +146,9 @@ static bool begin_walk(struct scheduler *s, struct sched_app *a)
     return true;
 }
 
-/* The number of running instances, either those that are up or the others. old: 0 for the
- * wanted configuration, 1 for other ones. */
+/* Count the running instances that are up, or, if `up` is false, the running instances
+ * that are not up (tasks/tally.h). `old` is 0 to count instances of the wanted
+ * configuration, and 1 to count outdated instances. */
 static uint32_t running(const struct sched_app *a, int old, bool up)
 {
     const uint32_t *n = a->tally.n[old];
@@ -194,7 +196,8 @@ static uint32_t kill_running(struct scheduler *s,
 /* ---- convergence, by goal ---- */
 
 /* The number of instances that the app may keep. While instances leave their agents, this
- * is more than it wants, because their replacements start first. */
+ * number exceeds the app's instance count, because the replacements start before the
+ * leaving instances are killed. */
 static uint32_t allowed(const struct sched_app *a, const struct goal *g)
 {
     struct moves_plan p;
@@ -202,9 +205,9 @@ static uint32_t allowed(const struct sched_app *a, const struct goal *g)
     return g->count + p.extra;
 }
 
-/* No user has asked for fewer instances. So the scheduler kills surplus instances only
- * when it is certain that there are too many: the master is connected, the state of all
- * tasks is confirmed, and the time for agents to report after a start
+/* With GOAL_KEEP, no user has asked for fewer instances. So the scheduler kills surplus
+ * instances only when it is certain that there are too many: the master is connected, the
+ * state of all tasks is confirmed, and the time for agents to report after a start
  * (scale_apps_initial_ms) is over. */
 static void converge_keep(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
@@ -220,9 +223,9 @@ static void converge_keep(struct scheduler *s, struct sched_app *a, const struct
 
 static void converge_scale(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
-    /* A task whose state is not confirmed may be gone already. Then there is no surplus.
-     * So kill only the victims that users named until the state of all tasks is
-     * confirmed. */
+    /* A task whose state is not confirmed may have ended already, and then the app may
+     * have no surplus. So until all tasks are confirmed, kill only the tasks that users
+     * named. */
     bool sure = tally_both(&a->tally, CLASS_UNSURE) == 0;
     uint32_t keep = sure ? allowed(a, g) : UINT32_MAX;
     if (tally_alive(&a->tally) > keep || a->deployment->victims.count > 0) {
@@ -235,12 +238,14 @@ static void converge_scale(struct scheduler *s, struct sched_app *a, const struc
     moves_settle(s, a, g);
 }
 
-/* How many instances may be serving users: those that are up, and all old ones that run.
+/* Count the instances that may be serving users: all instances that are up, and all old
+ * instances that run.
  *
  * An old instance may serve users although its health is not known yet, or although its
- * check is wrong. So a restart kills it before a healthy one, but not faster. Marathon
- * counts only healthy instances here. Then a deployment that shall repair unhealthy
- * instances has no room for new ones. */
+ * check is wrong. So a restart kills such an instance before a healthy one, but the
+ * minimum health capacity limits these kills too. Marathon counts only healthy instances
+ * here. With Marathon's rule, a deployment that is meant to repair unhealthy instances
+ * has no capacity left for new instances. */
 static uint32_t serving(const struct sched_app *a)
 {
     return tally_both(&a->tally, CLASS_UP) + running(a, 1, false);
@@ -252,8 +257,8 @@ limits_of(const struct sched_app *a, const struct goal *g, struct rolling_limits
     rolling_limits(g->count, &g->def->upgrade, app_is_tied(g->def), serving(a), out);
 }
 
-/* How many instances of the wanted configuration are too many. This happens when a
- * deployment with more instances was replaced by this one. */
+/* Count the surplus instances of the wanted configuration. There is a surplus when this
+ * deployment has replaced a deployment that asked for more instances. */
 static uint32_t new_surplus(const struct sched_app *a, const struct goal *g)
 {
     uint32_t there = tally_present(&a->tally, 0) - a->tally.n[0][CLASS_KILLING];
@@ -261,8 +266,8 @@ static uint32_t new_surplus(const struct sched_app *a, const struct goal *g)
 }
 
 /* Kill the surplus instances of the wanted configuration: first those that do not run,
- * then those that are not up. At most up_budget of the others are killed, so that enough
- * stay up. */
+ * then those that are not up. Of the instances that are up, kill at most up_budget, so
+ * that enough instances stay up. */
 static void kill_new_surplus(struct scheduler *s,
                              struct sched_app *a,
                              const struct goal *g,
@@ -282,10 +287,10 @@ static void kill_new_surplus(struct scheduler *s,
     (void)kill_running(s, a, g->def, 0, true, surplus);
 }
 
-/* Kill instances of the old configuration. Those that do not run are killed at once.
- * Running ones are killed only while enough others serve users, and those that are not up
- * come first. A task whose state is not confirmed after a failover may be up, so it
- * stays. */
+/* Kill instances of the old configuration. Instances that do not run are killed at once.
+ * Running instances are killed only while enough others serve users, beginning with the
+ * instances that are not up. A task whose state is not confirmed after a failover may be
+ * up, so it stays. */
 static void restart_kills(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
     static const uint32_t absent[] = {CLASS_STARTING, CLASS_UNREACHABLE, CLASS_INACTIVE};
@@ -303,7 +308,8 @@ static void restart_kills(struct scheduler *s, struct sched_app *a, const struct
     budget -= kill_running(s, a, g->def, 1, false, budget);
     budget -= kill_running(s, a, g->def, 1, true, budget);
     kill_new_surplus(s, a, g, budget);
-    /* This would be a bug, which scheduler_check() reports in tests. */
+    /* Falling below the minimum health here would be a bug, which scheduler_check()
+     * reports in tests. */
     if (up >= l.min_healthy && tally_both(&a->tally, CLASS_UP) < l.min_healthy) {
         a->deployment->broke_min_health = true;
     }
@@ -358,8 +364,8 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     if (g.def != NULL && g.def->disk_count > 0 && g.mode != GOAL_STOP) {
         homes_settle(s, a, g.count);
     }
-    /* This comes after the goal, which may have killed some of the unhealthy instances
-     * already. */
+    /* Replace unhealthy instances only now, because the code above may have killed some
+     * of them already. */
     replacements_settle(s, a, &g);
     announce_settle(s, a);
     if (a->deployment != NULL) {

@@ -1,11 +1,12 @@
-/* Brings an app nearer to its goal. */
+/* Kills and launches tasks to bring an app closer to its goal (goals.h). */
 #ifndef MU_SCHEDULER_DEPLOYMENTS_CONVERGE_H
 #define MU_SCHEDULER_DEPLOYMENTS_CONVERGE_H
 
 struct sched_app;
 struct scheduler;
 
-/* Kill tasks of a and ask for new ones until it is as its goal says. */
+/* Kill the tasks that the app's goal does not allow, and queue the missing instances for
+ * launch. */
 void converge_app(struct scheduler *s, struct sched_app *a);
 
 #endif

@@ -1,4 +1,4 @@
-/* The table of deployments. steps.h begins and ends them. */
+/* The table of deployments. The functions of steps.h begin and end a deployment. */
 #ifndef MU_SCHEDULER_DEPLOYMENTS_DEPLOYMENTS_H
 #define MU_SCHEDULER_DEPLOYMENTS_DEPLOYMENTS_H
 
@@ -7,8 +7,8 @@
 
 struct record_list;
 
-/* When a deployment acts on one of its apps. MU_ACTION_START does not count: it only
- * announces a new app. */
+/* The step in which a deployment acts on one of its apps, and the kind of that action.
+ * MU_ACTION_START is not recorded here, because it only announces a new app. */
 struct change_state {
     /* The number of the step, beginning with 1. 0: the app needs no action. */
     size_t step;
@@ -27,8 +27,8 @@ struct deployment {
     uint32_t state; /* enum deployment_state */
     /* The registry is storing a command that cancels the deployment. */
     bool is_being_cancelled;
-    /* A kill left fewer healthy instances than the app demands. scheduler_check() fails
-     * then, because this must never happen. */
+    /* A kill left fewer healthy instances than the app demands. This must never happen,
+     * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;
     struct mu_list link;  /* in scheduler.deployments */
     struct mu_list dirty; /* in scheduler.dirty_deployments */
@@ -37,9 +37,11 @@ struct deployment {
 struct deployment *deployment_create(void);
 void deployment_free(struct deployment *d); /* accepts NULL */
 struct deployment *deployment_get(const struct scheduler *s, const char *id);
-/* converge() in scheduler.c looks at the deployment before the step ends. */
+/* Have converge() in scheduler.c advance the deployment before scheduler_step()
+ * returns. */
 void deployment_mark_dirty(struct scheduler *s, struct deployment *d);
-/* Remove the record of d, and the versions of deleted apps that were kept only for it. */
+/* Append to l the removal of d's record. Also remove the versions of deleted apps that
+ * the registry kept only so that d could be undone. */
 void deployment_record_end(const struct scheduler *s,
                            struct record_list *l,
                            const struct deployment *d);

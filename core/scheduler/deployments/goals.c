@@ -34,9 +34,9 @@ void goal_of(const struct sched_app *a, struct goal *out)
                                                 : GOAL_SCALE;
 }
 
-/* Count the instances that are older than the deployment and have never been up, or whose
- * agent is away. A deployment that does not add instances does not wait for them, because
- * it cannot repair them. */
+/* Count the instances that were launched before the deployment and that either have never
+ * been up or are unreachable. A deployment cannot repair such instances. So it waits for
+ * them only if it adds instances. */
 static uint32_t count_earlier(const struct sched_app *a)
 {
     uint32_t n = 0;
@@ -58,14 +58,15 @@ static bool scale_is_done(const struct sched_app *a, const struct goal *g)
         tally_alive(&a->tally) > g->count + p.extra) {
         return false;
     }
-    /* The agent of an inactive instance may come back, and the instance with it. So
+    /* The agent of an inactive instance may come back with the instance still running. So
      * scaling to 0 is only done when the scheduler has given up these instances too. */
     if (g->count == 0) {
         return tally_both(&a->tally, CLASS_INACTIVE) == 0;
     }
-    /* An instance that was healthy before counts, because new instances need not wait for
-     * it. One that has just started without health checks counts too: scaling kills no
-     * working instance for it, so there is no need to see whether it stays up. */
+    /* Two classes count as done although they are not up. CLASS_SICK was healthy earlier,
+     * so scaling need not wait for it to recover. CLASS_FRESH has just started and has no
+     * health checks. Scaling kills no working instance in exchange for a fresh one, so it
+     * need not wait to see whether the fresh instance stays up. */
     uint32_t counted = tally_both(&a->tally, CLASS_UP) +
                        tally_both(&a->tally, CLASS_SICK) +
                        tally_both(&a->tally, CLASS_FRESH);

@@ -83,13 +83,14 @@ static struct node *node_open(struct walk *w, const char *id, const struct mu_ap
 }
 
 /* Visit id and everything that it depends on. With find_cycle, return an id that is part
- * of a cycle, or NULL. Without it, ignore the dependency that closes a cycle. That only
- * happens if the registry is damaged, because tree_check() refuses cycles. */
+ * of a cycle, or NULL. Without find_cycle, ignore the dependency that closes a cycle.
+ * Such a cycle exists only if the registry is damaged, because tree_check() refuses
+ * cycles. */
 static const char *walk_from(struct walk *w, const char *id, bool find_cycle)
 {
     const struct mu_app *app = app_of(w->in, id);
-    /* A deleted app has no layer. Other apps may have been visited from an earlier
-     * change. */
+    /* A deleted app has no layer. An app that is in w->nodes was already visited by the
+     * walk for an earlier change. */
     if (app == NULL || mu_map_get(&w->nodes, id) != NULL) {
         return NULL;
     }
@@ -103,8 +104,8 @@ static const char *walk_from(struct walk *w, const char *id, bool find_cycle)
         }
         const char *dep_id = top->deps.v[top->next];
         const struct node *dep = mu_map_get(&w->nodes, dep_id);
-        /* Visit the dependency first. top->next still points to it, so its depth is used
-         * after that. */
+        /* Visit the dependency first. top->next does not advance, so the loop returns to
+         * this dependency when its depth is known. */
         if (dep == NULL) {
             node_open(w, dep_id, app_of(w->in, dep_id));
             continue;
@@ -153,8 +154,8 @@ static uint32_t action_kind(const struct planner_input *in, size_t change)
     }
     bool replaces =
         c->restart || has_old || (c->from != NULL && !app_same_task(c->from, c->to));
-    /* Without instances in the end, there is nothing to replace step by step. Scaling to
-     * 0 kills the old tasks. */
+    /* If the new definition has 0 instances, there is nothing to replace step by step.
+     * Scaling to 0 kills the old tasks. */
     if (replaces && c->to->instances > 0) {
         return MU_ACTION_RESTART;
     }
@@ -190,7 +191,7 @@ static int compare_layered(const void *a, const void *b)
 
 static void add_steps(struct planner_plan *p, const struct layered *all, size_t count)
 {
-    /* The actions are sorted by layer, so those of one step are neighbours. */
+    /* The actions are sorted by layer, so the actions of one step are adjacent. */
     size_t begin = 0;
     while (begin < count) {
         size_t end = begin;
@@ -224,8 +225,8 @@ void planner_plan(const struct planner_input *in, struct planner_plan *out)
         if (c->to == NULL && c->from != NULL) {
             MU_VEC_PUSH(&all, ((struct layered){LAYER_STOP, MU_ACTION_STOP, c->app_id}));
         }
-        /* A new app has two actions. This one announces it, and the next one launches its
-         * instances. */
+        /* A new app has two actions. MU_ACTION_START announces the app, and the action
+         * from action_kind() launches its instances. */
         if (c->to != NULL && c->from == NULL) {
             MU_VEC_PUSH(&all,
                         ((struct layered){LAYER_START, MU_ACTION_START, c->app_id}));

@@ -17,10 +17,11 @@ struct planner_input {
     const struct mu_omap *tree;
     const struct scheduler_change *changes; /* sorted by app_id, each id once */
     size_t change_count;
-    /* For each change: is a task of the app to be killed by a user's request? NULL:
-     * no. */
+    /* One flag per change: true if a user asked to kill a task of the app. NULL means
+     * that all flags are false. */
     const bool *has_victims;
-    /* For each change: does a task run another configuration than `to`? NULL: no. */
+    /* One flag per change: true if a task of the app runs a configuration other than
+     * `to`. NULL means that all flags are false. */
     const bool *has_old;
 };
 
@@ -38,8 +39,9 @@ struct planner_plan {
 void planner_plan(const struct planner_input *in, struct planner_plan *out);
 void planner_plan_release(struct planner_plan *p);
 
-/* Find an app that depends on itself when the changes are made. Only cycles that can be
- * reached from a changed app are found. NULL: there is none. */
+/* Return the id of an app that will depend on itself, directly or indirectly, after the
+ * changes. Only cycles that can be reached from a changed app are found. NULL: there is
+ * none. */
 const char *planner_find_cycle(const struct planner_input *in);
 
 #endif

@@ -15,7 +15,8 @@ void rolling_limits(uint32_t n,
      * allows. */
     uint64_t max_over = tied ? 0 : upgrade->max_over_ppm;
     uint64_t max_capacity = (uint64_t)n * (PPM + max_over) / PPM;
-    /* Marathon's exception: otherwise no instance could be killed or launched. */
+    /* If both limits are equal, no instance could be killed or launched. Like Marathon,
+     * relax one limit by one instance. */
     if (tied && n > 0 && min_healthy == max_capacity) {
         min_healthy--;
     } else if (!tied && min_healthy == max_capacity && max_capacity <= healthy) {

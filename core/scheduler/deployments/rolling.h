@@ -1,11 +1,11 @@
 /* The arithmetic of a rolling restart. Pure.
  *
- * The app shall have n instances in the end. Until then at least min_healthy of them
- * stay healthy, and at most max_capacity exist at once. If both numbers are equal and all
- * instances are healthy, no instance could be killed or launched. Then one more instance
- * may exist for a moment. A tied app never has more than n instances. It may have one
- * healthy instance less instead.
- */
+ * The app should have n instances when the restart is over. During the restart, at least
+ * min_healthy instances stay healthy, and at most max_capacity instances exist at once.
+ * If these two limits are equal and all instances are healthy, no instance could be
+ * killed or launched. In that case max_capacity is raised by one. The exception is a
+ * "tied" app, whose volumes only one instance may use. A tied app never has more than n
+ * instances, so its min_healthy is lowered by one instead. */
 #ifndef MU_SCHEDULER_DEPLOYMENTS_ROLLING_H
 #define MU_SCHEDULER_DEPLOYMENTS_ROLLING_H
 
@@ -16,9 +16,9 @@ struct rolling_limits {
     uint32_t kill_now; /* healthy instances that may be killed at this moment */
 };
 
-/* tied: an old instance must end before a new one starts, because only one may use a
- * volume: see app_is_tied(). healthy: the healthy instances of the old and the new
- * version, without those that are being killed. */
+/* `tied` is true if an old instance must end before its replacement starts, because only
+ * one instance may use a volume (see app_is_tied()). `healthy` is the number of healthy
+ * instances of the old and the new version, excluding instances that are being killed. */
 void rolling_limits(uint32_t n,
                     const struct mu_upgrade_strategy *upgrade,
                     bool tied,

@@ -1,6 +1,6 @@
-/* See selection.h. To keep the instances evenly distributed, the values are counted again
- * after each choice. This is simple, and fast enough because there are few victims.
- */
+/* See selection.h. To keep the instances evenly distributed, the instances per value of
+ * each GROUP_BY field are counted again after each choice of a victim. This is simple,
+ * and fast enough because there are few victims. */
 #include "scheduler/deployments/selection.h"
 
 #include <stdlib.h>
@@ -23,9 +23,9 @@ uint32_t selection_rank(uint32_t task_state)
     return n;
 }
 
-/* Instances that never started are the youngest. The others are compared by the time of
- * their launch, which is this scheduler's clock. Their start times come from the clocks
- * of different agents. */
+/* Instances that never started are the youngest. Other instances are compared by their
+ * launch times, which all come from the scheduler's clock. Start times only break ties,
+ * because they come from the clocks of different agents. */
 static int compare_age(const struct selection_item *x, const struct selection_item *y)
 {
     if ((x->started_ms != 0) != (y->started_ms != 0)) {
@@ -52,8 +52,8 @@ compare(const struct selection_item *x, const struct selection_item *y, bool old
     if (age != 0) {
         return oldest_first ? age : -age;
     }
-    /* The id makes the order the same in each run, so that the simulator can repeat
-     * it. */
+    /* The id makes the order the same in each run, so that the simulator can reproduce a
+     * run. */
     return strcmp(x->id, y->id);
 }
 
@@ -104,7 +104,7 @@ static void groups_count(const struct mu_constraint *c,
 }
 
 /* Return how many more instances the largest group has than the smallest. If `without` is
- * a value, its group counts as if it had lost one instance. */
+ * not NULL, the group with that value counts as if it had lost one instance. */
 static size_t spread(const struct groups *g, const char *without)
 {
     size_t low = SIZE_MAX, high = 0;
@@ -137,7 +137,7 @@ static void move_to(struct selection_item *items, size_t from, size_t to)
 }
 
 /* Does every GROUP_BY constraint stay balanced if item is killed? *out_size is the size
- * of its largest group. */
+ * of the largest group that contains item. */
 static bool is_legal(const struct mu_app *app,
                      const struct groups *dist,
                      const struct selection_item *item,
@@ -176,8 +176,8 @@ static bool pick_even(const struct mu_app *app,
     size_t best = SIZE_MAX, best_size = 0;
     for (size_t i = at; i < count; i++) {
         size_t size;
-        /* The items are sorted. Among equally large groups, the first instance is the one
-         * that shall be killed first. */
+        /* The items are sorted in kill order. So if groups are equally large, the first
+         * item found is the best victim. */
         if (is_legal(app, dist, &items[i], &size) && size > best_size) {
             best = i;
             best_size = size;
@@ -215,14 +215,14 @@ size_t selection_pick(const struct mu_app *app,
         listed++;
     }
     size_t victims = count > keep ? count - keep : 0;
-    /* Users asked for the listed ones to be killed, even if fewer victims would be
+    /* Users asked for the listed instances to be killed, even if fewer victims would be
      * enough. */
     victims = victims > listed ? victims : listed;
     if (victims < count && has_group_by(app)) {
         struct groups *dist = mu_xcalloc(app->constraint_count, sizeof(*dist));
         for (size_t at = listed; at < victims; at++) {
-            /* No choice keeps the balance. So the rest of the victims are simply the next
-             * items in the order. */
+            /* If no choice keeps the balance, the remaining victims are the next items in
+             * sorted order. */
             if (!pick_even(app, items, count, at, dist)) {
                 break;
             }

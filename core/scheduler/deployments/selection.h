@@ -2,20 +2,20 @@
  *
  * Instances that a user named are killed first. The others are chosen so that every
  * GROUP_BY constraint stays evenly distributed. Where that leaves a choice, the instance
- * with the lowest rank is killed first, and among equals the age decides, as the app's
- * killSelection says.
- */
+ * with the lowest rank is killed first. If the ranks are equal, the app's killSelection
+ * decides whether the youngest or the oldest instance is killed first. */
 #ifndef MU_SCHEDULER_DEPLOYMENTS_SELECTION_H
 #define MU_SCHEDULER_DEPLOYMENTS_SELECTION_H
 
 #include <muster/app.h>
 
 struct selection_item {
-    void *task; /* the caller's */
+    void *task; /* opaque; belongs to the caller */
     const char *id;
-    bool listed;                   /* a user named it */
-    uint32_t rank;                 /* the lowest is killed first */
-    int64_t started_ms, staged_ms; /* wall; started 0: never */
+    bool listed;   /* a user named it */
+    uint32_t rank; /* the lowest is killed first */
+    /* Wall-clock times. started_ms is 0 if the task never started. */
+    int64_t started_ms, staged_ms;
     const char *host;
     const struct mu_pairs *attributes;
 };
@@ -25,8 +25,9 @@ struct selection_item {
 uint32_t selection_rank(uint32_t task_state);
 
 /* Move the victims to the front of items, in the order in which they are to be killed.
- * Returns their number. Enough are chosen to leave `keep` instances, and all listed ones
- * are victims in any case. app has the constraints and the kill selection. */
+ * Returns the number of victims. The function chooses enough victims to leave `keep`
+ * instances, and every item with `listed` set is always a victim. `app` supplies the
+ * constraints and the kill selection. */
 size_t selection_pick(const struct mu_app *app,
                       struct selection_item *items,
                       size_t count,

@@ -18,7 +18,8 @@
 #include "scheduler/store/batch.h"
 #include "scheduler/tasks/tasks.h"
 
-/* Say for each change whether a task of its app is among the victims. */
+/* Return an allocated array with one flag per change: true if a user asked to kill a task
+ * of that app. */
 static bool *find_victims(const struct scheduler *s, const struct deployment *d)
 {
     bool *has = mu_xcalloc(d->change_count, sizeof(*has));
@@ -34,7 +35,8 @@ static bool *find_victims(const struct scheduler *s, const struct deployment *d)
     return has;
 }
 
-/* Say for each change whether a task of its app must be replaced. */
+/* Return an allocated array with one flag per change: true if a task of that app must be
+ * replaced. */
 static bool *find_old(const struct scheduler *s, const struct deployment *d)
 {
     bool *has = mu_xcalloc(d->change_count, sizeof(*has));
@@ -62,7 +64,7 @@ static void index_steps(struct deployment *d)
 
 void deployment_plan(struct scheduler *s, struct deployment *d)
 {
-    /* The planner, and changes_find(), need the changes in the order of their apps. */
+    /* The planner and changes_find() need the changes sorted by app id. */
     changes_sort(d->changes, d->change_count);
     bool *has_victims = find_victims(s, d), *has_old = find_old(s, d);
     struct planner_input in = {
@@ -79,9 +81,10 @@ void deployment_plan(struct scheduler *s, struct deployment *d)
     index_steps(d);
 }
 
-/* The version from which on tasks survive a restart. 0: c is no restart. c->restart alone
- * does not say so: proposal_deploy_again() sets it too, to replace the tasks of other
- * configurations. But only a restart gives the app a new version. */
+/* If c is a restart, return the version of the restart. All tasks with an older version
+ * are replaced. Returns 0 if c is not a restart. c->restart alone does not identify a
+ * restart, because proposal_deploy_again() sets that flag too. Only a real restart also
+ * gives the app a new version. */
 static int64_t restart_of(const struct scheduler_change *c)
 {
     bool restarts = c->restart && c->to != NULL &&
@@ -112,7 +115,7 @@ void deployment_install(struct scheduler *s, struct deployment *d)
         app_mark_dirty(s, a);
     }
     /* The app was scaled down by one for each of these tasks. Clients repeat requests,
-     * and is_scaled keeps a repeated one from scaling the app down again. */
+     * and is_scaled keeps a repeated request from scaling the app down again. */
     for (size_t i = 0; i < d->victims.count; i++) {
         struct sched_task *t = task_get(s, d->victims.v[i]);
         if (t != NULL) {
@@ -154,8 +157,8 @@ void deployment_ended(struct scheduler *s, const struct mu_uuid *id)
     if (d == NULL || d->state != DEPLOYMENT_ENDING) {
         return;
     }
-    /* Clients hear of the success only now. If they heard of it earlier, the next leader
-     * could still find the record and run the deployment again. */
+    /* Report the success only now. While the record exists, the next leader could find it
+     * and run the deployment again. */
     emit_deployment_event(s, MU_EV_DEPLOYMENT_SUCCESS, d, NULL);
     s->stats.deployments_done++;
     deployment_free(d);
@@ -186,7 +189,7 @@ static void enter_step(struct scheduler *s, struct deployment *d)
         }
     }
     /* The step may be done already, for example after a failover. Then no task changes,
-     * and only this mark lets the deployment go on. */
+     * so nothing else would mark the deployment as dirty. */
     deployment_mark_dirty(s, d);
 }
 
@@ -202,7 +205,8 @@ static void leave_step(struct scheduler *s, struct deployment *d)
     emit_deployment_event(s, MU_EV_DEPLOYMENT_STEP_SUCCESS, d, NULL);
 }
 
-/* At the end of d, the volumes of deleted apps are destroyed. */
+/* Return true if d deletes an app that has persistent volumes. The end of d destroys
+ * these volumes. */
 static bool has_doomed_volumes(const struct scheduler *s, const struct deployment *d)
 {
     bool has = false;
@@ -218,7 +222,8 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
     if (d->state != DEPLOYMENT_RUNNING) {
         return;
     }
-    /* The registry may have accepted already that a user brings the app back. */
+    /* The registry may already have stored a command that restores the deleted app. So
+     * wait for the result of that commit before destroying the app's volumes. */
     if (d->is_being_cancelled && has_doomed_volumes(s, d)) {
         return;
     }
@@ -240,8 +245,9 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
             homes_give_up_all(s, d->changes[i].app_id);
         }
     }
-    /* The apps are free at once. If a command changes one of them before the record is
-     * removed, proposal_records.c removes it with that change. */
+    /* Unlock the apps at once. If a command changes one of the apps before the
+     * deployment's record is removed, commands/proposal_records.c removes the record in
+     * the commit of that command. */
     unlock(s, d);
     d->state = mu_sm_move(&deployment_sm, d->state, DEPLOYMENT_ENDING);
     store_deployment_end(s, &d->id);

@@ -7,7 +7,8 @@
 
 /* Compute the steps of d. The caller has set its changes and victims. */
 void deployment_plan(struct scheduler *s, struct deployment *d);
-/* Start d, which is planned. No other deployment may be changing its apps. */
+/* Start d after deployment_plan() has computed its steps. No other deployment may be
+ * changing its apps. */
 void deployment_install(struct scheduler *s, struct deployment *d);
 /* Begin the next step of d if the current one is done. */
 void deployment_advance(struct scheduler *s, struct deployment *d);

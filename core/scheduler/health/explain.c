@@ -7,8 +7,9 @@
 #include "scheduler/tasks/tasks.h"
 #include "scheduler/timers.h"
 
-/* Why a health check of t has failed. NULL: none has, or nothing is known. A failure
- * during the grace period has a cause, although it is no result. */
+/* Return the cause of a failed health check of t, or NULL if no failure is known. This
+ * includes failures during the grace period, which have a cause but do not count as a
+ * result. */
 static const char *failure_of(const struct sched_task *t)
 {
     for (size_t i = 0; i < t->results.count && i < t->def->checks.count; i++) {
@@ -21,18 +22,19 @@ static const char *failure_of(const struct sched_task *t)
     return NULL;
 }
 
-/* The time until the first health check of t runs. 0: it may have run, or it has no delay
- * worth mentioning. */
+/* Return the time until the first health check of t runs. Returns 0 if a check has no
+ * delay or may have run already. */
 static uint64_t first_check_left(const struct sched_task *t, uint64_t now_ms)
 {
     uint64_t first = UINT64_MAX;
-    /* Without a list of results, the agent runs no checks. */
+    /* An empty list of results means that the agent runs no checks for t. */
     if (t->state != MU_TASK_RUNNING || t->results.count == 0) {
         return 0;
     }
     for (size_t i = 0; i < t->results.count && i < t->def->checks.count; i++) {
         const struct mu_check *c = &t->def->checks.v[i];
-        /* As in Marathon, the other checks have no delay (see struct mu_check). */
+        /* As in Marathon, only COMMAND checks and checks with is_inside have an initial
+         * delay (see struct mu_check). */
         bool is_delayed = c->is_inside || c->protocol == MU_CHECK_COMMAND;
         if (c->purpose == MU_CHECK_HEALTH) {
             bool has_run = t->results.v[i].is_known || t->results.v[i].cause != NULL;

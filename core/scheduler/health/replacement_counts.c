@@ -34,8 +34,8 @@ void replacement_counts_add(struct sched_task *t)
     }
 }
 
-/* t ends or is lost before it was healthy. The next instance that is launched takes over
- * its role as a replacement. */
+/* t has ended or is lost. If t counts in `under_way`, its replacement is not complete.
+ * The next instance that is launched becomes the replacement. */
 static void pass_on(struct sched_task *t)
 {
     if (t->is_replacement) {
@@ -50,7 +50,7 @@ void replacement_counts_update(struct sched_task *t)
     bool is_failing = runs && t->verdict.is_failing;
     set_failing(t, is_failing);
     /* A replacement ends when the new instance is healthy. It also ends when the instance
-     * fails its checks, so that another unhealthy one gets its turn. */
+     * fails its checks, so that another unhealthy instance can be replaced. */
     if (t->counted_class == CLASS_UP || is_failing ||
         (runs && t->verdict.health == HEALTH_GOOD)) {
         replacement_counts_set(t, false);

@@ -35,8 +35,8 @@ static bool is_full(const struct replacements *r)
 void replacements_failed(struct scheduler *s, struct sched_task *t)
 {
     struct replacements *r = &t->app->replacements;
-    /* A replacement that fails too lets other failing instances go first. It is only
-     * replaced at once if there are none. */
+    /* If the limit is reached and t is itself a replacement, other failing instances are
+     * replaced first. t is replaced at once only if no other instance is failing. */
     bool has_turn = !is_full(r) || (t->is_replacement && r->failing == 0);
     if (t->verdict.is_failing && has_turn && !mu_list_linked(&t->news)) {
         mu_list_append(&r->news, &t->news);
@@ -44,9 +44,9 @@ void replacements_failed(struct scheduler *s, struct sched_task *t)
     }
 }
 
-/* As in Marathon, the end of an unhealthy instance is a failure of its app. Otherwise
- * nobody could see why an app whose checks always fail does not get healthy: each new
- * instance is only "not healthy yet" for a while. */
+/* As in Marathon, killing an unhealthy instance is recorded as the app's last failure.
+ * Otherwise users could not see why an app with failing checks never becomes healthy.
+ * They would only see each new instance as "not healthy yet". */
 static void remember(struct scheduler *s, const struct sched_task *t, const char *cause)
 {
     mu_auto_free char *message = cause[0] != '\0'
@@ -69,8 +69,8 @@ static void replace(struct scheduler *s, struct sched_task *t)
     task_kill(s, t, false);
 }
 
-/* Log that unhealthy instances have to wait. The line is not repeated while some still
- * do. */
+/* Log that unhealthy instances have to wait. The line is logged again only after the app
+ * has had no failing instances. */
 static void tell_limit(struct scheduler *s, struct sched_app *a)
 {
     struct replacements *r = &a->replacements;
@@ -83,9 +83,10 @@ static void tell_limit(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* The app has the instances that it wants, so `count` of the owed replacements will never
- * be launched. In a restart, new instances were launched before the unhealthy ones were
- * killed. So count new instances that are not healthy yet as the replacements. */
+/* More replacements are owed than the app has missing instances, so `count` of the owed
+ * replacements will never be launched. This happens in a restart, which launches new
+ * instances before the unhealthy instances are killed. So count the new instances that
+ * are not healthy yet as the replacements. */
 static void hand_over(struct sched_app *a, uint32_t count)
 {
     a->replacements.owed -= count;
@@ -113,7 +114,7 @@ void replacements_settle(struct scheduler *s, struct sched_app *a, const struct 
     r->instances = g->count;
     bool is_wanted = g->def != NULL && g->mode != GOAL_STOP;
     /* Once all new instances exist, a restart kills the old ones itself. Before that, an
-     * unhealthy old instance may occupy the place that a new one needs. */
+     * unhealthy old instance may occupy the capacity that a new instance needs. */
     bool with_old = g->mode != GOAL_RESTART || missing > 0;
     struct mu_list *n;
     while ((n = mu_list_pop(&r->news)) != NULL) {

@@ -16,8 +16,9 @@
 #include "scheduler/tasks/task_info.h"
 #include "scheduler/tasks/tasks.h"
 
-/* Agents limit these texts too. The scheduler does not rely on that, because it stores
- * the texts in the task's record, and the registry refuses a record that is too large. */
+/* Length limits for the strings in a check result. Agents limit these strings too. The
+ * scheduler does not rely on the agents, because it stores the strings in the task's
+ * record, and the registry refuses a record that is too large. */
 #define CAUSE_MAX 1024u
 #define TYPE_MAX 256u
 #define BODY_MAX 8192u
@@ -49,8 +50,8 @@ struct change {
 };
 
 /* Marathon's rule for health_status_changed_event: a check without a result counts as not
- * alive. So its first success is a change that listeners are told of, and a failure
- * before that is not. */
+ * alive. So the first success of a check causes an event, but a failure before the first
+ * success does not. */
 static bool has_turned(const struct change *c)
 {
     return c->check->purpose == MU_CHECK_HEALTH && c->old->is_good != c->now->is_good;
@@ -63,7 +64,8 @@ static bool has_failed_again(const struct change *c)
     return c->check->purpose == MU_CHECK_HEALTH && c->now->failures > 0 && is_news;
 }
 
-/* Does the change matter to verdict_of()? The number of failures alone is not stored. */
+/* Does the change matter to verdict_of()? A change of only the failure count is not worth
+ * a write. */
 static bool is_worth_storing(const struct change *c)
 {
     const struct mu_check_result *old = c->old, *now = c->now;
@@ -98,9 +100,10 @@ static bool compare(struct scheduler *s,
     return stores;
 }
 
-/* The owner of this machine runs the checks. They go on from the results of an earlier
- * leader, so that the instance stays healthy in the meantime. Without such results,
- * deployments wait for the first ones. */
+/* With cfg.has_own_checks, the driver runs the checks instead of the agent. Keep the
+ * results that an earlier leader stored, so that the instance stays healthy until new
+ * results arrive. Add an empty result for each other check, so that deployments wait for
+ * that check. */
 static void await_own_checks(struct sched_task *t)
 {
     while (t->results.count < t->def->checks.count) {
@@ -116,8 +119,8 @@ bool results_take(struct scheduler *s,
                   bool is_first)
 {
     bool is_known = results != NULL && results->count > 0;
-    /* Nobody checks a task that does not run, and results of another version do not fit
-     * its checks. */
+    /* Ignore the results if the task does not run, or if they do not match the checks in
+     * t->def. */
     if (t->state != MU_TASK_RUNNING || (is_known && !fits(t, results))) {
         return false;
     }
@@ -196,7 +199,8 @@ void results_ask(struct scheduler *s,
     mu_check_results_copy(&m.results, &t->results);
     mu_msg_add_status(&m, status);
     m.statuses[0].wall_ms = t->started_ms;
-    /* Marathon's rule: a task with an address of its own is checked there. */
+    /* Marathon's rule: if a task has its own IP address, the checks connect to that
+     * address. */
     bool has_address = t->def->network_mode == MU_APP_NET_CONTAINER && task_ip(t) != NULL;
     mu_msg_set_text(&m, has_address ? task_ip(t) : t->host->name);
     emit_send(s, &m);

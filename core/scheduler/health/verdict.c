@@ -6,8 +6,8 @@ static void add_health_check(const struct mu_check *c,
                              size_t index,
                              struct verdict *v)
 {
-    /* Marathon's rule: one failed check makes the task unhealthy, whatever the others
-     * say. The task is healthy only if every check has succeeded. */
+    /* Marathon's rule: one failed check makes the task unhealthy, whatever the results of
+     * the other checks are. The task is healthy only if every check has succeeded. */
     if (r->is_known && !r->is_good) {
         v->health = HEALTH_BAD;
     } else if (!r->is_known && v->health != HEALTH_BAD) {
@@ -35,7 +35,7 @@ struct verdict verdict_of(const struct mu_checks *checks,
             v.is_ready = v.is_ready && r->is_good;
         }
     }
-    /* Without health checks, nobody knows whether the task is healthy. */
+    /* Without health checks, the health of the task is unknown. */
     if (!v.is_checked) {
         v.health = HEALTH_UNKNOWN;
         v.was_good = false;

@@ -11,14 +11,14 @@ struct verdict {
     enum health health;
     bool was_good; /* every health check has succeeded at some time */
     bool is_ready; /* every readiness check has succeeded */
-    /* A health check has failed more often in a row than it may, so the task is to be
-     * replaced. `failed` is the index of that check. */
+    /* A health check has failed more than max_failures times in a row, so the task must
+     * be replaced. `failed` is the index of that check. */
     bool is_failing;
     size_t failed;
 };
 
-/* If there are no results, the agent runs no checks. Then the task is judged like a task
- * that has no checks. */
+/* Empty results mean that the agent runs no checks. In that case the task is judged like
+ * a task that has no checks. */
 struct verdict verdict_of(const struct mu_checks *checks,
                           const struct mu_check_results *results);
 

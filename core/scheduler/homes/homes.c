@@ -21,7 +21,7 @@ bool homes_fit_role(const struct scheduler *s, const struct mu_offer *o)
     return strcmp(o->role != NULL ? o->role : s->cfg.role, homes_role(s)) == 0;
 }
 
-/* No id of an app contains a space. */
+/* A space can separate the two parts, because app ids never contain spaces. */
 static char *make_key(const char *app_id, const char *id)
 {
     return mu_xasprintf("%s %s", app_id, id);
@@ -111,7 +111,8 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     /* The app may be deleted already, but its volumes must still be destroyed. */
     s->homes.need_role = true;
     s->homes.given_up += r->is_given_up;
-    /* Another leader has asked the master. The time limits begin anew. */
+    /* The time of the previous leader's request is unknown, so the timeouts start
+     * again. */
     h->asked_ms = s->now.mono_ms;
 }
 
@@ -131,7 +132,8 @@ void homes_connect(struct scheduler *s)
         if (t != NULL && h != NULL && h->task == NULL) {
             t->home = h;
             h->task = t;
-            /* The last leader has launched the task, so an offer has shown the home. */
+            /* The last leader has launched the task, so an offer must have contained the
+             * home. */
             if (h->state == HOME_ASKED) {
                 home_move(s, h, HOME_MADE);
             }

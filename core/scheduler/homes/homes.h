@@ -1,14 +1,16 @@
 /* The table of homes.
  *
- * An app with persistent volumes is resident: each of its instances has a home. That is
- * an agent on which resources are reserved for the instance, with its volumes. When a
- * task of the instance ends, the next one starts in the same home, and finds its data.
+ * An app with persistent volumes is called resident. Each of its instances has a home:
+ * the resources and volumes that are reserved for the instance on one agent. When a task
+ * of the instance ends, the next task starts in the same home and finds the data there.
+ * To "make" a home means to reserve its resources and create its volumes. To "clear" a
+ * home means to destroy the volumes and release the reservation.
  *
  * The registry has a record of each home before the master is asked to reserve anything.
- * So no leader forgets a volume. A home stays until somebody gives it up: a user deletes
- * the app, or kills the instance with `wipe`. Then the volumes are destroyed, and the
- * record goes when the agent's offers do not have the resources any more.
- */
+ * So no leader forgets a volume. A home stays until it is given up, for example because a
+ * user deletes the app or kills the instance with `wipe`. The scheduler then clears the
+ * home. It removes the record when the agent's offers do not contain the home's resources
+ * any more. */
 #ifndef MU_SCHEDULER_HOMES_HOMES_H
 #define MU_SCHEDULER_HOMES_HOMES_H
 
@@ -21,30 +23,31 @@
 struct sched_task;
 
 struct sched_home {
-    char *key; /* "<id of the app> <id>", so that the homes of an app are neighbours */
+    char *key; /* "<id of the app> <id>", so an app's homes sort together */
     struct mu_uuid id;
     char *app_id;
     struct mu_agent_id agent_id;
     char *host;
     struct mu_pairs attributes;    /* of the agent */
     struct mu_resources resources; /* as they are reserved, with the volumes */
-    /* One host port for each port of the app's definition. 0: it has none. */
+    /* One host port for each port of the app's definition. 0 means that the port has no
+     * host port. */
     uint16_t *ports;
     size_t port_count;
     uint32_t state; /* enum home_state */
-    /* The app wants an instance here. After scaling down, the home is kept without one.
-     */
+    /* The app wants an instance here. After scaling down, the home is kept without an
+     * instance. */
     bool is_wanted;
     /* A task may have written data there. Without data, the home can be replaced. */
     bool has_data;
-    struct sched_task *task; /* that lives here; NULL: none */
+    struct sched_task *task; /* that uses this home; NULL: none */
     /* Mono time of the last request to the master: to make the home, to destroy it, or
      * to list the tasks that may hold it. */
     uint64_t asked_ms;
     bool may_clear;   /* the registry has stored that the home is given up */
     bool is_clearing; /* the master was asked to destroy it at least once */
-    /* The scheduler has asked the master for all tasks, and has not heard of an unknown
-     * one on the home's agent since. Such a task could hold the volumes. */
+    /* The scheduler has asked the master for all tasks, and the master has since reported
+     * no unknown task on the home's agent. Such a task could hold the volumes. */
     bool seems_unused;
 };
 
@@ -52,18 +55,19 @@ struct homes {
     struct mu_omap all; /* key -> struct sched_home */
     size_t given_up;
     /* There are resident apps, so the framework needs a role that reservations can have.
-     * link.c asks the master for it. */
+     * link.c asks the master for that role, and then sets has_role. */
     bool need_role, has_role;
-    struct sched_timer timer; /* when the first home was not made in time */
+    struct sched_timer timer; /* fires when a home is not made in time */
     /* While the records are loaded: task id -> key of its home. */
     struct mu_pairs tenants;
 };
 
-/* The role that the resources of homes are reserved for: that of the framework. Nothing
- * can be reserved for "*", so a framework with that role gets a second one. */
+/* Return the role for which homes reserve their resources. This is normally the
+ * framework's role. Nothing can be reserved for "*", so a framework with that role uses
+ * the second role "marathon". */
 const char *homes_role(const struct scheduler *s);
-/* Is the offer for this role? Only such an offer can contain homes, or room for new
- * ones. */
+/* Is the offer for the role homes_role()? Only such an offer can contain existing homes,
+ * or resources for new homes. */
 bool homes_fit_role(const struct scheduler *s, const struct mu_offer *o);
 /* The first home of the app, and the next one after h. NULL: there is none. */
 struct sched_home *homes_first(const struct scheduler *s, const char *app_id);
@@ -72,11 +76,12 @@ struct sched_home *home_get(const struct scheduler *s, const char *key);
 /* The home of this app with this id. */
 struct sched_home *
 home_find(const struct scheduler *s, const char *app_id, const struct mu_uuid *id);
-/* Create a home in HOME_PLANNED. The caller fills its place and its resources. */
+/* Create a home in HOME_PLANNED. The caller sets its agent and its resources. */
 struct sched_home *
 home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id);
 void home_move(struct scheduler *s, struct sched_home *h, enum home_state to);
-/* Records are loaded in any order. When all are there, connect the tasks and homes. */
+/* Records are loaded in any order. So homes_load_tenant() only remembers the home of a
+ * task. When all records are loaded, homes_connect() links the tasks to their homes. */
 void homes_load(struct scheduler *s, const struct scheduler_home_record *r);
 void homes_load_tenant(struct scheduler *s, const struct scheduler_task_record *r);
 void homes_connect(struct scheduler *s);

@@ -16,11 +16,11 @@ static struct resource_details details_of(const struct mu_resource *r)
 {
     struct resource_details d = {0};
     int rc = resource_details_parse(r->role, &d, NULL);
-    MU_ASSERT(rc == 0); /* a resource is only in a list after a check of its role */
+    MU_ASSERT(rc == 0); /* roles are validated before a resource enters a list */
     return d;
 }
 
-/* Marathon has constraints on one field of a disk, its path. */
+/* In Marathon, the constraints of a volume can test only one field of a disk, "path". */
 static bool fits_constraints(const struct mu_persistent_volume *v, const char *root)
 {
     struct mu_pairs fields = {0};
@@ -56,8 +56,8 @@ static bool is_disk_for(const struct mu_persistent_volume *v, const struct mu_re
     return fits;
 }
 
-/* The role of a resource after it was reserved. v: the volume that is made of it, or
- * NULL. */
+/* Return the role string that r will have when it is reserved. v is the volume to create
+ * on r, or NULL. */
 static char *reserved_role(const struct mu_resource *r,
                            const struct match_request *in,
                            const struct home_owner *owner,
@@ -71,8 +71,8 @@ static char *reserved_role(const struct mu_resource *r,
     mu_pairs_add(&made->labels, "marathon_framework_id", owner->framework_id);
     mu_pairs_add(&made->labels, "marathon_task_id", instance);
     if (v != NULL) {
-        /* Marathon's form. An id has at most 255 bytes, so a long path is cut. The home's
-         * id keeps it unique. */
+        /* This is Marathon's format. A volume id has at most 255 bytes, so a long app id
+         * is truncated. The home's id keeps the volume id unique. */
         d.volume_id =
             mu_xasprintf("%.120s#%s#%s", path, v->container_path, owner->home_id);
         d.volume_principal = mu_xstrdup(owner->principal);
@@ -83,7 +83,7 @@ static char *reserved_role(const struct mu_resource *r,
     return role;
 }
 
-/* Add a copy of r with another role and, for a number, another amount. */
+/* Add a copy of r with another role and, if r is a scalar, another amount. */
 static void add_as(struct mu_resources *to,
                    const struct mu_resource *r,
                    char *role,
@@ -97,7 +97,7 @@ static void add_as(struct mu_resources *to,
     MU_ASSERT(rc == 0); /* the parts of one offer do not overflow */
 }
 
-/* Take the smallest disk that has room, so that large ones stay free for others. */
+/* Take the smallest disk that fits, so that large disks stay free for other volumes. */
 static const struct mu_resource *choose_disk(const struct mu_persistent_volume *v,
                                              const struct mu_resources *free)
 {
@@ -132,7 +132,7 @@ static bool add_volumes(const struct match_request *in,
     struct mu_resources rest = {0};
     mu_resources_copy(&rest, in->free);
     int rc = mu_resources_subtract(&rest, &out->result.resources, NULL);
-    MU_ASSERT(rc == 0); /* match_offer() took them from there */
+    MU_ASSERT(rc == 0); /* match_offer() chose these resources from in->free */
     bool fits = true;
     for (size_t i = 0; fits && i < in->app->disk_count; i++) {
         const struct mu_persistent_volume *v = &in->app->disks[i];

@@ -1,31 +1,31 @@
 /* The resources of a home: which parts of an offer they are taken from, and the
  * operations that make and destroy them. Pure.
  *
- * Everything that an instance needs is reserved for its home, also its ports. Otherwise
- * other tasks could take the agent's memory, and the instance could not come back to its
- * data. The reservations have the labels that Marathon gives them.
- */
+ * A home (homes.h) reserves everything that an instance needs, including its ports.
+ * Otherwise other tasks could take the agent's memory, and the instance could not come
+ * back to its data. The reservations have the labels that Marathon gives them. */
 #ifndef MU_SCHEDULER_HOMES_RESOURCES_H
 #define MU_SCHEDULER_HOMES_RESOURCES_H
 
 #include "domain/message.h"
 #include "scheduler/matching/matcher.h"
 
-/* A path of a persistent volume in its container has at most so many bytes, because it is
- * a part of the volume's id. */
+/* The maximum length in bytes of a persistent volume's container path. The path is
+ * limited because it is part of the volume's id. */
 #define HOME_PATH_MAX 80u
 
-/* Who reserves the resources. */
+/* The framework and the home that a reservation belongs to. */
 struct home_owner {
     const char *role, *principal; /* principal NULL: none */
     const char *framework_id;
     const char *home_id;
 };
 struct home_match {
-    struct match_result result;   /* resources: the free ones that the home is made of */
-    struct mu_resources reserved; /* the same, as they will be */
+    struct match_result result;   /* result.resources: the free resources to use */
+    struct mu_resources reserved; /* those resources after the reservation */
 };
-/* Does the offer have room for a new home of an instance? The caller releases out. */
+/* Does the offer have enough resources for a new home of an instance? The caller releases
+ * out. */
 void home_match_offer(const struct match_request *in,
                       const struct home_owner *owner,
                       struct mu_prng *prng,
@@ -34,9 +34,11 @@ void home_match_release(struct home_match *m);
 
 /* Returns true if the offered resources contain a part of the home with this id. */
 bool home_is_in(const struct mu_resources *offered, const char *home_id);
-/* Add two operations to m that make these resources out of unreserved ones. */
+/* Add to m the RESERVE and CREATE operations that turn unreserved resources into
+ * `reserved`. */
 void home_add_making(struct mu_msg *m, const struct mu_resources *reserved);
-/* Add the operations that destroy and free the parts of the home that are offered. */
+/* Add to m the DESTROY and UNRESERVE operations for the parts of the home that are in
+ * `offered`. */
 void home_add_clearing(struct mu_msg *m,
                        const struct mu_resources *offered,
                        const char *home_id);

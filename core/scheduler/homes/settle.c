@@ -1,7 +1,6 @@
-/* See settle.h. A volume can only be destroyed with an offer that contains it. Nothing
- * tells the scheduler that this has worked. So the record of the home stays, and the
- * scheduler tries again whenever an offer still has a part of the home.
- */
+/* See settle.h. A volume can only be destroyed with an offer that contains it. The master
+ * does not report whether the operation succeeded. So the record of the home stays, and
+ * the scheduler tries again whenever an offer still has a part of the home. */
 #include "scheduler/homes/settle.h"
 
 #include <string.h>
@@ -14,17 +13,18 @@
 #include "scheduler/tasks/reconcile.h"
 #include "scheduler/tasks/tasks.h"
 
-/* A home that no offer has shown after this time is made anew. The request may be lost.
- * Marathon waits as long (--task_reservation_timeout). */
+/* If no offer contains a new home within this time, the request may have been lost. The
+ * scheduler then gives up the home and makes a new one. Marathon has the same timeout
+ * (--task_reservation_timeout). */
 #define MAKING_TIMEOUT_MS 20000u
 /* If offers of its agent still lack a home this long after the last request, the home may
- * be gone: see on_missing(). An offer can lack it for a moment, while the master waits
- * for the agent. */
+ * be gone: see on_missing(). An offer can lack an existing home for a moment, while the
+ * master waits for the agent. */
 #define GONE_AFTER_MS 60000u
 /* Pause before the next attempt to destroy a home. */
 #define CLEARING_RETRY_MS 5000u
 /* After this time, the scheduler stops asking for offers just to destroy a home, because
- * its agent is away. */
+ * the home's agent is probably down. */
 #define CLEARING_TIMEOUT_MS 600000u
 
 void homes_set_timer(struct scheduler *s)
@@ -71,7 +71,7 @@ void homes_give_up_all(struct scheduler *s, const char *app_id)
 
 void home_forget(struct scheduler *s, struct sched_home *h)
 {
-    store_home(s, h); /* the record is removed, because the home does not exist then */
+    store_home(s, h); /* the flush finds no such home, so it removes the record */
     home_free(s, h);
 }
 
@@ -104,7 +104,7 @@ void homes_on_timer(struct scheduler *s)
             continue;
         }
         if (a != NULL && a->launch.want > 0 && !a->launch.is_ready) {
-            h->asked_ms = s->now.mono_ms; /* nobody looks for the home during a delay */
+            h->asked_ms = s->now.mono_ms; /* no offers are matched during a delay */
         } else {
             emit_log(
                 s, MU_WARN,
@@ -137,8 +137,9 @@ static void set_wanted(struct scheduler *s, struct sched_home *h, bool wanted)
     store_home(s, h);
 }
 
-/* The order in which homes lose their instances: first those that were never used, then
- * empty ones, then those whose task is ending. A task that stays keeps its home. */
+/* The order in which homes lose their instances: first homes that were never used, then
+ * homes without a task, then homes whose task is ending. A task that stays keeps its
+ * home. */
 static int rank_of(const struct sched_home *h)
 {
     return h->state != HOME_MADE          ? 0
@@ -209,10 +210,12 @@ void homes_suspect_tasks(struct scheduler *s, const struct mu_agent_id *agent_id
     }
 }
 
-/* An offer of its agent lacks h, long after the last request. Either h does not exist, or
- * a task holds it: the scheduler forgets a wiped task whose agent is unreachable, and the
- * agent may come back with it. No task holds a home that was offered for clearing. For
- * other homes, ask the master for its tasks, and let a later offer decide. */
+/* An offer from the agent of h does not contain h, long after the last request. Either h
+ * does not exist, or an unknown task holds h. The second case is possible because the
+ * scheduler forgets a wiped task whose agent is unreachable, and the agent may return
+ * with that task. If h has been offered since it was given up (is_clearing), no task
+ * holds it, so h is gone. Otherwise ask the master for its tasks, and decide when a later
+ * offer arrives. */
 static void on_missing(struct scheduler *s, struct sched_home *h)
 {
     if (h->is_clearing || h->seems_unused) {
@@ -222,7 +225,8 @@ static void on_missing(struct scheduler *s, struct sched_home *h)
     h->seems_unused = true;
     h->asked_ms = s->now.mono_ms;
     reconcile_soon(s);
-    /* The offer may have crossed a SUPPRESS. */
+    /* The master may have sent this offer before it received SUPPRESS. The decision needs
+     * a later offer, so ask for offers again. */
     s->demand.new_work = s->demand.new_work || s->demand.suppressed;
 }
 
@@ -245,7 +249,7 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
                 on_missing(s, h);
             }
         } else if (h->is_clearing && age_ms < CLEARING_RETRY_MS) {
-            continue; /* the master offers it again after a failed attempt */
+            continue; /* the last attempt failed; wait before the next one */
         } else {
             h->is_clearing = true;
             h->asked_ms = s->now.mono_ms;
@@ -258,8 +262,8 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
                  o->hostname != NULL ? o->hostname : "", o->id.s);
         mu_msg_add_offer_id(&m, &o->id);
         emit_send(s, &m); /* refuse_ms is 0, so the master offers the rest again */
-        /* The offer may have crossed a SUPPRESS. But only later offers show whether the
-         * volumes are gone. */
+        /* The master may have sent this offer before it received SUPPRESS. Ask for offers
+         * again, because only later offers show whether the volumes are gone. */
         s->demand.new_work = s->demand.new_work || s->demand.suppressed;
     } else {
         mu_msg_release(&m);

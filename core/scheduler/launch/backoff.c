@@ -30,8 +30,8 @@ void backoff_fail(struct backoff *b, const struct mu_app *app, uint64_t now_ms)
     b->delay_ms = at_most(next, app->max_launch_delay_ms);
     b->deadline_ms =
         b->delay_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + b->delay_ms;
-    /* Nothing can fail during the delay. If it counted as quiet time, an app would forget
-     * its delay each time that it reaches the maximum. */
+    /* Nothing can fail during the delay. If the delay counted as quiet time, it would be
+     * forgotten whenever it reached the maximum. */
     b->reference_ms = b->deadline_ms;
 }
 

@@ -2,10 +2,10 @@
  *
  * After the first failure the app waits for backoff_ms. Each further failure makes the
  * delay backoff_factor times longer, up to max_launch_delay_ms. The delay is forgotten
- * after a quiet time of more than max_launch_delay_ms, and by a reset (a new
- * configuration, a restart, or a user's request). The quiet time begins when the delay is
- * over and an instance runs. A zeroed struct means no delay.
- */
+ * after a quiet time, which is a time without failures, of more than max_launch_delay_ms.
+ * A new configuration, a restart or a user's request also resets the delay. The quiet
+ * time begins when the delay is over and an instance runs. A zeroed struct means no
+ * delay. */
 #ifndef MU_SCHEDULER_LAUNCH_BACKOFF_H
 #define MU_SCHEDULER_LAUNCH_BACKOFF_H
 
@@ -13,15 +13,15 @@
 
 struct backoff {
     bool active;
-    uint64_t delay_ms, deadline_ms; /* deadline: no launch before it (mono) */
+    uint64_t delay_ms, deadline_ms; /* no launch before deadline_ms (monotonic) */
     uint64_t reference_ms;          /* when the quiet time begins (mono) */
 };
 
 void backoff_fail(struct backoff *b, const struct mu_app *app, uint64_t now_ms);
-/* An instance was still starting until now, so the quiet time begins only now. The delay
- * does not change. */
+/* Move the beginning of the quiet time to now, because an instance was still starting
+ * until now. The delay does not change. */
 void backoff_advance(struct backoff *b, uint64_t now_ms);
-/* Forget the delay if it was quiet for long enough. */
+/* Forget the delay if the quiet time has lasted long enough. */
 void backoff_expire(struct backoff *b, const struct mu_app *app, uint64_t now_ms);
 void backoff_reset(struct backoff *b);
 /* Milliseconds until a launch is allowed; 0: now. */

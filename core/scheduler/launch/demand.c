@@ -1,13 +1,12 @@
-/* The master offers resources without being asked when they become free. But resources
- * that were declined come back only after REVIVE, or when their filter ends. So the
- * scheduler sends REVIVE when an app begins to want instances, and when constraints may
- * allow an agent that they refused. It sends SUPPRESS when no app wants instances and
- * none will soon, or when it has declined many offers.
+/* When resources become free, the master offers them without being asked. But it offers
+ * declined resources again only after REVIVE, or when their filter expires. So the
+ * scheduler sends REVIVE when an app begins to want instances, and when an app's
+ * constraints may now allow an agent that was refused earlier. It sends SUPPRESS when no
+ * app wants instances and none will soon, or when it has declined many offers.
  *
- * After REVIVE the master may offer all agents again. With thousands of them this takes a
- * noticeable time, so the next REVIVE waits in proportion to the number of offers that
- * were declined, and min_revive_interval_ms at most.
- */
+ * After REVIVE the master may offer all agents again. With thousands of agents this takes
+ * a noticeable time. So the pause before the next REVIVE grows with the number of
+ * declined offers, up to min_revive_interval_ms. */
 #include "scheduler/launch/demand.h"
 
 #include "scheduler/emit.h"
@@ -17,11 +16,11 @@
 #include "scheduler/states.h"
 #include "scheduler/timers.h"
 
-/* So many declined offers delay the next REVIVE by 1 ms. */
+/* This many declined offers delay the next REVIVE by 1 ms. */
 #define DECLINES_PER_MS 10u
 /* The scheduler does not send SUPPRESS if a launch delay ends within this time. */
 #define SOON_MS 5000u
-/* After so many declined offers, SUPPRESS saves more time than it costs. */
+/* After this many declined offers, SUPPRESS saves more time than it costs. */
 #define MANY_DECLINES 32u
 
 static void say(struct scheduler *s, enum mu_msg_type type)
@@ -42,15 +41,17 @@ static void revive(struct scheduler *s)
     timer_set(s, &s->demand.timer, MU_NEVER_MS);
 }
 
-/* No app is ready. Return true if the master shall stop its offers. */
+/* Return true if the master should stop sending offers. This is called only when no app
+ * is ready to launch. */
 static bool wants_no_offers(const struct scheduler *s)
 {
-    /* While tasks must leave agents, an offer of such an agent tells that it was
-     * reactivated: moves/leaving.c. */
+    /* Keep receiving offers while tasks must leave their agents. An offer from such an
+     * agent is the sign that the agent was reactivated (moves/leaving.c). */
     if (s->leaving.tasks > 0) {
         return false;
     }
-    /* The master would go on with all other agents of a large cluster. */
+    /* Without SUPPRESS, the master would go on to offer every other agent of a large
+     * cluster. */
     if (s->demand.declines >= MANY_DECLINES) {
         return true;
     }
@@ -74,7 +75,7 @@ void demand_settle(struct scheduler *s)
         return;
     }
     if (s->launches.paused_until_ms > s->now.mono_ms) {
-        return; /* demand.timer is set to its end */
+        return; /* demand.timer fires at the end of the pause */
     }
     uint64_t pause_ms = s->demand.declines / DECLINES_PER_MS;
     pause_ms = pause_ms < s->cfg.min_revive_interval_ms ? pause_ms

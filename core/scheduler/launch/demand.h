@@ -9,12 +9,12 @@
 
 struct demand {
     bool suppressed; /* SUPPRESS was sent, and no REVIVE after it */
-    /* A mark: an app may be able to use offers that were declined, so REVIVE must be
-     * sent. */
+    /* Set when an app may be able to use offers that were declined. demand_settle() then
+     * sends REVIVE. */
     bool new_work;
     uint64_t revives;    /* REVIVEs sent */
-    uint64_t revived_ms; /* mono time of the last one */
-    uint64_t declines;   /* offers declined since then */
+    uint64_t revived_ms; /* monotonic time of the last REVIVE */
+    uint64_t declines;   /* offers declined since the last REVIVE */
     uint64_t offered_ms; /* mono time of the last offer; 0: none */
     struct sched_timer timer;
 };

@@ -1,11 +1,10 @@
-/* If the master takes the offer back, the scheduler removes the records of the tasks, and
- * the apps want their instances again.
+/* See launches.h. If the master rescinds the offer before ACCEPT is sent, the scheduler
+ * removes the records of the tasks, and the instances return to the launch queue.
  *
- * The master does not repeat a declined offer for decline_ms. REVIVE brings all of them
- * back when an app needs them, see demand.c. An offer that is held at that time does not
- * come back with REVIVE. So wants_rest() decides whether the master shall offer its rest
- * again at once.
- */
+ * The master holds back declined resources for decline_ms. REVIVE ends that wait when an
+ * app needs offers (see demand.c). But REVIVE does not affect an offer that the scheduler
+ * is holding at that time. So wants_rest() decides whether the master should offer the
+ * unused rest of such an offer again at once. */
 #include "scheduler/launch/launches.h"
 
 #include <stdlib.h>
@@ -65,7 +64,8 @@ void launch_begin(struct scheduler *s, struct launch *l)
     for (size_t i = 0; i < l->items.count; i++) {
         const struct sched_task *t = task_get(s, l->items.v[i].id.s);
         record_task(&records, t);
-        /* The next leader must know that the home has data from now on. */
+        /* Store the home too, because take_home() in residents.c may have changed its
+         * agent id and host. */
         if (t->home != NULL) {
             record_home(&records, t->home);
         }
@@ -78,8 +78,8 @@ void launch_begin(struct scheduler *s, struct launch *l)
     s->launches.in_flight++;
 }
 
-/* The task is not launched. Remove it and its record. The app wants its instance
- * again. */
+/* Cancel the launch of t: remove the task and its record. The instance returns to the
+ * launch queue. */
 static void call_off(struct scheduler *s, struct sched_task *t)
 {
     task_end(s, t, t->state);
@@ -87,12 +87,14 @@ static void call_off(struct scheduler *s, struct sched_task *t)
     s->demand.new_work = true;
 }
 
-/* Return true if the master shall offer the rest of the offer again at once. Apps that
- * became ready while the launch was stored have not been compared with the offer. And if
- * the launch has the maximum number of tasks, the rest may have room for more. */
+/* Return true if the master should offer the unused rest of this offer again at once.
+ * There are two usual reasons. Apps that became ready while the launch was being stored
+ * have not been compared with the offer. Or the launch has reached max_tasks_per_offer,
+ * so more tasks may fit into the rest. */
 static bool wants_rest(const struct scheduler *s, const struct launch *l)
 {
-    /* The instances start in their new homes when these are offered. */
+    /* An instance can start in a new home only when the master offers the home's
+     * resources. */
     if (l->homes.count > 0) {
         return true;
     }
@@ -141,8 +143,8 @@ static void send_accept(struct scheduler *s, struct launch *l)
     mu_msg_add_offer_id(&m, &l->offer_id);
     size_t count = 0;
     add_homes(s, l, &m);
-    /* Masters of older versions know only the short form, which lists tasks. It has no
-     * room for groups and volumes. */
+    /* Masters of older versions know only the short form of ACCEPT, which lists tasks.
+     * That form cannot express task groups or volumes. */
     bool is_short = !has_groups(l) && l->homes.count == 0;
     for (size_t i = 0; i < l->items.count; i++) {
         const struct launch_item *item = &l->items.v[i];
@@ -172,7 +174,7 @@ static void send_accept(struct scheduler *s, struct launch *l)
     emit_send(s, &m);
     for (size_t i = 0; i < l->items.count; i++) {
         struct sched_task *t = task_get(s, l->items.v[i].id.s);
-        /* call_off() has ended the others. */
+        /* Skip the tasks that call_off() has ended above. */
         if (t->phase == TASK_PREPARING) {
             on_launched(s, t);
         }
@@ -193,7 +195,7 @@ void launch_committed(struct scheduler *s, struct launch *l, int status, const c
             s->launches.paused_until_ms = later_ms(s->now.mono_ms, SCHED_STORE_RETRY_MS);
             timer_set(s, &s->demand.timer, s->launches.paused_until_ms);
         }
-        /* The master has already taken a void offer back, so there is nothing to
+        /* A void offer is no longer valid at the master, so there is nothing to
          * decline. */
         if (!l->void_offer && s->link == LINK_SUBSCRIBED) {
             launch_decline(s, &l->offer_id);
@@ -205,7 +207,7 @@ void launch_committed(struct scheduler *s, struct launch *l, int status, const c
             struct sched_home *h = home_get(s, l->homes.v[i]);
             if (h != NULL && h->state == HOME_PLANNED) {
                 struct sched_app *a = app_get(s, h->app_id);
-                home_forget(s, h); /* the master has never heard of it */
+                home_forget(s, h); /* the master was never asked to make it */
                 s->demand.new_work = true;
                 if (a != NULL) {
                     app_mark_dirty(s, a);

@@ -1,5 +1,5 @@
-/* A launch: the tasks that are launched with one offer. The scheduler stores their
- * records, and then sends one ACCEPT. It holds the offer until then. */
+/* A launch: the tasks that are launched with one offer. The scheduler holds the offer
+ * while the registry stores the records of these tasks, and then sends one ACCEPT. */
 #ifndef MU_SCHEDULER_LAUNCH_LAUNCHES_H
 #define MU_SCHEDULER_LAUNCH_LAUNCHES_H
 
@@ -16,12 +16,12 @@ struct launch_item {
 struct launch {
     struct mu_offer_id offer_id;
     uint64_t revives; /* demand.revives when the offer was matched */
-    bool void_offer;  /* the master took the offer back, or the link broke */
+    bool void_offer;  /* the master rescinded the offer, or the link broke */
     struct {
         struct launch_item *v;
         size_t count, cap;
     } items;
-    struct mu_strings homes; /* keys of the homes that the master shall make */
+    struct mu_strings homes; /* keys of the homes that the ACCEPT creates */
 };
 
 struct launches {
@@ -29,7 +29,7 @@ struct launches {
     /* Mono time before which nothing is launched, because the registry could not store
      * a launch. */
     uint64_t paused_until_ms;
-    /* The wall time in the newest task id. It never goes back. */
+    /* The wall time in the newest task id. This value never decreases. */
     int64_t last_task_ms;
     uint32_t task_seq; /* number of task ids with that time */
 };
@@ -41,9 +41,9 @@ void launch_committed(struct scheduler *s,
                       struct launch *l,
                       int status,
                       const char *text);
-/* The master took these offers back. */
+/* The master has rescinded the offers in m. */
 void launch_on_rescind(struct scheduler *s, const struct mu_msg *m);
-/* The link to the master is gone, and with it all offers. */
+/* The link to the master has broken, so all offers are invalid. */
 void launch_on_disconnect(struct scheduler *s);
 void launch_free(struct launch *l); /* accepts NULL */
 void launch_decline(struct scheduler *s, const struct mu_offer_id *id);

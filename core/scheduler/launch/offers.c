@@ -33,7 +33,7 @@ void offers_on_message(struct scheduler *s, const struct mu_msg *m)
         MU_VEC_PUSH_ZERO(&s->offers);
         struct sched_offer *o = &s->offers.v[s->offers.count - 1];
         mu_offer_copy(&o->offer, &m->offers[i]);
-        /* Constraints, and texts for users, need a name for the agent. */
+        /* Constraints and messages for users need a name for the agent. */
         if (o->offer.hostname == NULL) {
             o->offer.hostname = mu_xstrdup(o->offer.agent_id.s);
         }
@@ -56,7 +56,8 @@ void offers_release(struct scheduler *s)
     MU_VEC_RELEASE(&s->offers);
 }
 
-/* Destroy volumes that were given up. The offers for that are used up. */
+/* Destroy volumes that were given up. An offer that is accepted for this purpose cannot
+ * launch tasks too. */
 static void clear_homes(struct scheduler *s)
 {
     for (size_t i = 0; i < s->offers.count; i++) {

@@ -1,4 +1,5 @@
-/* The offers that came in this step. At its end, each offer has been used or declined. */
+/* The offers that arrived in the current scheduler_step(). At the end of the step, each
+ * offer has been used or declined. */
 #ifndef MU_SCHEDULER_LAUNCH_OFFERS_H
 #define MU_SCHEDULER_LAUNCH_OFFERS_H
 
@@ -9,7 +10,7 @@ struct scheduler;
 
 struct sched_offer {
     struct mu_offer offer;
-    struct mu_resources free; /* what the tasks in launch leave over */
+    struct mu_resources free; /* resources that `launch` does not use */
     struct launch *launch;    /* NULL: the offer has no tasks yet */
     bool is_used;             /* an ACCEPT was sent already */
 };

@@ -1,8 +1,8 @@
 /* All offers of a step are matched together, in several passes. In each pass an offer
  * takes at most one instance of each waiting app, so that the instances spread over the
- * agents. Apps with the same needs wait in one line. If the offer has no room for the
- * first of them, it has none for the others.
- */
+ * agents. Apps that need the same resources wait in one list, called a need
+ * (matching/needs.h). If the first app of a need does not fit into an offer, no other app
+ * of that need fits. */
 #include "scheduler/launch/placement.h"
 
 #include <stdio.h>
@@ -36,7 +36,7 @@
 /* The result of comparing one offer with one need. */
 struct cell {
     bool blocked;   /* do not try this offer again */
-    uint8_t reason; /* enum match_reason of the last refusal + 1 */
+    uint8_t reason; /* 0, or 1 + the match_reason of the last refusal */
 };
 
 struct candidate { /* apps with the same needs */
@@ -44,7 +44,7 @@ struct candidate { /* apps with the same needs */
     struct {
         struct constraint_place *v;
         size_t count, cap;
-    } placed; /* only filled for an app with constraints, which is alone here */
+    } placed; /* where the app's instances are; only for an app with constraints */
 };
 
 /* An instance that was placed. */
@@ -72,8 +72,8 @@ static struct launch_entry *next_in_line(const struct need *n)
     return mu_list_entry(mu_list_first(&n->apps), struct launch_entry, in_need);
 }
 
-/* An instance of a resident app stays in its home, even while it does not run. So its
- * constraints look at the homes. */
+/* An instance of a resident app stays in its home, even while it does not run. So the
+ * app's constraints are evaluated against its homes instead of its tasks. */
 static void find_homes(const struct scheduler *s, struct candidate *c, const char *app_id)
 {
     for (const struct sched_home *h = homes_first(s, app_id); h != NULL;
@@ -85,8 +85,9 @@ static void find_homes(const struct scheduler *s, struct candidate *c, const cha
     }
 }
 
-/* Find the instances that constraints look at. They run the current configuration, have
- * not ended, are not inactive, and need not leave their agents. */
+/* Collect the instances that the app's constraints are evaluated against. These instances
+ * run the current configuration, have not ended, are not inactive, and need not leave
+ * their agents. */
 static void find_placed(const struct scheduler *s, struct candidate *c)
 {
     const struct launch_entry *entry = next_in_line(c->need);
@@ -114,8 +115,8 @@ static void round_begin(struct round *r, struct scheduler *s)
     *r = (struct round){.s = s};
     mu_omap_foreach (e, &s->needs) {
         struct candidate c = {.need = e->value};
-        /* A need without apps is freed. The round still uses it after it has placed the
-         * last instance. */
+        /* A need is normally freed when its last app leaves. Hold the need, because the
+         * round still uses it after placing the last instance. */
         needs_hold(c.need);
         find_placed(s, &c);
         MU_VEC_PUSH(&r->candidates, c);
@@ -141,8 +142,9 @@ static void make_id(struct scheduler *s, const struct mu_app *app, struct mu_tas
     }
     mu_uuid_make_time(s->launches.last_task_ms, s->launches.task_seq++,
                       mu_prng_next(&s->prng), &uuid);
-    /* The app's part is limited, so that the uuid always fits into the id. The id of a
-     * pod's instance is Marathon's, and leaves room for the name of a container. */
+    /* Truncate the app's part of the id, so that the uuid always fits. The id of a pod
+     * instance has Marathon's format, and must leave space to append the name of a
+     * container. */
     if (app->pod != NULL) {
         int max = APP_ID_MAX - (int)strlen("instance-.") - (int)CONTAINER_NAME_MAX;
         (void)snprintf(out->s, sizeof(out->s), "%.*s.instance-%s", max, path, uuid.s);
@@ -176,8 +178,8 @@ static void keep_ports(struct sched_task *t, const struct ports_pick *p)
 {
     t->ports = mu_xcalloc(p->count, sizeof(*t->ports));
     for (size_t i = 0; i < p->count; i++) {
-        /* expand_ports() in health/results.c finds out again which definitions have no
-         * host port. */
+        /* Keep only real host ports. expand_ports() in health/results.c restores the
+         * zeros for port definitions without a host port. */
         if (p->host[i] != 0) {
             t->ports[t->port_count++] = p->host[i];
         }
@@ -195,10 +197,10 @@ static bool is_grouped(const struct mu_app *app)
     return yes;
 }
 
-/* A description consists of dozens of small allocations. Thousands of launches wait for
- * the registry together, and would leave the heap full of holes. So return an equal
- * description that borrows from an earlier one of the app. The caller owns one reference
- * to it. */
+/* A task description (mu_task_info) consists of dozens of small allocations. Thousands of
+ * launches may wait for the registry at once, and their descriptions would fragment the
+ * heap. So return a description that equals `info` but shares its memory with an earlier
+ * description of the app (e->model). The caller owns one reference to the result. */
 static const struct mu_task_info *share(struct launch_entry *e,
                                         const struct mu_task_info *info)
 {
@@ -283,7 +285,8 @@ static void place_instance(struct round *r,
     task_touch(s, t);
 }
 
-/* Try to place an instance of the next app in line. Returns true on success. */
+/* Try to place an instance of the first app in the need's list. Returns true on
+ * success. */
 static bool try_place(struct round *r, size_t offer, size_t candidate)
 {
     struct sched_offer *o = &r->s->offers.v[offer];
@@ -313,21 +316,23 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     bool matched = m.matched;
     if (answer == RESIDENT_MAKING) {
         cell->reason = 0;
-        matched = true; /* the offer may have room for the next home */
+        matched = true; /* another home may fit into the offer */
     } else if (matched && e->is_question) {
         moves_found_room(r->s, mu_container_of(e, struct sched_app, launch));
     } else if (matched) {
         struct use use = {e, offer, candidate};
         MU_VEC_PUSH(&r->uses, use);
-        /* The offer was of use, so an earlier refusal by a constraint does not count. */
+        /* The offer was used, so an earlier refusal by a constraint does not count. */
         cell->reason = 0;
-        /* The app goes to the end of the line, so that each app gets its turn. */
+        /* Move the app to the end of the list, so that the apps of a need are served
+         * round-robin. */
         mu_list_remove(&e->in_need);
         mu_list_append(&c->need->apps, &e->in_need);
         place_instance(r, c, e, o, &m, home);
     } else {
         /* The rest of the offer only gets smaller, so it will not have enough resources
-         * later. But a constraint may allow the offer after others were placed. */
+         * later. But a constraint may allow the offer after other instances were
+         * placed. */
         cell->blocked = m.reason != MATCH_CONSTRAINT || e->def->constraint_count == 0;
         cell->reason = (uint8_t)(m.reason + 1);
         if (m.text[0] != '\0') {
@@ -338,7 +343,8 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     return matched;
 }
 
-/* Place one instance of each app in line, as long as the offer has room. */
+/* Place one instance of each app of the need, for as long as the instances fit into the
+ * offer. */
 static bool try_all(struct round *r, size_t offer, size_t candidate)
 {
     const struct sched_offer *o = &r->s->offers.v[offer];
@@ -358,7 +364,8 @@ static bool try_all(struct round *r, size_t offer, size_t candidate)
 static int by_place(const void *a, const void *b)
 {
     const struct use *x = a, *y = b;
-    /* The order of the entries does not matter. Equal ones only have to be neighbours. */
+    /* The order of the entries does not matter. Equal entries only have to be
+     * adjacent. */
     if (x->entry != y->entry) {
         return (uintptr_t)x->entry < (uintptr_t)y->entry ? -1 : 1;
     }
@@ -405,7 +412,7 @@ void placement_run(struct scheduler *s)
     struct round r;
     round_begin(&r, s);
     bool progress = r.candidates.count > 0;
-    /* Repeat this until no offer has room for another instance. */
+    /* Repeat this until no further instance fits into any offer. */
     while (progress) {
         progress = false;
         for (size_t o = 0; o < s->offers.count; o++) {

@@ -20,8 +20,9 @@ bool queue_is_delayed(const struct scheduler *s, const struct sched_app *a)
     return backoff_left(&a->launch.backoff, s->now.mono_ms) > 0;
 }
 
-/* Put the app into the right list, or into none. An app that becomes ready asks for all
- * offers again, because earlier ones were declined without considering it. */
+/* Put the app into the list `ready` or `delayed`, or into neither if it wants no
+ * instances. An app that becomes ready asks for all offers again, because earlier offers
+ * were declined without considering this app. */
 static void place(struct scheduler *s, struct sched_app *a)
 {
     struct launch_entry *e = &a->launch;
@@ -69,9 +70,9 @@ static void unrecord(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* The app has had all its instances until now. If this lasted long enough, forget its
- * failures. An instance that is still starting may fail like those before it, so the
- * failures are kept then. */
+/* The app has had all its instances until now, which is its quiet time (backoff.h). If
+ * the quiet time was long enough, forget the app's failures. But keep the failures while
+ * an instance is still starting, because that instance may fail too. */
 static void end_quiet_time(struct scheduler *s, struct sched_app *a)
 {
     struct backoff *b = &a->launch.backoff;
@@ -131,7 +132,7 @@ void queue_taken(struct scheduler *s, struct sched_app *a)
 /* Instances that were launched before the last failure probably fail for the same reason.
  * So they do not make the delay longer: failures that happen together count as one. A
  * failure of an old configuration does not count either, because the next launch uses the
- * wanted one. */
+ * wanted configuration. */
 void queue_failed(struct scheduler *s, struct sched_app *a, const struct sched_task *t)
 {
     struct launch_entry *e = &a->launch;
@@ -139,7 +140,8 @@ void queue_failed(struct scheduler *s, struct sched_app *a, const struct sched_t
     if (t->is_old || (e->failed_ms != 0 && t->launched_ms <= e->failed_ms)) {
         return;
     }
-    /* The task never ran. The time of its download does not count as quiet time. */
+    /* If the task never ran, the time that it spent starting does not count as quiet
+     * time. */
     if (t->running_ms == 0) {
         backoff_advance(&e->backoff, s->now.mono_ms);
     }
@@ -178,8 +180,9 @@ void queue_places_changed(struct scheduler *s, struct sched_app *a)
         (e->is_ready && (e->def->constraint_count > 0 || e->def->disk_count > 0));
 }
 
-/* The clocks of the two leaders may differ, so the rest of the delay is at most the whole
- * delay. If the delay ended so long ago that the quiet time is over too, forget it. */
+/* The clocks of the two leaders may differ, so a failure may seem to be in the future.
+ * The remaining delay is therefore limited to the whole delay. If the delay ended so long
+ * ago that the quiet time is over too, forget it. */
 void queue_restore(struct scheduler *s, struct sched_app *a)
 {
     struct launch_entry *e = &a->launch;
@@ -218,7 +221,7 @@ void queue_on_timer(struct scheduler *s, struct sched_app *a)
 uint64_t queue_next_deadline(const struct scheduler *s)
 {
     uint64_t next = MU_NEVER_MS;
-    /* The list is in the order in which the apps were delayed, so look at all of them. */
+    /* The list is not sorted by deadline, so scan all entries. */
     mu_list_foreach (n, &s->queue.delayed) {
         const struct launch_entry *e = mu_list_entry(n, struct launch_entry, link);
         next = e->backoff.deadline_ms < next ? e->backoff.deadline_ms : next;

@@ -1,6 +1,6 @@
 /* The launch queue: which apps want instances, their delay after failures, and why offers
- * did not help them. An app that is ready can use offers. A delayed app waits for the end
- * of its launch delay. */
+ * were refused for them. An app that is ready can use offers. A delayed app waits for the
+ * end of its launch delay. */
 #ifndef MU_SCHEDULER_LAUNCH_QUEUE_H
 #define MU_SCHEDULER_LAUNCH_QUEUE_H
 
@@ -16,19 +16,19 @@ struct sched_task;
  * not launched yet. */
 struct launch_entry {
     uint32_t want; /* instances still to launch */
-    /* The version to launch, as a reference. NULL if want is 0. */
+    /* An owned reference to the version to launch. NULL if want is 0. */
     const struct mu_app *def;
-    /* The description of a task of def, as a reference: see share() in placement.c. NULL:
-     * none yet. */
+    /* An owned reference to the description of an earlier task of def. Later descriptions
+     * share its memory: see share() in placement.c. NULL: none yet. */
     const struct mu_task_info *model;
     int64_t since_ms; /* wall time when the app began to want instances */
     struct backoff backoff;
     uint64_t failed_ms;     /* mono time of the last failure that counted; 0: none */
-    int64_t failed_wall_ms; /* the same in wall time */
+    int64_t failed_wall_ms; /* wall time of that failure */
     /* The registry has a record of the delay, or will get one. */
     bool is_recorded;
-    /* The delay as the registry had it. queue_restore() uses and frees it after all
-     * records are loaded. */
+    /* The record of the delay, as loaded from the registry. queue_restore() uses and
+     * frees it after all records are loaded. */
     struct scheduler_delay_record *loaded;
     struct need *need;          /* while the entry is ready; matching/needs.h */
     struct mu_list in_need;     /* in need->apps */
@@ -37,8 +37,9 @@ struct launch_entry {
     char refusal[160];       /* read it with needs_refusal() */
     int64_t last_used_ms;    /* wall time when the app last used an offer */
     bool is_ready;           /* in launch_queue.ready */
-    /* The app wants no instance yet. It asks whether an offer has room for one, before it
-     * ends another: moves/plan.h. */
+    /* The entry only asks whether an instance would fit into some offer, and launches
+     * nothing. The app needs this answer before it kills an instance that must move
+     * (moves/plan.h). */
     bool is_question;
     struct mu_list link;      /* in launch_queue.ready or .delayed */
     struct sched_timer timer; /* end of the launch delay */
@@ -50,28 +51,30 @@ struct launch_queue {
     struct mu_omap waiting;        /* id -> struct sched_app */
 };
 
-/* Set how many instances of a must still be launched, and from which definition. */
+/* Set how many instances of the app must still be launched, and from which definition. */
 void queue_want(struct scheduler *s,
                 struct sched_app *a,
                 const struct mu_app *def,
                 uint32_t want);
-/* An offer has room for one of the wanted instances. */
+/* One of the wanted instances was placed on an offer, so the app wants one fewer. */
 void queue_taken(struct scheduler *s, struct sched_app *a);
-/* t has failed, so the next launch of a is delayed. */
+/* Delay the app's next launch, because t has failed. */
 void queue_failed(struct scheduler *s, struct sched_app *a, const struct sched_task *t);
-/* An instance of a has got further in its start: see backoff_advance(). */
+/* A starting instance of the app has made progress: see backoff_advance(). */
 void queue_alive(struct scheduler *s, struct sched_app *a);
 /* Forget the launch delay. */
 void queue_reset(struct scheduler *s, struct sched_app *a);
-/* An instance of a was added or has ended, so the constraints of a may allow agents that
- * they refused. */
+/* An instance of the app was added or has ended. Ask for offers again, because the app's
+ * constraints may now allow agents that were refused earlier. */
 void queue_places_changed(struct scheduler *s, struct sched_app *a);
-/* After a failover: continue the launch delay that the registry has for a. */
+/* After a failover: continue the launch delay that the registry has stored for the
+ * app. */
 void queue_restore(struct scheduler *s, struct sched_app *a);
-/* The launch delay of a is over. */
+/* The app's launch delay is over. */
 void queue_on_timer(struct scheduler *s, struct sched_app *a);
 bool queue_is_delayed(const struct scheduler *s, const struct sched_app *a);
-/* When the first launch delay of all apps ends (mono). MU_NEVER_MS: no app is delayed. */
+/* Return the monotonic time at which the earliest launch delay ends. MU_NEVER_MS: no app
+ * is delayed. */
 uint64_t queue_next_deadline(const struct scheduler *s);
 
 #endif

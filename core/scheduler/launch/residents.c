@@ -1,7 +1,6 @@
-/* See residents.h. An instance returns to a home that waits for one. A new home is only
- * made if the app has fewer homes than it wants instances. Otherwise an instance whose
- * host is away would start somewhere else, without its data.
- */
+/* See residents.h. An instance starts in an existing home that has no task, if possible.
+ * A new home is only made if the app has fewer homes than it wants instances. Otherwise
+ * an instance whose host is down would start somewhere else, without its data. */
 #include "scheduler/launch/residents.h"
 
 #include <stdio.h>
@@ -23,7 +22,8 @@ static bool is_empty(const struct sched_home *h)
     return h->is_wanted && h->task == NULL;
 }
 
-/* The home was made. Take everything that is reserved for it. */
+/* The offer contains h, which proves that h exists. The instance uses all resources that
+ * are reserved for h. */
 static void take_home(struct scheduler *s,
                       struct sched_home *h,
                       const struct sched_offer *o,
@@ -57,7 +57,7 @@ static void make_home(struct scheduler *s,
     h->ports = m->result.ports.host;
     m->result.ports.host = NULL;
     int rc = mu_resources_subtract(&o->free, &m->result.resources, NULL);
-    MU_ASSERT(rc == 0); /* home_match_offer() chose them from there */
+    MU_ASSERT(rc == 0); /* home_match_offer() chose these resources from o->free */
     if (o->launch == NULL) {
         o->launch = MU_NEW(struct launch);
         o->launch->offer_id = o->offer.id;
@@ -95,8 +95,9 @@ enum resident_answer resident_match(struct scheduler *s,
         return RESIDENT_REFUSED;
     }
     if (!homes_fit_role(s, &o->offer)) {
-        /* The master also offers this agent for the framework's other role. Users see why
-         * that offer was refused, because this refusal says nothing about the agent. */
+        /* The master also offers this agent for the framework's other role. Leave
+         * out->text empty, so that users still see why the offer for the other role was
+         * refused. A wrong role would tell them nothing about the agent. */
         out->reason = MATCH_ROLE;
         return RESIDENT_REFUSED;
     }

@@ -1,4 +1,5 @@
-/* Finds homes for the instances of resident apps: homes/homes.h. */
+/* Matches offers for resident apps, which are apps with persistent volumes. Each instance
+ * needs a home, as homes/homes.h explains. */
 #ifndef MU_SCHEDULER_LAUNCH_RESIDENTS_H
 #define MU_SCHEDULER_LAUNCH_RESIDENTS_H
 
@@ -13,11 +14,11 @@ enum resident_answer {
     /* The offer contains *out_home, so an instance can start there. */
     RESIDENT_READY,
     /* A new home will be made with this offer. An instance starts there when the master
-     * offers it. */
+     * offers the new home. */
     RESIDENT_MAKING
 };
 
-/* Can the offer be used for the next instance of a? The caller releases out. */
+/* Can the offer be used for the app's next instance? The caller releases out. */
 enum resident_answer resident_match(struct scheduler *s,
                                     struct sched_app *a,
                                     struct sched_offer *o,

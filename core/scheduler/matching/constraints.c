@@ -119,7 +119,8 @@ static bool matches(const char *expression, const char *value)
     return yes;
 }
 
-/* Are both texts equal, or both numbers equal to three decimals? */
+/* Return true if the strings are equal, or if both are numbers that are equal to three
+ * decimal places. */
 static bool is_same(const char *wanted, const char *value)
 {
     int64_t a, b;
@@ -176,8 +177,8 @@ bool constraint_allows(const struct mu_constraint *c,
     case MU_OP_IS:
         return has_value && is_same(c->value, value);
     case MU_OP_CLUSTER:
-        /* With a value, CLUSTER names the place. Without one, the first instance decides
-         * it. */
+        /* If the CLUSTER constraint has a value, the agent's field must equal that value.
+         * Otherwise the field must match the instances that are already placed. */
         if (has_value) {
             return strcmp(c->value, value) == 0;
         }

@@ -15,8 +15,9 @@ const char *constraint_field_value(const char *field,
                                    const char *host,
                                    const struct mu_pairs *attributes);
 
-/* instances is the number that the app wants. placed are its instances that count: those
- * that are alive and run the current configuration. */
+/* Return true if c allows a new instance at `offered`. `instances` is the number of
+ * instances that the app wants. `placed` lists where the app's live instances of the
+ * current configuration are. */
 bool constraint_allows(const struct mu_constraint *c,
                        uint32_t instances,
                        const struct constraint_place *offered,

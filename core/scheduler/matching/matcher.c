@@ -1,6 +1,6 @@
 /* See matcher.h. Marathon's summary of the queue lists every reason for which it refuses
- * an offer. So the list of reasons has all of them, although two never occur: maintenance
- * windows and scarce resources. */
+ * an offer. So this file has all of Marathon's reasons, although two never occur here:
+ * maintenance windows and scarce resources. */
 #include "scheduler/matching/matcher.h"
 
 #include <inttypes.h>
@@ -36,7 +36,8 @@ const char *match_reason_name(enum match_reason r)
 
 static void roles_of(const struct match_request *in, struct mu_strings *out)
 {
-    /* The framework cannot reserve resources again that belong to a role already. */
+    /* An app with persistent volumes reserves its resources, and only unreserved
+     * resources can be reserved. */
     if (in->app->disk_count > 0) {
         mu_strings_add(out, "*");
         return;
@@ -185,7 +186,8 @@ static bool has_limits(const struct mu_app *app)
     return yes;
 }
 
-/* Docker containers have networks on all agents, native ones only on newer agents. */
+/* All agents support networks for Docker containers. Only newer agents support networks
+ * for native containers. */
 static bool has_native_network(const struct mu_app *app)
 {
     return app->network_mode != MU_APP_NET_HOST &&
@@ -193,8 +195,9 @@ static bool has_native_network(const struct mu_app *app)
 }
 
 /* An agent of an older version would start the task without its secrets and volumes, and
- * would limit it to its resources instead of its limits. So refuse its offers to apps
- * that have them. Apps with checks can run there, but unchecked. */
+ * would ignore the task's resource limits. So refuse the offers of such an agent for apps
+ * that use these features. Apps with checks can run on such an agent, but the checks do
+ * not run. */
 static bool match_abilities(const struct match_request *in, struct match_result *out)
 {
     const struct {
@@ -209,7 +212,7 @@ static bool match_abilities(const struct match_request *in, struct match_result 
          "cannot keep them"},
         {MU_CAN_ATTACH, in->app->externals.count > 0, "external volumes",
          "has no --volume_program"},
-        /* Mesos' agents have no abilities, but they know networks. */
+        /* A Mesos agent reports no abilities at all, but it supports networks. */
         {MU_CAN_NETWORK, has_native_network(in->app) && in->abilities != 0,
          "container networks", "does not know them"},
     };
@@ -220,7 +223,8 @@ static bool match_abilities(const struct match_request *in, struct match_result 
                            "%s: the agent on %.80s %s (version %.20s)", needs[i].what,
                            in->place.host, needs[i].why,
                            in->version != NULL ? in->version : "unknown");
-            /* Marathon has no reason for this, and a constraint comes closest. */
+            /* Marathon's list has no reason for a missing ability. MATCH_CONSTRAINT is
+             * the closest. */
             refuse(out, MATCH_CONSTRAINT, text);
             return false;
         }
@@ -297,7 +301,8 @@ static void put_name(const char *name, struct mu_buf *out)
 
 void match_put_key(const struct mu_app *app, struct mu_buf *out)
 {
-    /* The answer also depends on where the app's other instances, or its homes, are. */
+    /* For such an app, a match also depends on where its other instances or its homes
+     * are. So the app gets a key of its own. */
     if (app->constraint_count > 0 || app->disk_count > 0) {
         (void)mu_buf_puts(out, app->id);
         return;

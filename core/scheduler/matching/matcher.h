@@ -1,9 +1,10 @@
-/* Decides whether an offer has room for one more instance of an app. Pure.
+/* Decides whether an offer has enough resources for one more instance of an app, and
+ * meets the app's constraints. Pure.
  *
- * The checks run in the order in which Marathon reports refusals. The first one that
- * fails is the reason. The instance takes resources that are reserved for an accepted
- * role first, and then unreserved ones. Amounts are exact thousandths.
- */
+ * The checks run in the order in which Marathon reports refusals. The first check that
+ * fails gives the reason for the refusal. The instance takes resources that are reserved
+ * for an accepted role first, and then unreserved ones. Amounts are integers that count
+ * thousandths, so they are exact. */
 #ifndef MU_SCHEDULER_MATCHING_MATCHER_H
 #define MU_SCHEDULER_MATCHING_MATCHER_H
 
@@ -48,8 +49,9 @@ struct match_result {
 void match_offer(const struct match_request *in,
                  struct mu_prng *prng,
                  struct match_result *out);
-/* Append a key of what app needs of an offer. Apps with equal keys match the same offers,
- * and are refused with the same text. An app with constraints has a key of its own. */
+/* Append a key that describes what app needs from an offer. Apps with equal keys match
+ * the same offers, and are refused with the same text. An app with constraints has a key
+ * of its own. */
 void match_put_key(const struct mu_app *app, struct mu_buf *out);
 void match_result_release(struct match_result *r);
 

@@ -1,8 +1,7 @@
 /* See needs.h. The need counts an offer once for all its apps. So while an entry belongs
- * to a need, its own counts are relative to those of the need: joining subtracts the
+ * to a need, the entry's counts are relative to the need's counts: joining subtracts the
  * need's counts, and leaving adds them. The unsigned numbers may wrap around in between,
- * which does no harm.
- */
+ * which does no harm. */
 #include "scheduler/matching/needs.h"
 
 #include <stdio.h>
@@ -116,8 +115,7 @@ void needs_leave(struct scheduler *s, struct launch_entry *e)
         (void)snprintf(e->refusal, sizeof(e->refusal), "%s", n->refusal);
     }
     struct offer_counts counts;
-    /* needs_counts() adds the counts of e->need, so call it while the entry still has
-     * one. */
+    /* needs_counts() adds the counts of e->need, so call it before e->need is cleared. */
     needs_counts(e, &counts);
     e->counts = counts;
     e->need = NULL;
@@ -140,7 +138,7 @@ void needs_refuse(struct need *n, enum match_reason reason, int64_t wall_ms)
     n->counts.last_unused_ms = wall_ms;
     n->counts.declined[reason]++;
     /* The checks run in the order of the reasons, so the offer has passed all earlier
-     * ones. */
+     * checks. */
     for (size_t i = 0; i <= reason; i++) {
         n->counts.checked[i]++;
     }

@@ -1,11 +1,9 @@
-/* Groups the waiting apps by what an instance of them needs of an offer.
+/* Groups the waiting apps by what an instance of them needs from an offer.
  *
- * Thousands of apps may wait for the same reason. An offer that has no room for one of
- * them has no room for any other app with the same needs. So the scheduler compares and
- * counts the offer once for the whole group, which is called a need. An app with
- * constraints has a need of its own, because the answer also depends on where its other
- * instances are.
- */
+ * Thousands of apps may wait for the same reason. If one app does not fit into an offer,
+ * no other app with the same needs fits. So the scheduler compares and counts the offer
+ * once for the whole group, which is called a need. An app with constraints has a need of
+ * its own, because the answer also depends on where its other instances are. */
 #ifndef MU_SCHEDULER_MATCHING_NEEDS_H
 #define MU_SCHEDULER_MATCHING_NEEDS_H
 
@@ -26,15 +24,16 @@ struct offer_counts {
 struct need {
     struct mu_list apps; /* struct launch_entry; the first one is served next */
     size_t count;
-    /* How often needs_hold() was called without needs_release(). This keeps a need that
-     * has no apps. */
+    /* The number of needs_hold() calls without a matching needs_release(). A need that is
+     * held is not freed, even if it has no apps. */
     uint32_t holders;
-    struct offer_counts counts; /* offers that had no room for any app of the need */
+    struct offer_counts counts; /* offers that were refused for this need */
     char refusal[160];          /* text of the latest refusal */
     char key[];                 /* match_put_key() */
 };
 
-/* The entry became ready to launch, or stopped being ready. It keeps its counts. */
+/* An entry joins its need when it becomes ready to launch, and leaves when it stops being
+ * ready. The entry keeps its offer counts. */
 void needs_join(struct scheduler *s, struct launch_entry *e);
 void needs_leave(struct scheduler *s, struct launch_entry *e);
 /* How many offers were looked at, refused and used for this entry. */
@@ -43,10 +42,11 @@ const char *needs_refusal(const struct launch_entry *e); /* "": none yet */
 /* Reset the counts. The entry must have left its need. */
 void needs_forget_offers(struct launch_entry *e);
 
-/* Count an offer that has no room for the apps of the need. */
+/* Count an offer that was refused for the apps of the need. */
 void needs_refuse(struct need *n, enum match_reason reason, int64_t wall_ms);
-/* Count an offer that the app has used. refused: what was left of it had no room for
- * another instance, so needs_refuse() counts it too. */
+/* Count an offer that the app has used. `refused` is true if the rest of the offer was
+ * then refused for another instance. In that case needs_refuse() counts the same offer
+ * too. */
 void needs_count_use(struct launch_entry *e, const struct need *n, bool refused);
 void needs_hold(struct need *n);
 void needs_release(struct scheduler *s, struct need *n);

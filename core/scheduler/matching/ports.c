@@ -1,9 +1,8 @@
-/* See ports.h. Ports with fixed numbers are chosen first, so that they are not given away
- * as random ones. The random ports are consecutive, beginning at a random place, and
- * continue over the offered ranges. Consecutive ports need only one range in a message.
- * The random place makes it unlikely that a port is used again soon after its task has
- * ended.
- */
+/* See ports.h. Ports with fixed numbers are chosen first, so that the random choice
+ * cannot take them. The random ports are consecutive, beginning at a random position. At
+ * the end of an offered range they continue in the next range. Consecutive ports need
+ * only one range in a message. The random start makes it unlikely that a port is used
+ * again soon after its task has ended. */
 #include "scheduler/matching/ports.h"
 
 #include <stdlib.h>
@@ -38,8 +37,8 @@ bool roles_accept(const struct mu_strings *roles, const char *role)
     return false;
 }
 
-/* The wish in one of an app's port definitions: no host port, any host port, or a
- * fixed one. */
+/* What one port definition of an app asks for: no host port, any host port, or a fixed
+ * one. */
 enum demand { DEMAND_NONE, DEMAND_ANY, DEMAND_FIXED };
 
 static enum demand demand_of(const struct mu_app *app, size_t i, uint16_t *out_port)
@@ -123,7 +122,7 @@ static void shuffle(struct pool *p, struct mu_prng *prng)
     }
 }
 
-/* The port that lies `offset` ports from the start of the pool. */
+/* Return the port at position `offset` in the pool. */
 static uint64_t pool_at(const struct pool *p, uint64_t offset, const char **out_role)
 {
     for (size_t i = 0; i < p->count; i++) {

@@ -8,20 +8,22 @@
 
 #include "base/prng.h"
 
-/* How many ports an app defines: definitions with the host network, mappings
- * otherwise. */
+/* Return the number of ports that the app defines. These are its port definitions if it
+ * uses the host network, and otherwise its port mappings. */
 size_t ports_defined(const struct mu_app *app);
 
 struct ports_pick {
-    /* One for each definition. 0: the app asks for no host port. */
+    /* One host port for each port that the app defines. 0: that port needs no host
+     * port. */
     uint16_t *host;
     size_t count;
     struct mu_resources taken; /* the chosen ports, under the roles that offered them */
 };
 
-/* Is a role among those an app accepts? Resources that a framework has reserved by an
- * operation, and volumes, belong to that framework. Their `role` has details behind it
- * (domain/reservation.h), so no app gets them. */
+/* Return true if `role` is exactly one of `roles`. For dynamically reserved resources and
+ * for volumes, the role string has details appended (domain/reservation.h). Such a role
+ * never matches, which is intended: these resources belong to the framework that reserved
+ * them. */
 bool roles_accept(const struct mu_strings *roles, const char *role);
 
 /* Returns 0, or MU_E_NOT_FOUND if the offer lacks ports. The error text says which port
@@ -32,9 +34,8 @@ MU_NODISCARD int ports_pick(const struct mu_app *app,
                             struct mu_prng *prng,
                             struct ports_pick *out,
                             struct mu_error *err);
-/* Append a text about the ports that app needs. Apps with equal texts fit into the same
- * offers.
- */
+/* Append a key that describes the ports that app needs. Apps with equal keys fit into the
+ * same offers. */
 void ports_put_key(const struct mu_app *app, struct mu_buf *out);
 void ports_pick_release(struct ports_pick *p);
 

@@ -12,8 +12,8 @@
 #include "scheduler/tasks/tasks.h"
 #include "scheduler/waiting.h"
 
-/* The upgradeStrategy that forbids the move belongs to the owner of the app. So say what
- * the operator can do about it. */
+/* The operator who drains the host may not own the app whose upgradeStrategy forbids the
+ * move. So the message says how to unblock the move. */
 #define FORBIDDEN                                                                        \
     "its app to change: upgradeStrategy allows no additional instance and no missing "   \
     "one. Set maximumOverCapacity to 1, or restart the app"

@@ -1,4 +1,5 @@
-/* Says in words what a task waits for before it can leave its agent. Pure. */
+/* Builds the message that explains to users what a task waits for before it can leave its
+ * agent. This changes no state. */
 #ifndef MU_SCHEDULER_MOVES_EXPLAIN_H
 #define MU_SCHEDULER_MOVES_EXPLAIN_H
 
@@ -7,8 +8,9 @@
 struct sched_task;
 struct scheduler;
 
-/* Append "its replacement on another host: no offer yet", and return true. Returns false
- * and appends nothing if t does not have to leave, or waits for something else first. */
+/* Append a message such as "its replacement on another host: no offer yet", and return
+ * true. Returns false and appends nothing if t does not have to leave, or waits for
+ * something else first. */
 bool moves_explain(const struct scheduler *s,
                    const struct sched_task *t,
                    uint64_t now_ms,

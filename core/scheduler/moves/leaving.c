@@ -42,7 +42,7 @@ static int64_t end_ms(const struct mu_unavailability *u)
 }
 
 /* Must tasks leave the agent at this moment? A request without a time is for a drained
- * agent, so it holds at once. */
+ * agent, so it applies at once. */
 static bool is_due(const struct scheduler *s, const struct mu_unavailability *u)
 {
     return !u->is_set || (begin_ms(s, u) <= s->now.wall_ms && s->now.wall_ms < end_ms(u));
@@ -69,7 +69,7 @@ static void set_timer(struct scheduler *s)
 
 /* ---- tasks ---- */
 
-/* Returns how many tasks are on the agent. */
+/* Set is_leaving of all tasks on the agent. Returns the number of these tasks. */
 static size_t
 mark_tasks(struct scheduler *s, const struct mu_agent_id *agent_id, bool is_leaving)
 {
@@ -131,13 +131,14 @@ static void add(struct scheduler *s, const struct mu_offer *o)
     }
 }
 
-/* Promise to leave the agents. If an app cannot leave one, its tasks stay there, and
- * users see why. The master waits for them in any case. */
+/* Accept the inverse offers, which is a promise to leave the agents. If an app cannot
+ * leave an agent, its tasks stay there, and explain.h shows users why. The master waits
+ * for these tasks in any case. */
 static void accept(struct scheduler *s, const struct mu_msg *m)
 {
     struct mu_msg answer;
     mu_msg_init(&answer, MU_MSG_ACCEPT_INVERSE);
-    /* The master asks again after this time. That changes nothing. */
+    /* The master repeats its request after this time, which is harmless. */
     answer.refuse_ms = s->cfg.decline_ms;
     for (size_t i = 0; i < m->offer_count; i++) {
         mu_msg_add_offer_id(&answer, &m->offers[i].id);
@@ -192,8 +193,9 @@ bool leaving_refuses(struct scheduler *s, const struct mu_offer *o)
     if (o->unavailable.is_set) {
         return is_due(s, &o->unavailable);
     }
-    /* The master offers nothing of a drained agent. So an operator has reactivated this
-     * one while the scheduler had no connection, and RESCIND_INVERSE is lost. */
+    /* The master never offers the resources of a drained agent. So if this agent is in
+     * our table, an operator has reactivated it. RESCIND_INVERSE was lost, because the
+     * scheduler had no connection at that time. */
     if (mu_omap_get(&s->leaving.agents, o->agent_id.s) != NULL) {
         leaving_forget(s, &o->agent_id);
     }

@@ -41,14 +41,16 @@ static void kill_replaced(struct scheduler *s, struct sched_app *a, const struct
     moves_plan(&a->tally, g->def, g->count, &p);
     bool has_room = a->moving.has_room;
     a->moving.has_room = false;
-    /* Without a master, nobody knows whether the other instances are still good. */
+    /* Without a master, the scheduler cannot know whether the other instances are still
+     * up. */
     if (s->link != LINK_SUBSCRIBED) {
         return;
     }
     bool is_exchange = p.asks_for_room && has_room;
     kill(s, a, p.kill_idle + (is_exchange && p.is_idle_next),
          p.kill_up + (is_exchange && !p.is_idle_next));
-    /* This would be a bug, which scheduler_check() reports in tests. */
+    /* Falling below the minimum health here would be a bug, which scheduler_check()
+     * reports in tests. */
     a->moving.broke_min_health =
         a->moving.broke_min_health ||
         (p.up >= p.min_up && tally_both(&a->tally, CLASS_UP) < p.min_up);

@@ -1,5 +1,5 @@
-/* Moves the instances of an app away from agents that must be left. plan.h has the rules.
- */
+/* Moves the instances of an app off the agents that are drained or in maintenance
+ * (leaving.h). plan.h has the rules. */
 #ifndef MU_SCHEDULER_MOVES_MOVES_H
 #define MU_SCHEDULER_MOVES_MOVES_H
 
@@ -11,18 +11,19 @@ struct scheduler;
 
 /* The part of an app's state that belongs to this module. */
 struct moving {
-    /* An offer has room for the replacement that plan.h asks for. */
+    /* An offer was found that would fit a replacement: see asks_for_room in plan.h. */
     bool has_room;
-    /* A kill left fewer instances up than the app demands. scheduler_check() fails then,
-     * because this must never happen. */
+    /* A kill left fewer instances up than the app demands. This must never happen, so
+     * scheduler_check() fails if the flag is set. */
     bool broke_min_health;
 };
 
-/* Kill the leaving instances of a that are replaced, and set how many instances must be
- * launched. A restart replaces the leaving instances itself, so do not call this for
- * one. */
+/* Kill the app's leaving instances that have been replaced, and set how many instances
+ * must be launched. Do not call this during a restart, because a restart replaces the
+ * leaving instances itself. */
 void moves_settle(struct scheduler *s, struct sched_app *a, const struct goal *g);
-/* An offer has room for the instance that a asks about. */
+/* The app has asked whether a replacement would fit (launch_entry.is_question), and an
+ * offer has enough resources. */
 void moves_found_room(struct scheduler *s, struct sched_app *a);
 
 #endif

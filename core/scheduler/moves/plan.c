@@ -21,8 +21,9 @@ static uint32_t staying(const struct tally *t, enum task_class c)
     return tally_both(t, c) - t->leaving[c];
 }
 
-/* The leaving instances that serve nobody. CLASS_FRESH is not among them, because it
- * becomes CLASS_UP within a second. CLASS_UNSURE may be up. */
+/* Count the leaving instances that serve no users. CLASS_FRESH is not counted, because it
+ * becomes CLASS_UP within a second. CLASS_UNSURE is not counted, because such an instance
+ * may be up. */
 static uint32_t idle(const struct tally *t)
 {
     return t->leaving[CLASS_STARTING] + t->leaving[CLASS_SETTLING] +
@@ -31,8 +32,9 @@ static uint32_t idle(const struct tally *t)
 
 static void plan_kills(const struct tally *t, uint32_t count, struct moves_plan *p)
 {
-    /* An instance that was healthy once has proved that the app works on its host. The
-     * limit of the strategy below counts only those that are healthy now. */
+    /* An instance that was healthy once has proved that the app works on its host. So it
+     * counts as a finished replacement. But min_up, the limit of the strategy, counts
+     * only instances that are up now. */
     uint32_t good = staying(t, CLASS_UP) + staying(t, CLASS_SICK);
     uint32_t running = good + staying(t, CLASS_SETTLING) + staying(t, CLASS_FRESH);
     p->kill_idle = least(idle(t), missing(p->leaving, missing(count, running)));
@@ -53,8 +55,8 @@ static void plan_exchange(const struct tally *t, uint32_t count, struct moves_pl
     p->is_forbidden = !p->is_idle_next && p->min_up >= count;
 }
 
-/* The instances of a resident app cannot move. They end, and wait until their agents take
- * tasks again. */
+/* The instances of a resident app cannot move. They are killed, and start again when
+ * their agents accept tasks again. */
 static void plan_stay(const struct tally *t,
                       const struct mu_app *def,
                       uint32_t count,
@@ -89,9 +91,11 @@ void moves_plan(const struct tally *t,
     }
     leaving_ending = t->leaving[CLASS_KILLING];
     struct rolling_limits l;
-    /* Pass 0 as the number of healthy instances. That turns off the exception that lets a
-     * restart exceed the strategy, which only the app's owner may ask for. A tied app
-     * keeps its own exception, because its instances could not move otherwise. */
+    /* Pass 0 as the number of healthy instances. This turns off the exception in
+     * rolling_limits() that allows one instance more than the strategy. That exception is
+     * only for restarts, which the app's owner has asked for. The exception for tied apps
+     * (deployments/rolling.h) still applies, because their instances could not move
+     * otherwise. */
     rolling_limits(count, &def->upgrade, app_is_tied(def), 0, &l);
     out->min_up = l.min_healthy;
     out->extra = least(leaving, missing(l.max_capacity, count));

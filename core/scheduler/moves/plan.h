@@ -1,17 +1,20 @@
-/* How an app leaves agents: how many instances may be launched and killed now. Pure.
+/* Computes how many instances an app may launch and kill now, to move its instances off
+ * agents that are drained or in maintenance. The functions change no state.
  *
  * The app's upgradeStrategy limits this, as in a rolling upgrade (deployments/rolling.h).
  * There are two ways:
  *
- * - If more instances than wanted may exist, the replacements start first. An old
- *   instance ends when enough others are good.
- * - If not, one instance at a time ends first, if enough others are good. Before that,
- *   an offer must have room for its replacement. So no instance ends for nothing.
+ * - If the strategy allows additional instances, the replacements start first. An old
+ *   instance is killed when enough other instances are up.
+ * - Otherwise one instance at a time is killed before its replacement starts. This needs
+ *   enough other instances that are up, and an offer that would fit the replacement. So
+ *   no instance is killed that cannot be replaced.
  *
- * The instances of a resident app stay with their volumes. They end as far as the
- * strategy allows it, and start again when their agents take tasks again.
+ * The instances of an app with persistent volumes cannot move. They are killed as far as
+ * the strategy allows, and start again when their agents accept tasks again.
  *
- * Instances that are not up serve nobody. They end as soon as a replacement runs. */
+ * An instance that is not up serves no users, and is called idle. An idle instance is
+ * killed as soon as its replacement runs. */
 #ifndef MU_SCHEDULER_MOVES_PLAN_H
 #define MU_SCHEDULER_MOVES_PLAN_H
 
@@ -21,15 +24,18 @@ struct tally;
 
 struct moves_plan {
     uint32_t leaving; /* instances that must leave, without those being killed */
-    /* So many more instances than wanted may exist, without those being killed. */
+    /* How many instances may exist beyond the wanted number. Instances that are being
+     * killed do not count. */
     uint32_t extra;
-    uint32_t want; /* instances to launch, also missing ones that nobody replaces */
-    /* Leaving instances that may be killed. */
+    uint32_t want; /* instances to launch: replacements and other missing instances */
+    /* How many leaving instances may be killed: idle instances, and instances that are
+     * up. */
     uint32_t kill_idle, kill_up;
-    /* One leaving instance may be killed as soon as an offer has room for its
-     * replacement. It must be an idle one if is_idle_next is true. */
+    /* One leaving instance may be killed as soon as its replacement would fit into an
+     * offer. The killed instance must be idle if is_idle_next is true. */
     bool asks_for_room, is_idle_next;
-    /* The upgradeStrategy allows no additional instance and no missing one. */
+    /* The upgradeStrategy allows neither an additional instance nor a missing instance,
+     * so no instance can move. */
     bool is_forbidden;
     uint32_t up, min_up; /* instances that are up, and how many must be */
 };

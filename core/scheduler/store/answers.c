@@ -1,7 +1,6 @@
 /* An update is acknowledged when the change that it caused is durable. A KILL is sent
- * when the decision to kill is durable. So these messages belong to the items of a
- * commit.
- */
+ * when the decision to kill is durable. So each item of a commit (batch.h) records which
+ * of these messages to send. */
 #include "scheduler/store/answers.h"
 
 #include <errno.h>
@@ -24,8 +23,9 @@
 #include "scheduler/tasks/tasks.h"
 #include "scheduler/tasks/updates.h"
 
-/* If the volumes were destroyed earlier, the next leader could still take the home for
- * one with data. */
+/* Allow the volumes of a home to be destroyed only when the registry has stored that the
+ * home is given up. Otherwise the next leader could believe that the home still has its
+ * data. */
 static void home_stored(struct scheduler *s, const struct store_item *i)
 {
     struct sched_home *h = home_get(s, i->app_id);
@@ -62,8 +62,8 @@ static void item_done(struct scheduler *s, const struct store_item *i)
     if (t == NULL) {
         return;
     }
-    /* Another commit may be storing a later update of the task already. Then keep its
-     * uuid. */
+    /* Another commit may be storing a later update of the task already. In that case,
+     * keep the uuid of the later update. */
     struct mu_uuid *storing = task_storing(t, &i->update_id);
     if (i->acknowledge && strcmp(storing->s, i->uuid.s) == 0) {
         *storing = (struct mu_uuid){0};
@@ -98,9 +98,10 @@ static void items_committed(struct scheduler *s,
 }
 
 /* If another leader may have written to the registry, or the outcome of a commit is
- * unknown, the scheduler gives up leadership. Its memory may differ from the registry
- * then, and it checks commands against its memory. So it could confirm a change that the
- * next leader does not find. core/master/registry_answers.c does the same. */
+ * unknown, the scheduler gives up leadership. In both cases the scheduler's memory may
+ * differ from the registry. The scheduler checks commands against its memory, so it could
+ * confirm a change that the next leader does not find. core/master/registry_answers.c
+ * does the same. */
 static bool another_may_write(int status)
 {
     return status == MU_E_FENCED || status == MU_E_UNKNOWN_OUTCOME ||

@@ -20,7 +20,7 @@ static struct store_item *add(struct store_items *items, uint32_t kind)
  * be acknowledged. */
 static struct store_item *task_item(struct scheduler *s, struct sched_task *t, bool ack)
 {
-    /* An item has room for one acknowledgement. */
+    /* An item can hold only one acknowledgement. */
     if (t->in_batch != 0 && !(ack && s->store.batch.v[t->in_batch - 1].acknowledge)) {
         return &s->store.batch.v[t->in_batch - 1];
     }

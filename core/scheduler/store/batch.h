@@ -1,8 +1,10 @@
-/* The batch: what has changed in this step and must be stored. store_flush() in commits.h
- * sends it at the end of the step, and again until the registry has stored it.
+/* The batch lists the records that have changed in this step and must be stored.
+ * store_flush() in commits.h sends the batch at the end of the step. If the commit fails,
+ * it is repeated until the registry has stored it.
  *
- * An item only names a record. The record is built from its current state when the commit
- * is sent, and removed if it does not exist any more. */
+ * An item only names a record. The record is built from the current state of its task,
+ * app or home when the commit is sent. If that object does not exist any more, the commit
+ * removes the record. */
 #ifndef MU_SCHEDULER_STORE_BATCH_H
 #define MU_SCHEDULER_STORE_BATCH_H
 
@@ -26,8 +28,8 @@ struct store_item {
     struct mu_task_id task_id; /* TASK */
     bool removes;              /* TASK: the commit deletes the record */
     bool kill;                 /* TASK: send KILL when the commit is durable */
-    bool gives_up;             /* HOME: its volumes can be destroyed when it is durable */
-    bool acknowledge;          /* TASK: acknowledge uuid to agent_id when it is durable */
+    bool gives_up;             /* HOME: the commit allows destroying the volumes */
+    bool acknowledge;          /* TASK: acknowledge `uuid` after the commit */
     struct mu_agent_id agent_id;
     struct mu_uuid uuid; /* of the update, the deployment or the home */
     /* TASK: the id in the update. It differs from task_id for a container of a pod. */
@@ -40,10 +42,11 @@ struct store_items {
     size_t count, cap;
 };
 
-/* kill: send KILL when the record is durable. */
-void store_task(struct scheduler *s, struct sched_task *t, bool kill);
-/* The same for the record that st changes. st is acknowledged when the record is
+/* Add the record of t to the batch. If `kill` is true, KILL is sent when the record is
  * durable. */
+void store_task(struct scheduler *s, struct sched_task *t, bool kill);
+/* Add the record of t to the batch, because the update st has changed t. The update is
+ * acknowledged when the record is durable. */
 void store_task_update(struct scheduler *s,
                        struct sched_task *t,
                        const struct mu_task_status *st);

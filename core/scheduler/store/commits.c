@@ -1,5 +1,5 @@
-/* If a commit of the batch fails, the scheduler tries again, with records that it builds
- * from the state at that time. */
+/* If a commit of the batch fails, the scheduler tries again. The retry builds the records
+ * anew from the current state. */
 #include "scheduler/store/commits.h"
 
 #include <errno.h>
@@ -32,7 +32,7 @@ record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
     switch ((enum store_item_kind)i->kind) {
     case STORE_TASK: {
         const struct sched_task *t = task_get(s, i->task_id.s);
-        /* The task may have changed since the item was made, so store its latest state.
+        /* The task may have changed since the item was added, so store its latest state.
          * `removes` tells answers.c that it may free the task after this commit. */
         i->removes = t == NULL || t->phase == TASK_ENDED;
         if (!i->removes) {
@@ -44,7 +44,7 @@ record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
     }
     case STORE_FAILURE: {
         const struct sched_app *a = app_get(s, i->app_id);
-        /* The app may have been deleted since the item was made. */
+        /* The app may have been deleted since the item was added. */
         if (a != NULL && a->failure != NULL && a->def != NULL) {
             record_failure(out, a->failure);
         } else {
@@ -145,7 +145,7 @@ void store_again(struct scheduler *s, struct store_items *items)
 {
     for (size_t i = 0; i < items->count; i++) {
         MU_VEC_PUSH(&s->store.again, items->v[i]);
-        /* The copy in store.again owns the text, and the caller releases items. */
+        /* The copy in store.again owns the string, and the caller releases items. */
         items->v[i].app_id = NULL;
     }
     timer_set(s, &s->store.retry_timer, later_ms(s->now.mono_ms, SCHED_STORE_RETRY_MS));
@@ -207,7 +207,8 @@ void store_put_slow(const struct scheduler *s, uint64_t now_ms, struct mu_buf *o
 }
 
 /* The scheduler waits for the registry without a time limit, because it would be worse to
- * act before a change is durable. So the log must say what it waits for. */
+ * act before a change is durable. So the log must show that the scheduler is waiting for
+ * the registry. */
 void store_on_slow_timer(struct scheduler *s)
 {
     const struct store_op *op = oldest_op(s);
@@ -216,7 +217,7 @@ void store_on_slow_timer(struct scheduler *s)
         return;
     }
     /* The registry has answered the commit that the timer was set for. Watch the oldest
-     * of the others. */
+     * remaining commit. */
     if (age_ms < SLOW_MS) {
         timer_set(s, &s->store.slow_timer, later_ms(op->sent_ms, SLOW_MS));
         return;

@@ -1,7 +1,7 @@
 /* Commits to the registry. answers.h handles the registry's answers.
  *
- * The change of a command is one commit, and so is each launch. All other changes of a
- * step go into one more commit, which must succeed. */
+ * The change of a command is one commit, and each launch is one commit. All other changes
+ * of a step go into one more commit, which is repeated until it succeeds. */
 #ifndef MU_SCHEDULER_STORE_COMMITS_H
 #define MU_SCHEDULER_STORE_COMMITS_H
 
@@ -16,8 +16,8 @@
 struct launch;
 struct proposal;
 
-/* A commit that the registry has not answered. It belongs to items, to a launch or to a
- * proposal. */
+/* A commit that the registry has not answered. It stores either the items of a batch, a
+ * launch, or a command's proposal. */
 struct store_op {
     struct mu_list link; /* in store.ops */
     uint64_t token;
@@ -33,13 +33,14 @@ struct store {
     struct store_items batch; /* to be committed at the end of this step */
     struct store_items again; /* failed; they wait for retry_timer */
     struct sched_timer retry_timer;
-    /* When the log reports that the registry is slow. */
+    /* Fires when it is time to log that the registry is slow. */
     struct sched_timer slow_timer;
-    uint64_t slow_pause_ms; /* until the next report; 0: there was none */
+    uint64_t slow_pause_ms; /* pause before the next log line; 0: none logged yet */
 };
 
 /* Send records as one commit and empty the list. The caller sets the launch or the
- * proposal of the returned op, which then gets the registry's answer. */
+ * proposal of the returned op. That launch or proposal then receives the registry's
+ * answer. */
 struct store_op *store_commit(struct scheduler *s, struct record_list *records);
 /* Commit the batch. Called at the end of a step. */
 void store_flush(struct scheduler *s);
@@ -50,7 +51,7 @@ bool store_has_sent(const struct scheduler *s, uint64_t token);
 struct store_op *store_take_answered(struct scheduler *s, uint64_t token);
 /* The registry could not store these items. Store them again after a pause. */
 void store_again(struct scheduler *s, struct store_items *items);
-/* The pause is over: put these items back into the batch. */
+/* The pause is over: put the failed items back into the batch. */
 void store_on_retry_timer(struct scheduler *s);
 void store_items_release(struct store_items *items);
 

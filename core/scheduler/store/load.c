@@ -1,9 +1,8 @@
 /* Builds the scheduler's state from the records of the registry.
  *
- * The records arrive in any order. When all are there, load_finished() connects those
- * that refer to each other. A deployment that does not fit the other records is dropped,
- * and the log says so. One damaged record must not stop everything else.
- */
+ * The records arrive in any order. When all have arrived, load_finished() connects the
+ * records that refer to each other. A deployment that does not fit the other records is
+ * dropped, and the log says so. One damaged record must not stop everything else. */
 #include "scheduler/store/load.h"
 
 #include <stdlib.h>
@@ -39,8 +38,8 @@
 static void load_app(struct scheduler *s, const struct mu_app *app)
 {
     struct sched_app *a = app_make(s, app->id);
-    /* An app has one current definition. A second one means that the registry is damaged,
-     * so keep the first. */
+    /* An app has one current definition. A second definition means that the registry is
+     * damaged. Keep the first definition. */
     if (a->def == NULL) {
         app_define(s, a, app);
     }
@@ -57,14 +56,15 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
     struct sched_task *t = task_add(s, app_make(s, r->app_id), r->id.s);
     t->version_ms = r->version_ms;
     t->staged_ms = r->staged_ms;
-    /* The time in new task ids must not be lower than in existing ones: see make_id() in
-     * launch/placement.c. */
+    /* The time in new task ids must not be earlier than the time in existing ids: see
+     * make_id() in launch/placement.c. */
     s->launches.last_task_ms =
         r->staged_ms > s->launches.last_task_ms ? r->staged_ms : s->launches.last_task_ms;
     t->started_ms = r->started_ms;
     agents_add_task(s, t, &r->agent_id, r->host != NULL ? r->host : "", NULL,
                     &r->attributes);
-    /* The record does not say whether this is the address of the host. */
+    /* The record does not say whether r->ip is the address of the host or of the
+     * container. So keep it as the task's own address. */
     t->ip = r->ip[0] != '\0' ? mu_xstrdup(r->ip) : NULL;
     t->state = r->state < MU_TASK_STATE_COUNT ? r->state : MU_TASK_STAGING;
     /* The record does not say whether ACCEPT was sent. If it was not, the master does not
@@ -202,8 +202,8 @@ static void resolve_change(struct scheduler *s, struct scheduler_change *c)
                      "the old version of an app is lost, so its deployment cannot be "
                      "undone: app=%s version_ms=%lld",
                      c->app_id, (long long)c->from_ms);
-            /* Without `from`, the planner would take the app for a new one. `restart`
-             * makes it replace the tasks that run another configuration. */
+            /* Without `from`, the planner would treat the app as new. `restart` makes the
+             * deployment replace the tasks that run another configuration. */
             c->from = mu_app_ref(c->to);
             c->restart = true;
         }
@@ -221,7 +221,8 @@ static void resolve_deployments(struct scheduler *s)
     }
 }
 
-/* The version that t was launched from. If that is lost, another version of its app. */
+/* Return the definition that t was launched from. If that definition is lost, return
+ * another version of the app, or NULL if there is none. */
 static const struct mu_app *def_of_task(const struct scheduler *s,
                                         const struct sched_task *t)
 {
@@ -288,7 +289,8 @@ static bool is_sound(const struct scheduler *s, const struct deployment *d)
             is_lost || !is_current(a, c)) {
             return false;
         }
-        /* The changes are sorted by app, so two changes of one app are neighbours. */
+        /* The changes are sorted by app, so a duplicate change of an app would be
+         * adjacent. */
         if (i > 0 && strcmp(d->changes[i - 1].app_id, c->app_id) == 0) {
             return false;
         }
@@ -298,8 +300,8 @@ static bool is_sound(const struct scheduler *s, const struct deployment *d)
 
 static void resume_deployments(struct scheduler *s)
 {
-    /* deployment_install() appends to s->deployments, so take the loaded ones out
-     * first. */
+    /* deployment_install() appends to s->deployments, so first move the loaded
+     * deployments to another list. */
     struct mu_list loaded;
     mu_list_init(&loaded);
     mu_list_splice(&loaded, &s->deployments);
@@ -346,8 +348,8 @@ static void drop_leftovers(struct scheduler *s)
 }
 
 /* Forget the tasks if the registry has no framework id. The id is stored before any task
- * is launched, so the registry is damaged. Without the id the scheduler cannot reach
- * these tasks. */
+ * is launched, so tasks without an id mean that the registry is damaged. Without the id
+ * the scheduler cannot reach these tasks. */
 static void drop_tasks_without_framework(struct scheduler *s)
 {
     if (!MU_ID_EMPTY(s->framework_id) || s->tasks.count == 0) {
@@ -406,7 +408,7 @@ void load_finished(struct scheduler *s, int status, const char *text)
     finish_apps(s);
     resume_deployments(s);
     drop_leftovers(s);
-    /* This needs to know which apps have a deployment. */
+    /* replacements_restore() needs to know which apps have a deployment. */
     mu_omap_foreach (e, &s->apps) {
         replacements_restore(e->value);
     }

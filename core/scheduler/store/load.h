@@ -4,7 +4,7 @@
 
 #include "scheduler/scheduler.h"
 
-/* One record. They arrive in any order. */
+/* Load one record. The records arrive in any order. */
 void load_entry(struct scheduler *s, const struct scheduler_record *r);
 /* All records were read, or reading has failed. */
 void load_finished(struct scheduler *s, int status, const char *text);

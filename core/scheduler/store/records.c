@@ -26,7 +26,7 @@ static struct scheduler_record *add(struct record_list *l, uint32_t kind, bool r
 
 void record_app(struct record_list *l, const struct mu_app *app, bool remove)
 {
-    /* Definitions never change, so the record shares this one. */
+    /* Definitions never change, so the record holds a reference instead of a copy. */
     add(l, SCHED_REC_APP, remove)->app = mu_app_ref(app);
 }
 
@@ -84,8 +84,9 @@ void record_deployment(struct record_list *l, const struct deployment *d)
     r->changes = mu_xcalloc(d->change_count, sizeof(*r->changes));
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
-        /* The definitions have records of their own. A deployment that changes thousands
-         * of apps would not fit into one value otherwise. */
+        /* Store only the versions, because the definitions have their own records. With
+         * the definitions, a deployment that changes thousands of apps would not fit into
+         * one value of the registry. */
         r->changes[i] = (struct scheduler_change){
             .from_ms = c->from != NULL ? c->from->version_ms : 0,
             .to_ms = c->to != NULL ? c->to->version_ms : 0,
@@ -134,8 +135,7 @@ void record_delay(struct record_list *l, const struct sched_app *a)
     struct scheduler_delay_record *r = MU_NEW(struct scheduler_delay_record);
     r->app_id = mu_xstrdup(a->id);
     r->config_ms = a->def->last_config_ms;
-    /* Store the wall time, because the monotonic clock of the next leader is another
-     * one. */
+    /* Store the wall time, because the next leader has a different monotonic clock. */
     r->failed_ms = a->launch.failed_wall_ms;
     r->delay_ms = a->launch.backoff.delay_ms;
     add(l, SCHED_REC_DELAY, false)->delay = r;

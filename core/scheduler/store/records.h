@@ -29,7 +29,7 @@ void record_home_removal(struct record_list *l, const struct mu_uuid *id);
 void record_framework(struct record_list *l, const struct mu_framework_id *id);
 
 struct scheduler_failure_record *failure_copy(const struct scheduler_failure_record *f);
-/* Both also free the struct itself. They accept NULL. */
+/* These two functions also free the struct itself, and accept NULL. */
 void delay_release(struct scheduler_delay_record *d);
 void failure_release(struct scheduler_failure_record *f);
 

@@ -1,5 +1,5 @@
-/* The agents that have tasks. The tasks of an agent share what is known about it. An
- * agent is forgotten with its last task. */
+/* The agents that have tasks. All tasks on an agent share one copy of the agent's data.
+ * The agent is forgotten when its last task is freed. */
 #ifndef MU_SCHEDULER_TASKS_AGENTS_H
 #define MU_SCHEDULER_TASKS_AGENTS_H
 
@@ -21,7 +21,8 @@ struct sched_host {
 struct sched_agent {
     struct mu_agent_id id;
     struct mu_list tasks; /* struct sched_task.on_agent, oldest first */
-    /* Newest first. An agent has several if it has come back with other attributes. */
+    /* Newest first. An agent has several entries if it has registered again with other
+     * attributes. */
     struct sched_host *hosts;
 };
 

@@ -60,7 +60,7 @@ struct scheduler_container *containers_find(const struct scheduler_containers *c
 
 void container_task_id(const char *instance, const char *name, struct mu_task_id *out)
 {
-    /* make_id() in launch/placement.c leaves room for the name. */
+    /* make_id() in launch/placement.c leaves enough space for the name. */
     size_t len = strlen(instance);
     memcpy(out->s, instance, len + 1);
     (void)snprintf(out->s + len, sizeof(out->s) - len, ".%s", name);
@@ -205,8 +205,8 @@ void containers_merge_results(const struct mu_app *def,
             if (latest != NULL && latest->count == x->checks.count) {
                 set_result(r, &latest->v[k]);
             } else if (c->state == MU_TASK_FINISHED) {
-                /* It has done its work. The others decide whether the instance is
-                 * healthy. */
+                /* A container that has finished successfully counts as healthy, so that
+                 * the other containers decide the health of the instance. */
                 const struct mu_check_result good = {.is_known = true,
                                                      .is_good = true,
                                                      .first_success_ms = c->since_ms,

@@ -1,9 +1,9 @@
 /* The containers of an instance of a pod.
  *
  * For the scheduler, an instance is one sched_task. For the master and the agent, each
- * container is a task of its own. Its id is INSTANCE.CONTAINER, and its updates come one
- * by one. This file keeps the state of each container, and says what follows for the
- * instance. Pure. */
+ * container is a task of its own. The id of that task is INSTANCE.CONTAINER, and each
+ * container has its own status updates. This module keeps the state of each container,
+ * and derives the state of the instance from these states. */
 #ifndef MU_SCHEDULER_TASKS_CONTAINERS_H
 #define MU_SCHEDULER_TASKS_CONTAINERS_H
 
@@ -13,10 +13,10 @@
 
 struct sched_task;
 
-/* So that the id of a container's task is short enough. */
+/* The name is limited, because it is part of the container's task id. */
 #define CONTAINER_NAME_MAX 63u
 
-/* All containers of the pod, which are being launched. */
+/* Add all containers of the pod to out, in the state MU_TASK_STAGING. */
 void containers_create(struct scheduler_containers *out,
                        const struct mu_pod *pod,
                        int64_t wall_ms);
@@ -30,16 +30,16 @@ struct scheduler_container *containers_find(const struct scheduler_containers *c
 
 void container_task_id(const char *instance, const char *name, struct mu_task_id *out);
 /* Split the id of a container's task. Returns the name of the container, which points
- * into id. NULL: the id has no such form. */
+ * into id. Returns NULL if id contains no '.'. */
 const char *container_split_id(const struct mu_task_id *id, struct mu_task_id *instance);
 
-/* Where t remembers the update about `id` that the registry is storing: id is that of t,
- * or of one of its containers. */
+/* Return the member that holds the uuid of the update that the registry is storing for
+ * the task `id`. `id` is the id of t or of one of its containers. */
 struct mu_uuid *task_storing(struct sched_task *t, const struct mu_task_id *id);
 
 /* The state of the instance:
  * - It is staging until all containers have started.
- * - It runs while each container runs or has finished well.
+ * - It runs while each container runs or has finished successfully.
  * - It is being killed when a container has failed, because the agent then kills the
  *   others.
  * - It ends when the last container ends. A container that failed gives the instance its
@@ -47,18 +47,18 @@ struct mu_uuid *task_storing(struct sched_task *t, const struct mu_task_id *id);
 uint32_t containers_state(const struct scheduler_containers *c);
 /* The container that gives an ended instance its state. */
 const struct scheduler_container *containers_cause(const struct scheduler_containers *c);
-/* The exit status as from waitpid. Returns false if it is not known. */
+/* Get the exit status, encoded as by waitpid(). Returns false if it is not known. */
 bool container_exit_status(const struct scheduler_container *c, int32_t *out);
 
-/* Where the checks of a container are among those of its pod. */
+/* The position of one container's checks in the list of all checks of its pod. */
 struct check_slice {
     size_t first, count;
 };
 struct check_slice containers_checks_of(const struct mu_pod *pod,
                                         const struct mu_pod_container *c);
-/* Combine the latest results of one container with those that are known of the others.
- * out gets one result for each check of the pod `def`. If def is no pod, because its
- * definition is lost, out stays empty. */
+/* Combine the latest results of one container with the known results of the other
+ * containers. out gets one result for each check of the pod `def`. If def is not a pod,
+ * because the pod's definition is lost, out stays empty. */
 void containers_merge_results(const struct mu_app *def,
                               const struct scheduler_container *c,
                               const struct mu_check_results *latest,

@@ -13,8 +13,8 @@
 
 #include "base/alloc.h"
 
-/* Labels with longer keys are left out. Then the variable's name has at most 512
- * bytes. */
+/* Labels whose key has this many bytes or more are left out, so that the name of a
+ * label's variable stays below 512 bytes. */
 #define LABEL_KEY_MAX 493u
 #define VALUE_MAX 512u
 #define LABEL_NAMES_MAX (1024u * 1024)
@@ -59,7 +59,7 @@ void env_add_ports(struct mu_pairs *env,
         char key[32];
         (void)snprintf(key, sizeof(key), "PORT%zu", i);
         set_number(env, key, effective[i]);
-        /* If the app requests no number, the variable gets the name of the chosen
+        /* If the app requests no port number, the variable is named after the chosen
          * port. */
         (void)snprintf(key, sizeof(key), "PORT_%u",
                        requested[i] != 0 ? requested[i] : effective[i]);
@@ -142,7 +142,7 @@ static void add_labels(const struct mu_pairs *labels, struct mu_pairs *env)
     mu_buf_init(&names, LABEL_NAMES_MAX);
     for (size_t i = 0; i < labels->count; i++) {
         const struct mu_pair *l = &labels->v[i];
-        /* As Marathon, leave out labels with a long name or value. */
+        /* Like Marathon, leave out labels with a long name or value. */
         if (strlen(l->key) >= LABEL_KEY_MAX || strlen(l->value) >= VALUE_MAX) {
             continue;
         }
@@ -174,7 +174,8 @@ void env_build(const struct task_place *place, struct mu_pairs *out)
     add_labels(&app->labels, out);
     mu_pairs_set(out, "HOST", place->host);
     add_port_variables(place, out);
-    /* mu_pairs_set() replaces a variable of the same name, so the app's own ones win. */
+    /* mu_pairs_set() replaces a variable of the same name, so the app's own variables
+     * win. */
     for (size_t i = 0; i < app->env.count; i++) {
         mu_pairs_set(out, app->env.v[i].key, app->env.v[i].value);
     }
@@ -189,8 +190,8 @@ static void set_all(struct mu_pairs *out, const struct mu_pairs *more)
     }
 }
 
-/* Each container knows the endpoints of all, because it reaches them at the same
- * address. */
+/* Each container gets variables for the endpoints of all containers, because the
+ * containers of a pod share one address. */
 static void add_endpoints(const struct task_place *place, struct mu_pairs *env)
 {
     const struct mu_app *app = place->app;
@@ -204,7 +205,7 @@ static void add_endpoints(const struct task_place *place, struct mu_pairs *env)
         mu_auto_free char *word = label_variable(name);
         mu_auto_free char *endpoint = mu_xasprintf("ENDPOINT_%s", word);
         mu_auto_free char *host = mu_xasprintf("EP_HOST_%s", word);
-        /* The program listens on the first one. */
+        /* ENDPOINT_<NAME> is the port that the program listens on. */
         set_number(env, endpoint, inside != 0 ? inside : place->host_ports[i]);
         if (place->host_ports[i] != 0) {
             set_number(env, host, place->host_ports[i]);
@@ -220,8 +221,8 @@ void env_build_container(const struct task_place *place,
 {
     char version[MU_TIME_TEXT];
     mu_time_format(place->app->version_ms, version);
-    /* In pods, the variables of Marathon replace those of the user. In apps, it is the
-     * other way round. */
+    /* In pods, Marathon's variables replace the user's variables of the same name. In
+     * apps, it is the other way round. */
     set_all(out, &place->app->env);
     set_all(out, &c->command.env);
     mu_pairs_set(out, "HOST", place->host);

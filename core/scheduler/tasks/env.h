@@ -30,9 +30,9 @@ void env_add_ports(struct mu_pairs *env,
  * replace others of the same name. */
 void env_build(const struct task_place *place, struct mu_pairs *out);
 
-/* The same for a container of a pod, with the variables that Marathon gives pods. place
- * is about the whole instance. id: of the container's task. labels: those of the pod and
- * of the container. */
+/* Append all environment variables of the container c of a pod, including the variables
+ * that Marathon gives pods. `place` describes the whole instance. `id` is the id of the
+ * container's task. `labels` holds the labels of both the pod and the container. */
 void env_build_container(const struct task_place *place,
                          const struct mu_pod_container *c,
                          const struct mu_task_id *id,

@@ -26,7 +26,7 @@ void failure_remember(struct scheduler *s,
     f->state = state;
     f->wall_ms = s->now.wall_ms;
     f->version_ms = t->version_ms;
-    /* Users only see the last failure, so it replaces the one before. */
+    /* Users only see the last failure, so the new failure replaces the previous one. */
     failure_release(t->app->failure);
     t->app->failure = f;
     store_failure(s, t->app->id);

@@ -7,8 +7,8 @@
 struct sched_task;
 struct scheduler;
 
-/* Remember that t has failed or was given up, and store that. Does nothing if the app is
- * deleted. */
+/* Record t as the last failure of its app, in memory and in the registry. t has failed,
+ * or the scheduler has given it up. Does nothing if the app is deleted. */
 void failure_remember(struct scheduler *s,
                       const struct sched_task *t,
                       uint32_t state,

@@ -56,8 +56,8 @@ static void send_kills_of_containers(struct scheduler *s, const struct sched_tas
 
 void task_send_kill(struct scheduler *s, struct sched_task *t)
 {
-    /* The pause before the next attempt begins in any case. Otherwise the timer would be
-     * due at once. */
+    /* Set the time even if no KILL can be sent now. Otherwise the timer for the next
+     * attempt would be due at once. */
     t->kill_sent_ms = s->now.mono_ms;
     if (s->link != LINK_SUBSCRIBED) {
         return; /* link_on_subscribed() sends it */
@@ -79,7 +79,7 @@ void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
     t->kill = mu_sm_move(&kill_sm, t->kill, is_stored ? KILL_STORED : KILL_DECIDED);
     if (t->phase == TASK_LAUNCHED && t->state == MU_TASK_UNREACHABLE &&
         !task_must_be_awaited(t)) {
-        task_forget(s, t); /* no agent could kill it now */
+        task_forget(s, t); /* KILL cannot reach an unreachable agent */
         return;
     }
     /* A task in TASK_PREPARING needs no KILL, because the master does not know it.

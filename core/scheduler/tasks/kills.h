@@ -1,15 +1,17 @@
-/* Kills tasks. KILL is sent when the registry has stored the decision, so that the next
- * leader knows of it. */
+/* Kills tasks. KILL is sent only after the registry has stored the decision to kill, so
+ * that the next leader continues the kill. */
 #ifndef MU_SCHEDULER_TASKS_KILLS_H
 #define MU_SCHEDULER_TASKS_KILLS_H
 
 #include "scheduler/tasks/tasks.h"
 
-/* Decide to kill t. is_stored: the registry has stored that already. */
+/* Decide to kill t. is_stored is true if the registry has already stored this
+ * decision. */
 void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored);
-/* Send KILL, which is not the first one if the task takes long to end. */
+/* Send KILL for t. This is also called to repeat the KILL until the task has ended. */
 void task_send_kill(struct scheduler *s, struct sched_task *t);
-/* Forget t. If its agent comes back, the task is unknown and is killed. */
+/* End t and remove its record, without sending KILL. If its agent comes back and reports
+ * the task, the scheduler kills it as an unknown task. */
 void task_forget(struct scheduler *s, struct sched_task *t);
 
 #endif

@@ -24,8 +24,8 @@ uint64_t launch_time_end(const struct scheduler *s, const struct sched_task *t)
     uint64_t launch =
         later_ms(later_ms(from_ms, t->next_word_ms), s->cfg.launch_timeout_ms);
     uint64_t confirm = later_ms(from_ms, s->cfg.launch_confirm_timeout_ms);
-    /* The agent confirms the launch with the next state. Until then,
-     * launch_confirm_timeout_ms limits the wait too. */
+    /* The agent confirms the launch when it reports a state after TASK_STAGING. Until
+     * then, launch_confirm_timeout_ms limits the wait too. */
     return t->state == MU_TASK_STAGING && confirm < launch ? confirm : launch;
 }
 
@@ -42,7 +42,8 @@ void launch_time_on_progress(const struct scheduler *s,
     if (t == NULL || t->phase != TASK_LAUNCHED || t->state != MU_TASK_STARTING) {
         return;
     }
-    /* Leave the task's timer as it is. When it fires, timeouts.c sets it again. */
+    /* Leave the task's timer as it is. When the timer fires, timeouts.c sets it to the
+     * new deadline. */
     launch_time_begin_anew(s, t);
     t->next_word_ms = next_ms;
     free(t->doing);

@@ -1,21 +1,22 @@
 /* How long a launched task may take until it runs.
  *
- * --task_launch_timeout counts from the launch. It starts again when the agent reports
- * that a download or an image pull makes progress. It also starts again with the first
- * report after the agent, the master or this scheduler was away. timeouts.c gives up the
- * task when its time is over. */
+ * --task_launch_timeout is measured from the launch. The timeout starts again when the
+ * agent reports that a download or an image pull makes progress. It also starts again
+ * with the first update after the agent was unreachable, or after a failover. timeouts.c
+ * gives up the task when the timeout expires. */
 #ifndef MU_SCHEDULER_TASKS_LAUNCH_TIME_H
 #define MU_SCHEDULER_TASKS_LAUNCH_TIME_H
 
 #include "scheduler/tasks/tasks.h"
 
-/* When t will be given up (mono). MU_NEVER_MS if it is not waiting to start. */
+/* Return the monotonic time at which t will be given up, or MU_NEVER_MS if t is not
+ * waiting to start. */
 uint64_t launch_time_end(const struct scheduler *s, const struct sched_task *t);
-/* When the time of t began (mono). */
+/* Return the monotonic time at which the launch timeout of t last started. */
 uint64_t launch_time_start(const struct sched_task *t);
 void launch_time_begin_anew(const struct scheduler *s, struct sched_task *t);
-/* The agent reports how far the launch is. It sends the next report within next_ms. t may
- * be NULL. */
+/* Handle the agent's report on the progress of a launch. `doing` describes the agent's
+ * current step. The agent sends its next report within next_ms. t may be NULL. */
 void launch_time_on_progress(const struct scheduler *s,
                              struct sched_task *t,
                              const char *doing,

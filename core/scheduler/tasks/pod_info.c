@@ -80,7 +80,7 @@ static struct mu_executor_info *create_executor(const struct task_place *place,
 
 /* ---- the containers ---- */
 
-/* The values of the container replace those of the pod. */
+/* If a key is in both lists, the container's value replaces the pod's value. */
 static void
 merge(const struct mu_pairs *pod, const struct mu_pairs *container, struct mu_pairs *out)
 {
@@ -110,7 +110,7 @@ static void add_volumes(const struct mu_pod *pod,
     }
 }
 
-/* The secret and the plain variables of the container, and its program. */
+/* Set the container's command, its user and its environment variables. */
 static void build_command(const struct task_place *place,
                           const struct mu_pod_container *c,
                           struct mu_task_info *t)
@@ -137,7 +137,8 @@ static struct mu_task_info *create_task(const struct task_place *place,
         take_port(pool, place->host_ports[first_endpoint + i], &own);
     }
     bool is_mapped = pod->network_mode != MU_APP_NET_HOST;
-    /* This app borrows everything but the merged lists. */
+    /* Describe the container as a temporary app. The app borrows everything except the
+     * three lists that are filled below. */
     struct mu_app app = {
         .id = pod->id,
         .network_mode = pod->network_mode,
@@ -166,7 +167,7 @@ static struct mu_task_info *create_task(const struct task_place *place,
     container_task_id(place->task_id.s, c->name, &part.task_id);
     struct mu_task_info *t = task_info_begin(&part, &own);
     mu_text_set(&t->name, c->name);
-    /* The network is that of the executor. */
+    /* The container uses the executor's network, so remove its own network settings. */
     t->container.network = MU_NETWORK_HOST;
     mu_text_set(&t->container.network_name, NULL);
     mu_port_mappings_release(&t->container.ports);

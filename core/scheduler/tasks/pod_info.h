@@ -6,7 +6,8 @@
 #include "domain/operation.h"
 #include "scheduler/tasks/env.h"
 
-/* Add the tasks to out. resources has what the whole instance takes of the offer. */
+/* Add the tasks to out. `resources` is the part of the offer that the whole instance
+ * uses. */
 void pod_info_build(const struct task_place *place,
                     const struct mu_resources *resources,
                     struct mu_operation *out);

@@ -1,14 +1,14 @@
-/* Asks the master for the state of tasks. There are two kinds of questions.
+/* Asks the master for the state of tasks. The scheduler sends RECONCILE in two
+ * situations.
  *
  * Right after each subscription the scheduler asks about the tasks whose state is not
  * confirmed. It repeats this with growing pauses, because a master does not answer about
  * agents that have not registered again yet.
  *
- * After reconcile_initial_ms, and then every reconcile_interval_ms, it asks about all
- * tasks, in slices. Then it sends a question that names no task. The master answers that
- * with the state of all tasks that it knows, so the scheduler also learns of tasks that
- * it does not know.
- */
+ * After reconcile_initial_ms, and then every reconcile_interval_ms, the scheduler asks
+ * about all tasks, with at most SLICE tasks per message. Then it sends a RECONCILE that
+ * names no task. The master answers with the state of all tasks of the framework, so the
+ * scheduler also learns of tasks that are missing from its own tables. */
 #include "scheduler/tasks/reconcile.h"
 
 #include <stdio.h>
@@ -34,7 +34,8 @@ static void ask_about(struct mu_msg *m, const struct sched_task *t)
     if (t->containers.count == 0) {
         mu_msg_add_status(m, &st);
     }
-    /* The master may have forgotten the containers that have ended. */
+    /* Do not ask about containers that have ended, because the master may have forgotten
+     * them. */
     for (size_t i = 0; i < t->containers.count; i++) {
         const struct scheduler_container *c = &t->containers.v[i];
         if (!mu_task_state_is_terminal(c->state)) {
@@ -60,7 +61,7 @@ void reconcile_unsure(struct scheduler *s)
 {
     if (s->link != LINK_SUBSCRIBED || s->unheard_count == 0) {
         s->reconcile.to_ask = 0;
-        return; /* the next subscription asks */
+        return; /* a new subscription or unconfirmed task restarts this */
     }
     s->reconcile.to_ask =
         s->reconcile.to_ask == 0 ? s->unheard_count : s->reconcile.to_ask;
@@ -106,9 +107,10 @@ void reconcile_soon(struct scheduler *s)
     }
 }
 
-/* Nobody tells the scheduler that an agent with volumes is marked as gone, if no task
- * runs there. But the master says so when it is asked about a task that it does not know.
- */
+/* If an operator marks an agent as gone while no task of ours runs there, the master
+ * sends no update. The scheduler would then wait for the volumes on that agent for ever.
+ * So ask about an invented task on the agent of each home without a task. If the agent is
+ * gone, the master answers TASK_GONE_BY_OPERATOR. */
 static void ask_about_homes(struct scheduler *s)
 {
     struct mu_msg m;
@@ -150,8 +152,8 @@ void reconcile_all(struct scheduler *s)
         const struct sched_task *t =
             n != NULL ? mu_list_entry(n, struct sched_task, known) : NULL;
         s->reconcile.to_ask_all = t != NULL ? s->reconcile.to_ask_all - 1 : 0;
-        /* The master does not know a task before ACCEPT, and nobody asks about one that
-         * has ended. */
+        /* Skip tasks before their ACCEPT, because the master does not know them yet. Also
+         * skip tasks that have ended. */
         if (t != NULL && t->phase == TASK_LAUNCHED) {
             ask_about(&m, t);
         }

@@ -11,19 +11,19 @@
 #define RECONCILE_RETRY_MS 1000u
 
 struct reconcile {
-    struct sched_timer all_timer, unsure_timer; /* when to ask the next question */
+    struct sched_timer all_timer, unsure_timer; /* when to send the next RECONCILE */
     size_t to_ask_all; /* tasks of scheduler.known left to ask about in this round */
-    size_t to_ask;     /* the same for scheduler.unheard */
+    size_t to_ask;     /* tasks of scheduler.unheard left in this round */
     uint64_t unsure_delay_ms; /* pause before the next round about .unheard */
 };
 
-/* The master has accepted a subscription. */
+/* Start to reconcile. Call this when the master has accepted a subscription. */
 void reconcile_begin(struct scheduler *s);
 /* Ask the master about all tasks. */
 void reconcile_all(struct scheduler *s);
 /* Ask the master about the tasks that are not confirmed. */
 void reconcile_unsure(struct scheduler *s);
-/* Let reconcile_all() run within a few seconds. */
+/* Schedule reconcile_all() to run within a few seconds. */
 void reconcile_soon(struct scheduler *s);
 
 #endif

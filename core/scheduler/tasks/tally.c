@@ -16,7 +16,8 @@ static enum task_class classify_running(const struct sched_task *t)
     if (!is_ready) {
         return CLASS_SETTLING;
     }
-    /* A program that dies right after its start must not take the place of one that
+    /* Without health checks, a task is up only after it has run for SCHED_SETTLE_MS.
+     * Otherwise a program that dies right after its start could replace an instance that
      * works. */
     return t->verdict.is_checked || t->settled ? CLASS_UP : CLASS_FRESH;
 }
@@ -56,8 +57,9 @@ enum task_class tally_class_of(const struct sched_task *t)
 
 uint32_t tally_shown_state(const struct sched_task *t)
 {
-    /* A client that has wiped an instance expects that it is not in use any more. But the
-     * task ends only when its agent gets the KILL, which a failover can delay. */
+    /* A client that has killed an instance with `wipe` expects that the instance is not
+     * shown as running any more. But the task ends only when its agent receives the KILL,
+     * and a failover can delay that. So show such a task as TASK_KILLING at once. */
     bool is_wiped =
         t->kill == KILL_STORED && t->home != NULL && t->home->state == HOME_GIVEN_UP;
     return is_wiped && t->state != MU_TASK_UNREACHABLE ? MU_TASK_KILLING : t->state;

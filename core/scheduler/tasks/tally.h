@@ -22,8 +22,8 @@ enum task_class {
     CLASS_UP,
     /* The task runs and has been healthy, but it is not healthy at this moment. */
     CLASS_SICK,
-    /* Nobody has reported the task's state since the records were loaded, or the master
-     * does not know the task. */
+    /* No update has reported the task's state since the records were loaded, or the
+     * master does not know the task. */
     CLASS_UNSURE,
     /* The task's agent is unreachable. The task still counts as an instance. */
     CLASS_UNREACHABLE,
@@ -35,21 +35,23 @@ enum task_class {
 };
 /* How users see a task. These are the groups that Marathon counts. */
 enum task_shown {
-    /* The master does not know the task yet, or it has ended, or it is about to end. */
+    /* The task is not counted: it is not launched yet, is unreachable, is ending, or has
+     * ended. */
     SHOWN_NOT,
     SHOWN_STAGED,
-    /* It runs, and nobody knows whether it is healthy. */
+    /* The task runs, and its health is unknown. */
     SHOWN_RUNNING,
     SHOWN_HEALTHY,
     SHOWN_UNHEALTHY,
     SHOWN_COUNT
 };
-/* The number of an app's tasks in each class. The first index is 1 for the tasks that a
- * restart replaces, because they run another configuration than the wanted one, or must
- * leave their agents (sched_task.is_old, is_leaving). It is 0 for the others. */
+/* The number of an app's tasks in each class. The first index of n is 1 for "old" tasks
+ * and 0 for all other tasks. A task is old if it does not run the wanted configuration
+ * (sched_task.is_old) or must leave its agent (sched_task.is_leaving). A restart replaces
+ * the old tasks. */
 struct tally {
     uint32_t n[2][CLASS_COUNT];
-    uint32_t leaving[CLASS_COUNT]; /* those of them that must leave their agents */
+    uint32_t leaving[CLASS_COUNT]; /* tasks that must leave their agents */
     uint32_t shown[SHOWN_COUNT];
 };
 
@@ -62,12 +64,12 @@ static inline uint32_t tally_both(const struct tally *t, enum task_class c)
 {
     return t->n[0][c] + t->n[1][c];
 }
-/* The number of tasks that exist, without the inactive ones. old: the first index of
- * tally.n. */
+/* Count the old tasks (old = 1) or the other tasks (old = 0), excluding
+ * CLASS_INACTIVE. */
 uint32_t tally_present(const struct tally *t, int old);
-/* The same for all tasks, whatever their configuration. */
+/* Count all tasks, old or not, excluding CLASS_INACTIVE. */
 uint32_t tally_all_present(const struct tally *t);
-/* Those of them that are not being killed. */
+/* Count all tasks, excluding CLASS_INACTIVE and CLASS_KILLING. */
 uint32_t tally_alive(const struct tally *t);
 
 #endif

@@ -110,7 +110,7 @@ static void add_mappings(const struct task_place *place, struct mu_container_inf
     for (size_t i = 0; i < app->mapping_count; i++) {
         const struct mu_app_port_mapping *m = &app->mappings[i];
         uint16_t host = place->host_ports[i];
-        /* Clients reach a port without a host port at the container's own address, so
+        /* If there is no host port, clients connect to the container's own address, so
          * nothing has to be mapped. */
         if (host == 0) {
             continue;
@@ -136,8 +136,8 @@ void task_network_build(const struct task_place *place, struct mu_container_info
         c->network_name = mu_xstrdup(app->network_names.v[0]);
     } else if (app->network_mode == MU_APP_NET_BRIDGE &&
                app->container_type != MU_CONTAINER_DOCKER) {
-        /* Docker has a bridge of its own. Native containers use a network of the
-         * operator, as in Marathon. */
+        /* Docker has a bridge of its own. Native containers use the network that the
+         * operator has configured, as in Marathon. */
         c->network_name = mu_xstrdup(place->bridge_name);
     }
     /* With the host's network, the ports of the task are the ports of the host. */
@@ -188,7 +188,8 @@ static void write_port(struct mu_jw *w, const struct task_place *place, size_t i
         mu_jw_object_end(w);
     }
     mu_jw_object_begin(w);
-    /* Marathon adds this label to each port. It says where the number is valid. */
+    /* Marathon adds this label to each port. The label says whether the number is a port
+     * of the host or of the container. */
     mu_jw_kv_string(w, "key", "network-scope");
     mu_jw_kv_string(w, "value", container_scope ? "container" : "host");
     mu_jw_object_end(w);
@@ -216,7 +217,8 @@ static char *build_discovery(const struct task_place *place, const char *name)
     mu_jw_array_end(&w);
     mu_jw_object_end(&w);
     mu_jw_object_end(&w);
-    /* The labels are too large. The task runs without any discovery information then. */
+    /* If large labels overflow the buffer, the task runs without discovery
+     * information. */
     if (!mu_buf_ok(&out)) {
         mu_buf_release(&out);
         return NULL;
@@ -226,8 +228,8 @@ static char *build_discovery(const struct task_place *place, const char *name)
 
 /* ---- checks ---- */
 
-/* Index of the port that the check connects to, or port_count. Readiness checks give its
- * name instead of its index. */
+/* Return the index of the port that the check connects to, or port_count if there is no
+ * such port. Readiness checks refer to the port by name instead of by index. */
 static size_t port_of_check(const struct task_place *place, const struct mu_check *c)
 {
     const struct mu_app *app = place->app;
@@ -293,7 +295,7 @@ struct mu_task_info *task_info_begin(const struct task_place *place,
     t->id = place->task_id;
     t->framework_id = place->framework_id;
     t->agent_id = place->agent_id;
-    /* Tools such as Mesos-DNS make a host name of the task's name. */
+    /* Tools such as Mesos-DNS derive a host name from the task's name. */
     t->name = app_id_hostname(place->app->id);
     t->resources = *resources;
     mu_resources_init(resources);

@@ -5,20 +5,22 @@
 
 #include "scheduler/tasks/env.h"
 
-/* Turn "/a/b" into "a_b" and into "b.a". The caller frees the result. */
+/* app_id_safe_path() turns "/a/b" into "a_b", and app_id_hostname() turns it into "b.a".
+ * The caller frees the result. */
 char *app_id_safe_path(const char *id);
 char *app_id_hostname(const char *id);
 
-/* The app's checks, in their order, each with the port that the agent connects to. out is
- * released first. */
+/* Copy the app's checks to out, in the same order, and set in each check the port that
+ * the agent connects to. The old content of out is released. */
 void task_checks_build(const struct task_place *place, struct mu_checks *out);
 
-/* The network of the container: its mode, its name, and its port mappings. */
+/* Set the network of the container c: the mode, the name, and the port mappings. */
 void task_network_build(const struct task_place *place, struct mu_container_info *c);
-/* The description without its command. It takes the contents of resources. */
+/* Create the description of the task, without its command. The contents of `resources`
+ * move into the description. */
 struct mu_task_info *task_info_begin(const struct task_place *place,
                                      struct mu_resources *resources);
-/* The whole description. */
+/* Create the whole description: task_info_begin() plus the command. */
 struct mu_task_info *task_info_build(const struct task_place *place,
                                      struct mu_resources *resources);
 

@@ -69,8 +69,8 @@ static void uncount(struct scheduler *s, struct sched_task *t)
     if (!t->is_counted) {
         return;
     }
-    /* The task may have changed since it was counted. So use the class that it had
-     * then. */
+    /* The task may have changed since it was counted. So use the class in which it was
+     * counted. */
     t->app->tally.n[t->counted_old][t->counted_class]--;
     t->app->tally.leaving[t->counted_class] -= t->counted_leaving;
     t->app->tally.shown[t->counted_shown]--;
@@ -106,7 +106,8 @@ void task_uses_home(struct scheduler *s, struct sched_task *t)
     }
 }
 
-/* The next task of the instance may start there. */
+/* Detach t from its home, so that the next task of the instance can start in that
+ * home. */
 static void leave_home(struct sched_task *t)
 {
     if (t->home != NULL) {
@@ -129,8 +130,8 @@ void task_free(struct scheduler *s, struct sched_task *t)
     if (t->app->tasks.count == 0) {
         (void)mu_omap_remove(&s->with_tasks, t->app->id);
     }
-    /* Without this task the app may want another instance, or nothing may need the
-     * app. */
+    /* Without this task the app may want another instance, or a deleted app may be ready
+     * to be freed. */
     app_mark_dirty(s, t->app);
     mu_app_unref(t->def);
     agents_remove_task(s, t);
@@ -169,8 +170,9 @@ static void recount(struct scheduler *s, struct sched_task *t)
 
 /* ---- time ---- */
 
-/* The current definition decides, so that a user can change the strategy of tasks whose
- * agent is already away. A deleted app has none. */
+/* Use the app's current definition, so that a user can change the strategy for tasks
+ * whose agent is already unreachable. A deleted app has no current definition, so use the
+ * task's definition in that case. */
 static const struct mu_unreachable_strategy *strategy_of(const struct sched_task *t)
 {
     return t->app->def != NULL ? &t->app->def->unreachable : &t->def->unreachable;
@@ -199,8 +201,8 @@ static uint64_t settle_deadline(const struct sched_task *t)
     return is_waiting ? later_ms(t->running_ms, SCHED_SETTLE_MS) : MU_NEVER_MS;
 }
 
-/* Return when something must happen to t if no update arrives until then. task_on_timer()
- * in timeouts.c decides what that is. */
+/* Return the time at which the timer of t must fire if no update arrives earlier.
+ * task_on_timer() in timeouts.c decides what happens at that time. */
 static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
 {
     if (t->phase != TASK_LAUNCHED) {
@@ -251,6 +253,6 @@ void task_judge_all(struct scheduler *s, struct sched_app *a)
     mu_omap_foreach (e, &a->tasks) {
         task_touch(s, e->value);
     }
-    /* Constraints only look at tasks of the wanted configuration. */
+    /* Constraints count only tasks of the wanted configuration. */
     queue_places_changed(s, a);
 }

@@ -42,7 +42,8 @@ static void give_up_launch(struct scheduler *s, struct sched_task *t)
 
 static void give_up_unknown(struct scheduler *s, struct sched_task *t)
 {
-    /* Nobody will report the end of this task. So handle it as if the master had. */
+    /* No update will ever report the end of this task. So act as if the master had
+     * reported TASK_GONE. */
     struct mu_task_status st = {.task_id = task_id_of(t),
                                 .agent_id = t->agent->id,
                                 .state = MU_TASK_GONE,

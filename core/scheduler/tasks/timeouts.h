@@ -1,4 +1,4 @@
-/* The decisions about a task when one of its time limits is over. */
+/* Decides what happens to a task when one of its timeouts expires. */
 #ifndef MU_SCHEDULER_TASKS_TIMEOUTS_H
 #define MU_SCHEDULER_TASKS_TIMEOUTS_H
 

@@ -4,14 +4,14 @@
  * may still run it. So the scheduler asks again, and gives the task up after
  * TASK_UNKNOWN_TIMEOUT_MS.
  *
- * TASK_UNREACHABLE: the agent is away. The task counts as an instance for
- * inactiveAfterSeconds. Then it is replaced, and after expungeAfterSeconds the scheduler
- * forgets it. If it comes back between the two, the app has one instance too many. If it
- * comes back later, it is unknown.
+ * TASK_UNREACHABLE: the master has lost contact with the agent. The task counts as an
+ * instance for inactiveAfterSeconds. Then the task is replaced, and after
+ * expungeAfterSeconds the scheduler forgets it. If the task comes back between these two
+ * times, the app has one instance too many. If the task comes back later, the scheduler
+ * treats it as an unknown task.
  *
- * If an update is about a task that the scheduler does not know, it kills the task if it
- * runs, and acknowledges the update.
- */
+ * If an update is about a task that the scheduler does not know, the scheduler
+ * acknowledges the update, and kills the task if the task still runs. */
 #include "scheduler/tasks/updates.h"
 
 #include <stdlib.h>
@@ -58,7 +58,7 @@ static void acknowledge(struct scheduler *s, const struct mu_task_status *st)
 }
 
 /* The state that an update reports. Some masters send TASK_LOST where others send a more
- * precise state. Then the reason tells which state is meant. */
+ * precise state. For TASK_LOST, the `reason` of the update shows which state is meant. */
 static uint32_t meaning_of(const struct mu_task_status *st)
 {
     static const char *const away[] = {
@@ -80,13 +80,14 @@ static uint32_t meaning_of(const struct mu_task_status *st)
 static void on_foreign_task(struct scheduler *s, const struct mu_task_status *st)
 {
     uint32_t state = meaning_of(st);
-    /* The answer to a question about volumes that no task uses: see reconcile.c. */
+    /* This may be the answer to ask_about_homes() in reconcile.c: the agent is gone, and
+     * its volumes are lost. */
     if (state == MU_TASK_GONE_BY_OPERATOR) {
         homes_lose_agent(s, &st->agent_id);
     }
     if (mu_task_state_is_terminal(state)) {
-        /* Without a uuid this is an answer of the master about an old task, which is no
-         * news. */
+        /* An update without a uuid is only the master's answer about a task that ended
+         * earlier, so emit no event for it. */
         if (!MU_ID_EMPTY(st->uuid)) {
             emit_event(s, MU_EV_UNKNOWN_TERMINATED)->text =
                 mu_arena_strdup(&s->arena, st->task_id.s);
@@ -96,7 +97,7 @@ static void on_foreign_task(struct scheduler *s, const struct mu_task_status *st
     }
     acknowledge(s, st);
     homes_suspect_tasks(s, &st->agent_id);
-    /* No agent could kill the task at this moment. */
+    /* A KILL could not reach the task's agent now. */
     if (state == MU_TASK_UNREACHABLE || state == MU_TASK_UNKNOWN) {
         return;
     }
@@ -117,19 +118,19 @@ static bool is_failure(uint32_t state)
            state == MU_TASK_UNKNOWN;
 }
 
-/* Has the scheduler, or somebody else, ended t on purpose? */
+/* Return true if t is being killed on purpose, by this scheduler or by another party. */
 static bool is_asked_for(const struct sched_task *t)
 {
     return t->kill != KILL_NONE || t->state == MU_TASK_KILLING;
 }
 
-/* t has ended with this state, although nobody has asked for it. */
+/* Record that t has ended with this state although no kill was requested. */
 static void count_end(struct scheduler *s,
                       struct sched_task *t,
                       uint32_t state,
                       const struct mu_task_status *st)
 {
-    /* The master had taken the offer back before it got ACCEPT. The app is not to blame,
+    /* The master rescinded the offer before it received ACCEPT. The app is not to blame,
      * so this does not delay its next launch. */
     if (strcmp(st->reason, "REASON_INVALID_OFFERS") == 0) {
         return;
@@ -183,8 +184,9 @@ static void on_unknown(struct scheduler *s, struct sched_task *t)
     task_touch(s, t);
 }
 
-/* The time when the task started. Only an update of the agent has it. The master dates a
- * repeated status with the time of the repetition. */
+/* Return the wall time of the state change. Only an update from the agent has the real
+ * time. The master stamps a repeated status with the time of the repetition, so use the
+ * current time for updates from the master. */
 static int64_t time_of(const struct scheduler *s, const struct mu_task_status *st)
 {
     bool first_hand = st->source != MU_SOURCE_MASTER && st->wall_ms > 0;
@@ -228,14 +230,16 @@ static bool take_address(struct sched_task *t, const struct mu_task_status *st)
     return true;
 }
 
-/* Is the registry storing the update already? Then the agent has repeated it. */
+/* Return true if the registry is already storing this update, which means that the agent
+ * has repeated the update. */
 static bool is_being_stored(struct sched_task *t, const struct mu_task_status *st)
 {
     const struct mu_uuid *storing = task_storing(t, &st->task_id);
     return !MU_ID_EMPTY(*storing) && strcmp(storing->s, st->uuid.s) == 0;
 }
 
-/* stores: the update has changed the record of t already. */
+/* Handle an update that does not end t. `stores` is true if the caller has already
+ * changed data that must be stored. */
 static void on_alive(struct scheduler *s,
                      struct sched_task *t,
                      uint32_t state,
@@ -267,12 +271,14 @@ static void on_alive(struct scheduler *s,
         return;
     }
     if (is_news && t->kill == KILL_STORED) {
-        /* A KILL that was sent while the agent was away is lost, so send it again. */
+        /* A KILL that was sent while the agent was disconnected is lost, so send it
+         * again. */
         task_send_kill(s, t);
     }
     results_ask(s, t, st);
     /* Most updates are failures of a health check that change nothing but a counter.
-     * There may be thousands a second, and each look at an app costs time. */
+     * There may be thousands of these updates per second. Skip task_touch() for them,
+     * because it makes the scheduler examine the whole app. */
     if (moved || stores || is_news || was_failing != t->verdict.is_failing) {
         task_touch(s, t);
     }
@@ -280,7 +286,7 @@ static void on_alive(struct scheduler *s,
 
 /* ---- containers of pods ---- */
 
-/* Returns true if the state is news. */
+/* Move c to the reported state. Returns true if the state has changed. */
 static bool move_container(const struct scheduler *s,
                            struct scheduler_container *c,
                            uint32_t state,
@@ -306,9 +312,9 @@ static struct mu_task_status name_cause(const struct scheduler_container *c,
     return named;
 }
 
-/* The instance has lost a container, so the others have to end too. The agent kills them
- * if it knows of the loss. The scheduler does it in any case, because it repeats the KILL
- * until the whole instance has ended. */
+/* One container has failed or was killed, so the other containers of the instance must
+ * end too. The agent kills them if it has noticed the failure. The scheduler kills them
+ * in any case, because the scheduler repeats KILL until the whole instance has ended. */
 static void end_rest(struct scheduler *s,
                      struct sched_task *t,
                      uint32_t state,
@@ -349,7 +355,8 @@ static void on_container(struct scheduler *s,
     struct mu_check_results all = {0};
     containers_merge_results(t->def, c, results, &t->results, &all);
     if (whole != MU_TASK_RUNNING) {
-        /* The agent reports a success only once. So keep it until the others run. */
+        /* The agent reports a success only once. So keep the results until the other
+         * containers run too. */
         mu_check_results_copy(&t->results, &all);
     }
     on_alive(s, t, whole, st, &all, moved);

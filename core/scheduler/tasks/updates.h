@@ -6,7 +6,8 @@
 
 struct scheduler;
 
-/* results belong to the task's checks. NULL: the message has none. */
+/* Handle one status update. `results` are the results of the task's checks, or NULL if
+ * the message has none. */
 void task_on_update(struct scheduler *s,
                     const struct mu_task_status *st,
                     const struct mu_check_results *results);
