@@ -32,13 +32,14 @@ struct mrt {
     int64_t max_requests;      /* 0: no limit */
     uint32_t max_outstanding;
     uint64_t leader_wait_ms;
-    /* mrt_refresh_leadership() refreshes these three. */
+    /* mrt_refresh_leadership() updates leads, role and self. */
     bool leads;
-    char role[MRT_NAME_MAX];      /* the app scheduler's */
+    char role[MRT_NAME_MAX];      /* the app scheduler's Mesos role */
     char self[MRT_NAME_MAX + 16]; /* "host:port" of this process's Marathon API */
 
     struct mrt_binding *bindings; /* of routes.c, one per URL pattern */
-    struct mrt_call *calls;       /* oldest first; only the first one runs */
+    /* Requests that change something, oldest first. Only the first call runs. */
+    struct mrt_call *calls;
     size_t call_count;
     /* Fires when the client that has waited longest for its change must be answered. */
     struct mu_timer *call_timer;
@@ -48,11 +49,11 @@ struct mrt {
     struct mu_watch *watch; /* NULL while there are no streams */
     struct mu_timer *heartbeat;
     struct mrt_callbacks *callbacks; /* NULL: off */
-    /* Requests that this master keeps or has passed on to the leader
+    /* Requests that wait for a leader, or that this master has forwarded to the leader
      * (requests/standby.c), oldest first. */
     struct mrt_passage *passages;
     size_t passage_count, passages_asking;
-    size_t passage_bytes; /* of their requests' bodies */
+    size_t passage_bytes; /* total size of their request bodies */
     struct mu_timer *passage_poll;
 
     /* Requests that must end before the plugin has stopped (requests/unfinished.c). */
@@ -70,11 +71,12 @@ struct mrt_request {
     struct mrt *m;
     struct mu_http_exchange *x;
     const struct mu_http_request *http;
-    /* The person who asks. Handlers read the state of the app scheduler through this. */
+    /* The user who sent the request. Handlers read the state of the app scheduler through
+     * the viewer, which hides the apps that the user may not see. */
     struct plug_viewer viewer;
     const struct resource *resource; /* of routes.c; NULL: unknown URL */
     bool is_stream;                  /* the answer has no end (/v2/events) */
-    /* Carries out the change, if this is one. calls.c sets it. */
+    /* The handler, if the request changes something. requests/calls.c sets it. */
     void (*run)(struct mrt_call *c);
     char id[MU_APP_ID_MAX]; /* the URL's app or group, absolute */
     /* The second id in the URL: a task id, a version or a deployment id. */

@@ -1,5 +1,5 @@
-# The Marathon dialect. jansson only reads requests (codec_*.c); answers are written with the streaming writer.
-# Beside these files everything needs a host and a core; the fuzzer takes these alone.
+# Marathon's HTTP API. jansson only reads requests (codec_*.c); answers are written with the streaming writer.
+# The files of marathon_pure need neither a host nor a core, so the fuzzer can link them without the other files.
 marathon_pure = files(
     'definitions/app_id.c',
     'definitions/codec_app.c',
@@ -74,7 +74,7 @@ marathon_sources = files(
     'routes.c',
 )
 
-# The plugin `muster` shows definitions in the same form.
+# This is a library because the plugin `muster` also links it, to show definitions in the same JSON form.
 marathon_definitions = static_library('marathon_definitions', marathon_pure,
     include_directories: [inc_plugins, include_directories('.')], dependencies: [dep_jansson, dep_m], gnu_symbol_visibility: 'hidden', pic: true)
 dep_marathon_definitions = declare_dependency(link_with: marathon_definitions, dependencies: [dep_jansson, dep_m])

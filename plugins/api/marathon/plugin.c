@@ -2,9 +2,9 @@
  *
  * The host calls create (reads the flags), attach (hands over the core), start (registers
  * the routes), stop and destroy. stop ends all event streams and long answers, and
- * refuses requests that wait. It is complete when the core has answered the commands that
- * it already has. The routes stay registered until the process ends, and answer 503 after
- * stop. */
+ * refuses requests that wait. The plugin has stopped when the core has answered all
+ * commands that were already submitted. The routes stay registered until the process
+ * ends, and answer 503 after stop. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -115,7 +115,7 @@ static int marathon_create(const struct mu_host *host,
     int rc = read_flags(m, values, err);
     rc = rc < 0 ? rc : read_callbacks(m, values, err);
     if (rc < 0) {
-        /* This also frees the part that was already read. */
+        /* This also frees the flag values that were already read. */
         marathon_destroy(m);
         return rc;
     }
@@ -135,7 +135,7 @@ static int marathon_start(void *instance, struct mu_error *err)
     struct mrt *m = instance;
     mrt_callbacks_start(m);
     /* The host answers some errors itself, such as a body that is too long. Clients of
-     * Marathon expect JSON there, too. */
+     * Marathon expect a JSON body in these answers, too. */
     m->host->http_error_body(m->host, "marathon", mrt_error_body);
     return mrt_routes_register(instance, err);
 }

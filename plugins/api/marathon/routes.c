@@ -4,9 +4,9 @@
  * all answers have Marathon's headers and bodies, including 404 and 405.
  *
  * A pattern such as "/v2/apps/{id...}" matches any tail, because app ids contain slashes.
- * Its resolver removes known suffixes ("/tasks", "/versions/T", ...) from the right end
- * of the tail. What remains is the id. This is clear, because no app id may end in such a
- * word. */
+ * The pattern's resolver function removes known suffixes ("/tasks", "/versions/T", ...)
+ * from the right end of the tail. What remains is the id. This is unambiguous, because no
+ * app id may end in one of these suffixes. */
 #include "routes.h"
 
 #include <stdio.h>
@@ -36,10 +36,11 @@
 #include "requests/leader.h"
 #include "requests/standby.h"
 
+/* Which master answers a request. */
 enum who {
     LEADER, /* only the leader, when it has loaded its state */
     ANY,    /* every master, about itself */
-    BEST,   /* the leader; without one, any master about itself */
+    BEST,   /* the leader, or this master if no leader is known */
 };
 
 struct method {
@@ -60,7 +61,7 @@ struct pattern {
     /* The resource, or a function that finds it. Both are NULL for unknown URLs. */
     const struct resource *resource;
     resolver resolve;
-    /* the actions of GET, and of the other methods */
+    /* The permission that GET needs, and the permission that other methods need. */
     enum mu_action read, change;
 };
 
@@ -74,8 +75,8 @@ struct mrt_binding {
 
 /* ---- resources ---- */
 
-/* A handler that reads answers at once. A handler that changes something runs as a call,
- * after all earlier changes (requests/calls.h). */
+/* A handler that only reads will answer at once. A handler that changes something runs as
+ * a call, after all earlier changes (requests/calls.h). */
 #define READ(name, handler)                                                              \
     {                                                                                    \
         name, handler, NULL, LEADER                                                      \
@@ -229,8 +230,8 @@ static const struct resource *resolve_app(struct mrt_request *rq, const char *ta
     return &app;
 }
 
-/* Remove the suffix from the end of the id. Unlike in drop_last(), nothing must be before
- * it, because the root group has versions and apps too. */
+/* Remove the suffix from the end of the id. Unlike in drop_last(), the suffix may be the
+ * only segment, because the root group has versions and apps too. */
 static bool drop_group_suffix(struct mrt_request *rq, const char *segment)
 {
     char *slash = strrchr(rq->id, '/');
@@ -249,8 +250,8 @@ static const struct resource *resolve_group(struct mrt_request *rq, const char *
     if (drop_group_suffix(rq, "versions")) {
         return &group_versions;
     }
-    /* A group may have the name "apps". So "apps" is a suffix only for GET, the one
-     * method that the list of a group's apps has. */
+    /* A group may have the name "apps". So "apps" is a suffix only for GET, which is the
+     * only method of the URL that lists a group's apps. */
     if (strcmp(rq->http->method, "GET") == 0 && drop_group_suffix(rq, "apps")) {
         return &group_apps;
     }
@@ -317,8 +318,8 @@ static const struct resource *resolve_queue(struct mrt_request *rq, const char *
 
 static const struct resource *resolve_v1_app(struct mrt_request *rq, const char *tail)
 {
-    /* These words stand in the place of an app's id. So /v1 cannot address apps with such
-     * names. */
+    /* In a URL, these words have the same position as an app's id. So /v1 cannot address
+     * apps with such names. */
     static const struct {
         const char *name;
         const struct resource *resource;
@@ -346,7 +347,7 @@ static const struct resource *resolve_v1_endpoint(struct mrt_request *rq,
 }
 
 /* The plugin `muster` also has /metrics/prometheus, with more metrics. The host prefers
- * its pattern, because that one has no hole. */
+ * the pattern of that plugin, because it has no placeholder such as {name}. */
 static const struct resource *resolve_metrics(struct mrt_request *rq, const char *tail)
 {
     (void)rq;
@@ -444,7 +445,7 @@ static bool is_answered_here(struct mrt *m, const struct method *method, int rea
 }
 
 /* Handle a request whose resource is known: answer it here, or hand it to standby.c,
- * which may hand it back. */
+ * which may call this function again later. */
 static void dispatch(struct mrt_request *rq)
 {
     struct mrt *m = rq->m;
@@ -488,7 +489,8 @@ on_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
 
 static enum mu_action action_of(const struct pattern *p, const char *method)
 {
-    /* Browsers ask with OPTIONS what they may send, and never sign in for that. */
+    /* Browsers use OPTIONS to ask which requests they may send (CORS preflight). They
+     * never send credentials with it. */
     return strcmp(method, "OPTIONS") == 0 ? MU_ACTION_OPEN
            : strcmp(method, "GET") == 0   ? p->read
                                           : p->change;
@@ -522,8 +524,8 @@ int mrt_routes_register(struct mrt *m, struct mu_error *err)
     for (size_t i = 0; i < PATTERN_COUNT && rc >= 0; i++) {
         m->bindings[i] = (struct mrt_binding){m, &patterns[i]};
         rc = add_route(m, "marathon", &m->bindings[i], err);
-        /* The web page is on both ports of a master, and a page can only talk to its own
-         * port. */
+        /* A master serves the web UI on both of its ports, and a page can only send
+         * requests to the port that it was loaded from. So both ports serve /v2. */
         bool is_v2 = strncmp(patterns[i].text, "/v2/", 4) == 0;
         if (rc >= 0 && is_v2 && (m->roles & MU_ROLE_MASTER) != 0) {
             rc = add_route(m, "master", &m->bindings[i], err);

@@ -1,8 +1,8 @@
 /* Finds the handler for a request's method and path.
  *
- * A handler that takes a struct mrt_request reads: it answers at once, or hands the
- * exchange to a longer answer (requests/pages.h). A handler that takes a struct mrt_call
- * changes something: it is the `run` function of that call (requests/calls.h). */
+ * A handler with a struct mrt_request argument only reads. It answers at once, or sends a
+ * long answer in pieces (requests/pages.h). A handler with a struct mrt_call argument
+ * changes something. It is the `run` function of that call (requests/calls.h). */
 #ifndef MRT_ROUTES_H
 #define MRT_ROUTES_H
 

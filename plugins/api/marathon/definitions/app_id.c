@@ -69,8 +69,8 @@ static bool is_alnum(char c)
 static bool segment_is_good(const char *s, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
-        /* Marathon makes a host name from the id, so each part must be valid in DNS. A
-         * hyphen may not stand at its edge. */
+        /* Marathon derives a host name from the id, so each part must be valid in DNS. A
+         * part must not begin or end with a hyphen. */
         bool edge = i == 0 || i + 1 == len || s[i - 1] == '.' || s[i + 1] == '.';
         if (is_alnum(s[i])) {
             continue;
@@ -122,8 +122,8 @@ void mrt_app_id_check(const char *id, const char *path, struct mrt_problems *pro
 
 bool mrt_is_below(const char *id, const char *path)
 {
-    /* The path of the root is only the slash with which every id begins, so there is
-     * nothing to compare. */
+    /* The path of the root is "/", and every id begins with that slash. So the root has
+     * no prefix to compare. */
     size_t len = strcmp(path, "/") == 0 ? 0 : strlen(path);
     return strncmp(id, path, len) == 0 && id[len] == '/' && id[len + 1] != '\0';
 }
@@ -132,7 +132,8 @@ void mrt_app_id_safe(const char *id, char *out, size_t cap)
 {
     size_t n = 0;
     for (const char *p = id[0] == '/' ? id + 1 : id; *p != '\0' && n + 1 < cap; p++) {
-        /* No app id contains '_', so mrt_task_id_parse() can convert it back. */
+        /* No app id contains '_', so mrt_task_id_parse() can convert each '_' back to
+         * '/'. */
         out[n++] = *p == '/' ? '_' : *p;
     }
     out[n] = '\0';
@@ -151,7 +152,7 @@ static bool is_uuid(const char *s)
     return true;
 }
 
-/* Return the uuid behind the dot, or NULL. */
+/* Return the uuid after the dot, or NULL. */
 static const char *uuid_behind(const char *dot)
 {
     /* Marathon has put each of these words in front of the uuid in some version. Clients
@@ -163,7 +164,7 @@ static const char *uuid_behind(const char *dot)
         if (strncmp(dot + 1, prefixes[i], len) != 0 || !is_uuid(uuid)) {
             continue;
         }
-        /* Marathon's newer task ids have a suffix behind the uuid, such as "._app.1". */
+        /* Marathon's newer task ids have a suffix after the uuid, such as "._app.1". */
         char next = uuid[MU_UUID_TEXT - 1];
         if (next == '\0' || (next == '.' && uuid[MU_UUID_TEXT] != '\0')) {
             return uuid;

@@ -1,7 +1,7 @@
-/* See codec_app.h. A member that is absent or null keeps the value of the base. Any other
- * member replaces the value of the base completely. Members that occur only in answers
- * (tasks, deployments, versionInfo, counts, ...) are ignored, because clients send back
- * what they received. */
+/* See codec_app.h. A member that is absent or null keeps its value from the base, which
+ * is the stored app or the defaults. Any other member replaces the value of the base
+ * completely. Members that occur only in answers (tasks, deployments, versionInfo,
+ * counts, ...) are ignored, because clients send back what they received. */
 #include "definitions/codec_app.h"
 
 #include <string.h>
@@ -45,7 +45,7 @@ static void take_id(const struct mrt_at *at,
         return;
     }
     /* Set the id even if it turns out to be wrong. The other decoders need it for
-     * relative dependencies and for remarks. */
+     * relative dependencies and for remarks about dropped members (json/problems.h). */
     mu_text_set(&app->id, id);
     /* Marathon's rule: a definition that is sent to /v2/apps/ID may leave out its id, but
      * must not contradict the URL. */
@@ -81,10 +81,10 @@ void mrt_id_decode(const struct mrt_at *at,
     }
 }
 
-/* The order matters: the container, then the kind of network, then the ports that this
- * kind has. Members that a partial update leaves out keep the stored value, as long as
- * the kind of network stays the same. A container in the request replaces the stored one
- * together with its port mappings. */
+/* The order matters: first the container, then the kind of network, then the ports, whose
+ * form depends on the kind of network. Members that a partial update leaves out keep the
+ * stored value, as long as the kind of network stays the same. A container in the request
+ * replaces the stored one together with its port mappings. */
 static void decode_network(const struct mrt_at *at,
                            const json_t *body,
                            const struct mu_app *base,
@@ -122,10 +122,11 @@ struct mu_app *mrt_app_decode(const struct mrt_at *at,
     mrt_kept_decode(body, app);
     mrt_disks_default(body, source->base, app);
     mrt_external_default(body, source->base, app);
-    mrt_single_instance_default(body, app); /* the last, because it is the strictest */
-    /* These functions compare members with each other. That makes no sense if one of them
-     * could not be read. They look at the merged app, because Marathon also validates a
-     * partial update together with the stored definition. */
+    /* This call comes last, because its defaults are the strictest. */
+    mrt_single_instance_default(body, app);
+    /* The settle functions compare members with each other. That makes no sense if a
+     * member could not be read. The functions check the merged app, because Marathon also
+     * validates a partial update together with the stored definition. */
     if (!mrt_problems_shape(at->problems)) {
         mrt_command_settle(at, app);
         mrt_external_settle(at, app);

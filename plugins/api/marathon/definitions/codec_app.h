@@ -1,6 +1,6 @@
 /* An app definition as a whole. Reads JSON of all Marathon versions into struct mu_app,
- * and writes the form of Marathon 1.11, plus the older keys `ports` and `uris`. There are
- * no other keys, because strict clients refuse those that they do not know.
+ * and writes the form of Marathon 1.11, plus the older keys `ports` and `uris`. It writes
+ * no other keys, because strict clients refuse unknown keys.
  *
  * Each member is read and written in a file of its own, codec_<topic>.c. README.md
  * lists the steps to add a member. */
@@ -18,12 +18,14 @@ struct mrt_app_source {
     const struct mu_app *base;
     /* The absolute id that the URL names. NULL: the body names the app. */
     const char *id;
-    const char *group;          /* ids are relative to this; NULL: "/" */
-    const char *scheduler_role; /* the only `role` beside "*"; NULL: unknown */
+    const char *group; /* ids are relative to this; NULL: "/" */
+    /* The only `role` that an app may have apart from "*". NULL if it is not known. */
+    const char *scheduler_role;
 };
 
-/* Create a new definition: the base, with the members of the body written over it. The
- * caller must unref it. Use it only if there are no problems. Never returns NULL. */
+/* Create a new definition: a copy of source->base, with the members of the body written
+ * over it. The caller must unref the definition, and may use it only if at->problems is
+ * empty (json/problems.h). Never returns NULL. */
 struct mu_app *mrt_app_decode(const struct mrt_at *at,
                               const struct json_t *body,
                               const struct mrt_app_source *source);
@@ -32,7 +34,7 @@ void mrt_id_decode(const struct mrt_at *at,
                    const struct json_t *body,
                    const struct mrt_app_source *source,
                    struct mu_app *app);
-/* Write all members into the object that w is in. */
+/* Write all members into the JSON object that is open in w. */
 void mrt_definition_write(struct mu_jw *w, const struct mu_app *app);
 
 #endif

@@ -1,7 +1,8 @@
 /* See codec_checks.h.
  *
  * A check refers to the ports of its app. So the decoders first read each check alone,
- * and mrt_checks_settle() compares them with the app when all its members are known. */
+ * and mrt_checks_settle() compares the checks with the app when all members of the app
+ * are known. */
 #include "definitions/codec_checks.h"
 
 #include <stdio.h>
@@ -11,7 +12,7 @@
 #include "json/codec_value.h"
 #include "json/problems.h"
 
-/* There are limits because a task's agent makes all its checks. */
+/* These limits protect the agent, which runs all checks of its tasks. */
 enum { HEALTH_CHECKS_MAX = 64, STATUSES_MAX = 100, COMMAND_MAX = 64 * 1024 };
 
 typedef void (*read_check_fn)(const struct mrt_at *in,
@@ -21,8 +22,8 @@ typedef void (*read_check_fn)(const struct mrt_at *in,
 /* ---- parts that several kinds of checks have ---- */
 
 /* Marathon accepts an interval of 0 and then checks as often as it can. For Mesos, a time
- * limit of 0 means that there is none. Here an interval is at least one second, and each
- * attempt has a time limit. */
+ * limit of 0 means that there is none. Muster replaces an interval of 0 with one second,
+ * and a time limit of 0 with the default. */
 static void read_timing(const struct mrt_at *in, const json_t *o, struct mu_check *c)
 {
     uint64_t timeout_ms = c->timeout_ms;
@@ -37,8 +38,8 @@ static void read_timing(const struct mrt_at *in, const json_t *o, struct mu_chec
     }
 }
 
-/* The path becomes part of the first line of an HTTP request, where a blank would end
- * it. */
+/* The path becomes part of the first line of an HTTP request, where a space would end the
+ * path. */
 static void read_path(const struct mrt_at *in, const json_t *o, struct mu_check *c)
 {
     char *path = NULL;
@@ -61,8 +62,8 @@ static void read_path(const struct mrt_at *in, const json_t *o, struct mu_check 
     free(path);
 }
 
-/* Nobody can connect to port 0. Clients write it when they mean the port with
- * `portIndex`. */
+/* `port: 0` is ignored, because no connection to port 0 is possible. Clients send it when
+ * they select the port with `portIndex`. */
 static void read_port(const struct mrt_at *in, const json_t *o, struct mu_check *c)
 {
     int64_t n;
@@ -72,9 +73,9 @@ static void read_port(const struct mrt_at *in, const json_t *o, struct mu_check 
     if (mrt_read_int(in, o, "port", 0, UINT16_MAX, &n) && n != 0) {
         c->has_port = true;
         c->port = (uint16_t)n;
-        /* A check has either a number or an index. Clear the other one, because checks
-         * that differ in it would not count as equal, and the app would be deployed
-         * again. */
+        /* A check has either a port number or a port index. Clear the unused index.
+         * Otherwise two checks that differ only in the index would compare as unequal,
+         * and the app would be deployed again. */
         c->port_index = 0;
     }
 }
@@ -99,7 +100,8 @@ static void words_to_line(const struct mu_strings *words, struct mu_buf *out)
 }
 
 /* Read the command of a check: {"value": "..."} in a health check, {"shell": "..."} or
- * {"argv": [...]} in a general one, or only a text. An empty command counts as none. */
+ * {"argv": [...]} in a general check (the member `check`), or a plain string. An empty
+ * command is treated as no command. */
 static void read_command(const struct mrt_at *in, const json_t *o, struct mu_check *c)
 {
     if (json_is_string(mrt_get(o, "command"))) {
@@ -166,7 +168,7 @@ static void read_health(const struct mrt_at *in, const json_t *o, struct mu_chec
     }
     if (c->protocol == MU_CHECK_HTTP || c->protocol == MU_CHECK_HTTPS) {
         read_path(in, o, c);
-        /* Marathon has this member only in checks that it makes itself, not in MESOS_*
+        /* Marathon has this member only in checks that it runs itself, not in MESOS_*
          * checks. */
         if (!c->is_inside) {
             (void)mrt_read_bool(in, o, "ignoreHttp1xx", &c->ignore_1xx);
@@ -223,7 +225,7 @@ static void read_readiness(const struct mrt_at *in, const json_t *o, struct mu_c
         mrt_read_enum(in, o, "protocol", names) == 1 ? MU_CHECK_HTTPS : MU_CHECK_HTTP;
     read_path(in, o, c);
     read_timing(in, o, c);
-    c->delay_ms = 0; /* readiness checks know no delay */
+    c->delay_ms = 0; /* readiness checks have no delay */
     read_statuses(in, o, c);
     (void)mrt_read_bool(in, o, "preserveLastResponse", &c->keep_response);
     if (c->timeout_ms >= c->interval_ms) {
@@ -244,7 +246,8 @@ static void read_endpoint(const struct mrt_at *in, const json_t *o, struct mu_ch
     (void)mrt_read_word(in, o, "endpoint", &c->port_name);
 }
 
-/* Read the form of Mesos, which says the kind of check by a member of that name. */
+/* Read a check in the form of Mesos. It has one of the members `http`, `tcp` and `exec`,
+ * which selects the kind of check. */
 static void read_general(const struct mrt_at *in, const json_t *o, struct mu_check *c)
 {
     static const char *const schemes[] = {"HTTP", "HTTPS", NULL};
@@ -258,7 +261,7 @@ static void read_general(const struct mrt_at *in, const json_t *o, struct mu_che
     c->timeout_ms = 20 * 1000;
     c->delay_ms = 15 * 1000;
     /* As in Mesos, a general check connects to the port inside the task's network. A
-     * command always runs inside the task, so it does not need the flag. */
+     * command always runs inside the task, so it does not need is_inside. */
     c->is_inside = exec == NULL;
     c->protocol = MU_CHECK_COMMAND;
     read_timing(in, o, c);
@@ -330,8 +333,8 @@ static void keep(struct mu_checks *from, uint32_t purpose, struct mu_checks *out
     for (size_t i = 0; i < from->count; i++) {
         if (from->v[i].purpose == purpose) {
             *mu_checks_add(out) = from->v[i];
-            /* The texts belong to out from here on. The caller releases `from`
-             * afterwards. */
+            /* `out` owns the check's strings from here on. Clear the old element, because
+             * the caller releases `from` afterwards. */
             from->v[i] = (struct mu_check){0};
         }
     }
@@ -343,8 +346,8 @@ void mrt_checks_decode(const struct mrt_at *at, const json_t *body, struct mu_ap
     json_t *readiness = mrt_read_array(at, body, "readinessChecks");
     json_t *general = mrt_read_object(at, body, "check");
     /* Build a new list in the fixed order health, readiness, general. mrt_checks_settle()
-     * relies on it when it computes the index of a health check for the path of a
-     * problem. */
+     * relies on this order: in the path of a problem, it uses the position in the list as
+     * the index in `healthChecks`. */
     struct mu_checks all = {0};
     if (health != NULL) {
         read_list(at, "healthChecks", health, MU_CHECK_HEALTH, read_health, &all);
@@ -357,6 +360,7 @@ void mrt_checks_decode(const struct mrt_at *at, const json_t *body, struct mu_ap
     } else {
         keep(&app->checks, MU_CHECK_READINESS, &all);
     }
+    /* "check": {} removes the stored check. A null or absent member keeps it. */
     if (json_object_size(general) > 0) {
         char path[MRT_PATH_MAX];
         mrt_path(at, "check", path);
@@ -366,12 +370,12 @@ void mrt_checks_decode(const struct mrt_at *at, const json_t *body, struct mu_ap
         read_general(&in, general, c);
     } else if (general == NULL) {
         keep(&app->checks, MU_CHECK_GENERAL, &all);
-    } /* {} removes the stored check, null keeps it */
+    }
     mu_checks_release(&app->checks);
     app->checks = all;
 }
 
-/* ---- what must hold of the result ---- */
+/* ---- validation of the complete definition ---- */
 
 static size_t port_count(const struct mu_app *app)
 {
@@ -400,8 +404,8 @@ static void
 settle_health(const struct mrt_at *in, const struct mu_app *app, const struct mu_check *c)
 {
     bool has_address = c->protocol != MU_CHECK_COMMAND;
-    /* Without this test, the check could only fail, and the scheduler would replace the
-     * task again and again. */
+    /* A check of a port that does not exist would always fail, and the scheduler would
+     * replace the task again and again. */
     if (has_address && !c->has_port && c->port_index >= port_count(app)) {
         mrt_problem_add(in->problems, MRT_MODEL, in->path,
                         "Health check port indices must address an element of the ports "
@@ -471,8 +475,8 @@ void mrt_checks_settle(const struct mrt_at *at, struct mu_app *app)
             break;
         }
     }
-    /* Marathon has this limit because the description of a task in Mesos has room for one
-     * health check. Checks that Marathon makes itself do not count. */
+    /* Marathon has this limit because the description of a task in Mesos can hold only
+     * one health check. The limit does not apply to checks that Marathon runs itself. */
     if (mesos > 1) {
         mrt_problem_add(at->problems, MRT_MODEL, at->path,
                         "AppDefinition can contain at most one Mesos health check");

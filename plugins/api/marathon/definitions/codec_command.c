@@ -31,7 +31,7 @@ void mrt_command_decode(const struct mrt_at *at, const json_t *body, struct mu_a
 void mrt_command_settle(const struct mrt_at *at, const struct mu_app *app)
 {
     bool has_cmd = app->cmd != NULL, has_args = app->has_args && app->args.count > 0;
-    /* Without a command, the image's own command runs. So an app needs one of the two
+    /* Without a command, the image's own command runs. So an app needs `cmd` or `args`
      * only if it has no image. */
     if ((has_cmd && has_args) ||
         (!has_cmd && !has_args && !(app->has_container && app->image != NULL))) {
@@ -45,7 +45,7 @@ void mrt_command_settle(const struct mrt_at *at, const struct mu_app *app)
 }
 
 /* A custom executor is refused, not ignored. Otherwise an app that relies on it would run
- * differently from what its author expects, and nobody would notice. */
+ * differently from what its author expects, without any error. */
 void mrt_executor_decode(const struct mrt_at *at, const json_t *body)
 {
     char *executor = NULL;

@@ -10,7 +10,8 @@ struct mrt_at;
 void mrt_command_decode(const struct mrt_at *at,
                         const struct json_t *body,
                         struct mu_app *app);
-/* Add a problem if the complete definition has no command, or two. */
+/* Add a problem if the complete definition has both `cmd` and `args`, or if it has
+ * neither of them and no image. An empty `cmd` is a problem too. */
 void mrt_command_settle(const struct mrt_at *at, const struct mu_app *app);
 void mrt_command_write(struct mu_jw *w, const struct mu_app *app);
 /* Refuse custom executors, which Muster does not support. */

@@ -66,8 +66,8 @@ static bool read_constraint(const struct mrt_at *at,
             mu_strings_add(out, mrt_plain_text(part));
             mrt_word_trim(out->v[k]);
         } else if (k < 2 || !json_is_null(part)) {
-            /* Only the third member may be null, because it is the only one that an
-             * operator may lack. */
+            /* Only the third element, the value, may be null, because some operators need
+             * no value. */
             mrt_problem_add(at->problems, MRT_SHAPE, path, "error.expected.jsstring");
             return false;
         }
@@ -75,7 +75,7 @@ static bool read_constraint(const struct mrt_at *at,
     return true;
 }
 
-/* Return the operator with this name in any case, or 0. */
+/* Return the operator with this name, ignoring case, or 0 if there is none. */
 static uint32_t find_operator(const char *name)
 {
     /* MU_OP_IS is the highest operator. */
@@ -150,7 +150,8 @@ void mrt_constraints_write(struct mu_jw *w, const struct mu_app *app)
     for (size_t i = 0; i < app->constraint_count; i++) {
         mu_jw_array_begin(w);
         mu_jw_string(w, app->constraints[i].field);
-        /* Clients may send operators in any case. Marathon answers with capitals. */
+        /* Clients may send operators in upper or lower case. Marathon answers in upper
+         * case. */
         mu_jw_string(w, mu_constraint_op_name(app->constraints[i].op));
         /* Marathon writes a constraint without a value as a list of two elements. */
         if (app->constraints[i].value != NULL) {

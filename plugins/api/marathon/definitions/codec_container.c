@@ -17,8 +17,8 @@
 
 /* ---- reading ---- */
 
-/* Convert options of `docker run` to parameters, such as "-v /a:/b", "--net=host" or
- * "--privileged". */
+/* Convert options of `docker run`, such as "-v /a:/b", "--net=host" or "--privileged", to
+ * key-value parameters. */
 static void options_to_parameters(const struct mrt_at *in,
                                   const struct mu_strings *options,
                                   struct mu_pairs *out)
@@ -26,8 +26,9 @@ static void options_to_parameters(const struct mrt_at *in,
     for (size_t i = 0; i < options->count; i++) {
         const char *name = options->v[i] + strspn(options->v[i], "-");
         size_t len = strcspn(name, "=");
-        /* The first word has no hyphen, so it is neither an option nor the value of the
-         * option before it. */
+        /* This word must be an option: hyphens followed by a name. It cannot be the value
+         * of the previous option, because the code below consumes a value together with
+         * its option. */
         if (name == options->v[i] || len == 0) {
             char path[MRT_PATH_MAX];
             mrt_path_index(in, "options", i, path);
@@ -35,7 +36,8 @@ static void options_to_parameters(const struct mrt_at *in,
                             "must be an option of 'docker run'");
             continue;
         }
-        /* Without '=', the value is the next word, unless that is an option itself. */
+        /* Without '=', the value is the next word, unless the next word is an option
+         * itself. */
         bool has_next = i + 1 < options->count && options->v[i + 1][0] != '-';
         const char *value = name[len] == '=' ? name + len + 1
                             : has_next       ? options->v[++i]
@@ -46,8 +48,8 @@ static void options_to_parameters(const struct mrt_at *in,
     }
 }
 
-/* Decode the container of 2014: {"image": "docker:///libmesos/ubuntu", "options":
- * [...]}. */
+/* Decode a container in the form that Marathon had in 2014: {"image":
+ * "docker:///libmesos/ubuntu", "options": [...]}. */
 static void
 decode_old_container(struct mrt_net *n, const struct mrt_at *in, const json_t *c)
 {
@@ -58,8 +60,8 @@ decode_old_container(struct mrt_net *n, const struct mrt_at *in, const json_t *c
     const char *name = strncmp(image, "docker://", 9) == 0 ? image + 9 : image;
     name += strspn(name, "/"); /* a third slash means that no registry is named */
     n->app->container_type = MU_CONTAINER_DOCKER;
-    /* The container form of 2014 has no member for the network. Its apps get the
-     * host's. */
+    /* The container form of 2014 has no member for the network. Such apps use the host's
+     * network. */
     n->legacy = MU_APP_NET_HOST;
     mu_text_set(&n->app->image, name);
     if (name[0] == '\0') {
@@ -85,8 +87,8 @@ add_parameter(struct mrt_net *n, const char *path, const char *key, const json_t
 }
 
 /* Return true if the object is one parameter, such as {"key": "memory", "value": "1g"}.
- * The names cannot be meant as options, because `docker run` has no options "key" and
- * "value". */
+ * The names "key" and "value" cannot be meant as options, because `docker run` has no
+ * such options. */
 static bool is_one_parameter(const json_t *o)
 {
     return json_object_size(o) == 2 && json_object_get(o, "key") != NULL &&
@@ -115,8 +117,9 @@ parameters_from_object(struct mrt_net *n, const struct mrt_at *in, json_t *optio
     }
 }
 
-/* Read `parameters`, a list of options for `docker run`. People also write one of them,
- * or all, as an object. */
+/* Read `parameters`, a list of options for `docker run`. In place of the list, users also
+ * write a single {"key": ..., "value": ...} object, or an object that maps options to
+ * values. */
 static void
 decode_parameters(struct mrt_net *n, const struct mrt_at *in, const json_t *docker)
 {
@@ -169,7 +172,7 @@ decode_docker(struct mrt_net *n, const struct mrt_at *in, const json_t *containe
         n->has_docker_network = true;
     }
     json_t *mappings = mrt_read_array(&here, docker, "portMappings");
-    bool is_second = json_array_size(n->mappings) > 0; /* beside container.portMappings */
+    bool is_second = json_array_size(n->mappings) > 0; /* container.portMappings is set */
     if (is_second && json_array_size(mappings) > 0 &&
         !json_equal(mappings, n->mappings)) {
         mrt_refuse(n->at, "container",
@@ -234,8 +237,8 @@ void mrt_container_decode(struct mrt_net *n, const json_t *body)
     mrt_path(n->at, "container", path);
     const struct mrt_at in = {n->at->problems, path};
     app->has_container = n->has_container = true;
-    /* A container in the body replaces the stored one as a whole, so start from an empty
-     * one. */
+    /* A container in the body replaces the stored container as a whole, so clear the
+     * stored values first. */
     mu_text_set(&app->image, NULL);
     app->force_pull = app->privileged = false;
     mu_pairs_release(&app->parameters);

@@ -1,5 +1,5 @@
 /* `container` of an app, in today's form and in the form of 2014, which contains options
- * of `docker run`. The port mappings in it belong to codec_ports.h. */
+ * of `docker run`. codec_ports.h reads and writes the container's port mappings. */
 #ifndef MRT_CODEC_CONTAINER_H
 #define MRT_CODEC_CONTAINER_H
 

@@ -23,8 +23,8 @@ void mrt_dependencies_read(const struct mrt_at *at,
         (void)snprintf(parent, sizeof(parent), "%s/..", self);
         mrt_path_index(at, "dependencies", i, path);
         if (mrt_app_id_normalise(texts.v[i], parent, id, sizeof(id)) == 0) {
-            /* No app can have an invalid id. So the app would start without waiting for
-             * it. */
+            /* Refuse an invalid id. No app can have such an id, so the dependency would
+             * silently have no effect. */
             mrt_app_id_check(id, path, at->problems);
             mu_strings_add(out, id);
         } else {

@@ -7,13 +7,13 @@
 struct json_t;
 struct mrt_at;
 
-/* Append the absolute ids of `dependencies` to out. Relative ids start at the parent of
- * self. */
+/* Append the absolute ids of `dependencies` to out. Relative ids start at the parent
+ * group of self, which is the id of the app or group. */
 void mrt_dependencies_read(const struct mrt_at *at,
                            const struct json_t *body,
                            const char *self,
                            struct mu_strings *out);
-/* Replace the dependencies of the app, if the body has some. */
+/* Replace the dependencies of the app, if the body has the member `dependencies`. */
 void mrt_dependencies_decode(const struct mrt_at *at,
                              const struct json_t *body,
                              struct mu_app *app);

@@ -1,7 +1,7 @@
 /* See codec_env.h.
  *
- * A variable that contains a secret names a key in `secrets`. That key names a file on
- * the agents, so the definition never contains the secret itself. */
+ * A variable that contains a secret names a key in `secrets`. The entry for that key
+ * names a file on the agents, so the definition never contains the secret itself. */
 #include "definitions/codec_env.h"
 
 #include <stdio.h>
@@ -45,8 +45,8 @@ void mrt_variables_decode(const struct mrt_at *at,
     if (env == NULL) {
         return;
     }
-    /* The member replaces both kinds of variables. mrt_read_pairs() below does this for
-     * the plain ones. */
+    /* The member replaces all stored variables. Clear the secret variables here.
+     * mrt_read_pairs() below clears the plain variables. */
     mu_pairs_release(secret);
     json_object_foreach (env, key, v) {
         char path[MRT_PATH_MAX];
@@ -58,15 +58,15 @@ void mrt_variables_decode(const struct mrt_at *at,
         }
         free(name);
     }
-    /* mrt_read_pairs() accepts only texts as values, so it must not see the
-     * references. */
+    /* mrt_read_pairs() does not accept objects as values, so it must not see the
+     * references to secrets. */
     json_t *texts = json_pack("{s:o}", member, plain_variables(env));
     (void)mrt_read_pairs(at, texts, member, plain);
     json_decref(texts);
 }
 
-/* Return what is wrong with a source, or NULL. It is the path of a file below the agents'
- * --secrets_dir. */
+/* Return what is wrong with the `source` of a secret, or NULL. A source is the path of a
+ * file below the agents' --secrets_dir. */
 static const char *source_fault(const char *source)
 {
     if (source[0] == '\0') {
@@ -127,7 +127,7 @@ check_names(const struct mrt_at *at, const char *member, const struct mu_pairs *
 {
     for (size_t i = 0; i < variables->count; i++) {
         const char *name = variables->v[i].key;
-        /* A process gets its environment as texts of the form NAME=VALUE. */
+        /* A process gets its environment as strings of the form NAME=VALUE. */
         if (name[0] == '\0' || strchr(name, '=') != NULL) {
             mrt_refuse(at, member, "a variable's name must not be empty nor contain '='");
         }

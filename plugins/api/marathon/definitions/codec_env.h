@@ -1,5 +1,5 @@
-/* `env` and `secrets` of an app. A variable is either a text or {"secret": NAME}. In the
- * second case the agent inserts the secret's value when it starts the task. The core
+/* `env` and `secrets` of an app. A variable is either a string or {"secret": NAME}. In
+ * the second case the agent inserts the secret's value when it starts the task. The core
  * writes `secrets` (mu_app_write_parts() in muster/app.h). */
 #ifndef MRT_CODEC_ENV_H
 #define MRT_CODEC_ENV_H
@@ -16,14 +16,16 @@ void mrt_env_decode(const struct mrt_at *at,
 void mrt_env_settle(const struct mrt_at *at, const struct mu_app *app);
 void mrt_env_write(struct mu_jw *w, const struct mu_app *app);
 
-/* The same for one member with variables, which pods and their containers call
- * `environment`. plain gets the texts. secret gets the names of secrets. */
+/* Read the variables in one member of o. Apps call this member `env`, and pods and their
+ * containers call it `environment`. plain receives the variables with string values.
+ * secret receives the other variables, each with the name of its secret. */
 void mrt_variables_decode(const struct mrt_at *at,
                           const struct json_t *o,
                           const char *member,
                           struct mu_pairs *plain,
                           struct mu_pairs *secret);
-/* secrets: those that the definition has. */
+/* Check the names of the variables, and that each secret in use is defined. secrets
+ * contains the secrets that the app or pod defines. */
 void mrt_variables_settle(const struct mrt_at *at,
                           const char *member,
                           const struct mu_pairs *plain,

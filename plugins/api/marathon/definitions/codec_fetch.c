@@ -52,8 +52,8 @@ uris_from_list(const struct mrt_at *at, const json_t *list, struct mu_uris *out)
     }
 }
 
-/* The agent writes the file with its own rights. A path out of the sandbox could
- * overwrite any file of the host. */
+/* Return true if the path is empty, is absolute or contains "..". With such a
+ * destination, a download could overwrite a file outside the sandbox. */
 static bool leaves_sandbox(const char *path)
 {
     bool leaves = path[0] == '/' || path[0] == '\0';
@@ -93,8 +93,8 @@ void mrt_artifacts_decode(const struct mrt_at *at,
         }
         struct mu_uri *u = mu_uris_add(out, uri);
         free(uri);
-        /* Marathon's default. `fetch` can say it explicitly, so the ending of the name
-         * does not matter. */
+        /* This is Marathon's default. Unlike `uris`, `fetch` has a member `extract`, so
+         * the file's extension does not matter here. */
         u->extract = true;
         (void)mrt_read_bool(&in, e, "extract", &u->extract);
         (void)mrt_read_bool(&in, e, "executable", &u->executable);
@@ -116,9 +116,9 @@ static bool same_uris(const struct mu_uris *a, const struct mu_uris *b)
     return same;
 }
 
-/* Answers contain both `fetch` and `uris`. If a request has both, the one that differs
- * from the stored definition counts. So a client can change either of them in an answer
- * and send it back. */
+/* Answers contain both `fetch` and `uris`. If a request has both, the list that differs
+ * from the stored definition is used. So a client can take an answer, change either list,
+ * and send the result back. */
 void mrt_fetch_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
     const json_t *list = mrt_get(body, "fetch");
@@ -126,8 +126,8 @@ void mrt_fetch_decode(const struct mrt_at *at, const json_t *body, struct mu_app
     struct mu_uris fetch = {0}, uris = {0};
     mrt_artifacts_decode(at, body, "fetch", &fetch);
     uris_from_list(at, old, &uris);
-    /* `uris` counts if it is the only list, or if `fetch` is unchanged and `uris` differs
-     * from it. */
+    /* Use `uris` if it is the only list, or if `fetch` is unchanged and `uris` differs
+     * from `fetch`. */
     bool use_uris = old != NULL &&
                     (list == NULL || (fetch.count == 0 && app->fetch.count == 0) ||
                      (mu_uris_equal(&fetch, &app->fetch) && !same_uris(&uris, &fetch)));
@@ -135,8 +135,8 @@ void mrt_fetch_decode(const struct mrt_at *at, const json_t *body, struct mu_app
         !same_uris(&uris, &app->fetch) && uris.count > 0) {
         mrt_refuse(at, "uris", "may not be set in conjunction with fetch");
     }
-    /* If the URIs are the stored ones, keep the stored elements. `uris` cannot express
-     * their other members, such as `executable`. */
+    /* If `uris` lists the stored URIs, keep the stored elements, because `uris` cannot
+     * express their other members, such as `executable`. */
     if (use_uris && !same_uris(&uris, &app->fetch)) {
         mu_uris_copy(&app->fetch, &uris);
     } else if (!use_uris && list != NULL) {

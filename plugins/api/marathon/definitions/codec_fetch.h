@@ -13,7 +13,8 @@ void mrt_fetch_decode(const struct mrt_at *at,
                       struct mu_app *app);
 void mrt_fetch_write(struct mu_jw *w, const struct mu_app *app);
 
-/* A list in the form of `fetch`. Containers of pods call it `artifacts`. */
+/* Read the member `key`, a list in the form of `fetch`. In the containers of pods, this
+ * member is called `artifacts`. */
 void mrt_artifacts_decode(const struct mrt_at *at,
                           const struct json_t *o,
                           const char *key,

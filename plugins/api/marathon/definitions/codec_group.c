@@ -1,6 +1,6 @@
 /* See definitions/codec_group.h. Nested ids are relative to the group around them. The
  * dependencies of a group are added to every app in it, because each of these apps has to
- * wait for them. */
+ * wait for those dependencies. */
 #include "definitions/codec_group.h"
 
 #include <stdio.h>
@@ -45,8 +45,8 @@ static void read_apps(const struct reader *r,
                       const struct mu_strings *dependencies)
 {
     bool are_pods = strcmp(key, "pods") == 0;
-    /* Marathon's rule: an app inside a group must have a full definition. So there is no
-     * stored one as a base. */
+    /* Marathon's rule: an app inside a group must have a full definition. So the stored
+     * definition is not used as a base. */
     const struct mrt_app_source source = {.group = path, .scheduler_role = r->role};
     size_t i;
     json_t *e;
@@ -88,8 +88,8 @@ static void read_groups(const struct reader *r,
         } else if (mrt_app_id_normalise(text, path, id, sizeof(id)) < 0) {
             mrt_refuse(&in, "id", "must not be longer than 511 characters");
         } else if (!mrt_is_below(id, path)) {
-            /* An absolute id or ".." can lead to another group. Its apps would then not
-             * be among those that the request replaces. */
+            /* An absolute id or ".." can name a group outside this group. The apps of
+             * that group would be outside the tree that the request replaces. */
             mrt_problem_add(at->problems, MRT_MODEL, path_of_id,
                             "Identifier is not child of '%s'.", path);
         } else {
@@ -116,7 +116,7 @@ static void read_node(const struct reader *r,
         mrt_app_id_check(path, here, at->problems);
     }
     struct mrt_group_node *n = add_node(r->out, path);
-    /* An empty list deletes all apps of the group, and an absent one keeps them. So
+    /* An empty list deletes all apps of the group, and an absent list keeps them. So
      * remember whether the body has the lists. */
     n->has_apps = apps != NULL;
     n->has_groups = groups != NULL;
@@ -172,8 +172,8 @@ read_special(const struct mrt_at *at, const json_t *body, struct mrt_group *out)
     return false;
 }
 
-/* Find the group that the request means: the one in the URL, or one below it. With PUT
- * /v2/groups the body names the group, as in Marathon. */
+/* Find the group that the request means: the group in the URL, or a group below it. With
+ * PUT /v2/groups the body names the group, as in Marathon. */
 static bool decode_path(const struct mrt_at *at,
                         const json_t *body,
                         const struct mrt_group_source *source,
@@ -252,7 +252,8 @@ bool mrt_group_decode(const struct mrt_body *b,
             read_node(&r, &at, b->root, own, &none);
         }
     }
-    /* An app whose id could not be read has none, so compare_ids() must not see it. */
+    /* Sort only if there are no problems. If the id of an app could not be read, it is
+     * NULL, and compare_ids() would crash. */
     if (!mrt_problems_any(problems)) {
         sort_apps(out, problems);
     }
@@ -282,10 +283,10 @@ static bool is_given(const struct mrt_group *g, const char *app_id)
                                        compare_id_to_app) != NULL;
 }
 
-/* A list in the body is complete: everything that is missing in it is deleted. An app
- * that lies directly in a named group is deleted if that group lists its apps. An app in
- * a group that the body does not name is deleted if the closest named group lists its
- * groups. */
+/* A list in the body is complete: everything that is missing in it is deleted. If the
+ * body names the app's own group, the app is deleted if that group has a list `apps`.
+ * Otherwise, find the closest group above the app that the body names. The app is deleted
+ * if that group has a list `groups`. */
 bool mrt_group_drops(const struct mrt_group *g, const char *app_id)
 {
     size_t len = strcmp(g->path, "/") == 0 ? 0 : strlen(g->path);
@@ -309,8 +310,8 @@ bool mrt_group_drops(const struct mrt_group *g, const char *app_id)
     return false;
 }
 
-/* The group is deleted if the body does not name it, and the closest named group above it
- * lists its groups. */
+/* The group is deleted if the body does not name it, and the closest group above it that
+ * the body names has a list `groups`. */
 bool mrt_group_drops_group(const struct mrt_group *g, const char *group_id)
 {
     size_t len = strcmp(g->path, "/") == 0 ? 0 : strlen(g->path);

@@ -5,36 +5,38 @@
 
 #include "definitions/codec_request.h"
 
-/* A group that the body names. If it lists its apps or its groups, those that are missing
- * in the list are deleted. */
+/* A group that the body names. If the group has a list `apps`, its existing apps that are
+ * missing from the list are deleted. The list `groups` has the same effect on its
+ * subgroups. */
 struct mrt_group_node {
     char *path;
-    bool has_apps, has_groups; /* does it list them? */
+    bool has_apps, has_groups; /* the body has the list `apps`, `groups` */
 };
 
-struct mrt_group { /* zeroed: nothing */
+struct mrt_group { /* all zero is an empty group */
     char *path;    /* of the outermost group */
     /* {"scaleBy": factor} or {"version": version}: scale all apps, or go back to a
-     * version. Then there are no nodes and apps. */
+     * version. In both cases, `nodes` and `apps` are empty. */
     bool scale_by, roll_back;
     double factor;
     char *version; /* a timestamp */
     struct mrt_group_node *nodes;
     size_t node_count, node_cap;
-    const struct mu_app **apps; /* also pods; owned references, by id */
+    /* Apps and pods, sorted by id. The struct owns these references. */
+    const struct mu_app **apps;
     size_t app_count, app_cap;
 };
 
 struct mrt_group_source {
     const char *path; /* the group in the URL, absolute */
-    /* POST: the id in the body is relative to path, and path is its default. Otherwise
-     * the body can only repeat path, unless path is "/". */
+    /* True for POST. Then the id in the body is relative to path, and defaults to path.
+     * For other methods, the id in the body must be equal to path, unless path is "/". */
     bool create;
     const char *scheduler_role; /* as in struct mrt_app_source */
 };
-/* Decode the body into out. The apps must be complete, because a stored definition is not
- * used for members that are missing. Returns false if there are problems. Release out in
- * any case. */
+/* Decode the body into out. Each app must have a complete definition, because missing
+ * members are not taken from the stored definition. Returns false if there are problems.
+ * Release out in any case. */
 bool mrt_group_decode(const struct mrt_body *b,
                       const struct mrt_group_source *source,
                       struct mrt_group *out,
@@ -42,7 +44,8 @@ bool mrt_group_decode(const struct mrt_body *b,
 /* Return true if this existing app is deleted when g replaces the group. Return false for
  * apps that are part of g, or outside the group. */
 bool mrt_group_drops(const struct mrt_group *g, const char *app_id);
-/* The same for a group that exists without apps. */
+/* Return true if this existing group, which has no apps, is deleted when g replaces the
+ * group at g->path. */
 bool mrt_group_drops_group(const struct mrt_group *g, const char *group_id);
 void mrt_group_release(struct mrt_group *g);
 

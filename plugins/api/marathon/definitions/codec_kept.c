@@ -10,8 +10,8 @@
 
 void mrt_keep(const json_t *body, const char *const *names, char **extra_json)
 {
-    /* Start with the stored members, because a partial update keeps those that it does
-     * not name. */
+    /* Start with the stored members, because a partial update keeps the members that it
+     * does not name. */
     json_t *o = *extra_json == NULL ? json_object() : json_loads(*extra_json, 0, NULL);
     for (size_t i = 0; names[i] != NULL; i++) {
         json_t *v = mrt_get(body, names[i]);
@@ -38,7 +38,7 @@ void mrt_kept_write(struct mu_jw *w, const char *extra_json)
     const char *key;
     json_t *value;
     json_object_foreach (kept, key, value) {
-        /* A value may be a boolean, and jansson encodes these only with
+        /* A value may be a boolean, and jansson encodes a bare boolean only with
          * JSON_ENCODE_ANY. */
         char *text = json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
         mu_jw_key(w, key);

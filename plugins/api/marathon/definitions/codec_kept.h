@@ -8,8 +8,8 @@
 struct json_t;
 
 void mrt_kept_decode(const struct json_t *body, struct mu_app *app);
-/* Store the members with these names, which end with NULL, in extra_json. See struct
- * mu_app. */
+/* Copy the members with these names from the body to *extra_json (see struct mu_app). The
+ * array of names ends with NULL. */
 void mrt_keep(const struct json_t *body, const char *const *names, char **extra_json);
 void mrt_kept_write(struct mu_jw *w, const char *extra_json);
 

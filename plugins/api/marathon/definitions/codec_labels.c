@@ -21,7 +21,8 @@ static bool is_single_instance(const struct mu_app *app)
 
 void mrt_single_instance_default(const json_t *body, struct mu_app *app)
 {
-    /* The stored strategy may be older than the label, so it does not count here. */
+    /* Overwrite the stored strategy, because it may have been set before the app got the
+     * label. */
     if (is_single_instance(app) && mrt_get(body, "upgradeStrategy") == NULL) {
         app->upgrade = (struct mu_upgrade_strategy){0, 0};
     }
@@ -35,8 +36,8 @@ void mrt_single_instance_settle(const struct mrt_at *at, const struct mu_app *ap
     if (app->instances > 1) {
         mrt_refuse(at, "instances", "Single instance app may only have one instance");
     }
-    /* With a minimum above 0, the old instance could only stop while a second one
-     * runs. */
+    /* With a minimumHealthCapacity above 0, the old instance could stop only after a
+     * second instance has started. */
     if (app->upgrade.min_health_ppm != 0 || app->upgrade.max_over_ppm != 0) {
         mrt_refuse(at, "upgradeStrategy",
                    "Single instance app must have an upgradeStrategy of "

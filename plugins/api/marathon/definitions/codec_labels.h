@@ -11,8 +11,8 @@ struct mrt_at;
 void mrt_labels_decode(const struct mrt_at *at,
                        const struct json_t *body,
                        struct mu_app *app);
-/* Give an app with the label an upgrade strategy that stops the old instance first,
- * unless the body has a strategy of its own. */
+/* If the app has the label MARATHON_SINGLE_INSTANCE_APP, give it an upgrade strategy that
+ * stops the old instance first, unless the body has a strategy of its own. */
 void mrt_single_instance_default(const struct json_t *body, struct mu_app *app);
 void mrt_single_instance_settle(const struct mrt_at *at, const struct mu_app *app);
 void mrt_labels_write(struct mu_jw *w, const struct mu_app *app);

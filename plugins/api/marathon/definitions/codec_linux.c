@@ -10,7 +10,7 @@
 #include "json/codec_value.h"
 #include "json/problems.h"
 
-/* All capabilities together have about 500 characters. */
+/* The names of all capabilities together have about 500 characters. */
 enum { LIST_MAX = 2048 };
 
 /* ---- reading ---- */
@@ -20,7 +20,7 @@ static bool is_capability(const char *name)
     return name[0] != '\0' && name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_")] == '\0';
 }
 
-/* An empty list differs from an absent one. It means that the task has no
+/* An empty list differs from an absent list. An empty list means that the task has no
  * capabilities. */
 static void decode_capabilities(const struct mrt_at *at,
                                 const json_t *o,

@@ -1,5 +1,5 @@
 /* See codec_networks.h. Marathon up to 1.4 has docker.network and `ipAddress` in place of
- * `networks`. A body cannot combine `networks` with the older two. */
+ * `networks`. A body cannot combine `networks` with either of these older members. */
 #include "definitions/codec_networks.h"
 
 #include <stdlib.h>
@@ -16,8 +16,8 @@ enum { NETWORKS_MAX = 32 };
 static void
 add_network(struct mrt_net *n, const struct mrt_at *in, const json_t *e, uint32_t *mode)
 {
-    /* "none" is an extension. Marathon knows it only as docker.network NONE, and refuses
-     * it. */
+    /* "none" is an extension. Marathon has this mode only as docker.network NONE, and
+     * refuses it even there. */
     static const char *const modes[] = {"host", "container", "container/bridge", "none",
                                         NULL};
     static const uint32_t values[] = {MU_APP_NET_HOST, MU_APP_NET_CONTAINER,
@@ -90,7 +90,7 @@ static void decode_ip_address(struct mrt_net *n, const json_t *body, uint32_t *m
 static void decode_networks(struct mrt_net *n, const json_t *networks, uint32_t *mode)
 {
     mu_strings_release(&n->app->network_names);
-    /* There is a limit because each name is compared with all before it. */
+    /* There is a limit because each name is compared with all earlier names. */
     if (json_array_size(networks) > NETWORKS_MAX) {
         mrt_refuse(n->at, "networks", "got too many networks, expected 32 or less");
         return;
@@ -130,7 +130,7 @@ static void check_mode(struct mrt_net *n)
     }
 }
 
-/* The body has two forms that contradict each other. */
+/* Report that the body specifies the network in two forms that exclude each other. */
 static void refuse_both(const struct mrt_net *n, const char *text)
 {
     mrt_problem_add(n->at->problems, MRT_MODEL, n->at->path, "%s", text);
@@ -155,13 +155,13 @@ void mrt_networks_decode(struct mrt_net *n, const json_t *body)
         mrt_refuse(n->at, "networks",
                    "Network name must be specified when container network is selected.");
     }
-    /* The old member docker.network counts only if the body has no newer form. */
+    /* The old member docker.network is used only if the body has no newer form. */
     mode = mode == 0 ? n->legacy : mode;
     if (mode != 0) {
         n->app->network_mode = mode;
     }
-    /* A partial update may have changed the mode. The stored names belong to the old
-     * one. */
+    /* A partial update may have changed the mode. The stored network names belong to the
+     * old mode. */
     if (n->app->network_mode != MU_APP_NET_CONTAINER) {
         mu_strings_release(&n->app->network_names);
     }

@@ -30,7 +30,7 @@ decode_executor(const struct mrt_at *at, const json_t *body, struct mu_app *app)
     struct mu_pod *pod = app->pod;
     json_t *o = mrt_read_object(at, body, "executorResources");
     if (pod == NULL) {
-        return; /* the containers are missing, which has been reported */
+        return; /* decode_containers() has reported that there are none */
     }
     char path[MRT_PATH_MAX];
     mrt_path(at, "executorResources", path);
@@ -81,8 +81,8 @@ decode_members(const struct mrt_at *at, const json_t *body, struct mu_app *pod)
     mrt_labels_decode(at, body, pod);
     mrt_variables_decode(at, body, "environment", &pod->env, &pod->secret_env);
     mrt_secrets_decode(at, body, pod);
-    /* The containers' endpoints depend on the kind of network, and their mounts on the
-     * volumes. */
+    /* The containers' endpoints depend on the kind of network, and their mounts depend on
+     * the volumes. So read the containers after both. */
     mrt_networks_decode(&net, body);
     mrt_pod_volumes_decode(at, body, pod);
     decode_containers(at, body, pod);
@@ -150,8 +150,9 @@ static void executor_write(struct mu_jw *w, const struct mu_pod *pod)
     mu_jw_object_end(w);
 }
 
-/* The core writes `secrets` together with the checks. The containers have the checks, so
- * show it an app that has only the secrets. */
+/* mu_app_write_parts() writes `secrets` together with the checks. In a pod, the checks
+ * are written inside the containers. So pass a temporary app that has only the
+ * secrets. */
 static void secrets_write(struct mu_jw *w, const struct mu_app *app)
 {
     const struct mu_app secrets = {.secrets = app->secrets};

@@ -2,8 +2,8 @@
  * muster/app.h for the result.
  *
  * A definition is always complete: Marathon has no partial updates of pods. Members that
- * Muster cannot fulfil are refused, so that no pod runs differently from what its author
- * expects. */
+ * Muster does not support are refused, so that no pod runs differently from what its
+ * author expects. */
 #ifndef MRT_CODEC_POD_H
 #define MRT_CODEC_POD_H
 
@@ -13,12 +13,12 @@ struct json_t;
 struct mrt_app_source;
 struct mrt_at;
 
-/* Create a new definition. The caller must unref it. Use it only if there are no
- * problems. Never returns NULL. source->base is not used. */
+/* Create a new definition. The caller must unref it, and may use it only if at->problems
+ * is empty (json/problems.h). Never returns NULL. source->base is not used. */
 struct mu_app *mrt_pod_decode(const struct mrt_at *at,
                               const struct json_t *body,
                               const struct mrt_app_source *source);
-/* Write all members into the object that w is in. */
+/* Write all members into the JSON object that is open in w. */
 void mrt_pod_definition_write(struct mu_jw *w, const struct mu_app *app);
 
 #endif

@@ -1,7 +1,7 @@
 /* See codec_pod_container.h.
  *
- * A command has three forms, which struct mu_command describes: a line for a shell, a
- * program with arguments, and arguments for the entrypoint of the image. */
+ * A command has one of three forms, which struct mu_command describes: a line for a
+ * shell, a program with arguments, and arguments for the entrypoint of the image. */
 #include "definitions/codec_pod_container.h"
 
 #include <string.h>
@@ -20,7 +20,7 @@
 
 /* ---- reading ---- */
 
-/* Return the object in the member key, and write the place of its members to path. */
+/* Return the object in the member key, and write the JSON path of that object to path. */
 static json_t *
 enter(const struct mrt_at *at, const json_t *o, const char *key, char *path)
 {
@@ -48,7 +48,7 @@ decode_image(const struct mrt_at *at, const json_t *o, struct mu_pod_container *
     }
 }
 
-/* The image must be known already. */
+/* Call this after decode_image(), because the meaning of `exec` depends on the image. */
 static void
 decode_exec(const struct mrt_at *at, const json_t *o, struct mu_pod_container *c)
 {
@@ -82,7 +82,7 @@ decode_resources(const struct mrt_at *at, const json_t *o, struct mu_pod_contain
     int64_t gpus;
     json_t *r = enter(at, o, "resources", path);
     const struct mrt_at in = {at->problems, path};
-    /* Marathon has no defaults for these two. */
+    /* Marathon has no defaults for `cpus` and `mem`. */
     c->cpus_milli = c->mem_milli = -1;
     mrt_amount_decode(&in, r, "cpus", &c->cpus_milli);
     mrt_amount_decode(&in, r, "mem", &c->mem_milli);
@@ -108,7 +108,7 @@ decode_lifecycle(const struct mrt_at *at, const json_t *o, struct mu_pod_contain
     int64_t ms = -1;
     json_t *lifecycle = enter(at, o, "lifecycle", path);
     const struct mrt_at in = {at->problems, path};
-    /* Seconds in thousandths are ms. */
+    /* mrt_amount_decode() returns thousandths, so it converts seconds to ms. */
     mrt_amount_decode(&in, lifecycle, "killGracePeriodSeconds", &ms);
     c->has_kill_grace = ms >= 0;
     c->kill_grace_ms = ms >= 0 ? (uint64_t)ms : 0;
@@ -202,8 +202,9 @@ static void image_write(struct mu_jw *w, const struct mu_pod_container *c)
 
 static void resources_write(struct mu_jw *w, const struct mu_pod_container *c)
 {
-    /* The core writes `resourceLimits` of apps, and containers have the same form. The
-     * other members of this app are empty, so it writes nothing else. */
+    /* The core writes `resourceLimits` of apps, and containers have the same form. All
+     * other members of this temporary app are empty, so mu_app_write_parts() writes
+     * nothing else. */
     const struct mu_app limits = {.limits = c->limits};
     mu_jw_key(w, "resources");
     mu_jw_object_begin(w);

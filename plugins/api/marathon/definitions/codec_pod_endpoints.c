@@ -10,12 +10,14 @@
 #include "json/members.h"
 #include "json/problems.h"
 
-/* Each endpoint is compared with all others of the pod. */
+/* There is a limit because each endpoint is compared with all other endpoints of the
+ * pod. */
 enum { ENDPOINTS_MAX = 256 };
 
 /* ---- endpoints ---- */
 
-/* Read the list of protocols as struct mu_port_definition has them. */
+/* Read the list `protocol` and convert it to the string that struct mu_port_definition
+ * uses: "tcp", "udp" or "udp,tcp". */
 static void read_protocols(const struct mrt_at *in, const json_t *e, char **slot)
 {
     struct mu_strings names = {0};
@@ -59,8 +61,8 @@ struct mrt_endpoint mrt_endpoint_at(const struct mu_app *pod, size_t i)
                                  .mapping = m};
 }
 
-/* Report a name or a port of the host that the last endpoint shares with an earlier
- * one. */
+/* Add a problem if the endpoint that was just added has the same name or the same host
+ * port as an earlier endpoint of the pod. */
 static void check_unique(const struct mrt_at *in, const struct mu_app *pod)
 {
     size_t last = mrt_endpoint_count(pod) - 1;
@@ -154,7 +156,8 @@ void mrt_endpoints_decode(const struct mrt_at *at,
         check_unique(&in, pod);
         out->endpoint_count++;
     }
-    /* A port other than 0 is the port of the host, not only a service port. */
+    /* In the host's network, a hostPort other than 0 asks for exactly that port of the
+     * host. Without require_ports, the number would only be a service port. */
     pod->require_ports = pod->network_mode == MU_APP_NET_HOST;
 }
 
@@ -200,7 +203,7 @@ void mrt_endpoints_write(struct mu_jw *w,
 
 /* ---- the check ---- */
 
-/* Replace the endpoint's name by its index. */
+/* Replace the endpoint's name in the check with the endpoint's index in its container. */
 static void resolve_endpoint(const struct mrt_at *in,
                              const struct mu_app *pod,
                              size_t first,
@@ -210,7 +213,8 @@ static void resolve_endpoint(const struct mrt_at *in,
     if (c->protocol == MU_CHECK_COMMAND) {
         return;
     }
-    /* The endpoints of this container are the last ones of the pod so far. */
+    /* The endpoints of this container begin at `first` and reach to the end of the pod's
+     * list, because later containers have not been read yet. */
     size_t i = first;
     size_t count = mrt_endpoint_count(pod);
     for (; i < count; i++) {

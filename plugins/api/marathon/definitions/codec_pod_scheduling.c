@@ -13,7 +13,7 @@
 #include "json/members.h"
 #include "json/problems.h"
 
-/* Return the object in the member key, and write the place of its members to out. */
+/* Return the object in the member key, and write the JSON path of that object to path. */
 static json_t *
 enter(const struct mrt_at *at, const json_t *o, const char *key, char *path)
 {
@@ -150,7 +150,8 @@ void mrt_pod_scheduling_write(struct mu_jw *w, const struct mu_app *app)
     mu_jw_object_begin(w);
     mu_jw_key(w, "backoff");
     mu_jw_object_begin(w);
-    /* Both times are in ms, so thousandths are seconds. */
+    /* mu_jw_kv_milli() divides by 1000, so it converts the two times from ms to
+     * seconds. */
     mu_jw_kv_milli(w, "backoff", (int64_t)app->backoff_ms);
     mu_jw_kv_milli(w, "backoffFactor", app->backoff_factor_milli);
     mu_jw_kv_milli(w, "maxLaunchDelay", (int64_t)app->max_launch_delay_ms);

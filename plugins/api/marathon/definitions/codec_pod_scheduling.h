@@ -1,5 +1,5 @@
 /* `scaling` and `scheduling` of a pod: how many instances run, where, and how they are
- * replaced. Apps have the same values in other places. */
+ * replaced. Apps have the same settings, but in other JSON members. */
 #ifndef MRT_CODEC_POD_SCHEDULING_H
 #define MRT_CODEC_POD_SCHEDULING_H
 

@@ -9,7 +9,7 @@
 #include "json/codec_value.h"
 #include "json/problems.h"
 
-/* Each name is compared with all others. */
+/* There is a limit because each volume name is compared with all other names. */
 enum { VOLUMES_MAX = 256 };
 
 static const struct mu_pod_volume *find_volume(const struct mu_pod *pod, const char *name)
@@ -22,7 +22,7 @@ static const struct mu_pod_volume *find_volume(const struct mu_pod *pod, const c
     return NULL;
 }
 
-/* Return false, and report it, if the list has too many elements. */
+/* If the list has too many elements, add a problem and return false. */
 static bool is_short(const struct mrt_at *at, const char *key, const json_t *list)
 {
     if (json_array_size(list) > VOLUMES_MAX) {

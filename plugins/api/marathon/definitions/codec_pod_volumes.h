@@ -11,7 +11,8 @@ void mrt_pod_volumes_decode(const struct mrt_at *at,
                             const struct json_t *body,
                             struct mu_app *app);
 void mrt_pod_volumes_write(struct mu_jw *w, const struct mu_pod *pod);
-/* at: the container. The volumes of the pod must be known already. */
+/* `at` is the position of the container in the body. The pod's volumes must already be
+ * decoded. */
 void mrt_pod_mounts_decode(const struct mrt_at *at,
                            const struct json_t *container,
                            const struct mu_pod *pod,

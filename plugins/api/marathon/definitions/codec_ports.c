@@ -2,7 +2,7 @@
  *
  * Definitions state their ports in three forms: `ports` since Marathon 0.6,
  * `portDefinitions` for the host's network, and port mappings for all other networks.
- * Answers contain `ports` and one of the other two. */
+ * Answers contain `ports` and one of the other two forms. */
 #include "definitions/codec_ports.h"
 
 #include <stdio.h>
@@ -48,8 +48,8 @@ static void read_protocol(const struct mrt_at *in, const json_t *e, char **slot)
 {
     static const char *const names[] = {"tcp", "udp", "udp,tcp", "tcp,udp", NULL};
     int k = mrt_read_enum(in, e, "protocol", names);
-    /* Marathon writes both protocols in this order only. With one spelling, equal ports
-     * have equal texts. */
+    /* Marathon always writes the two protocols as "udp,tcp". Store only that spelling, so
+     * that equal ports compare as equal. */
     mu_text_set(slot, k < 0 ? "tcp" : k >= 2 ? "udp,tcp" : names[k]);
 }
 
@@ -70,7 +70,8 @@ static void decode_mappings(struct mrt_net *n, const json_t *list, const char *l
         }
         struct mu_app_port_mapping *m = mu_app_add_mapping(n->app);
         read_port(&in, e, "containerPort", &m->container_port);
-        /* A bridge always maps the port to one of the host, as in Marathon. */
+        /* In a bridge network, every container port is mapped to a host port, as in
+         * Marathon. */
         m->has_host_port =
             mrt_get(e, "hostPort") != NULL || n->app->network_mode == MU_APP_NET_BRIDGE;
         read_port(&in, e, "hostPort", &m->host_port);
@@ -101,8 +102,8 @@ static void decode_discovery_ports(struct mrt_net *n)
         mrt_path_index(n->at, "ipAddress/discovery/ports", i, path);
         const struct mrt_at in = {n->at->problems, path};
         struct mu_app_port_mapping *m = mu_app_add_mapping(n->app);
-        /* Marathon allocates no port of the host for these. Clients connect to the task's
-         * own address. */
+        /* Marathon allocates no host port for discovery ports. Clients connect to the
+         * task's own address. */
         read_port(&in, e, "number", &m->container_port);
         read_protocol(&in, e, &m->protocol);
         (void)mrt_read_word(&in, e, "name", &m->name);
@@ -197,10 +198,10 @@ static bool same_ports_as_base(const struct mrt_net *n)
     return same_numbers(n->base, &now);
 }
 
-/* Answers contain both `ports` and `portDefinitions`. If a request has both, the one that
- * differs from the stored definition counts. So a client can change either of them in an
- * answer and send it back. The request is refused if both have changed and contradict
- * each other. */
+/* Answers contain both `ports` and `portDefinitions`. If a request has both, the list
+ * that differs from the stored definition is used. So a client can take an answer, change
+ * either list, and send the result back. The request is refused if both have changed and
+ * contradict each other. */
 static void decode_host_ports(struct mrt_net *n, const json_t *body, bool same_mode)
 {
     struct mu_app *app = n->app;
@@ -224,7 +225,8 @@ static void decode_host_ports(struct mrt_net *n, const json_t *body, bool same_m
         mu_app_clear_ports(app);
         decode_definitions(n, list);
         if (ports.given && !ports_stored && !same_numbers(app, &ports)) {
-            /* Only `ports` has changed, so the client edited that one. */
+            /* If the numbers in `portDefinitions` are unchanged, the client edited only
+             * `ports`. */
             if (same_mode && same_ports_as_base(n)) {
                 definitions_from_numbers(app, &ports);
             } else {
@@ -243,8 +245,8 @@ static void
 take_service_ports(struct mrt_net *n, const struct numbers *ports, bool same_mode)
 {
     struct mu_app *app = n->app;
-    /* With another number of mappings, the i-th one need not be the same port as
-     * before. */
+    /* If the number of mappings has changed, the same index may refer to different ports
+     * in the stored and the new definition. */
     bool comparable = same_mode && n->base->mapping_count == app->mapping_count;
     for (size_t i = 0; i < ports->count && i < app->mapping_count; i++) {
         uint16_t *service = &app->mappings[i].service_port;
@@ -266,7 +268,7 @@ static void add_default_mapping(struct mu_app *app, const char *name)
 }
 
 /* Marathon 1.4 exports the ports of an app twice, as mappings and as definitions. If
- * there are more definitions than mappings, each extra one asks for one more port.
+ * there are more definitions than mappings, each extra definition asks for one more port.
  * Marathon 1.5 does the same. */
 static void take_definitions(struct mrt_net *n, const json_t *list, size_t port_count)
 {
@@ -281,8 +283,8 @@ static void decode_mapped_ports(struct mrt_net *n, const json_t *body, bool same
     struct mu_app *app = n->app;
     struct numbers ports;
     read_numbers(n, body, &ports);
-    /* Marathon has `requirePorts` only for the host's network. A mapping demands its port
-     * with hostPort. */
+    /* Marathon has `requirePorts` only for the host's network. A mapping uses hostPort to
+     * ask for a specific port. */
     app->require_ports = false;
     const json_t *list = mrt_read_array(n->at, body, "portDefinitions");
     bool is_whole = n->has_container || !same_mode; /* false: only the ports change */
@@ -378,7 +380,7 @@ void mrt_ports_decode(struct mrt_net *n, const json_t *body)
     if (n->app->network_mode == MU_APP_NET_HOST) {
         decode_host_ports(n, body, same_mode);
     } else if (n->app->network_mode == MU_APP_NET_NONE) {
-        /* Without a network, nobody can connect to a port. */
+        /* A task without a network cannot accept connections, so it has no ports. */
         n->app->require_ports = false;
         mu_app_clear_ports(n->app);
     } else {
@@ -440,7 +442,7 @@ void mrt_mappings_write(struct mu_jw *w, const struct mu_app *app)
         mu_jw_object_begin(w);
         mu_jw_kv_int(w, "containerPort", m->container_port);
         /* In Marathon, a mapping without hostPort has no port of the host at all. That
-         * differs from hostPort 0, which means any free one. */
+         * differs from hostPort 0, which means any free port. */
         if (m->has_host_port) {
             mu_jw_kv_int(w, "hostPort", m->host_port);
         }

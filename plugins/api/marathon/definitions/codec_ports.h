@@ -2,9 +2,10 @@
  * host's network (`portDefinitions`, `requirePorts`) and mappings in other networks
  * (`portMappings` of the container).
  *
- * `ports` is the old form, and every answer contains it beside the new one. If a request
- * has both, the form that differs from the stored definition is the change. There is a
- * problem only if both differ from the stored definition and contradict each other. */
+ * `ports` is the old form, and every answer contains it in addition to one of the newer
+ * forms. If a request has two forms, the decoder uses the form that differs from the
+ * stored definition. It reports a problem only if both forms differ from the stored
+ * definition and contradict each other. */
 #ifndef MRT_CODEC_PORTS_H
 #define MRT_CODEC_PORTS_H
 
@@ -13,7 +14,8 @@
 struct json_t;
 struct mrt_net;
 
-/* Decode the ports, for the network mode that the app has now. */
+/* Decode the ports. Their form depends on the network mode, so call mrt_networks_decode()
+ * first. */
 void mrt_ports_decode(struct mrt_net *n, const struct json_t *body);
 /* Write the service ports as numbers, as the member `key`. */
 void mrt_service_ports_write(struct mu_jw *w, const char *key, const struct mu_app *app);

@@ -1,7 +1,8 @@
 /* See codec_request.h.
  *
- * A body takes three steps. It becomes UTF-8, whatever its encoding is. Numbers in places
- * for texts get quotation marks. Then jansson parses it. */
+ * A body is parsed in three steps. First it is converted to UTF-8. Then numbers get
+ * quotation marks where a string is expected (json/number_texts.h). Finally jansson
+ * parses the result. */
 #include "definitions/codec_request.h"
 
 #include <stdlib.h>
@@ -18,7 +19,8 @@
 #include "json/fault.h"
 #include "json/number_texts.h"
 
-/* The cause of an error that mrt_json_fault() does not find. */
+/* Describe an error of jansson. This is the fallback if mrt_json_fault() finds no
+ * error. */
 static const char *words_of(const json_error_t *je)
 {
     enum json_error_code code = json_error_code(je);
@@ -29,8 +31,8 @@ static const char *words_of(const json_error_t *je)
                : "this is not JSON";
 }
 
-/* Say why jansson refused the text. jansson's column is left out, because it also counts
- * the quotation marks that were put around numbers. */
+/* Write to err why jansson refused the text. jansson's column is left out, because it
+ * also counts the quotation marks that were put around numbers. */
 static void
 explain(const struct mu_buf *text, const json_error_t *je, struct mu_error *err)
 {
@@ -48,7 +50,7 @@ static json_t *unwrap(json_t *root)
     if (!json_is_object(app) || json_object_size(root) != 1) {
         return root;
     }
-    /* The inner object must survive the release of the outer one. */
+    /* The inner object must survive the release of the outer object. */
     json_incref(app);
     json_decref(root);
     return app;
@@ -64,7 +66,7 @@ struct mrt_body *mrt_body_parse(const char *data, size_t len, struct mu_error *e
     json_t *root = NULL;
     if (mu_text_decode(data, len, &text, err) == 0) {
         mrt_json_quote_numbers(mu_buf_str(&text), text.len, &quoted);
-        /* If a name is given twice, the last value counts, as in Marathon. */
+        /* If a name is given twice, the last value is used, as in Marathon. */
         root = json_loadb(mu_buf_str(&quoted), quoted.len, JSON_DECODE_ANY, &je);
         if (root == NULL) {
             explain(&text, &je, err);
@@ -202,7 +204,7 @@ bool mrt_request_texts(const struct mrt_body *b,
                        struct mrt_problems *problems)
 {
     const struct mrt_at at = {problems, ""};
-    /* The reader of lists wants an object around them. */
+    /* mrt_read_strings() reads a member of an object, so wrap the list in an object. */
     json_t *o = json_pack("{s:O}", "", b->root);
     if (!mrt_read_strings(&at, o, "", out) && json_is_null(b->root)) {
         mrt_problem_add(problems, MRT_SHAPE, "/", "error.expected.jsarray");

@@ -33,8 +33,8 @@ void mrt_amount_decode(const struct mrt_at *at,
 static void
 decode_limit(const struct mrt_at *at, const json_t *limits, const char *key, int64_t *out)
 {
-    /* A text with digits is a number in quotation marks, which mrt_amount_decode()
-     * accepts. Any other text can only be a wrong word. */
+    /* A string with digits may be a number in quotation marks, which mrt_amount_decode()
+     * accepts. The only valid string without digits is "unlimited". */
     const json_t *v = mrt_get(limits, key);
     if (json_is_string(v) && strcasecmp(json_string_value(v), "unlimited") == 0) {
         *out = MU_UNLIMITED;
@@ -72,8 +72,8 @@ void mrt_resources_decode(const struct mrt_at *at, const json_t *body, struct mu
     if (mrt_read_int(at, body, "instances", 0, MRT_INSTANCES_MAX, &n)) {
         app->instances = (uint32_t)n;
     }
-    /* Marathon has these as doubles. Thousandths are exact, so sums over many tasks stay
-     * exact too. */
+    /* Marathon stores these amounts as doubles. Muster stores whole thousandths, so sums
+     * over many tasks have no rounding errors. */
     mrt_amount_decode(at, body, "cpus", &app->cpus_milli);
     mrt_amount_decode(at, body, "mem", &app->mem_milli);
     mrt_amount_decode(at, body, "disk", &app->disk_milli);

@@ -15,8 +15,8 @@ void mrt_resources_decode(const struct mrt_at *at,
 void mrt_resources_settle(const struct mrt_at *at, const struct mu_app *app);
 void mrt_resources_write(struct mu_jw *w, const struct mu_app *app);
 
-/* The same for a container of a pod. Read an amount that must not be negative, in
- * thousandths. */
+/* Read an amount that must not be negative, and store it in thousandths. The decoders of
+ * pods also use this function and the next two. */
 void mrt_amount_decode(const struct mrt_at *at,
                        const struct json_t *body,
                        const char *key,

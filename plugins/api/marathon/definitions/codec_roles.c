@@ -13,7 +13,7 @@ enum { DROPPED_ROLES_MAX = 512 }; /* bytes in a log line */
 
 void mrt_roles_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
-    /* An absent list means every role that the scheduler may use. An empty one would
+    /* An absent list means every role that the scheduler may use. An empty list would
      * match no offer at all. */
     if (mrt_read_words(at, body, "acceptedResourceRoles", &app->accepted_roles)) {
         app->has_accepted_roles = true;
@@ -24,9 +24,9 @@ void mrt_roles_decode(const struct mrt_at *at, const json_t *body, struct mu_app
     (void)mrt_read_word(at, body, "role", &app->role);
 }
 
-/* Remove the roles that can never match from acceptedResourceRoles, and the list itself
- * if nothing is left, as Marathon 1.9 does. Definitions from DC/OS name "slave_public",
- * which the agents here do not have. */
+/* Remove from acceptedResourceRoles the roles that can never match an offer. If no role
+ * is left, remove the list itself. Marathon 1.9 does the same. For example, definitions
+ * from DC/OS name the role "slave_public", which the agents here do not have. */
 static void
 keep_usable_roles(const struct mrt_at *at, const char *role, struct mu_app *app)
 {
@@ -55,7 +55,8 @@ void mrt_roles_settle(const struct mrt_at *at, const char *own, struct mu_app *a
     if (own == NULL) {
         return;
     }
-    /* The master offers the scheduler only resources of these two roles. */
+    /* The master offers the scheduler only resources of the role "*" and of the
+     * scheduler's own role. */
     if (app->role != NULL && strcmp(app->role, "*") != 0 && strcmp(app->role, own) != 0) {
         char path[MRT_PATH_MAX];
         mrt_path(at, "role", path);

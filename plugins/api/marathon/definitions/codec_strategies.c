@@ -47,13 +47,13 @@ decode_unreachable(const struct mrt_at *at, const json_t *body, struct mu_app *a
     char path[MRT_PATH_MAX];
     mrt_path(at, "unreachableStrategy", path);
     const struct mrt_at in = {at->problems, path};
-    /* Marathon's defaults are 0 for both. Then a task is replaced as soon as its agent is
-     * unreachable. */
+    /* Marathon's defaults are 0 for both times. With these defaults, a task is replaced
+     * as soon as its agent is unreachable. */
     app->unreachable = (struct mu_unreachable_strategy){0};
     mrt_read_seconds(&in, o, "inactiveAfterSeconds", &app->unreachable.inactive_after_ms);
     mrt_read_seconds(&in, o, "expungeAfterSeconds", &app->unreachable.expunge_after_ms);
     /* A task first becomes inactive, and is replaced. Later it is expunged, which means
-     * forgotten. The order cannot be the other way round. */
+     * forgotten. It cannot be expunged before it is inactive. */
     if (app->unreachable.inactive_after_ms > app->unreachable.expunge_after_ms) {
         mrt_problem_add(at->problems, MRT_MODEL, path,
                         "inactiveAfterSeconds (%llu) must be less or equal to "
@@ -120,7 +120,7 @@ void mrt_strategies_decode(const struct mrt_at *at,
     mrt_read_seconds(at, body, "maxLaunchDelaySeconds", &app->max_launch_delay_ms);
     mrt_backoff_factor_decode(at, body, app);
     if (mrt_get(body, "taskKillGracePeriodSeconds") != NULL) {
-        /* Zero seconds are a valid choice, so a flag tells them from an absent member. */
+        /* 0 is a valid grace period, so a flag distinguishes it from an absent member. */
         app->has_kill_grace = true;
         mrt_read_seconds(at, body, "taskKillGracePeriodSeconds", &app->kill_grace_ms);
     }

@@ -12,11 +12,13 @@ void mrt_strategies_decode(const struct mrt_at *at,
                            const struct json_t *body,
                            struct mu_app *app);
 void mrt_strategies_write(struct mu_jw *w, const struct mu_app *app);
-/* Only one task may use a volume of the app at a time. Set the defaults of such apps,
- * unless the body has these members. */
+/* Set the default `upgradeStrategy` and `unreachableStrategy` for an app with a volume
+ * that only one task may use at a time. A strategy that the body contains is left
+ * unchanged. */
 void mrt_strategies_for_volumes(const struct json_t *body, struct mu_app *app);
 
-/* Parts of it, for pods, which have the same values in other places. */
+/* The functions below handle single settings. Pods use them, because pods have the same
+ * settings in other JSON members. */
 
 /* `killSelection` and `unreachableStrategy` */
 void mrt_replacement_decode(const struct mrt_at *at,

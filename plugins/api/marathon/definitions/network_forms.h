@@ -1,6 +1,6 @@
 /* A body can state the container, the networks and the ports of an app in the forms of
- * several Marathon versions. Their decoders collect the forms here, before they become
- * the one form of struct mu_app. */
+ * several Marathon versions. The decoders of these members share struct mrt_net while
+ * they convert the forms to the single form of struct mu_app. */
 #ifndef MRT_NETWORK_FORMS_H
 #define MRT_NETWORK_FORMS_H
 
@@ -17,10 +17,10 @@ struct mrt_net {
     uint32_t legacy;
     /* True if docker.network was given. The container form of 2014 also sets legacy. */
     bool has_docker_network;
-    /* True if the body has a container. It replaces the whole stored one. */
+    /* True if the body has a container. It replaces the whole stored container. */
     bool has_container;
-    /* The port mappings from either place where they can stand, and the path of that
-     * place. NULL: not given. */
+    /* The port mappings from container.portMappings or container.docker.portMappings, and
+     * the JSON path where they were found. NULL: not given. */
     const struct json_t *mappings;
     const char *mappings_path;
     const struct json_t *discovery_ports; /* of `ipAddress` */

@@ -16,7 +16,8 @@
 
 enum { TASKS_AT_ONCE = 32 };
 
-/* The tasks follow in parts: see mrt_page_app(). */
+/* Only record the offset at which the tasks belong. mrt_page_app() writes them later, in
+ * batches. */
 static void write_tasks(void *arg, struct mu_jw *w, const char *app_id)
 {
     struct mrt_pages *p = arg;
@@ -27,7 +28,7 @@ static void write_tasks(void *arg, struct mu_jw *w, const char *app_id)
 static void on_checked_task(void *arg, const void *row)
 {
     const struct mu_app_task_row *t = row;
-    /* A task is not checked before it runs. */
+    /* Readiness checks begin only when the task runs. */
     if (t->state == MU_TASK_RUNNING) {
         mrt_readiness_write(arg, t);
     }
@@ -61,7 +62,9 @@ static void ignore_row(void *arg, const void *row)
     (void)row;
 }
 
-/* The app may be deleted while its tasks still end. The tasks are sorted by app. */
+/* Return true if the app exists and the user may see it. An app may already be deleted
+ * while its tasks are still ending. The tasks arrive sorted by app, so the result for the
+ * last app is cached. */
 static bool is_app_shown(struct mrt_pages *p, const char *app_id)
 {
     if (p->tasks_of == NULL || strcmp(p->tasks_of, app_id) != 0) {
@@ -84,7 +87,8 @@ static void on_page_task(void *arg, const void *row)
     }
 }
 
-/* Show the next tasks of the app. Returns the same as a mrt_pages_cb. */
+/* Pass the next batch of the app's tasks to cb. Returns 1 if more tasks follow, 0 at the
+ * end, or a negative code. */
 static int read_tasks(struct mrt_pages *p, const char *app_id, mu_row_cb cb, void *arg)
 {
     if (p->tasks == NULL) {
@@ -96,7 +100,7 @@ static int read_tasks(struct mrt_pages *p, const char *app_id, mu_row_cb cb, voi
         plug_read_end(p->tasks);
         p->tasks = NULL;
     }
-    /* An app that was deleted since the answer has begun has no tasks. */
+    /* An app that was deleted after the answer began has no tasks. */
     return rc == MU_E_NOT_FOUND ? 0 : rc;
 }
 
@@ -115,8 +119,8 @@ static void on_page_app(void *arg, const void *row)
         .deployments = (p->embed & MRT_EMBED_DEPLOYMENTS) != 0,
         .last_failure = (p->embed & MRT_EMBED_LAST_FAILURE) != 0,
         .write_tasks = (p->embed & MRT_EMBED_TASKS) != 0 ? write_tasks : NULL,
-        /* These two ask the core for the tasks, so they run only if the client wants the
-         * part. */
+        /* The next two callbacks query the core for all tasks of the app, so they run
+         * only if the client asks for their part. */
         .write_readiness = (p->embed & MRT_EMBED_READINESS) != 0 ? write_readiness : NULL,
         .write_stats = (p->embed & MRT_EMBED_TASK_STATS) != 0 ? write_stats : NULL,
         .arg = p,
@@ -127,7 +131,8 @@ static void on_page_app(void *arg, const void *row)
     mrt_app_write(&w, r->app, &parts);
 }
 
-/* The app's JSON is written except for its tasks. Save the text that must follow them. */
+/* The app's JSON is written except for its tasks. Move the text that must follow the
+ * tasks from the output to p->tail. */
 static void take_tail(struct mrt_pages *p)
 {
     if (mu_buf_ok(&p->pieces.out)) {
@@ -176,7 +181,7 @@ int mrt_page_lines(struct mrt_pages *p, const char *app_id)
             return mrt_pages_written(found);
         }
     }
-    /* Each line names all tasks of the app, so collect them before the first line is
+    /* Each line names all tasks of the app, so collect the tasks before the first line is
      * written. */
     int rc = read_tasks(p, app_id, on_line_task, &p->lines);
     if (rc == 0) {
@@ -216,8 +221,8 @@ void mrt_pages_conclude(const struct mrt_request *rq,
                         int rc,
                         const char *missing)
 {
-    /* Report a failed query before a 404, because then we do not know whether the object
-     * exists. */
+    /* A failed query takes precedence over a 404, because after a failed query we do not
+     * know whether the object exists. */
     if (rc >= 0 && missing == NULL) {
         mrt_pages_send(p);
         return;

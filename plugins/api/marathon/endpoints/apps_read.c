@@ -1,4 +1,5 @@
-/* GET of apps: the list with its filters, one, those of a group, versions. */
+/* GET of apps: the list with its filters, a single app, the apps of a group, and the
+ * versions of an app. */
 #include "endpoints/apps_read.h"
 
 #include <string.h>
@@ -30,8 +31,8 @@ struct filter {
 static bool takes(const void *arg, const struct mu_app *app)
 {
     const struct filter *f = arg;
-    /* Marathon's rule: an app must fulfil all filters. `cmd` and `id` match any part of
-     * the text, in any case. */
+    /* Marathon's rule: an app must match all filters. `cmd` and `id` match any part of
+     * the string, ignoring case. */
     if (f->has_cmd && (app->cmd == NULL || strcasestr(app->cmd, f->cmd) == NULL)) {
         return false;
     }
@@ -83,7 +84,7 @@ void mrt_apps_list(struct mrt_request *rq)
     mrt_pages_conclude(rq, p, rc, NULL);
 }
 
-/* ---- one ---- */
+/* ---- one app ---- */
 
 void mrt_app_get(struct mrt_request *rq)
 {
@@ -100,7 +101,7 @@ void mrt_app_get(struct mrt_request *rq)
     mu_app_unref(app);
 }
 
-/* ---- those of a group ---- */
+/* ---- the apps of a group ---- */
 
 void mrt_group_star(struct mrt_request *rq)
 {

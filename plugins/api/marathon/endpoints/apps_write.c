@@ -1,5 +1,5 @@
 /* POST, PUT, PATCH and DELETE of apps. Each handler checks the request against the newest
- * accepted state (see calls.h) and turns it into one command. */
+ * accepted state (see requests/calls.h) and turns it into one command. */
 #include "endpoints/apps_write.h"
 
 #include <stdlib.h>
@@ -18,8 +18,8 @@
 #include "rows/app_row.h"
 #include "json/problems.h"
 
-/* Apps in one request. There is a limit because each app is compared with all before
- * it. */
+/* Maximum number of apps in one request. There is a limit because each app is compared
+ * with all earlier apps. */
 enum { APPS_MAX = 5000 };
 
 static void set_location(struct mrt_call *c, const char *path, const char *id)
@@ -66,7 +66,8 @@ static void answer_created(struct mrt_call *c, const struct mu_command_result *r
         .deployments = &r->deployment_id,
         .deployment_count = r->deployment_id != NULL ? 1 : 0,
     };
-    /* Marathon up to 1.4 also has `tasks` in this answer. A new app has none yet. */
+    /* Marathon up to 1.4 also has `tasks` in this answer. The list is empty, because a
+     * new app has no tasks yet. */
     const struct mrt_app_parts parts = {
         .row = &row, .counts = true, .deployments = true, .write_tasks = write_no_tasks};
     mu_buf_init(&body, 16 * 1024 * 1024);
@@ -99,8 +100,8 @@ void mrt_submit_new_app(struct mrt_call *c,
         const struct mu_app *apps[] = {app};
         struct mu_command_request cmd = put_command(c, apps, 1);
         mrt_call_remarks(c, &problems);
-        /* The core checks this again when it stores the app, and answers 409 if the id is
-         * taken. */
+        /* With create_only, the core refuses the command if the id is already in use. The
+         * client then gets 409. */
         cmd.create_only = true;
         cmd.force = force;
         c->status = 201;
@@ -124,12 +125,12 @@ struct update {
     struct mrt_body *body;
     size_t index;
     const char *id;
-    const struct mu_app *stored; /* NULL: there is none */
+    const struct mu_app *stored; /* NULL: the app does not exist */
     struct mrt_problems *problems;
 };
 
-/* {"version": T}: return the definition of that time. NULL: the call has been
- * answered. */
+/* Handle the body {"version": T}: return the app's definition in version T. If this
+ * returns NULL, the call has been answered. */
 static struct mu_app *roll_back(const struct update *u, const char *version)
 {
     int64_t version_ms;
@@ -153,8 +154,8 @@ static struct mu_app *roll_back(const struct update *u, const char *version)
 }
 
 /* Clients that read an app, change it and send it back include its `version`. That is
- * fine while the app still has this version. Otherwise somebody has changed it meanwhile,
- * and that change would be lost. */
+ * fine while the app still has this version. Otherwise another client has changed the app
+ * in the meantime, and the update would overwrite that change. */
 static bool version_is_stale(const struct update *u, const char *version)
 {
     int64_t version_ms;
@@ -162,8 +163,8 @@ static bool version_is_stale(const struct update *u, const char *version)
                                  version_ms != u->stored->version_ms);
 }
 
-/* Return the new definition. Problems are added to u->problems. NULL: the call has been
- * answered. */
+/* Return the new definition. Problems are added to u->problems. If this returns NULL, the
+ * call has been answered. */
 static struct mu_app *make_update(const struct update *u)
 {
     const char *version;
@@ -249,7 +250,8 @@ void mrt_app_patch(struct mrt_call *c)
 /* ---- many updates: one deployment ---- */
 
 /* Find the app that an earlier element of the request has changed. A later element for
- * the same id is applied on top of that. apps->count: there is none. */
+ * the same id is applied on top of that change. Returns the index in apps, or apps->count
+ * if the id is not in apps. */
 static size_t find_index(const struct mrt_apps *apps, const char *id)
 {
     for (size_t i = 0; i < apps->count; i++) {
@@ -277,7 +279,7 @@ static bool add_update(struct mrt_call *c,
     }
     size_t at = find_index(apps, id);
     int rc = 0;
-    /* The same app may occur twice. The second change must not undo the first one. */
+    /* The same app may occur twice. The second change must not undo the first change. */
     if (at < apps->count) {
         stored = mu_app_ref(apps->v[at]);
     } else {

@@ -14,7 +14,8 @@ void mrt_apps_put(struct mrt_call *c);
 void mrt_apps_patch(struct mrt_call *c);
 void mrt_app_delete(struct mrt_call *c);
 void mrt_app_restart(struct mrt_call *c);
-/* Create the app in the body of the request. done answers, see mrt_call_submit(). */
+/* Create the app that the request's body defines. The callback `done` sends the answer,
+ * see mrt_call_submit(). */
 void mrt_submit_new_app(struct mrt_call *c,
                         bool force,
                         void (*done)(struct mrt_call *c,

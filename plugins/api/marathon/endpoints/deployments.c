@@ -77,9 +77,9 @@ void mrt_deployment_delete(struct mrt_call *c)
 {
     bool force = mrt_query_flag(c->rq.http, "force", false);
     const char *ids[] = {c->rq.sub};
-    /* Marathon's rule: without `force`, a new deployment restores the state from before,
-     * and the answer names it. With `force`, the deployment just stops where it is, and
-     * there is nothing to name. */
+    /* Marathon's rule: without `force`, a new deployment restores the previous state, and
+     * the answer contains the id of the new deployment. With `force`, the deployment just
+     * stops where it is, so the answer has no id to report. */
     struct mu_command_request cmd = {
         .type = MU_CMD_DEPLOYMENT_STOP, .ids = ids, .id_count = 1, .force = force};
     mrt_call_submit(c, &cmd, force ? answer_stopped : mrt_call_answer_result);

@@ -1,10 +1,11 @@
-/* GET of groups. The tree follows from the ids of the apps, and from the ids of the
- * groups that the scheduler stores although they have no apps. The root always exists.
+/* GET of groups. This file derives the tree of groups from the ids of the apps, and from
+ * the ids of the stored groups. A stored group is a group that the scheduler stores by
+ * name, so that it can exist without apps. The root always exists.
  *
  * A group's version is the newest version of anything in it. Its list of versions
- * contains all versions of the apps that are in it today, and those of the stored groups.
- * In an old version, the group shows each of these apps as it was then, and the stored
- * groups that existed then. */
+ * contains all versions of the apps that are in the group today, and the versions of its
+ * stored groups. In an old version, the group shows each of these apps as it was then,
+ * and the stored groups that existed then. */
 #include "endpoints/groups_read.h"
 
 #include <stdio.h>
@@ -34,7 +35,7 @@ static int compare_ids(const char *a, const char *b)
 {
     for (; *a == *b && *a != '\0'; a++, b++) {
     }
-    /* No id contains the byte 1, so '/' can take its place in the order. */
+    /* Sort '/' as if it were the byte 1, which no id contains. */
     int x = *a == '/' ? 1 : (unsigned char)*a;
     int y = *b == '/' ? 1 : (unsigned char)*b;
     return (*a == '\0' ? 0 : x) - (*b == '\0' ? 0 : y);
@@ -43,7 +44,8 @@ static int compare_ids(const char *a, const char *b)
 /* ---- the tree ---- */
 
 /* An app, a pod, or a group that the scheduler stores. The id of such a group ends with a
- * slash here. So its node lies within the group, and before everything else in it. */
+ * slash here. So the group's own node sorts directly before the nodes of the group's
+ * contents. */
 struct node {
     const char *id;
     int64_t version_ms;
@@ -52,13 +54,13 @@ struct node {
 
 struct tree {
     struct mrt_pages *pages;
-    struct mrt_apps apps; /* the nodes borrow from these two */
+    struct mrt_apps apps; /* the nodes point into `apps` and `groups` */
     struct mrt_groups groups;
     struct node *nodes; /* sorted by compare_ids */
     size_t count;
     uint32_t show;
-    /* Write the definitions in `nodes`. Otherwise each app is written with the newest
-     * definition at the time when its turn comes (pages.h). */
+    /* If true, write the definitions that `nodes` holds. If false, look up the newest
+     * definition of each app when the long answer reaches that app (requests/pages.h). */
     bool as_they_are;
 };
 
@@ -122,9 +124,9 @@ static void add_tail(struct tree *t, size_t from, size_t to)
     mrt_pages_add_text(t->pages, text);
 }
 
-/* Return the end of the nodes that lie in the same child group as node i. If node i is
- * itself a child, that is i + 1. len: length of the parent's path, without a slash at the
- * end. */
+/* Return the index after the last node that is in the same child group as node i. If node
+ * i is a direct child of the parent, the result is i + 1. len is the length of the
+ * parent's path, without a slash at the end. */
 static size_t end_of_child(const struct tree *t, size_t i, size_t to, size_t len)
 {
     const char *id = t->nodes[i].id;
@@ -156,8 +158,8 @@ static void add_definition(struct tree *t, const struct mu_app *app, const char 
     mu_buf_release(&text);
 }
 
-/* Add the pods that are direct children of the path with this length. There are few of
- * them, so they need not wait for their turn. */
+/* Add the pods that are direct children of the group. len is the length of the group's
+ * path. There are few pods, so their JSON is written at once, unlike that of apps. */
 static void add_pods(struct tree *t, size_t len, size_t from, size_t to)
 {
     const char *comma = "";
@@ -172,7 +174,8 @@ static void add_pods(struct tree *t, size_t len, size_t from, size_t to)
     mrt_pages_add_text(t->pages, "]");
 }
 
-/* Add the apps that are direct children of the path with this length. */
+/* Add the apps that are direct children of the group. len is the length of the group's
+ * path. */
 static void add_apps(struct tree *t, size_t len, size_t from, size_t to)
 {
     const char *comma = "";
@@ -214,8 +217,8 @@ static void add_groups(struct tree *t, size_t len, size_t from, size_t to)
     mrt_pages_add_text(t->pages, "]");
 }
 
-/* Add the group at path, whose nodes are [from, to). The recursion is as deep as an id
- * has segments. */
+/* Add the group at path, whose nodes are [from, to). The number of segments in an id
+ * limits the depth of the recursion. */
 static void add_group(struct tree *t, const char *path, size_t from, size_t to)
 {
     size_t len = strcmp(path, "/") == 0 ? 0 : strlen(path);
@@ -363,7 +366,8 @@ void mrt_group_versions(struct mrt_request *rq)
     mu_jw_array_begin(&w);
     for (size_t i = 0; i < all.count; i++) {
         char text[MU_TIME_TEXT];
-        /* One change of a group gives all its apps the same version. */
+        /* One change of a group gives all its apps the same version, so skip
+         * duplicates. */
         if (i == 0 || all.v[i] != all.v[i - 1]) {
             mu_time_format(all.v[i], text);
             mu_jw_string(&w, text);

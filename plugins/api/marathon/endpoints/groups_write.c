@@ -1,7 +1,7 @@
-/* POST, PUT and DELETE of groups. Each request becomes one command. It names the apps to
- * put, the apps to delete, and the groups without apps that are created or deleted. A
- * group with apps is not named when it is created, because it follows from the ids of its
- * apps (see groups_read.c). */
+/* POST, PUT and DELETE of groups. Each request becomes one command. The command names the
+ * apps to create or update, the apps to delete, and the groups without apps that are
+ * created or deleted. The command does not name a new group that has apps, because the
+ * ids of the apps imply the group (see groups_read.c). */
 #include "endpoints/groups_write.h"
 
 #include <math.h>
@@ -151,7 +151,7 @@ static void put_all(const struct mrt_group *g, struct change *ch)
     }
     for (size_t i = 0; i < g->node_count; i++) {
         const char *path = g->nodes[i].path;
-        /* A group with apps follows from their ids. Only one without apps must be
+        /* The ids of apps imply their groups. So only a group without apps must be
          * stored. */
         if (strcmp(path, "/") != 0 && !has_apps(g, path)) {
             mu_strings_add(&ch->groups, path);
@@ -251,7 +251,7 @@ static bool roll_back(struct mrt_call *c,
     }
     struct mrt_groups groups;
     int rc = mrt_find_group_at(&c->rq.viewer, c->rq.id, version_ms, &ch->put, &groups);
-    /* Only the apps go back. Groups without apps stay as they are. */
+    /* Only apps and pods are rolled back. Groups without apps stay as they are. */
     mrt_groups_release(&groups);
     if (rc == MU_E_NOT_FOUND) {
         mrt_call_refuse(c, 404, "Group '%s' does not exist in version %s", c->rq.id,
@@ -273,7 +273,7 @@ replace(const struct mrt_group *g, const struct below *below, struct change *ch)
     put_all(g, ch);
     for (size_t i = 0; i < below->apps.count; i++) {
         /* Marathon's rule: a group keeps the pods that the body does not name. Many
-         * clients know only apps. */
+         * clients do not support pods, and would otherwise delete them by accident. */
         if (below->apps.v[i]->pod == NULL && mrt_group_drops(g, below->apps.v[i]->id)) {
             mu_strings_add(&ch->drop, below->apps.v[i]->id);
         }
@@ -290,7 +290,7 @@ static void refuse_no_group(struct mrt_call *c)
     mrt_call_refuse(c, 404, "Group '%s' does not exist", c->rq.id);
 }
 
-/* g NULL: go back to the version that the URL names. */
+/* If g is NULL, roll the group back to the version that the URL names. */
 static void change_group(struct mrt_call *c, const struct mrt_group *g)
 {
     struct below below;
@@ -302,7 +302,8 @@ static void change_group(struct mrt_call *c, const struct mrt_group *g)
         mrt_call_not_ready(c, rc);
         open = false;
     } else if (special && is_nothing(&below)) {
-        /* An existing group is needed only here. A plain PUT also creates groups. */
+        /* Only scaling and rollback need an existing group. A plain PUT creates the group
+         * if it is missing. */
         refuse_no_group(c);
         open = false;
     } else if (special && (g == NULL || g->roll_back)) {
@@ -350,9 +351,9 @@ void mrt_group_delete(struct mrt_call *c)
         for (size_t i = 0; i < below.apps.count; i++) {
             mu_strings_add(&ch.drop, below.apps.v[i]->id);
         }
-        /* Delete the group by name too, or a stored group would stay as an empty one. The
-         * core also deletes its subgroups. So if some may be hidden from the person, name
-         * only the visible groups. */
+        /* Delete the group by name too, because otherwise a stored group would remain
+         * without apps. The core also deletes all subgroups of a named group. So if the
+         * user may not see all apps, name only the groups that the user can see. */
         if (c->rq.viewer.sees_apps) {
             mu_strings_add(&ch.gone_groups, c->rq.id);
         }

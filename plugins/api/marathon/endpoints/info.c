@@ -14,8 +14,9 @@
 #include "requests/calls.h"
 #include "requests/leader.h"
 
-/* The version of Marathon whose API this is. Clients choose their behaviour by it, so it
- * is not the version of Muster, which stands in `buildref`. */
+/* The version of Marathon whose API this plugin implements. /v2/info reports it as
+ * `version`, because clients choose their behaviour by that member. Muster's own version
+ * is in `buildref`. */
 #define DIALECT_VERSION "1.11.0"
 
 enum { BODY_MAX = 4 * 1024 * 1024 };
@@ -26,7 +27,7 @@ static void on_flag(void *arg, const void *row)
     mu_pairs_add(arg, f->name, f->value);
 }
 
-/* Return false if the person may not see the flags. */
+/* Return false if the user may not see the flags. */
 static bool read_flags(const struct plug_viewer *v, struct mu_pairs *out)
 {
     *out = (struct mu_pairs){0};
@@ -43,8 +44,8 @@ struct key {
     const char *fallback; /* NULL: write null */
 };
 
-/* These lists must not grow, because strict clients fail on unknown keys. If a flag with
- * the name of a key exists, its value is shown. */
+/* These lists must not grow, because strict clients fail on unknown keys. If Muster has a
+ * flag with the same name as a key, the key shows the flag's value. */
 static const struct key marathon_keys[] = {
     {"access_control_allow_origin", TEXT, NULL},
     {"checkpoint", BOOL, "true"},
@@ -102,11 +103,11 @@ static const struct key zookeeper_keys[] = {
     {NULL, TEXT, NULL},
 };
 
-/* For people who may not see the flags. The objects stay, because old clients read
- * members of them without a check. */
+/* Users who may not see the flags get empty objects. The objects are not left out,
+ * because old clients access them without checking that they exist. */
 static const struct key no_keys[] = {{NULL, TEXT, NULL}};
 
-/* Write a text. In a URL such as "zk://user:password@host/path", the user and the
+/* Write a string. In a URL such as "zk://user:password@host/path", the user and the
  * password are masked. */
 static void write_text(struct mu_jw *w, const char *text)
 {
@@ -125,7 +126,7 @@ static void write_text(struct mu_jw *w, const char *text)
     mu_buf_release(&safe);
 }
 
-/* Write a number as the flag has it. A duration such as "10secs" is written in
+/* Write the value of a flag as a number. A duration such as "10secs" is written in
  * milliseconds. */
 static void write_number(struct mu_jw *w, const char *text, const char *fallback)
 {
@@ -136,8 +137,8 @@ static void write_number(struct mu_jw *w, const char *text, const char *fallback
     } else if (mu_duration_parse(text, &ms, NULL) == 0) {
         mu_jw_uint(w, ms);
     } else {
-        /* The flag has another form than Marathon's. Clients expect a number here, so
-         * show Marathon's default. */
+        /* The flag's value is neither a number nor a duration. Clients expect a number
+         * here, so show Marathon's default. */
         mu_jw_raw(w, fallback, strlen(fallback));
     }
 }
@@ -195,7 +196,7 @@ static void on_process(void *arg, const void *row)
                    r->version == NULL ? "" : r->version);
 }
 
-/* Old clients read here whether they can add a callback URL. */
+/* Old clients read `event_subscriber` to learn whether they can add a callback URL. */
 static void write_subscriber(struct mu_jw *w, const struct mu_strings *endpoints)
 {
     if (endpoints == NULL) {
@@ -291,7 +292,7 @@ void mrt_ping(struct mrt_request *rq)
 {
     const char *accept =
         mu_http_header_get(rq->http->headers, rq->http->header_count, "Accept");
-    /* Marathon sends plain text, but a quoted one to clients that ask for JSON. */
+    /* Marathon sends plain text, but sends a JSON string to clients that ask for JSON. */
     bool json = accept != NULL && strstr(accept, MRT_JSON) != NULL;
     struct mu_buf body;
     mu_buf_init(&body, 16);
@@ -322,7 +323,7 @@ void mrt_config(struct mrt_request *rq)
     mu_pairs_release(&flags);
 }
 
-/* The old web interface begins to poll only when this has answered. */
+/* Marathon's old web UI begins to poll only after /v2/plugins has answered. */
 void mrt_plugins(struct mrt_request *rq)
 {
     struct mu_buf body;

@@ -27,7 +27,7 @@ static int find_one(const struct plug_viewer *v,
 {
     *out = NULL;
     int rc = plug_view(v, type, id, take_app, out);
-    /* An unknown id is no error of the query. The caller sees it by *out. */
+    /* An unknown id is not an error. The caller recognises it because *out is NULL. */
     return rc < 0 && rc != MU_E_NOT_FOUND ? rc : 0;
 }
 
@@ -60,7 +60,7 @@ int mrt_find_version(const struct plug_viewer *v,
                      int64_t version_ms,
                      struct mu_app **out)
 {
-    /* The core has no view of a single version, so search the list of all. */
+    /* The core has no query for a single version, so search the list of all versions. */
     struct version_search s = {version_ms, NULL};
     int rc = plug_view(v, MU_Q_APP_VERSIONS, id, take_version, &s);
     *out = s.found;
@@ -84,7 +84,7 @@ struct pod_search {
     struct mrt_apps *out;
 };
 
-/* The core has no view of the pods in a group, so select them from all. */
+/* The core has no query for the pods of a group, so filter the list of all pods. */
 static void take_pod_below(void *arg, const void *row)
 {
     const struct pod_search *s = arg;
@@ -115,7 +115,8 @@ static void take_group(void *arg, const void *row)
     const struct mu_group_row *r = row;
     const struct group_search *s = arg;
     struct mrt_groups *out = s->out;
-    /* The core answers with all stored groups, so select those that are wanted. */
+    /* The core answers with all stored groups, so select the groups at or below the
+     * path. */
     if (mrt_is_below(r->id, s->path) || strcmp(r->id, s->path) == 0) {
         out->v = plug_grow(out->v, out->count, &out->cap, sizeof(*out->v));
         out->v[out->count++] = (struct mrt_group_mark){plug_strdup(r->id), r->version_ms};
@@ -150,8 +151,8 @@ struct time_search {
     bool taken, exact;
 };
 
-/* Take the newest version that is not newer than version_ms. The rows come newest
- * first. */
+/* Take the newest version that is not newer than version_ms. The core passes the newest
+ * row first. */
 static void take_at_time(void *arg, const void *row)
 {
     const struct mu_app_row *r = row;
@@ -163,8 +164,8 @@ static void take_at_time(void *arg, const void *row)
     }
 }
 
-/* Remove the groups that are newer than version_ms. Returns true if one has exactly this
- * version. */
+/* Remove the groups that are newer than version_ms. Returns true if a group has exactly
+ * this version. */
 static bool keep_older_groups(struct mrt_groups *g, int64_t version_ms)
 {
     bool is_exact = false;
@@ -187,8 +188,8 @@ int mrt_find_group_at(const struct plug_viewer *v,
                       struct mrt_apps *out_apps,
                       struct mrt_groups *out_groups)
 {
-    /* The core has no view of a group's past. So take the apps of today, and look up an
-     * old version of each. */
+    /* The core has no query for an old version of a group. So take the apps of today, and
+     * look up an old version of each app. */
     struct mrt_apps now = {0};
     struct time_search s = {.version_ms = version_ms, .out = out_apps};
     *out_apps = (struct mrt_apps){0};

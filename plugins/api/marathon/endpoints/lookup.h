@@ -7,15 +7,16 @@
 /* Find the newest definition of an app. The caller must unref *out, which is NULL if
  * there is no such app. Returns 0 or a negative code. */
 int mrt_find_app(const struct plug_viewer *v, const char *id, struct mu_app **out);
-/* The same for pods, which are not among the apps. */
+/* Find the newest definition of a pod, with the same results as mrt_find_app(). That
+ * function does not find pods. */
 int mrt_find_pod(const struct plug_viewer *v, const char *id, struct mu_app **out);
 /* Find one version of an app. MU_E_NOT_FOUND: there is no such version. */
 int mrt_find_version(const struct plug_viewer *v,
                      const char *id,
                      int64_t version_ms,
                      struct mu_app **out);
-/* The newest definitions of all apps and pods below path ("/": all). The apps come first,
- * and both are sorted by id. Release out in any case. */
+/* The newest definitions of all apps and pods below path ("/": all). The apps come first
+ * and the pods second, each part sorted by id. Release out in any case. */
 struct mrt_apps {
     struct mu_app **v;
     size_t count, cap;
@@ -23,13 +24,13 @@ struct mrt_apps {
 int mrt_find_apps_below(const struct plug_viewer *v,
                         const char *path,
                         struct mrt_apps *out);
-/* The core's view of the versions of this app or pod. */
+/* Return the type of query that lists the versions of this app or pod. */
 enum mu_query_type mrt_versions_view(const struct mu_app *app);
 void mrt_apps_add(struct mrt_apps *a, const struct mu_app *app);
 void mrt_apps_release(struct mrt_apps *a);
-/* The groups at path or below it that the scheduler stores by name, sorted by id. They
- * may have no apps. Groups that exist only because of their apps' ids are not among
- * them. */
+/* The groups at path or below it that the scheduler stores by name, sorted by id. Such a
+ * group can exist without apps. The list leaves out groups that are only implied by the
+ * ids of their apps. */
 struct mrt_groups {
     struct mrt_group_mark {
         char *id;
@@ -41,10 +42,10 @@ int mrt_find_groups(const struct plug_viewer *v,
                     const char *path,
                     struct mrt_groups *out);
 void mrt_groups_release(struct mrt_groups *g);
-/* Find the apps and the stored groups as they were at version_ms. At least one of them
- * must have exactly this version, otherwise the result is MU_E_NOT_FOUND. Apps and groups
- * that were created later, or are deleted today, are left out. Release both lists in any
- * case. */
+/* Find the apps and the stored groups as they were at version_ms. At least one app or
+ * group must have exactly this version, otherwise the result is MU_E_NOT_FOUND. Apps and
+ * groups that were created later, or have been deleted since, are left out. Release both
+ * lists in any case. */
 int mrt_find_group_at(const struct plug_viewer *v,
                       const char *path,
                       int64_t version_ms,
@@ -52,8 +53,8 @@ int mrt_find_group_at(const struct plug_viewer *v,
                       struct mrt_groups *out_groups);
 /* Answer 404: "<what> '<id in the URL>' does not exist". */
 void mrt_answer_missing(const struct mrt_request *rq, const char *what);
-/* Read the timestamp of a version. If text is none, the request has been answered with
- * 422, and the result is false. */
+/* Parse the timestamp of a version. If text is not a valid timestamp, answer the request
+ * with 422 and return false. */
 bool mrt_read_version(const struct mrt_request *rq, const char *text, int64_t *out_ms);
 /* Return true if the app in the URL exists. Otherwise the call has been answered and
  * ended. */

@@ -12,8 +12,8 @@
 /* A cluster can have many frameworks, and each has about 60 metrics. */
 enum { BODY_MAX = 256 * 1024 * 1024 };
 
-/* "marathon.tasks.killed.counter" is a counter. All others are gauges, which may also
- * fall. */
+/* A metric with ".counter" in its name, such as "marathon.tasks.killed.counter", is a
+ * counter. All other metrics are gauges, whose values may also decrease. */
 static bool is_counter(const char *name)
 {
     return strstr(name, ".counter") != NULL;
@@ -27,8 +27,8 @@ struct list {
 static void on_value(void *arg, const char *name, double value)
 {
     struct list *l = arg;
-    /* The host has one list of all metrics. It is read once for each of the two
-     * objects. */
+    /* The host has one list of all metrics. The list is read twice, once for `gauges` and
+     * once for `counters`. */
     if (is_counter(name) != l->counters) {
         return;
     }
@@ -63,8 +63,8 @@ void mrt_metrics_json(struct mrt_request *rq)
     mu_buf_init(&body, BODY_MAX);
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
-    /* Marathon writes its metrics with the library Dropwizard. Its format has this
-     * version, and always these five objects. */
+    /* Marathon writes its metrics with the library Dropwizard. The library's format has
+     * this version number, and always contains these five objects. */
     mu_jw_kv_string(&w, "version", "4.0.0");
     write_values(&rq->viewer, &w, "gauges", false);
     write_values(&rq->viewer, &w, "counters", true);

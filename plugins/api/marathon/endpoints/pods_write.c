@@ -1,5 +1,5 @@
-/* See pods_write.h. The app scheduler treats a pod as an app, so the commands are those
- * of apps. */
+/* See pods_write.h. The app scheduler treats a pod as an app, so this file submits the
+ * same commands as for apps. */
 #include "endpoints/pods_write.h"
 
 #include <stdlib.h>
@@ -17,7 +17,8 @@
 #include "rows/pod_row.h"
 #include "json/problems.h"
 
-/* Each instance of the pod is compared with all ids. */
+/* IDS_MAX limits the instance ids in one kill request, because each instance of the pod
+ * is compared with all of these ids. */
 enum { IDS_MAX = 1000, BODY_MAX = 16 * 1024 * 1024 };
 
 static void set_location(struct mrt_call *c, const char *path, const char *id)
@@ -81,8 +82,8 @@ put_pod(struct mrt_call *c, const struct mrt_body *b, const struct mu_app *store
                                           .scheduler_role = c->rq.m->role};
     struct mu_app *pod = mrt_request_pod(b, &source, &problems);
     if (stored != NULL) {
-        /* These come from the groups around the pod. Its own definition has no member for
-         * them. */
+        /* Keep the stored dependencies. They come from the groups around the pod, and a
+         * pod's own definition has no member for them. */
         mu_strings_copy(&pod->dependencies, &stored->dependencies);
     }
     if (mrt_problems_any(&problems)) {
@@ -228,7 +229,7 @@ static void on_instance(void *arg, const void *row)
     const struct mu_app_task_row *t = row;
     for (size_t i = 0; i < k->wanted->count; i++) {
         if (strcmp(k->wanted->v[i], t->id) == 0) {
-            /* The answer shows the instance as it was before. */
+            /* The answer shows the instance as it was before the kill. */
             mrt_pod_instance_write(&k->w, t, NULL);
             mu_strings_add(&k->found, t->id);
             return;
@@ -242,7 +243,8 @@ static void answer_killed(struct mrt_call *c, const struct mu_command_result *r)
     mrt_answer(c->rq.m, c->rq.x, 200, &c->body);
 }
 
-/* single: the answer is the instance itself, and it must exist. */
+/* If single is true, the answer is one instance instead of a list, or 404 if the instance
+ * does not exist. */
 static void
 kill_instances(struct mrt_call *c, const struct mu_strings *wanted, bool single)
 {
@@ -271,8 +273,8 @@ kill_instances(struct mrt_call *c, const struct mu_strings *wanted, bool single)
     mu_strings_release(&k.found);
 }
 
-/* Convert an id that a client has sent to the core's form. If this returns false, the
- * call has been answered. */
+/* Convert a client's instance id to the form that the core uses, and add it to out. If
+ * this returns false, the call has been answered. */
 static bool add_wanted(struct mrt_call *c, const char *text, struct mu_strings *out)
 {
     struct mrt_task_ref ref;

@@ -7,8 +7,9 @@ struct mrt_call;
 void mrt_pods_create(struct mrt_call *c);
 void mrt_pod_put(struct mrt_call *c);
 void mrt_pod_delete(struct mrt_call *c);
-/* Marathon does not have these two. PATCH changes only `scaling`, so that two clients
- * cannot undo each other's changes. */
+/* mrt_pod_scale() and mrt_pod_restart() are extensions that Marathon does not have.
+ * mrt_pod_scale() handles PATCH and changes only `scaling`, so that two clients cannot
+ * undo each other's changes. */
 void mrt_pod_scale(struct mrt_call *c);
 void mrt_pod_restart(struct mrt_call *c);
 void mrt_pod_instances_kill(struct mrt_call *c);

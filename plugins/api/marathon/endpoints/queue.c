@@ -1,5 +1,5 @@
 /* The launch queue: the apps with instances that wait for an offer or for the end of a
- * launch delay, and the reasons. */
+ * launch delay, and the reasons why they wait. */
 #include "endpoints/queue.h"
 
 #include <muster/json_writer.h>
@@ -17,7 +17,8 @@ enum { BODY_MAX = 256 * 1024 * 1024, REASONS_MAX = 16 * 1024 };
 struct list {
     struct mu_jw w;
     bool with_waiting, with_offers, with_pods;
-    /* The JSON text of the reasons in the last entry, and the entry's numbers. */
+    /* A cache for reasons_format(): the JSON text of the reasons that it formatted last,
+     * and the row that they came from. */
     struct mu_buf reasons;
     struct mu_queue_row last;
 };
@@ -65,7 +66,8 @@ static void offers_write(struct list *l, const struct mu_queue_row *q)
     mu_jw_object_begin(w);
     mu_jw_kv_int(w, "processedOffersCount", (int64_t)q->offers_processed);
     mu_jw_kv_int(w, "unusedOffersCount", (int64_t)q->offers_unused);
-    /* Marathon leaves out each of these times until there has been such an offer. */
+    /* Marathon leaves out lastUnusedOfferAt until an offer has been declined, and
+     * lastUsedOfferAt until an offer has been used. */
     if (q->last_unused_ms != 0) {
         mrt_time_write(w, "lastUnusedOfferAt", q->last_unused_ms);
     }
@@ -75,8 +77,9 @@ static void offers_write(struct list *l, const struct mu_queue_row *q)
     reasons_format(l, q);
     mu_jw_key(w, "rejectSummaryLastOffers");
     mu_jw_raw(w, l->reasons.data, l->reasons.len);
-    /* In Marathon, the member above counts the last offer of each agent, and this one all
-     * offers since the launch began. The core keeps only one set of numbers. */
+    /* In Marathon, rejectSummaryLastOffers counts the last offer of each agent, and
+     * rejectSummaryLaunchAttempt counts all offers since the launch began. The core keeps
+     * only one set of numbers, so both members are equal. */
     mu_jw_key(w, "rejectSummaryLaunchAttempt");
     mu_jw_raw(w, l->reasons.data, l->reasons.len);
     mu_jw_object_end(w);
@@ -87,7 +90,8 @@ static void on_entry(void *arg, const void *row)
     struct list *l = arg;
     struct mu_jw *w = &l->w;
     const struct mu_queue_row *q = row;
-    /* Many clients expect that each entry has an app. */
+    /* Many clients expect that each entry has an app, so pods are listed only with
+     * embed=pods. */
     if (q->app->pod != NULL && !l->with_pods) {
         return;
     }
@@ -135,7 +139,7 @@ void mrt_queue_list(struct mrt_request *rq)
     mu_jw_key(&l.w, "queue");
     mu_jw_array_begin(&l.w);
     /* Some clients wait until the queue is empty, or show each app in it as waiting. So
-     * apps whose instances are only starting are listed on request only. */
+     * apps whose instances are only starting are listed only with embed=waitingFor. */
     const char *key = l.with_waiting ? MU_QUEUE_WITH_STARTING : NULL;
     int rc = plug_view(&rq->viewer, MU_Q_QUEUE, key, on_entry, &l);
     mu_jw_array_end(&l.w);

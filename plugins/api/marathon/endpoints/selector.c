@@ -21,7 +21,7 @@ static int fail(const struct parser *p, const char *wanted)
     if (*p->at == '\0') {
         return mu_fail(p->err, MU_E_INVALID, "%s expected at the end", wanted);
     }
-    /* People count from 1. */
+    /* Positions in the message start at 1. */
     return mu_fail(p->err, MU_E_INVALID, "%s expected at position %zu, found '%.40s'",
                    wanted, (size_t)(p->at - p->text) + 1, p->at);
 }
@@ -32,14 +32,14 @@ static bool is_plain(char c)
            c == '-' || c == '_' || c == '.';
 }
 
-/* Read a name or a value. The caller frees it. NULL: there is none. */
+/* Read a name or a value. The caller frees it. Returns NULL if no word follows. */
 static char *read_word(struct parser *p)
 {
     struct mu_buf word;
     mu_buf_init(&word, 64 * 1024);
     skip_blanks(p);
-    /* A backslash at the end of the text has nothing to escape, so it ends the word and
-     * is reported. */
+    /* A backslash at the end of the text has nothing to escape, so it ends the word. The
+     * parser then reports it as an unexpected character. */
     while (is_plain(*p->at) || (*p->at == '\\' && p->at[1] != '\0')) {
         p->at += *p->at == '\\' ? 1 : 0;
         (void)mu_buf_putc(&word, *p->at++);
@@ -98,7 +98,8 @@ static int read_condition(struct parser *p, struct mrt_selector_term *term)
         p->at += 2;
         return read_value(p, term);
     }
-    /* Remember the place for the message, because read_word() moves beyond the word. */
+    /* Remember the position for the error message, because read_word() moves beyond the
+     * word. */
     const char *before = p->at;
     char *word = read_word(p);
     bool is_in = word != NULL && strcmp(word, "in") == 0;
@@ -118,8 +119,8 @@ static int read_term(struct parser *p, struct mrt_selector *out)
         return fail(p, "a label");
     }
     out->v = plug_grow(out->v, out->count, &out->cap, sizeof(*out->v));
-    /* Add the term before its condition is read. If that fails, mrt_selector_release()
-     * frees the label. */
+    /* Add the term before its condition is read. Then mrt_selector_release() frees the
+     * label even if the condition is invalid. */
     struct mrt_selector_term *term = &out->v[out->count++];
     *term = (struct mrt_selector_term){.label = label};
     return read_condition(p, term);

@@ -1,9 +1,9 @@
-/* Label selectors: "a, b==x, c!=y, d in (p, q), e notin (r)". An app must fulfil all
+/* Label selectors: "a, b==x, c!=y, d in (p, q), e notin (r)". An app must match all
  * terms. Pure functions.
  *
  * Blanks between words are ignored. Names and values consist of letters, digits, '-', '_'
- * and '.'. Any other character needs a backslash before it. An app without the label
- * fulfils no term, not even != and notin. */
+ * and '.'. Any other character needs a backslash before it. If an app does not have the
+ * label of a term, the term does not match, even with != or notin. */
 #ifndef MRT_SELECTOR_H
 #define MRT_SELECTOR_H
 
@@ -21,7 +21,7 @@ struct mrt_selector {
     size_t count, cap;
 };
 
-/* MU_E_INVALID: err says why. Release out in any case. */
+/* Returns 0, or MU_E_INVALID with the reason in err. Release out in any case. */
 int mrt_selector_parse(const char *text, struct mrt_selector *out, struct mu_error *err);
 bool mrt_selector_matches(const struct mrt_selector *s, const struct mu_pairs *labels);
 void mrt_selector_release(struct mrt_selector *s);

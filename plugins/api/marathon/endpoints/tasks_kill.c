@@ -1,6 +1,6 @@
 /* Kills tasks: all tasks of an app, one task, or a list. With `scale`, a deployment also
  * reduces the number of instances. Otherwise the answer shows the tasks as they were
- * before. */
+ * before the kill. */
 #include "endpoints/tasks_kill.h"
 
 #include <stdlib.h>
@@ -22,10 +22,10 @@ enum { IDS_MAX = 100000 };
 
 struct kill {
     struct mrt_call *c;
-    const char *host;                /* only tasks there; NULL: all */
-    const char *task_id;             /* only this one; NULL: all */
-    const char *legacy_id;           /* the same id in Muster's own form */
-    const struct mu_strings *wanted; /* sorted; NULL: all */
+    const char *host;                /* only tasks on this host; NULL: all */
+    const char *task_id;             /* only this task; NULL: all */
+    const char *legacy_id;           /* task_id, converted to Muster's form */
+    const struct mu_strings *wanted; /* only these ids, sorted; NULL: all */
     struct mu_strings ids;           /* the tasks that were found */
     struct mu_jw w;                  /* into c->body */
 };
@@ -105,8 +105,9 @@ static void submit_kill(struct kill *k)
     mrt_call_submit(c, &cmd, scale ? mrt_call_answer_result : answer_tasks);
 }
 
-/* With `wipe`, an instance can also be given up while none of its tasks runs, because its
- * host is away. */
+/* A home is an instance with persistent volumes, which is tied to one host. With `wipe`,
+ * the request also removes the homes that have no task, for example because their host is
+ * down. */
 static void on_home(void *arg, const void *row)
 {
     struct kill *k = arg;
@@ -118,8 +119,8 @@ static void on_home(void *arg, const void *row)
     }
 }
 
-/* Find the tasks that the request means, in one app or in all (NULL), and write them as a
- * list to c->body. */
+/* Find the tasks that the request selects, and write them as a list to c->body. If app_id
+ * is NULL, search all apps and pods. */
 static int find_tasks(struct kill *k, const char *app_id)
 {
     struct mrt_call *c = k->c;
@@ -128,7 +129,8 @@ static int find_tasks(struct kill *k, const char *app_id)
     mu_jw_key(&k->w, "tasks");
     mu_jw_array_begin(&k->w);
     int rc = plug_view(&c->rq.viewer, MU_Q_APP_TASKS, app_id, on_task, k);
-    /* The id of a container stands for its instance. */
+    /* Search the instances of pods too. The task id of a pod's container selects the
+     * whole instance. */
     if (rc >= 0 && app_id == NULL) {
         rc = plug_view(&c->rq.viewer, MU_Q_POD_INSTANCES, NULL, on_task, k);
     }
@@ -222,14 +224,15 @@ static bool read_ids(struct mrt_call *c, struct mu_strings *out)
         ok = true;
         for (size_t i = 0; ok && i < given.count; i++) {
             struct mrt_task_ref ref;
-            /* Marathon ignores ids of unknown tasks, but refuses a text that cannot be an
-             * id. */
+            /* Marathon ignores ids of unknown tasks, but refuses a string that cannot be
+             * an id. */
             ok = mrt_task_id_parse(given.v[i], &ref) == 0;
             if (ok) {
                 char pod_instance[2 * MU_APP_ID_MAX];
                 mrt_pod_instance_id(ref.task_id, pod_instance, sizeof(pod_instance));
-                /* Add the id as that of a task and of a pod's instance. At most one
-                 * exists, because an app and a pod cannot have the same id. */
+                /* Add the id in two forms, as a task id and as the id of a pod's
+                 * instance. At most one of the two exists, because an app and a pod
+                 * cannot have the same id. */
                 mu_strings_add(out, ref.task_id);
                 mu_strings_add(out, pod_instance);
             } else {
@@ -254,8 +257,8 @@ static bool read_ids(struct mrt_call *c, struct mu_strings *out)
 void mrt_tasks_delete(struct mrt_call *c)
 {
     struct mu_strings wanted = {0};
-    /* Ids of tasks that do not exist are ignored, as in Marathon. A script may have read
-     * the list a moment ago. */
+    /* Ids of tasks that do not exist are ignored, as in Marathon. A task may have ended
+     * since the client read the list of tasks. */
     struct kill k = {.c = c, .wanted = &wanted};
     if (check_options(c) && read_ids(c, &wanted)) {
         int rc = find_tasks(&k, NULL);

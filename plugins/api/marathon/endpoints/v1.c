@@ -50,8 +50,8 @@ static int page_tasks_by_app(struct mrt_pages *p, const char *app_id)
 {
     struct mu_jw w;
     mrt_pages_separate(p);
-    /* Begin with a fresh writer, because the old one would put a comma before its second
-     * value. */
+    /* The key and the array each get a fresh writer, because one writer would put a comma
+     * between the two values. */
     mu_jw_init(&w, &p->pieces.out);
     mu_jw_string(&w, app_id + 1);
     (void)mu_buf_putc(&p->pieces.out, ':');
@@ -62,7 +62,8 @@ static int page_tasks_by_app(struct mrt_pages *p, const char *app_id)
     return mrt_pages_written(rc);
 }
 
-/* Send all apps for which filter returns true, between the two texts. */
+/* Send all apps for which filter returns true, between the strings `before` and
+ * `after`. */
 static void send_all(struct mrt_request *rq,
                      struct mrt_pages *p,
                      const char *before,
@@ -86,12 +87,12 @@ struct search {
     char id[256], cmd[256];
 };
 
-/* As in Marathon 0.6, an app is found if either its id or its command contains the text.
- * /v2/apps demands both. */
+/* As in Marathon 0.6, an app is found if it matches either the parameter `id` or the
+ * parameter `cmd`. In /v2/apps, it must match both. */
 static bool search_takes(const void *arg, const struct mu_app *app)
 {
     const struct search *s = arg;
-    /* An empty text would be found in every app, so it counts as not given. */
+    /* An empty string would match every app, so it is treated as not given. */
     bool by_id = s->id[0] != '\0' && strcasestr(app->id, s->id) != NULL;
     bool by_cmd =
         s->cmd[0] != '\0' && app->cmd != NULL && strcasestr(app->cmd, s->cmd) != NULL;
@@ -117,7 +118,8 @@ void mrt_v1_tasks(struct mrt_request *rq)
     send_all(rq, p, "{", "}", NULL, NULL);
 }
 
-/* Send the app in the URL between the two texts, or 404. */
+/* Send the app in the URL between the strings `before` and `after`. Answer 404 if the app
+ * does not exist. */
 static void send_one(struct mrt_request *rq,
                      struct mrt_pages *p,
                      const char *before,
@@ -180,8 +182,8 @@ void mrt_v1_stop(struct mrt_call *c)
     struct mrt_body *b = mrt_call_body(c);
     if (b != NULL && take_app_id(c, b)) {
         const char *ids[] = {c->rq.id};
-        /* The API of 2014 does not know deployments that lock an app, so its commands
-         * always override them. */
+        /* The API of 2014 has no deployments that lock an app, so its commands always
+         * override running deployments. */
         struct mu_command_request cmd = {
             .type = MU_CMD_APP_DELETE, .ids = ids, .id_count = 1, .force = true};
         mrt_call_submit(c, &cmd, answer_nothing);

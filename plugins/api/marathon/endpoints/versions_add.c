@@ -1,4 +1,5 @@
-/* See versions_add.h. `muster import` copies the versions of another cluster with it. */
+/* See versions_add.h. `muster import` uses this request to copy the versions of an app
+ * from another cluster. */
 #include "endpoints/versions_add.h"
 
 #include <stdio.h>
@@ -12,10 +13,10 @@
 #include "requests/calls.h"
 #include "json/problems.h"
 
-/* Versions in one request. Marathon keeps 50 of each app. */
+/* Maximum number of versions in one request. Marathon keeps 50 versions of each app. */
 enum { VERSIONS_MAX = 1000 };
 
-/* The form is that of GET, with the newest version first. */
+/* The answer has the same form as the answer to GET, with the newest version first. */
 static void answer_added(struct mrt_call *c, const struct mu_command_result *r)
 {
     struct mu_jw w;
@@ -33,7 +34,8 @@ static void answer_added(struct mrt_call *c, const struct mu_command_result *r)
     mrt_answer(c->rq.m, c->rq.x, 200, &c->body);
 }
 
-/* Everywhere else the core sets the times of a definition, and the codec ignores them. */
+/* Read the timestamp in `version`. mrt_request_app() ignores it, because in all other
+ * requests the core sets the times of a definition. */
 static void read_times(const struct mrt_body *b,
                        size_t index,
                        struct mu_app *app,

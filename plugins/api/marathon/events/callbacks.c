@@ -1,10 +1,10 @@
 /* See callbacks.h.
  *
  * Each URL has a queue of its own and one request at a time. So a receiver that is slow
- * or down does not delay the others, and each gets the events in order. If a receiver
- * cannot be reached, the event is sent again after 1, 2, 4, ... seconds. A full queue
- * drops its oldest events, because a client that comes back can read the current state
- * instead. */
+ * or down does not delay the other receivers, and each receiver gets the events in order.
+ * If a receiver cannot be reached, the event is sent again after 1, 2, 4, ... seconds. A
+ * full queue drops its oldest events, because a client that comes back can read the
+ * current state instead. */
 #include "events/callbacks.h"
 
 #include <stdlib.h>
@@ -38,7 +38,7 @@ struct receiver {
     size_t first, count;
     uint64_t dropped, pause_ms;
     /* The event that is being sent was dropped from the full queue. on_answer() must not
-     * drop another one for it. */
+     * drop a second event when the request ends. */
     bool is_overtaken;
     struct mu_http_call *call;
     struct mu_timer *retry;
@@ -112,8 +112,8 @@ static void free_receiver(struct receiver *r)
     free(r);
 }
 
-/* Return true if the receiver was removed from the list. Then it is freed when its
- * request has ended. */
+/* Return true if the receiver was removed from the list. Such a receiver is freed when
+ * its request has ended. */
 static bool is_gone(const struct receiver *r)
 {
     for (const struct receiver *x = r->m->callbacks->receivers; x != NULL; x = x->next) {
@@ -136,16 +136,16 @@ static void on_answer(void *arg, const struct mu_http_answer *answer)
     }
     bool is_overtaken = r->is_overtaken;
     r->is_overtaken = false;
-    /* A 5xx may come from a proxy in front of a receiver that restarts, so it counts like
-     * a lost connection. */
+    /* A 5xx may come from a proxy in front of a receiver that restarts, so it is treated
+     * like a lost connection. */
     bool is_away = answer->status < 0 || answer->status >= 500;
     if (is_away) {
         pause_after(r, answer->status < 0 ? answer->error_text
                                           : mu_http_status_text(answer->status));
         return;
     }
-    /* Any other status ends the event. A receiver that refuses it with 4xx would refuse
-     * it again. */
+    /* After any other status, the event is not sent again. A receiver that refuses an
+     * event with 4xx would also refuse the retry. */
     r->pause_ms = 0;
     if (!is_overtaken) {
         drop_first(r);
@@ -181,7 +181,7 @@ static void send_next(struct receiver *r)
     }
 }
 
-/* ---- who gets events ---- */
+/* ---- the list of receivers ---- */
 
 static struct receiver *find_receiver(struct mrt *m, const char *url)
 {
@@ -203,8 +203,8 @@ static void want(struct mrt *m, const char *url)
         r->next = m->callbacks->receivers;
         m->callbacks->receivers = r;
     }
-    /* refresh() marks all URLs that are wanted now. drop_unwanted() removes the others,
-     * and clears the marks for the next time. */
+    /* refresh() marks all URLs that are wanted now. drop_unwanted() removes the unmarked
+     * receivers, and clears the marks for the next time. */
     r->is_wanted = true;
 }
 
@@ -214,7 +214,8 @@ static void on_callback_row(void *arg, const void *row)
     want(arg, r->url);
 }
 
-/* Remove the receivers that were not wanted since the last call. */
+/* Remove the receivers that want() has not marked since the last call of this
+ * function. */
 static void drop_unwanted(struct mrt *m)
 {
     for (struct receiver **at = &m->callbacks->receivers; *at != NULL;) {
@@ -265,7 +266,7 @@ static void on_event(void *arg, const struct mu_event *ev)
 {
     struct mrt *m = arg;
     if (ev->type == MU_EV_LEADERSHIP_LOST) {
-        drop_unwanted(m); /* removes all; the next leader sends the events */
+        drop_unwanted(m); /* none is marked, so this removes all receivers */
         return;
     }
     if (mrt_event_name(ev->type) == NULL || mrt_event_is_rare(ev->type)) {
@@ -285,7 +286,7 @@ static void on_event(void *arg, const struct mu_event *ev)
     mu_buf_release(&json);
 }
 
-/* ---- life ---- */
+/* ---- life cycle ---- */
 
 void mrt_callbacks_create(struct mrt *m,
                           const char *const *endpoints,

@@ -63,8 +63,8 @@ const char *mrt_event_name(uint32_t type)
 
 bool mrt_event_is_rare(uint32_t type)
 {
-    /* The client library marathon-python knows a fixed list of events, and fails on this
-     * one. */
+    /* The client library marathon-python supports a fixed list of events, and fails on
+     * this event. */
     return type == MU_EV_SCHEDULER_REGISTERED;
 }
 
@@ -123,7 +123,8 @@ static void unknown_terminated(struct mu_jw *w, const struct mu_event *ev)
 {
     struct mrt_task_ref ref;
     char id[2 * MU_APP_ID_MAX];
-    /* The core does not know this task, so `text` has only its id. */
+    /* The core does not know this task, so the event has no task row. `text` contains the
+     * task's id. */
     mrt_instance_id(or_empty(ev->text), id, sizeof(id));
     mu_jw_kv_string(w, "instanceId", id);
     if (mrt_task_id_parse(or_empty(ev->text), &ref) == 0) {
@@ -134,7 +135,8 @@ static void unknown_terminated(struct mu_jw *w, const struct mu_event *ev)
 
 static void group_change(struct mu_jw *w, const struct mu_event *ev)
 {
-    /* The event does not say which groups have changed. The root contains all of them. */
+    /* The core's event does not name the groups that have changed. So report the root,
+     * which contains all groups. */
     mu_jw_kv_string(w, "groupId", "/");
     mrt_time_write(w, "version", ev->version_ms);
     if (ev->type == MU_EV_GROUP_CHANGE_FAILED) {
@@ -144,8 +146,8 @@ static void group_change(struct mu_jw *w, const struct mu_event *ev)
 
 static void deployment(struct mu_jw *w, const struct mu_event *ev, bool light)
 {
-    /* As in Marathon: an event about the end of a deployment has its id, and the others
-     * have the current step. */
+    /* As in Marathon: an event about the end of a deployment has the deployment's id, and
+     * the other deployment events have the current step. */
     bool ended =
         ev->type == MU_EV_DEPLOYMENT_SUCCESS || ev->type == MU_EV_DEPLOYMENT_FAILED;
     if (ended) {
@@ -195,8 +197,8 @@ static void instance_health(struct mu_jw *w, const struct mu_event *ev)
     if (t->has_healthy) {
         mu_jw_bool(w, t->healthy);
     } else {
-        /* Marathon's value is null while no check fails, but one of them has no result
-         * yet. */
+        /* Marathon's value is null if no check has failed and at least one check has no
+         * result yet. */
         mu_jw_null(w);
     }
 }

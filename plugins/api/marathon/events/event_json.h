@@ -11,7 +11,8 @@ const char *mrt_event_name(uint32_t type);
 /* Return true for events that a client gets only if it asks for them by name. Strict
  * clients fail on these events. */
 bool mrt_event_is_rare(uint32_t type);
-/* light: leave out the groups before and after the change from plans. */
+/* If light is true, a deployment plan leaves out `original` and `target`, which are the
+ * root group before and after the change. */
 void mrt_event_write(struct mu_jw *w, const struct mu_event *ev, bool light);
 /* Write event_stream_attached or event_stream_detached. */
 void mrt_stream_event_write(struct mu_jw *w,

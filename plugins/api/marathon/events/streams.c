@@ -2,14 +2,14 @@
  *
  * One watch of the core serves all streams, so all subscribers see the events in the same
  * order. An event is encoded at most twice: with and without the groups of a plan. A
- * subscriber that does not read is disconnected after
+ * subscriber that does not read is disconnected when its unread events exceed
  * --event_stream_max_outstanding_messages.
  *
- * For a subscriber who may not see all apps, each event is encoded on its own, without
- * the apps that are hidden from him.
+ * For a subscriber who may not see all apps, each event is encoded separately, without
+ * the hidden apps.
  *
- * deliver() only marks a slow stream as ended, because it is going through the list.
- * sweep() removes these streams afterwards.
+ * deliver() only marks a slow stream as ended, because deliver() is iterating over the
+ * list of streams. sweep() removes these streams afterwards.
  *
  * The line ends must be CR LF, because some clients split the stream at them. */
 #include "events/streams.h"
@@ -40,7 +40,9 @@ struct mrt_stream {
     struct plug_viewer viewer;
     char peer[ADDRESS_MAX];
     bool light;
-    struct mu_strings types; /* empty: all but the rare ones */
+    /* The event names that the client asked for. If empty, it gets all events except the
+     * rare ones (event_json.h). */
+    struct mu_strings types;
     /* Messages that were written since the socket last had nothing left to send. */
     uint32_t outstanding;
     bool draining;
@@ -54,7 +56,9 @@ struct mrt_stream {
 struct event {
     const char *name;
     bool rare;
-    const struct mu_event *core; /* NULL: json, or an event about a stream */
+    /* The core's event. NULL if the event is given in `json`, or if it reports that the
+     * stream of `peer` was attached or detached. */
+    const struct mu_event *core;
     const struct mu_buf *json;
     const char *peer;
     int64_t wall_ms;
@@ -69,8 +73,8 @@ static const struct mu_buf *frame_of(struct event *e, bool light)
         return f;
     }
     mu_buf_init(f, EVENT_MAX);
-    /* Clients of server-sent events end the data at the first line end. The JSON text has
-     * none. */
+    /* Clients of server-sent events end the data at the first line end. The JSON text
+     * contains no line end. */
     (void)mu_buf_printf(f, "event: %s\r\ndata: ", e->name);
     mu_jw_init(&w, f);
     if (e->core != NULL) {
@@ -135,7 +139,7 @@ static void send_visible(void *arg, const struct mu_event *visible)
     release_frames(&e);
 }
 
-/* For a subscriber who may not see all apps: deliver the part that he may see. */
+/* For a subscriber who may not see all apps: deliver the visible part of the event. */
 static void deliver_part(struct mrt_stream *s, struct event *e)
 {
     if (e->core != NULL) {
@@ -168,7 +172,7 @@ static void deliver_about(struct mrt *m, const char *name, const char *peer)
     deliver(m, &e);
 }
 
-/* ---- coming and going ---- */
+/* ---- attaching and detaching ---- */
 
 static void unlink_stream(struct mrt_stream *s)
 {
@@ -197,8 +201,8 @@ static void stop_watching(struct mrt *m)
     m->host->timer_cancel(m->host, heartbeat);
 }
 
-/* Remove the first stream that deliver() has marked from the list. NULL: there is
- * none. */
+/* Find the first stream that is marked as ended, remove it from the list and return it.
+ * Returns NULL if there is none. */
 static struct mrt_stream *take_ended(struct mrt *m)
 {
     for (struct mrt_stream **at = &m->streams; *at != NULL; at = &(*at)->next) {
@@ -211,8 +215,8 @@ static struct mrt_stream *take_ended(struct mrt *m)
     return NULL;
 }
 
-/* End the marked streams and tell the other subscribers. That is an event too, so more
- * streams may turn out to be too slow. */
+/* End the marked streams and notify the other subscribers. The notification is an event
+ * too, so more streams may turn out to be too slow. */
 static void sweep(struct mrt *m)
 {
     struct mrt_stream *s;
@@ -338,8 +342,8 @@ void mrt_events_stream(struct mrt_request *rq)
     s->next = m->streams;
     m->streams = s;
     m->host->http_on_close(s->x, on_client_gone, s);
-    /* The stream is already in the list, because Marathon's subscribers see their own
-     * arrival as the first event. */
+    /* The stream is already in the list, because in Marathon the first event that a
+     * subscriber gets is its own event_stream_attached. */
     deliver_about(m, "event_stream_attached", s->peer);
     sweep(m);
 }

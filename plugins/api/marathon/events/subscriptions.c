@@ -30,7 +30,8 @@ void mrt_subscriptions_list(struct mrt_request *rq)
 {
     struct mrt *m = rq->m;
     const struct mu_strings *endpoints = mrt_callbacks_endpoints(m);
-    /* Each URL gets the events of all apps. */
+    /* Each URL gets the events of all apps. So only a user who may see all apps may see
+     * the URLs. */
     bool sees_urls = rq->viewer.sees_apps;
     if (endpoints == NULL) {
         mrt_answer_message(m, rq->x, 400, "%s", off_text);
@@ -43,7 +44,8 @@ void mrt_subscriptions_list(struct mrt_request *rq)
     mu_jw_object_begin(&w);
     mu_jw_key(&w, "callbackUrls");
     mu_jw_array_begin(&w);
-    /* The URLs of the flag belong to this process, so the core does not know them. */
+    /* The URLs of --http_endpoints are not stored in the core, so list them
+     * separately. */
     for (size_t i = 0; sees_urls && i < endpoints->count; i++) {
         mu_jw_string(&w, endpoints->v[i]);
     }
@@ -75,8 +77,8 @@ static void answer_subscription(struct mrt_call *c, const struct mu_command_resu
     mu_jw_kv_string(&w, "eventType", name);
     mrt_time_write(&w, "timestamp", m->host->wall_ms(m->host));
     mu_jw_object_end(&w);
-    /* The client is still connected, so c->rq is valid (calls.h). A new subscriber gets
-     * this event, too. */
+    /* The client is still connected, so c->rq is valid (requests/calls.h). A new
+     * subscriber gets this event, too. */
     mrt_events_publish(m, name, &c->body);
     mrt_callbacks_publish(m, &c->body);
     mrt_answer(m, c->rq.x, 200, &c->body);
@@ -100,8 +102,9 @@ static void change_subscription(struct mrt_call *c, uint32_t type)
     }
     const char *ids[] = {url};
     struct mu_command_request cmd = {.type = type, .ids = ids, .id_count = 1};
-    /* The answer needs the URL after this function has returned. A call frees its
-     * `location`, and there is no Location header here. */
+    /* The answer needs the URL after this function has returned. Keep a copy in
+     * c->location, which is freed with the call. That field is otherwise unused, because
+     * this answer has no Location header. */
     c->location = plug_strdup(url);
     mrt_call_submit(c, &cmd, answer_subscription);
 }

@@ -23,7 +23,8 @@ json_t *mrt_get(const json_t *o, const char *key)
 
 void mrt_path(const struct mrt_at *at, const char *key, char *out)
 {
-    /* A path that is too long is cut. It only tells people where the problem is. */
+    /* A path that is too long is cut. That is harmless, because the path is only shown to
+     * the user. */
     (void)snprintf(out, MRT_PATH_MAX, "%s/%s", at->path, key);
 }
 
@@ -46,8 +47,8 @@ static void wrong_type(const struct mrt_at *at, const char *key, const char *cod
     mrt_problem_add(at->problems, MRT_SHAPE, path, "%s", code);
 }
 
-/* Report a text with an unsuitable value: Marathon's error code, the text, and what was
- * expected. */
+/* Add a problem for a string with an unsuitable value. The message contains Marathon's
+ * error code, the string, and what was expected. */
 static void wrong_word(const struct mrt_at *at,
                        const char *key,
                        const char *code,
@@ -66,7 +67,8 @@ bool mrt_read_text(const struct mrt_at *at, const json_t *o, const char *key, ch
     if (v == NULL) {
         return false;
     }
-    /* A text with a NUL character would be cut off there. */
+    /* Refuse a string that contains a NUL character, because the C string would end at
+     * that character. */
     if (!json_is_string(v) || strlen(json_string_value(v)) != json_string_length(v)) {
         wrong_type(at, key, "error.expected.jsstring");
         return false;
@@ -144,15 +146,15 @@ void mrt_double_text(double v, char *out)
     mu_buf_init(&b, MRT_DOUBLE_TEXT - 1);
     mu_jw_init(&w, &b);
     mu_jw_double(&w, v);
-    /* Marathon writes a whole number as "3.0". Numbers with an exponent stay as they
-     * are. */
+    /* Marathon writes a whole number as "3.0". Numbers with a point or an exponent stay
+     * as they are. */
     (void)snprintf(out, MRT_DOUBLE_TEXT, "%s%s", mu_buf_str(&b),
                    strpbrk(mu_buf_str(&b), ".en") == NULL ? ".0" : "");
     mu_buf_release(&b);
 }
 
-/* Convert a number, or a text with a number, to thousandths. If it is neither, add a
- * problem and return false. */
+/* Convert a number, or a string that contains a number, to thousandths. If it is neither,
+ * add a problem and return false. */
 static bool
 number_milli(const struct mrt_at *at, const char *key, const json_t *v, int64_t *out)
 {
@@ -201,7 +203,7 @@ bool mrt_read_double(const struct mrt_at *at,
                      double *out)
 {
     json_t *v = mrt_get(o, key);
-    /* A number keeps all its digits. Only a number in a text is limited to
+    /* A JSON number keeps all its digits. Only a number in a string is rounded to
      * thousandths. */
     if (json_is_number(v)) {
         *out = json_number_value(v);
@@ -228,21 +230,22 @@ static bool is_in_range(
     return n >= min && n <= max;
 }
 
-/* Read a whole number, or a text with one. */
+/* Read a whole number, or a string that contains a whole number. */
 static bool
 number_int(const struct mrt_at *at, const char *key, const json_t *v, int64_t *out)
 {
     int64_t milli;
     if (json_is_integer(v)) {
-        /* Read it directly. A large integer does not fit into 64 bits in thousandths, but
-         * the caller wants to report it as out of range. */
+        /* Read the integer directly. In thousandths, a large integer would overflow 64
+         * bits, and the caller could not report it as out of range. */
         *out = json_integer_value(v);
         return true;
     }
     if (!number_milli(at, key, v, &milli)) {
         return false;
     }
-    /* Look at the real value, because 1.0001 in thousandths is a whole number. */
+    /* Test the double itself, because rounding to thousandths turns 1.0001 into a whole
+     * number. */
     bool whole = json_is_real(v) ? json_real_value(v) == rint(json_real_value(v))
                                  : milli % 1000 == 0;
     if (!whole) {
@@ -266,7 +269,8 @@ bool mrt_read_element_int(const struct mrt_at *at,
         return false;
     }
     mrt_path(at, key, path);
-    /* Leave *out as it is, so that the checks after this one see a possible value. */
+    /* If n is out of range, leave *out as it is, so that later checks see a valid
+     * value. */
     if (!is_in_range(at, path, n, min, max)) {
         return false;
     }
@@ -330,7 +334,7 @@ bool mrt_read_strings(const struct mrt_at *at,
         }
         char path[MRT_PATH_MAX];
         mrt_path_index(at, key, i, path);
-        /* Go on with the next element, so that the answer reports all of them. */
+        /* Go on with the next element, so that the answer reports all wrong elements. */
         mrt_problem_add(at->problems, MRT_SHAPE, path, "error.expected.jsstring");
     }
     return true;
@@ -350,7 +354,7 @@ bool mrt_read_words(const struct mrt_at *at,
     return true;
 }
 
-/* A null counts as absent, so it adds no pair. */
+/* A null is treated as absent, so it adds no pair. */
 static void pair_add(const struct mrt_at *at,
                      const char *path,
                      const char *key,
@@ -394,8 +398,8 @@ int mrt_read_enum(const struct mrt_at *at,
         return -2;
     }
     for (int i = 0; names[i] != NULL; i++) {
-        /* Marathon writes these words in capitals, but people also write them in other
-         * cases. */
+        /* Marathon writes these words in upper case, but users also write them in lower
+         * or mixed case. */
         if (is_word(v, names[i])) {
             return i;
         }

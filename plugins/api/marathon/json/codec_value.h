@@ -1,8 +1,9 @@
 /* Reads JSON members in all forms that clients of Marathon have used. Numbers may be
- * texts (".3", "+1", "1e1", " 0,5 "), and null counts as absent.
+ * strings (".3", "+1", "1e1", " 0,5 "), and null is treated as an absent member.
  *
- * Each mrt_read_*() function returns whether the member exists and has a usable value. A
- * wrong type is a problem of the shape, at the member's path. */
+ * Each mrt_read_*() function returns whether the member exists and has a usable value.
+ * For a wrong type, it adds a problem of the kind MRT_SHAPE (problems.h) at the member's
+ * path. */
 #ifndef MRT_CODEC_VALUE_H
 #define MRT_CODEC_VALUE_H
 
@@ -22,16 +23,17 @@ struct mrt_at {
 
 /* Return the member, or NULL if it is absent or null. */
 json_t *mrt_get(const json_t *o, const char *key);
-/* Write the path of the member key, or of its element index, to out (MRT_PATH_MAX
- * bytes). */
+/* Write the path of the member `key`, or of the element `index` of that member, to out
+ * (MRT_PATH_MAX bytes). */
 void mrt_path(const struct mrt_at *at, const char *key, char *out);
 void mrt_path_index(const struct mrt_at *at, const char *key, size_t index, char *out);
-/* Add a problem of the model for the member key of at. */
+/* Add a problem of the kind MRT_MODEL (problems.h) for the member `key` of the object at
+ * `at`. */
 void mrt_refuse(const struct mrt_at *at, const char *key, const char *text);
-/* Return v as a text, borrowed from v. The booleans become "true" and "false", because
- * people forget the quotation marks. NULL: v is something else. Numbers need no care
- * here: where texts belong, they were quoted before the body was parsed
- * (json/number_texts.h). */
+/* Return v as a string, borrowed from v. The booleans become "true" and "false", because
+ * people forget the quotation marks. Returns NULL for all other types. Numbers need no
+ * handling here, because numbers in places where a string is expected were quoted before
+ * the body was parsed (json/number_texts.h). */
 const char *mrt_plain_text(const json_t *v);
 bool mrt_read_text(const struct mrt_at *at,
                    const json_t *o,
@@ -42,8 +44,9 @@ bool mrt_read_word(const struct mrt_at *at,
                    const json_t *o,
                    const char *key,
                    char **slot);
-/* Read the name of a part of a pod, which must exist: at most 63 lower-case letters,
- * digits and hyphens, as in Marathon. Such a name is safe in paths and in task ids. */
+/* Read the name of a container, endpoint or volume of a pod. The member is required. It
+ * has at most 63 lower-case letters, digits and hyphens, as in Marathon. Such a name is
+ * safe in paths and in task ids. */
 bool mrt_read_name(const struct mrt_at *at,
                    const json_t *o,
                    const char *key,
@@ -55,7 +58,8 @@ bool mrt_read_int(const struct mrt_at *at,
                   int64_t min,
                   int64_t max,
                   int64_t *out);
-/* The same for v, an element of an array. key: its place, such as "ports(3)". */
+/* Read an integer from v, an element of an array. key names the element in problems, such
+ * as "ports(3)". */
 bool mrt_read_element_int(const struct mrt_at *at,
                           const json_t *v,
                           const char *key,
@@ -80,17 +84,17 @@ bool mrt_read_double(const struct mrt_at *at,
 json_t *mrt_read_array(const struct mrt_at *at, const json_t *o, const char *key);
 /* Return the member, or NULL if it is absent or not an object. */
 json_t *mrt_read_object(const struct mrt_at *at, const json_t *o, const char *key);
-/* Read a list of texts. It replaces the content of out. */
+/* Read a list of strings. It replaces the content of out. */
 bool mrt_read_strings(const struct mrt_at *at,
                       const json_t *o,
                       const char *key,
                       struct mu_strings *out);
-/* The same for names: without the blanks at their ends. */
+/* Like mrt_read_strings(), but remove the blanks at both ends of each string. */
 bool mrt_read_words(const struct mrt_at *at,
                     const json_t *o,
                     const char *key,
                     struct mu_strings *out);
-/* Read an object whose values are texts. It replaces the content of out. */
+/* Read an object whose values are strings. It replaces the content of out. */
 bool mrt_read_pairs(const struct mrt_at *at,
                     const json_t *o,
                     const char *key,
@@ -101,8 +105,9 @@ void mrt_read_seconds(const struct mrt_at *at,
                       const json_t *o,
                       const char *key,
                       uint64_t *out_ms);
-/* Return the index of the text in names, which ends with NULL. Case does not matter. -1
- * and a problem: it is not in the list. -2: the member is absent. */
+/* Look up the member's value in names, ignoring case, and return its index. The array
+ * ends with NULL. If the value is not in names, add a problem and return -1. If the
+ * member is absent, return -2. */
 int mrt_read_enum(const struct mrt_at *at,
                   const json_t *o,
                   const char *key,

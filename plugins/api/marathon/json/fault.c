@@ -18,7 +18,7 @@ enum wants {
     A_NAME,
     FIRST_NAME, /* or the end of the object */
     A_COLON,
-    A_COMMA, /* or the end of what is open */
+    A_COMMA, /* or the end of the open object or array */
     THE_END,
 };
 
@@ -41,7 +41,7 @@ fault(const struct reader *r, size_t at, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(what, sizeof(what), fmt, ap);
     va_end(ap);
-    /* Editors show the line and the column, but not the number of a byte. */
+    /* Editors show the line and the column, but not the byte offset. */
     mu_text_place(r->s, at, &line, &column);
     return mu_fail(r->err, MU_E_INVALID, "line %zu, column %zu: %s", line, column, what);
 }
@@ -57,7 +57,8 @@ static bool wants_value(const struct reader *r)
     return r->wants == A_VALUE || r->wants == FIRST_VALUE;
 }
 
-/* A value or a name begins here. Report a fault if none may stand here. */
+/* A value or a name begins here. Report a fault if neither is allowed at this
+ * position. */
 static int check_beginning(const struct reader *r)
 {
     switch (r->wants) {
@@ -76,7 +77,7 @@ static int check_beginning(const struct reader *r)
     return 0;
 }
 
-/* ---- texts in quotation marks ---- */
+/* ---- strings ---- */
 
 static int take_string(struct reader *r)
 {
@@ -93,19 +94,19 @@ static int take_string(struct reader *r)
                            c == '\t' ? "a tab in a text is written \\t"
                                      : "a control character in a text");
         } else if (r->len - r->at >= 6 && memcmp(r->s + r->at, "\\u0000", 6) == 0) {
-            /* jansson refuses it, because its texts end at the first NUL. */
+            /* jansson refuses this escape, because a C string ends at the first NUL. */
             status = fault(r, r->at, "a text cannot hold the character \\u0000");
         } else if (c == '\\' && (r->at + 1 == r->len ||
                                  strchr("\"\\/bfnrtu", r->s[r->at + 1]) == NULL)) {
             status = fault(r, r->at, "a backslash in a text is written \\\\");
         }
         /* Skip the character after a backslash. Otherwise an escaped quotation mark would
-         * end the text. */
+         * end the string. */
         r->at += c == '\\' ? 2 : 1;
     }
     if (status == 0 && r->at >= r->len) {
-        /* Name the place where the text begins. The end of the file does not help people
-         * to find the mistake. */
+        /* Report the position where the string begins. The end of the file does not help
+         * people to find the mistake. */
         return fault(r, begin, "this quotation mark has no second one");
     }
     r->at++;
@@ -130,8 +131,8 @@ static bool is_word(const char *s, size_t len, const char *word)
     return strlen(word) == len && memcmp(s, word, len) == 0;
 }
 
-/* Explain a character that looks like another one, or is invisible. NULL: it is none of
- * these. */
+/* Explain a character that looks like a valid JSON character or is invisible, or that
+ * begins a comment or a Markdown fence. Returns NULL for all other characters. */
 static const char *strange_character(const char *s, size_t len)
 {
     static const struct {
@@ -162,7 +163,8 @@ static const char *strange_character(const char *s, size_t len)
     return NULL;
 }
 
-/* Return how many bytes of a word a message shows. A character is never divided. */
+/* Return how many bytes of a word a message shows. The cut is never inside a UTF-8
+ * character. */
 static int shown_length(const char *word, size_t len)
 {
     size_t n = len;
@@ -187,7 +189,7 @@ static int take_word(struct reader *r)
         return fault(r, r->at, "%s", strange);
     }
     bool is_number = mrt_json_is_number(word, len);
-    /* {"cpus": 0,5}: the comma was meant as a point */
+    /* {"cpus": 0,5}: the comma was meant as a decimal point */
     if (r->wants == A_NAME && is_number && r->s[r->at - 1] == ',' &&
         mrt_json_is_number(r->s + r->at - 2, 1)) {
         return fault(r, r->at - 1, "a comma inside a number; JSON needs a point");
@@ -283,7 +285,7 @@ static int take_text(struct reader *r)
 {
     int status = check_beginning(r);
     status = status < 0 ? status : take_string(r);
-    /* A text is a value or a name. That depends only on its place. */
+    /* The position of a string decides whether it is a value or a name. */
     if (wants_value(r)) {
         value_ends(r);
     } else {

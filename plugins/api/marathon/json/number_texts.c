@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* Members whose values are texts, at any depth inside them. */
+/* Inside these members, at any depth, all values are strings. */
 static const char *const text_members[] = {
     "args",        "argv",   "constraints", "env",
     "environment", "labels", "options",     "parameters",
@@ -12,13 +12,13 @@ static const char *const text_members[] = {
 struct scan {
     const char *s;
     size_t len, at;
-    const char *name; /* the last text in quotation marks */
+    const char *name; /* the last string that was read */
     size_t name_len;
     /* The next value belongs to one of text_members. */
     bool names_texts;
     size_t depth; /* number of open objects and arrays */
-    /* Depth of the outermost open object or array whose values are texts. 0: there is
-     * none. */
+    /* Depth of the outermost open object or array whose values are strings. 0 if no such
+     * object or array is open. */
     size_t text_depth;
 };
 
@@ -88,7 +88,7 @@ static void take_string(struct scan *c)
     while (c->at < c->len && c->s[c->at] != '"') {
         c->at += c->s[c->at] == '\\' ? 2 : 1;
     }
-    /* A backslash at the end of the text moves c->at beyond it. */
+    /* A backslash at the end of the text moves c->at beyond the end. */
     size_t end = c->at < c->len ? c->at : c->len;
     c->name = c->s + begin;
     c->name_len = end - begin;
@@ -105,7 +105,8 @@ static bool is_text_member(const char *name, size_t len)
     return false;
 }
 
-/* Read a bracket, a comma or a colon, and note whether the values after it are texts. */
+/* Read a bracket, a comma or a colon, and record whether the values after it must be
+ * strings. */
 static void take_mark(struct scan *c)
 {
     char mark = c->s[c->at++];
@@ -119,15 +120,15 @@ static void take_mark(struct scan *c)
             c->text_depth = c->depth;
         }
     } else if ((mark == '}' || mark == ']') && c->depth > 0) {
-        /* The outermost of these objects ends here. An inner one leaves the outer one
-         * open. */
+        /* Stop quoting only if this bracket closes the object or array at text_depth. The
+         * end of an inner object or array changes nothing. */
         c->text_depth = c->text_depth == c->depth ? 0 : c->text_depth;
         c->depth--;
     }
     c->names_texts = false;
 }
 
-/* Find the next number that must become a text. It lies in [*out_begin, c->at). */
+/* Find the next number that must become a string. Its bytes are [*out_begin, c->at). */
 static bool next_number(struct scan *c, size_t *out_begin)
 {
     while (c->at < c->len) {

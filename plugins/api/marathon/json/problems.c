@@ -21,8 +21,8 @@ void mrt_problem_add(
         return;
     }
     if (p->v == NULL) {
-        /* Most requests have no problem, so the list is allocated only for the first
-         * one. */
+        /* Most requests have no problem, so the list is allocated only when the first
+         * problem is added. */
         p->v = plug_alloc_array(PROBLEMS_MAX, sizeof(*p->v));
     }
     char text[512];
@@ -63,8 +63,8 @@ static bool seen_before(const struct mrt_problems *p, size_t at, uint32_t phase)
 
 void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
 {
-    /* As in Marathon, an answer has problems of one kind only. What a member means does
-     * not matter while another one cannot be read. */
+    /* As in Marathon, an answer has problems of one kind only. Problems of the shape take
+     * precedence, because values cannot be validated until all members can be read. */
     uint32_t phase = mrt_problems_shape(p) ? MRT_SHAPE : MRT_MODEL;
     struct mu_jw w;
     mu_jw_init(&w, out);
@@ -74,8 +74,8 @@ void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
     mu_jw_key(&w, "details");
     mu_jw_array_begin(&w);
     for (size_t i = 0; i < p->count; i++) {
-        /* Marathon groups all errors of a path in one entry, at the place of the
-         * first. */
+        /* Marathon groups all errors of a path in one entry, at the position of the first
+         * error. */
         if (p->v[i].phase != phase || seen_before(p, i, phase)) {
             continue;
         }

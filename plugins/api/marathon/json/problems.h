@@ -3,8 +3,8 @@
  *
  * There are two phases. Problems of the shape are wrong types and missing members
  * ("Invalid JSON"). Problems of the model are values that are not allowed ("Object is not
- * valid"). If there is a problem of the shape, the answer leaves out those of the model.
- * Paths have Marathon's form: "/", "/cpus", "/fetch(0)/uri", "/env/KEY". */
+ * valid"). If there is a problem of the shape, the answer leaves out the problems of the
+ * model. Paths have Marathon's form: "/", "/cpus", "/fetch(0)/uri", "/env/KEY". */
 #ifndef MRT_PROBLEMS_H
 #define MRT_PROBLEMS_H
 
@@ -17,16 +17,17 @@ struct mrt_problem {
     uint32_t phase;
 };
 
-/* Members of an accepted request that were dropped. The client sees the result in the
- * answer. The log tells the operator. */
+/* A remark records that a decoder dropped a member of a request but accepted the request.
+ * The client sees the resulting definition in the answer, and the operator gets a warning
+ * in the log. */
 enum mrt_remark {
     MRT_ROLES_DROPPED,    /* roles in acceptedResourceRoles */
     MRT_MAPPINGS_DROPPED, /* portMappings of an app in the host's network */
     MRT_REMARKS,
 };
 
-/* The first app with this remark, the dropped value, and the number of apps with it in
- * the request. */
+/* The first app with this remark, the dropped value, and the number of apps in the
+ * request that have this remark. */
 struct mrt_remarked {
     char *app_id, *value;
     size_t app_count;
@@ -46,7 +47,7 @@ void mrt_problem_add(struct mrt_problems *p,
                      const char *fmt,
                      ...) MU_PRINTF(4, 5);
 bool mrt_problems_any(const struct mrt_problems *p);
-bool mrt_problems_shape(const struct mrt_problems *p); /* is there one of the shape? */
+bool mrt_problems_shape(const struct mrt_problems *p); /* any of the kind MRT_SHAPE? */
 /* Write {"message":...,"details":[{"path":...,"errors":[...]}]}. Problems with the same
  * path are grouped, in the order in which they were found. */
 void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out);

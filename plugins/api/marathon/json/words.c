@@ -8,7 +8,8 @@
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 
-/* Return the length of the blank at the start of these len bytes. 0: there is none. */
+/* Return the length of the blank at the start of these len bytes. Returns 0 if they do
+ * not start with a blank. */
 static size_t blank_length(const char *s, size_t len)
 {
     if (len >= 2 && memcmp(s, NO_BREAK_SPACE, 2) == 0) {
@@ -26,7 +27,7 @@ const char *mrt_word(const char *text, size_t *out_len)
     }
     while (len > 0) {
         /* A no-break space has two bytes in UTF-8, so look at the last two bytes if the
-         * last one alone is no blank. */
+         * last byte alone is not a blank. */
         size_t n = blank_length(text + len - 1, 1);
         if (n == 0 && len >= 2) {
             n = blank_length(text + len - 2, 2) == 2 ? 2 : 0;
@@ -48,8 +49,9 @@ void mrt_word_trim(char *text)
     text[len] = '\0';
 }
 
-/* A comma may separate thousands if one to three digits are before it and three behind
- * it. Thousands never begin with a zero, so "0,500" is a fraction. */
+/* A comma may separate thousands if one to three digits are before it and three after it.
+ * A number with a thousands separator never begins with a zero, so "0,500" is a
+ * fraction. */
 static bool may_be_thousands(const char *number, const char *comma)
 {
     number += strspn(number, "+-");

@@ -6,13 +6,13 @@
 #include <muster/error.h>
 
 /* Return the start of the text after its leading blanks. *out_len is its length without
- * the blanks at the end. A no-break space counts as a blank, because text copied from web
- * pages contains it. */
+ * the blanks at the end. A no-break space is treated as a blank, because text copied from
+ * web pages contains it. */
 const char *mrt_word(const char *text, size_t *out_len);
 /* Remove the blanks at both ends, in place. */
 void mrt_word_trim(char *text);
-/* Convert "0.5", " 2 " or "0,5" to thousandths. MU_E_INVALID: it is not a number, or it
- * has two meanings, such as "1,500". err says which. */
+/* Convert "0.5", " 2 " or "0,5" to thousandths. Returns MU_E_INVALID if the text is not a
+ * number or is ambiguous, such as "1,500". err contains the reason. */
 int mrt_word_milli(const char *text, int64_t *out_milli, struct mu_error *err);
 
 #endif

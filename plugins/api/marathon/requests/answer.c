@@ -19,7 +19,7 @@ static const char *allowed_origin(const struct mrt *m, const struct mu_http_requ
     for (size_t i = 0; i < m->origins.count; i++) {
         const char *o = m->origins.v[i];
         /* A browser accepts only one origin or "*" in the answer, not a list. So choose
-         * the one that asks. */
+         * the origin of this request. */
         if (strcmp(o, "*") == 0 || (origin != NULL && strcmp(o, origin) == 0)) {
             return o;
         }
@@ -56,7 +56,7 @@ size_t mrt_headers(struct mrt *m,
     const char *origin = allowed_origin(m, req);
     if (origin != NULL) {
         /* Before a page of another origin may send a request, its browser asks which
-         * headers are allowed. Every header is, so repeat the list. */
+         * headers are allowed. All headers are allowed, so repeat the browser's list. */
         const char *asked = mu_http_header_get(req->headers, req->header_count,
                                                "Access-Control-Request-Headers");
         out[n++] = (struct mu_http_header){"Access-Control-Allow-Origin", origin};
@@ -82,7 +82,8 @@ void mrt_answer_with(struct mrt *m,
     struct mu_http_header headers[MRT_HEADERS_MAX];
     struct mrt_header_text text;
     if (body != NULL && !mu_buf_ok(body)) {
-        /* Half of a JSON text would look like a broken master. */
+        /* The body has exceeded the limit of its buffer. Send an error instead of
+         * truncated JSON. */
         mrt_answer_message(m, x, status >= 400 ? status : 500, "The answer is too large");
         return;
     }
@@ -160,7 +161,7 @@ void mrt_answer_not_json(struct mrt *m,
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, "message", "Invalid JSON");
-    /* Marathon has a text here, not the list that it has for other problems. */
+    /* Marathon has a string here, not the list that it has for other problems. */
     mu_jw_kv_string(&w, "details", err->text);
     mu_jw_object_end(&w);
     mrt_answer(m, x, 400, &body);
@@ -194,8 +195,8 @@ void mrt_not_ready_text(struct mrt *m, int code, struct mu_buf *out)
 static void
 retry_later(struct mrt *m, struct mu_http_exchange *x, const char *text, bool not_taken)
 {
-    /* The second header is for a master that has passed the request on
-     * (common/hops.h). */
+    /* The second header is for a master that has forwarded the request. It tells that
+     * master that it may send the request again (common/hops.h). */
     static const struct mu_http_header extra[] = {{"Retry-After", "1"},
                                                   {PLUG_NOT_TAKEN, "not the leader"}};
     struct mu_buf body;
@@ -216,8 +217,8 @@ void mrt_answer_not_ready(struct mrt *m, struct mu_http_exchange *x, int code)
     mu_buf_init(&text, 8192);
     mrt_not_ready_text(m, code, &text);
     retry_later(m, x, mu_buf_str(&text),
-                /* Only a master that has passed the request on understands this header. A
-                 * client gets none. */
+                /* Only a master that has forwarded the request understands the header
+                 * PLUG_NOT_TAKEN. A client does not get it. */
                 plug_hops_was_passed(m->host->http_request_of(x)));
     mu_buf_release(&text);
 }
@@ -254,7 +255,8 @@ static void answer_invalid(struct mrt *m,
                            const struct mu_command_result *r)
 {
     /* The core finds some faults only when it plans the change, such as circular
-     * dependencies. Clients get them in the same form as those of the decoders. */
+     * dependencies. Clients get these faults in the same form as the problems that the
+     * decoders find. */
     struct mrt_problems p = {0};
     mrt_problem_add(&p, MRT_MODEL, r->path == NULL ? "/" : r->path, "%s",
                     r->text == NULL ? "not valid" : r->text);
@@ -269,7 +271,7 @@ static int limit_status(const char *text)
     if (strncmp(text, "Max number", 10) == 0) {
         return 403;
     }
-    /* These are the statuses that Marathon uses for the first two. */
+    /* As in Marathon, too many deployments are 403, and no free service port is 500. */
     return strncmp(text, "All ports", 9) == 0 ? 500 : 422;
 }
 
@@ -297,7 +299,7 @@ void mrt_answer_failure(struct mrt *m,
     case MU_E_UNSUPPORTED:
         mrt_answer_message(m, x, 501, "%s", text);
         break;
-    default: /* unavailable, fenced or unknown outcome: the text says it */
+    default: /* unavailable, fenced or unknown outcome: the text says which */
         mrt_answer_retry(m, x, text);
         break;
     }

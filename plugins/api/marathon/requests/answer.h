@@ -14,9 +14,9 @@
 
 enum { MRT_EXTRA_MAX = 4, MRT_HEADERS_MAX = 12 + MRT_EXTRA_MAX };
 
-/* Fill out, which has room for MRT_HEADERS_MAX headers, with the common headers and the
+/* Fill out, which has space for MRT_HEADERS_MAX headers, with the common headers and the
  * content type. The values are borrowed from m, the request and scratch. Returns the
- * number of headers. Up to MRT_EXTRA_MAX more fit behind them. */
+ * number of headers. The caller may append up to MRT_EXTRA_MAX more headers. */
 struct mrt_header_text {
     char leader[MRT_NAME_MAX + 32];
 };
@@ -56,8 +56,8 @@ void mrt_answer_retry(struct mrt *m, struct mu_http_exchange *x, const char *tex
  * message says what the registry waits for. */
 void mrt_not_ready_text(struct mrt *m, int code, struct mu_buf *out);
 /* 503 for a negative code of mrt_refresh_leadership() or of a query. Nothing has been
- * done for the request. If another master has passed it on, a header tells that master
- * that it may send the request again (common/hops.h). */
+ * done for the request. If another master has forwarded the request, a header tells that
+ * master that it may send the request again (common/hops.h). */
 void mrt_answer_not_ready(struct mrt *m, struct mu_http_exchange *x, int code);
 /* Answer a command that failed, with Marathon's status codes and messages. */
 void mrt_answer_failure(struct mrt *m,

@@ -7,8 +7,8 @@
 
 enum {
     VALUE_MAX = 256,
-    /* Values of one parameter that are read. The limit is there because the search for
-     * each starts at the beginning of the query. */
+    /* Maximum number of values that are read for one parameter. There is a limit because
+     * the search for each value starts at the beginning of the query. */
     REPEATS_MAX = 64,
 };
 
@@ -70,7 +70,8 @@ static int quality(const char *parameters, size_t len)
 }
 
 struct preference {
-    /* The quality in the most specific media range that fits. -1: no range fits. */
+    /* The quality in the most specific media range that matches the type. -1 if no range
+     * matches. */
     int quality;
     int specific; /* 2: the type itself, 1: type/ *, 0: all */
     int place;
@@ -98,8 +99,8 @@ static struct preference prefer(const char *accept, const char *type)
         size_t whole = strcspn(p, ",");
         size_t len = strcspn(p, ",; \t");
         int specific = len > 0 ? specificity(p, len, type) : -1;
-        /* RFC 9110, section 12.5.1: the most specific range that fits the type decides,
-         * wherever it stands in the list. */
+        /* RFC 9110, section 12.5.1: the most specific range that matches the type
+         * decides, whatever its position in the list is. */
         if (specific > best.specific) {
             best = (struct preference){quality(p + len, whole - len), specific, place};
         }
@@ -123,8 +124,9 @@ enum mrt_form mrt_accepted_form(const struct mu_http_request *req)
     if (text.quality <= 0 || text.quality < json.quality) {
         return MRT_FORM_JSON;
     }
-    /* With equal qualities, the more specific range counts, then the first one. If Accept
-     * has only the wildcard, both types are equal, and JSON wins as in Marathon. */
+    /* With equal qualities, the more specific range wins. If both are equally specific,
+     * the earlier range wins. If Accept has only the wildcard, both types are equal, and
+     * JSON wins as in Marathon. */
     bool wins = text.quality > json.quality || text.specific > json.specific ||
                 (text.specific == json.specific && text.place < json.place);
     return wins ? MRT_FORM_TEXT : MRT_FORM_JSON;
@@ -137,8 +139,8 @@ bool mrt_accepts_events(const struct mu_http_request *req)
     if (events.specific == 2) {
         return events.quality > 0;
     }
-    /* A browser sends the wildcard at the end of its list. It does not want an endless
-     * stream. */
+    /* Accept the wildcard only at the beginning of the list. A browser sends it at the
+     * end, and does not want an endless stream. */
     return strspn(accept, " \t") + 3 <= strlen(accept) &&
            strncmp(accept + strspn(accept, " \t"), "*/*", 3) == 0;
 }

@@ -4,8 +4,8 @@
 
 #include <muster/http.h>
 
-/* A boolean parameter. true for ?force, ?force=true (in any case) and ?force=1, fallback
- * if it is absent, false for any other value. */
+/* Read a boolean parameter. Returns true for ?force, ?force=1 and ?force=true (ignoring
+ * case), and false for any other value. Returns fallback if the parameter is absent. */
 bool mrt_query_flag(const struct mu_http_request *req, const char *name, bool fallback);
 /* Return true if one of the parameters of that name has this value. */
 bool mrt_query_has(const struct mu_http_request *req,
@@ -16,9 +16,9 @@ enum mrt_form { MRT_FORM_JSON, MRT_FORM_TEXT };
 /* MRT_FORM_TEXT if the Accept header prefers text/plain to JSON, otherwise
  * MRT_FORM_JSON. */
 enum mrt_form mrt_accepted_form(const struct mu_http_request *req);
-/* Return true if the client accepts server-sent events. It does if Accept names
- * text/event-stream, begins with the wildcard for all types, as curl sends it, or is
- * missing. */
+/* Return true if the client accepts server-sent events. That is the case if the Accept
+ * header is missing, names text/event-stream, or begins with the wildcard for all types
+ * (the default of curl). */
 bool mrt_accepts_events(const struct mu_http_request *req);
 
 /* Optional parts of an app, as bits. Clients ask for them with ?embed=PREFIX.NAME.

@@ -66,7 +66,7 @@ static void answer_late(struct mrt_call *c, const char *why)
         unlink_call(c);
         free_call(c);
     }
-    /* The call may be freed by now, so the exchange must not report to it any more. */
+    /* The call may be freed by now, so remove the close callback that points to it. */
     m->host->http_on_close(x, NULL, NULL);
     mrt_answer_retry(m, x, mu_buf_str(&text));
     mu_buf_release(&text);
@@ -96,8 +96,8 @@ static void on_late(void *arg)
 }
 
 /* Set the timer for the oldest call whose client still waits. The calls are in the order
- * of arrival, so its time runs out first. A timer that is already set may be for a client
- * that is gone. It then fires too early, and on_late() sets it again. */
+ * of arrival, so that call times out first. A timer that is already set may be for a
+ * client that is gone. It then fires too early, and on_late() sets it again. */
 static void arm(struct mrt *m)
 {
     const struct mrt_call *c = m->calls;
@@ -122,8 +122,8 @@ static void begin_again(struct mrt_request *rq)
     mrt_call_begin(rq, rq->run);
 }
 
-/* Run the first call, and the next ones, until one has been submitted. If this process
- * does not lead any more, standby.c keeps the waiting requests or passes them on. */
+/* Run the calls in order, until a call submits a command. If this process does not lead
+ * any more, standby.c keeps the waiting requests or forwards them to the new leader. */
 static void pump(struct mrt *m)
 {
     /* run() and mrt_standby_take() below can begin or end calls, which calls pump()
@@ -213,8 +213,8 @@ static void on_result(void *arg, const struct mu_command_result *r)
     struct mrt_call *c = arg;
     struct mrt *m = c->rq.m;
     unlink_call(c);
-    /* The command is carried out even if the client is gone. Then there is nobody to
-     * answer. */
+    /* The command is carried out even if the client is gone. In that case, no answer is
+     * sent. */
     if (c->rq.x != NULL && r->status == 0) {
         c->done(c, r);
     } else if (c->rq.x != NULL) {
@@ -234,7 +234,7 @@ static void write_uri(const struct mu_http_request *req, struct mu_buf *out)
     }
 }
 
-/* If the person may not make the change, end the call and return false. */
+/* If the user may not make the change, end the call and return false. */
 static bool check_permission(struct mrt_call *c, const struct mu_command_request *cmd)
 {
     struct mu_buf why;
@@ -262,15 +262,15 @@ void mrt_call_submit(struct mrt_call *c,
     mu_buf_init(&uri, 64 * 1024);
     write_uri(c->rq.http, &uri);
     cmd->struct_size = sizeof(*cmd);
-    /* The core writes these two into its events (api_post_event). */
+    /* The core writes client_ip and uri into its events (api_post_event). */
     cmd->client_ip = ip;
     cmd->uri = mu_buf_str(&uri);
     c->done = done;
     c->submitted = true;
     int rc = m->core->submit(m->core, cmd, on_result, c, &err);
     mu_buf_release(&uri);
-    /* The core has not taken the command. mrt_answer_not_ready() tells a master that has
-     * passed the request on, so it can send it again. */
+    /* The core has not accepted the command. If another master forwarded the request,
+     * mrt_answer_not_ready() tells that master that it may send the request again. */
     if (rc == MU_E_NOT_LEADER) {
         mrt_call_not_ready(c, rc);
     } else if (rc < 0) {
@@ -308,8 +308,8 @@ void mrt_call_remarks(const struct mrt_call *c, const struct mrt_problems *p)
 {
     const struct mu_host *host = c->rq.m->host;
     const struct mrt_remarked *roles = &p->remarks[MRT_ROLES_DROPPED];
-    /* The log names one app and the number of the others. A large group would otherwise
-     * fill the log. */
+    /* The log names one app and the number of affected apps. A large group would
+     * otherwise fill the log. */
     if (roles->app_count > 0) {
         host->log(
             host, MU_WARN,

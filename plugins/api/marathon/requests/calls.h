@@ -11,8 +11,8 @@
  *
  * A client waits at most MRT_CALL_WAIT_MS. Then it gets a 503 that says what the registry
  * waits for. If its call was still waiting, the call is dropped, and the answer says that
- * nothing was changed. If the command was submitted, nobody knows yet whether it will
- * succeed, and the answer says that. */
+ * nothing was changed. If the command was submitted, the answer says that its outcome is
+ * not known yet. */
 #ifndef MRT_CALLS_H
 #define MRT_CALLS_H
 
@@ -26,7 +26,7 @@ struct mrt_call {
     bool submitted;
     uint64_t began_ms;
     void (*done)(struct mrt_call *c, const struct mu_command_result *r);
-    /* Set by run, for done. */
+    /* The `run` function stores here what the `done` function needs for the answer. */
     int status;
     char *location;
     struct mu_buf body;
@@ -34,16 +34,16 @@ struct mrt_call {
 
 enum { MRT_CALLS_MAX = 500, MRT_CALL_WAIT_MS = 10000 };
 
-/* Answer 503 and return true if --http_max_concurrent_requests wait for their answers
- * already. */
+/* Answer 503 and return true if the number of requests that wait for an answer has
+ * reached --http_max_concurrent_requests. */
 bool mrt_refuse_excess(const struct mrt_request *rq);
 /* Queue a request as a call. The call answers the exchange from now on. run may be called
  * before this function returns. */
 void mrt_call_begin(const struct mrt_request *rq, void (*run)(struct mrt_call *c));
-/* To be called from run: submit the command to the core, unless the person may not change
- * what it changes (permission.h). If it succeeds and the client
- * is still connected, done is called and must answer. Failures are answered here. This
- * function sets cmd's client_ip and uri. It may free c, so run must not use c
+/* Submit the command to the core. Call this from `run`. If the user may not make the
+ * change (permission.h), the request is refused instead. If the command succeeds and the
+ * client is still connected, done is called and must answer. Failures are answered here.
+ * This function sets cmd's client_ip and uri. It may free c, so run must not use c
  * afterwards. */
 void mrt_call_submit(struct mrt_call *c,
                      struct mu_command_request *cmd,
@@ -58,8 +58,8 @@ void mrt_call_problems(struct mrt_call *c, const struct mrt_problems *p);
 /* Log the members of an accepted request that were dropped (enum mrt_remark). */
 void mrt_call_remarks(const struct mrt_call *c, const struct mrt_problems *p);
 void mrt_call_not_ready(struct mrt_call *c, int code); /* a query failed */
-/* Parse the request's body. The caller frees it. NULL: it is not JSON. Then the call has
- * been answered and ended. */
+/* Parse the request's body. The caller frees it. If the body is not valid JSON, this
+ * function answers the request, ends the call and returns NULL. */
 struct mrt_body *mrt_call_body(struct mrt_call *c);
 /* A function for done: answers c->status with the version and the deployment id, and with
  * the Location header if c->location is set. */

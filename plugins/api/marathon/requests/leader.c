@@ -20,8 +20,8 @@ static void on_scheduler(void *arg, const void *row)
 static void write_address(char *out, size_t cap, const char *host, uint32_t port)
 {
     bool is_ip6 = strchr(host, ':') != NULL;
-    /* RFC 3986, section 3.2.2: an IPv6 address in a URL stands in brackets, because it
-     * contains colons itself. */
+    /* RFC 3986, section 3.2.2: an IPv6 address in a URL is written in brackets, because
+     * it contains colons itself. */
     (void)snprintf(out, cap, is_ip6 ? "[%.*s]:%u" : "%.*s:%u", MRT_NAME_MAX - 1, host,
                    (unsigned)port);
 }
@@ -36,7 +36,7 @@ static void on_process(void *arg, const void *row)
     const struct mu_process_row *r = row;
     struct mrt *m = arg;
     const char *host = is_given(r->hostname) ? r->hostname : r->ip;
-    /* Until the port is open, this process has no address to tell. */
+    /* Until the port is open, this process has no address to report. */
     if (host != NULL && r->marathon_port != 0) {
         write_address(m->self, sizeof(m->self), host, r->marathon_port);
     }
@@ -60,7 +60,8 @@ int mrt_refresh_leadership(struct mrt *m)
 }
 
 /* Masters connect to each other by IP address, as agents connect to them, because this
- * host may not be able to resolve the leader's name. Clients are told the name. */
+ * host may not be able to resolve the leader's name. Answers to clients contain the
+ * name. */
 static void on_master(void *arg, const void *row)
 {
     const struct mu_master_row *r = row;

@@ -5,24 +5,26 @@
 #include "marathon.h"
 
 /* Return 0 if this process can answer requests that need the app scheduler.
- * MU_E_NOT_LEADER: another master leads, or none. MU_E_UNAVAILABLE: this process leads,
- * but still loads its state. MU_E_UNSUPPORTED: it runs no app scheduler. */
+ * MU_E_NOT_LEADER: another master leads, or there is no leader. MU_E_UNAVAILABLE: this
+ * process leads, but still loads its state. MU_E_UNSUPPORTED: this process runs no app
+ * scheduler. */
 int mrt_refresh_leadership(struct mrt *m);
 /* The leading master, as far as this process knows. */
 struct mrt_leader {
-    /* "host:port" of the leader's Marathon API, by name where the name is known. Clients
-     * are told this one. It is the Mesos API if target is empty, and "" if there is no
-     * leader. */
+    /* "host:port" of the leader's Marathon API, with the host's name if that is known.
+     * Answers to clients contain this address. If target is empty, it is the address of
+     * the leader's Mesos API. It is "" if there is no leader. */
     char name[MRT_NAME_MAX + 16];
     /* "host:port" for connections from this process, by IP address where that is known.
-     * "" if the leader has no Marathon API, because another system announced it. */
+     * "" if the leader has no Marathon API, because it is a master of another system,
+     * such as Mesos. */
     char target[MRT_NAME_MAX + 16];
     bool is_self;
 };
 /* Fill out. Returns true if there is a leader with a Marathon API. */
 bool mrt_find_leader(struct mrt *m, struct mrt_leader *out);
-/* Write the registry's own explanation why it does not answer. Writes nothing if it has
- * none. */
+/* Write to out what the registry reports that it is waiting for. Writes nothing if the
+ * registry reports no reason. */
 void mrt_registry_why(struct mrt *m, struct mu_buf *out);
 
 #endif

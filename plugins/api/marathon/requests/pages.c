@@ -1,4 +1,4 @@
-/* See pages.h. `program` holds the entries of the answer one behind the other. Each entry
+/* See pages.h. `program` holds the entries of the answer one after the other. Each entry
  * is a byte for its kind, the text and a NUL. */
 #include "requests/pages.h"
 
@@ -9,10 +9,10 @@
 #include "marathon.h"
 
 enum {
-    /* Maximum of a piece. It is large, because the definition of an app is not divided.
-     */
+    /* Maximum size of a piece. It is large, because the definition of an app is never
+     * split across pieces. */
     OUT_MAX = 512 * 1024 * 1024,
-    /* Maximum of all entries. */
+    /* Maximum total size of the entries. */
     PROGRAM_MAX = 512 * 1024 * 1024,
 };
 
@@ -70,7 +70,8 @@ static void go_on(struct mrt_pages *p)
     p->at += strlen(current(p)) + 1;
 }
 
-/* Write the next texts and the app behind them, or a part of that app. */
+/* Write the next literal texts, and then the app that follows them or a part of that app.
+ * Returns 1 if more remains, 0 at the end, or a negative code. */
 static int write_some(struct plug_pieces *pieces)
 {
     struct mrt_pages *p = (struct mrt_pages *)pieces;

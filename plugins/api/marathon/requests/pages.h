@@ -1,13 +1,13 @@
 /* Long answers, written in pieces so that the loop can do other work in between.
  *
- * An answer is a list of entries: literal texts and app ids. When the turn of an app id
- * comes, the app is looked up and written as it is at that moment. An app that was
+ * An answer is a list of entries: literal strings and app ids. When the writer reaches an
+ * app id, the app is looked up and written as it is at that moment. An app that was
  * deleted meanwhile is left out. So even a very long list needs little memory. An app can
- * have very many tasks, so a list of tasks is divided too.
+ * have very many tasks, so a list of tasks is written in pieces too.
  *
  * An answer that fits into one piece is sent whole, with its Content-Length. If this
  * master loses the leadership halfway, or the plugin stops, the connection is cut.
- * Otherwise the client could take a text list that is cut off for a complete one. */
+ * Otherwise the client could mistake a truncated plain-text list for a complete list. */
 #ifndef MRT_PAGES_H
 #define MRT_PAGES_H
 
@@ -17,8 +17,9 @@
 
 struct mrt_pages;
 
-/* Write what the answer says about app_id to p->pieces.out. Returns 0, or a negative code
- * that ends the answer. 1: this was a part, and the next call writes the next one. */
+/* Write the part of the answer for app_id to p->pieces.out. Returns 0 when that part is
+ * complete, or 1 if the function must be called again to continue it. A negative code
+ * ends the answer. */
 typedef int (*mrt_pages_cb)(struct mrt_pages *p, const char *app_id);
 
 struct mrt_pages {
@@ -30,24 +31,25 @@ struct mrt_pages {
     /* for write_app */
     uint32_t embed;
     uint32_t states; /* bits of enum mu_task_state to show; 0: all */
-    bool v1;         /* in the text form of 0.6 */
+    bool v1;         /* use the text form of Marathon 0.6 */
     bool comma;      /* the next element needs a comma */
     /* The tasks that write_app has begun to write. NULL: none. */
     struct plug_reader *tasks;
-    char *tasks_of; /* the app of the last one */
+    char *tasks_of; /* id of the app of the last task that was read */
     bool is_app_shown;
-    /* The text form of that app. It holds a reference to the definition. */
+    /* The plain-text lines that are being collected for the current app. They hold a
+     * reference to its definition. */
     struct mrt_tasks_text lines;
     /* The text that follows the embedded tasks of an app. */
     struct mu_buf tail;
-    size_t tail_at; /* where it begins in `out`, until it is taken from there */
-    /* The entries, and where the next one begins. */
+    size_t tail_at; /* where the tail begins in pieces.out, before it is moved */
+    /* The entries of the answer, and the offset of the next entry to write. */
     struct mu_buf program;
     size_t at;
 };
 
-/* For write_app, which got this result from a query about one app. The app may have been
- * deleted since its id was added. Then nothing is written. */
+/* Convert the result of a query about one app to a return value of write_app. A missing
+ * app is not an error, because the app may have been deleted since its id was added. */
 static inline int mrt_pages_written(int rows)
 {
     return rows >= 0 || rows == MU_E_NOT_FOUND ? 0 : rows;
@@ -56,7 +58,7 @@ static inline int mrt_pages_written(int rows)
 struct mrt_pages *
 mrt_pages_create(const struct mrt_request *rq, const char *type, mrt_pages_cb write_app);
 void mrt_pages_add_text(struct mrt_pages *p, const char *text);
-/* app_id "": all apps, if write_app can do that. */
+/* The app_id "" means all apps, if write_app supports that. */
 void mrt_pages_add_app(struct mrt_pages *p, const char *app_id);
 /* Send the answer. This function takes the ownership of p. */
 void mrt_pages_send(struct mrt_pages *p);

@@ -1,7 +1,7 @@
 /* See permission.h.
  *
  * An app that the person may not see is refused in the same way whether it exists or
- * not. So nobody learns from a refusal which apps there are. */
+ * not. So a refusal does not reveal which apps exist. */
 #include "requests/permission.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "common/app_of_task.h"
 #include "definitions/app_id.h"
 
-/* People may not change what they may not see. */
+/* A change needs both the permission to see the app and the permission to change it. */
 static bool may_change(const struct plug_viewer *v, const char *id)
 {
     return plug_may(v, MU_ACTION_VIEW_APPS, id) && plug_may(v, MU_ACTION_CHANGE_APPS, id);
@@ -54,8 +54,9 @@ static void on_group(void *arg, const void *row)
     }
 }
 
-/* The core deletes a group together with its subgroups. Those without apps are not named
- * in the command, and the person may not see them. */
+/* The core deletes a group together with its subgroups. The command does not name
+ * subgroups without apps, and they may be hidden from the person. So look them up in the
+ * core and check each of them. */
 static int check_subgroups(const struct plug_viewer *v,
                            const struct mu_command_request *cmd,
                            struct mu_buf *out)
@@ -83,7 +84,7 @@ static int check_tree(const struct plug_viewer *v,
     return rc != 0 ? rc : check_subgroups(v, cmd, out);
 }
 
-/* ---- users of the host ---- */
+/* ---- Unix users that tasks run as ---- */
 
 static void take_user(void *arg, const void *row)
 {
@@ -106,8 +107,8 @@ static int check_user(const struct plug_viewer *v,
     return 403;
 }
 
-/* Each container of a pod can have a user of its own. fallback: the user of apps that
- * have none. */
+/* Each container of a pod can have a user of its own. fallback is the user for an app or
+ * pod that names no user. */
 static int check_users_of(const struct plug_viewer *v,
                           const struct mu_app *app,
                           const char *fallback,
@@ -182,7 +183,8 @@ static int
 check_deployment(const struct plug_viewer *v, const char *id, struct mu_buf *out)
 {
     struct deployment_search s = {v, id, false, false};
-    /* Ask the core itself, because the deployment may also change hidden apps. */
+    /* Query the core directly instead of using plug_view(), because the deployment may
+     * also change apps that are hidden from the person. */
     (void)v->core->query(v->core, MU_Q_DEPLOYMENTS, NULL, on_deployment, &s);
     if (!s.is_visible) {
         (void)mu_buf_printf(out, "DeploymentPlan %s does not exist", id);

@@ -1,12 +1,13 @@
-/* Decides whether a person may make the change that a command stands for. */
+/* Decides whether the person who sent a request may make the change that a command
+ * describes. */
 #ifndef MRT_PERMISSION_H
 #define MRT_PERMISSION_H
 
 #include "common/viewer.h"
 
 /* Return 0 if the person may change everything that the command changes. Otherwise write
- * a sentence to out_text and return the status of the answer: 403, or 404 for things that
- * the person may not even see. */
+ * a sentence to out_text and return the HTTP status of the answer: 403, or 404 for things
+ * that the person may not even see. */
 int mrt_refusal(const struct plug_viewer *v,
                 const struct mu_command_request *cmd,
                 struct mu_buf *out_text);

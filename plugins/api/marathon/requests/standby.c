@@ -1,8 +1,9 @@
 /* See standby.h.
  *
- * A passage is one request that this master took over. It is kept until there is a
- * leader. Then this master sends it to the leader and waits for the answer. If the leader
- * has certainly not taken the request, the passage is kept again.
+ * A passage is one request that this master took over. The passage is kept (it waits in
+ * this process) until there is a leader. Then this master sends the request to the leader
+ * and waits for the answer. If the leader has certainly not accepted the request, the
+ * passage is kept again.
  *
  * A master that does not lead answers a passed-on request with 503 and the header
  * PLUG_NOT_TAKEN. So two masters that each believe that the other one leads do not pass a
@@ -23,10 +24,11 @@
 #define ANSWER_MAX (256u * 1024 * 1024)
 #define CONNECT_MS 5000u
 #define ANSWER_MS 60000u
-/* How often to check for a new leader while all requests are at the present one. */
+/* How often to check for a new leader while all requests wait for answers from the
+ * current leader. */
 #define FOLLOW_MS 100u
-/* How many requests start again in one turn of the loop. More would hold up other
- * work. */
+/* When this master becomes ready, it handles at most this many kept requests in one loop
+ * iteration. More would delay other work. */
 #define BEGIN_MAX 32u
 
 struct mrt_passage {
@@ -37,10 +39,11 @@ struct mrt_passage {
     size_t body_len;
     uint64_t keep_until_ms;
     struct mu_http_call *call;      /* NULL: the request is kept */
-    char leader[MRT_NAME_MAX + 16]; /* "host:port" that it was sent to */
-    /* The master that it was sent to does not lead any more. */
+    char leader[MRT_NAME_MAX + 16]; /* "host:port" that the request was sent to */
+    /* The master that the request was sent to does not lead any more. */
     bool overtaken;
-    /* Why it is kept: the reason that was seen last, for the 503. */
+    /* The most recent reason why the request is kept. It becomes the message of the
+     * 503. */
     const char *why;
 };
 
@@ -54,8 +57,8 @@ static void count_kept(struct mrt *m)
 
 static void append(struct mrt *m, struct mrt_passage *p)
 {
-    /* Kept requests are tried in the order of their arrival, so the new one goes to the
-     * end. */
+    /* Kept requests are tried in the order of their arrival, so append the new request at
+     * the end. */
     struct mrt_passage **at = &m->passages;
     while (*at != NULL) {
         at = &(*at)->next;
@@ -200,7 +203,7 @@ static void on_done(void *arg, const struct mu_http_answer *a)
     }
 }
 
-/* ---- asking ---- */
+/* ---- sending requests to the leader ---- */
 
 static void ask(struct mrt_passage *p, const struct mrt_leader *leader)
 {
@@ -243,7 +246,7 @@ static void ask(struct mrt_passage *p, const struct mrt_leader *leader)
         refuse(p, 502, text);
         return;
     }
-    /* Remember the master, so that follow() notices when another one leads. */
+    /* Remember the master, so that follow() notices when another master leads. */
     (void)snprintf(p->leader, sizeof(p->leader), "%s", leader->target);
     p->overtaken = false;
     m->passages_asking++;
@@ -251,11 +254,11 @@ static void ask(struct mrt_passage *p, const struct mrt_leader *leader)
     count_kept(m);
 }
 
-/* If another master leads now, cancel the call to the old one. The old leader may be cut
- * off from the network and never answer. */
+/* If another master leads now, cancel the call to the old leader. The old leader may be
+ * cut off from the network and never answer. */
 static void follow(struct mrt_passage *p, const struct mrt_leader *leader)
 {
-    /* While no leader is known, the old one may still answer. */
+    /* While no leader is known, the old leader may still answer. */
     bool is_other = leader->target[0] != '\0' && strcmp(leader->target, p->leader) != 0;
     if (is_other && !p->overtaken) {
         p->overtaken = true;
@@ -362,8 +365,9 @@ static void on_poll(void *arg)
     look(m, &s);
     uint64_t now = m->host->now_ms(m->host);
     struct mrt_passage *p = m->passages;
-    /* Each step frees p at most, so next stays valid. Requests that arrive during the
-     * loop are appended behind those that are counted here. */
+    /* An iteration may free p but no other passage, so next stays valid. The loop does
+     * not visit requests that arrive while it runs, because they are appended after the
+     * passages that `left` counts. */
     size_t begun = 0;
     for (size_t left = m->passage_count; left > 0 && begun < BEGIN_MAX; left--) {
         struct mrt_passage *next = p->next;
@@ -404,7 +408,8 @@ static void keep(struct mrt_passage *p, const char *why)
         refuse(p, 503, why);
     } else {
         count_kept(m);
-        poll_in(m, MRT_STANDBY_POLL_MS); /* sooner than FOLLOW_MS, which may be set */
+        /* Restart the timer, because it may be running with the longer FOLLOW_MS. */
+        poll_in(m, MRT_STANDBY_POLL_MS);
     }
 }
 
@@ -419,8 +424,9 @@ void mrt_standby_take(const struct mrt_request *rq,
         mrt_answer_message(m, rq->x, 502, "Detected proxying loop.");
         return;
     }
-    /* Another master has passed the request on, because it believes that this one leads.
-     * It gets the request back and looks for the leader again. */
+    /* Refuse the request if a limit is reached, or if another master has passed it on in
+     * the wrong belief that this master leads. After the refusal, the other master looks
+     * for the leader again. */
     if ((code == MU_E_NOT_LEADER && plug_hops_was_passed(rq->http)) ||
         m->passage_count >= MRT_STANDBY_MAX ||
         rq->http->body_len > MRT_STANDBY_BODY_BYTES - m->passage_bytes) {
@@ -439,7 +445,8 @@ void mrt_standby_take(const struct mrt_request *rq,
     look(m, &s);
     if (!try_now(p, &s)) {
         count_kept(m);
-        /* on_poll() would answer this request only after MRT_STANDBY_POLL_MS. */
+        /* If waiting is turned off, answer at once. on_poll() would answer only after
+         * MRT_STANDBY_POLL_MS. */
         if (m->leader_wait_ms == 0) {
             give_up(p, &s);
         }

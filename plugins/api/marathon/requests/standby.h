@@ -1,26 +1,30 @@
-/* Requests that this master cannot answer itself. It passes them on to the leader, or
- * keeps them for a while until there is one. So a client sees a failover only as a slow
- * answer.
+/* Handles requests that this master cannot answer itself. The master passes them on to
+ * the leader, or keeps them for a limited time until there is a leader. So a client sees
+ * a failover only as a slow answer.
  *
- * A request is kept if no leader is known, if the leader still loads its state, or if
- * nobody listens at the leader's port. Kept requests are tried again every
+ * A request is kept if no leader is known, if the leader still loads its state, or if the
+ * leader does not accept the connection. Kept requests are tried again every
  * MRT_STANDBY_POLL_MS, in the order of their arrival, for --marathon_leader_wait at most.
  * Then they are answered with 503 and Retry-After.
  *
  * A change that has reached a leader is never sent a second time, because it may have
- * been carried out. The exception is a leader that says that it did not take the request.
- * Requests that only read may be repeated. Event streams are redirected to the leader. */
+ * been carried out. The exception is a change that the leader reports as not accepted
+ * (PLUG_NOT_TAKEN in common/hops.h). Requests that only read may be repeated. Event
+ * streams are redirected to the leader. */
 #ifndef MRT_STANDBY_H
 #define MRT_STANDBY_H
 
 #include "marathon.h"
 
 #define MRT_STANDBY_POLL_MS 10u
-/* Requests that are kept or passed on at a time. More are refused with 503. */
+/* Maximum number of requests that are kept or passed on at the same time. More are
+ * refused with 503. */
 #define MRT_STANDBY_MAX 1000u
-/* Requests that are passed on to the leader at a time. The others wait. */
+/* Maximum number of requests that are passed on to the leader at the same time. Further
+ * requests wait. */
 #define MRT_STANDBY_CALLS_MAX 64u
-/* Total size of the bodies of these requests. More are refused with 503. */
+/* Maximum total size of the bodies of all kept and passed-on requests. A request that
+ * would exceed it is refused with 503. */
 #define MRT_STANDBY_BODY_BYTES (64u * 1024 * 1024)
 
 /* Take over the request rq, which this process cannot answer because

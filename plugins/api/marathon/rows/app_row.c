@@ -27,7 +27,7 @@ void mrt_app_write(struct mu_jw *w,
     mu_jw_object_begin(w);
     mrt_definition_write(w, app);
     const struct mu_app_row *row = parts == NULL ? NULL : parts->row;
-    /* Marathon's counts: a running task without a health result is neither healthy nor
+    /* As in Marathon, a running task without a health result is neither healthy nor
      * unhealthy. */
     if (row != NULL && parts->counts) {
         mu_jw_kv_int(w, "tasksStaged", row->staged);
@@ -61,7 +61,7 @@ void mrt_app_write(struct mu_jw *w,
         mu_jw_key(w, "taskStats");
         parts->write_stats(parts->arg, w, app);
     }
-    /* An app that never failed has no such member, as in Marathon. */
+    /* An app that never failed has no `lastTaskFailure`, as in Marathon. */
     if (row != NULL && parts->last_failure && row->last_failure != NULL) {
         failure_write(w, app->id, row->last_failure);
     }

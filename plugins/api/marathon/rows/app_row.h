@@ -1,4 +1,4 @@
-/* Writes an app as JSON: its definition, and what the scheduler knows about its tasks. */
+/* Writes an app as JSON: its definition, and the state of its tasks and deployments. */
 #ifndef MRT_APP_ROW_H
 #define MRT_APP_ROW_H
 
@@ -10,7 +10,7 @@ struct mrt_app_parts {
     /* Source of the counts, the deployments and the last failure. NULL: write the
      * definition alone. */
     const struct mu_app_row *row;
-    /* Which of them to write. */
+    /* Which of these three parts to write. */
     bool counts, deployments, last_failure;
     /* Writes the elements of `tasks`, each with mrt_task_write. NULL: no `tasks`. */
     void (*write_tasks)(void *arg, struct mu_jw *w, const char *app_id);
@@ -22,7 +22,7 @@ struct mrt_app_parts {
     void *arg;
 };
 
-/* parts NULL: write the definition alone. */
+/* If parts is NULL, write the definition alone. */
 void mrt_app_write(struct mu_jw *w,
                    const struct mu_app *app,
                    const struct mrt_app_parts *parts);

@@ -41,8 +41,8 @@ static const char *action_name(uint32_t kind, bool of_pod)
     return of_pod ? "ScalePod" : "ScaleApplication";
 }
 
-/* with_type: write the action a second time as `type`. Events had that name up to
- * Marathon 1.1, and some clients read only that one. */
+/* If with_type is true, write the action's name a second time, as the member `type`.
+ * Events used `type` up to Marathon 1.1, and some clients read only that member. */
 static void action_write(struct mu_jw *w,
                          const struct mu_deployment_action *a,
                          const struct pods *pods,
@@ -91,7 +91,8 @@ void mrt_steps_write(struct mu_jw *w,
                      const struct mu_deployment_step *steps,
                      size_t count)
 {
-    /* The core does not say which of them are pods before it stores the change. */
+    /* These steps come from a dry run, for which the core does not report which ids
+     * belong to pods. So all actions are written as actions of apps. */
     const struct pods none = {0};
     steps_write(w, steps, count, &none, false);
 }
@@ -118,7 +119,7 @@ static void current_actions_write(struct mu_jw *w,
         action_write(w, &step->actions[i], &pods, false);
         mu_jw_key(w, "readinessCheckResults");
         mu_jw_array_begin(w);
-        /* People look here to see why a step does not end. */
+        /* The readiness results show users why a step does not end. */
         parts->write_readiness(parts->arg, w, d, step->actions[i].app_id);
         mu_jw_array_end(w);
         mu_jw_object_end(w);

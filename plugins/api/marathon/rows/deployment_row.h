@@ -20,7 +20,8 @@ struct mrt_deployment_parts {
 void mrt_deployment_write(struct mu_jw *w,
                           const struct mu_deployment_row *d,
                           const struct mrt_deployment_parts *parts);
-/* Write the plan in an event. light: without the groups before and after the change. */
+/* Write the plan in an event. If light is true, leave out `original` and `target`, the
+ * root group before and after the change. */
 void mrt_plan_write(struct mu_jw *w, const struct mu_deployment_row *d, bool light);
 /* Write only the member "steps". */
 void mrt_steps_write(struct mu_jw *w,

@@ -28,8 +28,9 @@ static const char *or_empty(const char *s)
     return s == NULL ? "" : s;
 }
 
-/* Write the address of the i-th port of a task. This is a port of its host, or one of the
- * container if none of the host is mapped to it. */
+/* Write the address of the i-th port of a task. This is normally the host's name and the
+ * host port. For a mapping without a host port, it is the container's IP address and the
+ * container port. */
 static void
 add_address(struct mrt_tasks_text *t, const struct mu_app_task_row *row, size_t i)
 {
@@ -51,7 +52,7 @@ add_address(struct mrt_tasks_text *t, const struct mu_app_task_row *row, size_t 
 void mrt_tasks_text_add(struct mrt_tasks_text *t, const struct mu_app_task_row *row)
 {
     /* A load balancer must not send requests to a task that has not started yet, or that
-     * ends. */
+     * is ending. */
     if (row->state != MU_TASK_RUNNING) {
         return;
     }
@@ -83,8 +84,8 @@ static void write_port_line(const struct mrt_tasks_text *t,
                             uint16_t service_port,
                             struct mu_buf *out)
 {
-    /* The lists of both versions contain the same data. Load balancers parse them by
-     * their separators. */
+    /* The lists of /v1 and /v2 contain the same data, but have different separators. Load
+     * balancers depend on the exact separators. */
     if (t->v1) {
         (void)mu_buf_printf(out, "%s_%u %u ", name, (unsigned)service_port,
                             (unsigned)service_port);

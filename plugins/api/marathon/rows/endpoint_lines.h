@@ -1,6 +1,6 @@
 /* Writes the text lists of endpoints, which older load balancers read. There is one line
- * for each service port of an app, even if nothing runs. It lists the running tasks. Pure
- * functions. */
+ * for each service port of an app, even if no task runs. Each line lists the addresses of
+ * the running tasks. Pure functions. */
 #ifndef MRT_ENDPOINT_LINES_H
 #define MRT_ENDPOINT_LINES_H
 
@@ -9,7 +9,8 @@
 
 struct mrt_tasks_text {
     const struct mu_app *app;
-    /* Write "id_port port host:port " with blanks, not with tabs. */
+    /* Use the form of /v1, "id_port port host:port ", which has spaces instead of
+     * tabs. */
     bool v1;
     /* For each port of the app, the addresses of the tasks that were added. */
     struct mu_buf *addresses;

@@ -34,16 +34,17 @@ static void resources_write(struct mu_jw *w,
     mu_jw_object_end(w);
 }
 
-/* Marathon writes two times for everything: when it has changed, and when it was last
- * heard of. The core keeps the first one. */
+/* Marathon writes two times for everything: the last change (lastChanged) and the last
+ * status update (lastUpdated). The core keeps only the time of the last change, so both
+ * members have that value. */
 static void times_write(struct mu_jw *w, int64_t wall_ms)
 {
     mrt_time_write(w, "lastUpdated", wall_ms);
     mrt_time_write(w, "lastChanged", wall_ms);
 }
 
-/* The index of an endpoint among the ports of the instance, which has only ports of the
- * host. */
+/* Convert an endpoint's index in the pod to its index in the instance's list of ports.
+ * That list contains only the endpoints that have a host port. */
 static size_t port_index(const struct mu_app *pod, size_t endpoint)
 {
     size_t index = 0;
@@ -53,7 +54,7 @@ static size_t port_index(const struct mu_app *pod, size_t endpoint)
     return index;
 }
 
-/* first: the index of the container's first endpoint among those of the pod. */
+/* first: the index of the container's first endpoint among the endpoints of the pod. */
 static void endpoints_write(struct mu_jw *w,
                             const struct mu_app_task_row *t,
                             const struct mu_container_row *c,
@@ -140,7 +141,8 @@ static void containers_write(struct mu_jw *w, const struct mu_app_task_row *t)
     size_t first = 0, next = 0;
     mu_jw_key(w, "containers");
     mu_jw_array_begin(w);
-    /* The rows have the order of the definition, but the core may not know all. */
+    /* t->containers has the same order as the definition, but some containers may be
+     * missing from it. */
     for (size_t i = 0; pod != NULL && i < pod->container_count; i++) {
         const struct mu_pod_container *d = &pod->containers[i];
         if (next < t->container_count && t->containers[next].definition == d) {
@@ -156,8 +158,8 @@ static void containers_write(struct mu_jw *w, const struct mu_app_task_row *t)
 
 static const char stable[] = "STABLE";
 
-/* Marathon's status of an instance. One that runs is stable as soon as all its checks
- * succeed. */
+/* Marathon's status of an instance. A running instance is stable as soon as all its
+ * checks succeed. */
 static const char *instance_status(const struct mu_app_task_row *t)
 {
     bool is_checked = t->app != NULL && t->app->checks.count > 0;
@@ -281,7 +283,7 @@ void mrt_pod_status_write(struct mu_jw *w,
     mu_jw_array_begin(w);
     write_instances(arg, w, pod->app->id, &tally);
     mu_jw_array_end(w);
-    /* The status follows from the instances, so it comes after them. */
+    /* The pod's status is computed from its instances, so it is written after them. */
     mu_jw_kv_string(w, "status",
                     tally.stable >= pod->app->instances ? "STABLE" : "DEGRADED");
     mrt_time_write(w, "statusSince", tally.changed_ms);

@@ -59,9 +59,10 @@ any_known(const struct mu_app_task_row *t, const struct mu_app *app, uint32_t pu
     return false;
 }
 
-/* marathon-lb treats a task as dead if the list has no check that is alive. Without a
- * list, it keeps its last verdict. So there is no list before the first result. After
- * that, every check has an entry, because clients test whether all entries are alive. */
+/* The load balancer marathon-lb treats a task as dead if `healthCheckResults` has no
+ * entry that is alive. If the list is absent, marathon-lb keeps its last verdict. So the
+ * list is left out until the first check has a result. After that, every check has an
+ * entry, because clients test whether all entries are alive. */
 static void health_results_write(struct mu_jw *w, const struct mu_app_task_row *t)
 {
     if (t->app == NULL || !any_known(t, t->app, MU_CHECK_HEALTH)) {
@@ -71,7 +72,7 @@ static void health_results_write(struct mu_jw *w, const struct mu_app_task_row *
     mu_jw_array_begin(w);
     for (size_t i = 0; i < t->app->checks.count && i < t->check_count; i++) {
         const struct mu_check_result *r = &t->checks[i];
-        /* Readiness checks have a list of their own in the app. */
+        /* Results of readiness checks are in the app's `readinessCheckResults`. */
         if (t->app->checks.v[i].purpose != MU_CHECK_HEALTH) {
             continue;
         }
@@ -103,7 +104,7 @@ void mrt_readiness_write(struct mu_jw *w, const struct mu_app_task_row *t)
         mu_jw_kv_string(w, "name", c->name);
         mu_jw_kv_string(w, "taskId", t->id);
         mu_jw_kv_bool(w, "ready", r->is_good);
-        /* Without a status, no HTTP answer has arrived. */
+        /* A status below 100 means that no HTTP answer has arrived. */
         if (c->keep_response && r->status >= 100) {
             mu_jw_key(w, "lastResponse");
             mu_jw_object_begin(w);

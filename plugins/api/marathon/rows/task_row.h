@@ -10,8 +10,8 @@
 void mrt_task_write(struct mu_jw *w, const struct mu_app_task_row *t, bool with_waiting);
 /* Write the results of a task's readiness checks as elements of a list. */
 void mrt_readiness_write(struct mu_jw *w, const struct mu_app_task_row *t);
-/* Write both `taskId` and `instanceId`. Marathon up to 1.3 had the first where later
- * versions have the second. */
+/* Write both `taskId` and `instanceId`. Marathon up to 1.3 had `taskId` where later
+ * versions have `instanceId`. */
 void mrt_task_ids_write(struct mu_jw *w, const struct mu_app_task_row *t);
 /* Write the members `ports` and `ipAddresses` of a task. */
 void mrt_task_ports_write(struct mu_jw *w, const struct mu_app_task_row *t);

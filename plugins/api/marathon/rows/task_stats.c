@@ -24,8 +24,9 @@ static void count(struct mrt_stats *s, const struct mu_app_task_row *t, int64_t 
 
 void mrt_task_stats_add(struct mrt_task_stats *s, const struct mu_app_task_row *t)
 {
-    /* A change of the number of instances gives the app a new version. Tasks from before
-     * it still have the newest configuration. */
+    /* A change of the number of instances gives the app a new version. Tasks that were
+     * started before such a change still have the newest configuration, so compare with
+     * the time of the last change of the configuration. */
     bool latest = t->version_ms >= s->app->last_config_ms;
     count(&s->of[MRT_STATS_TOTAL], t, s->now_ms);
     count(&s->of[latest ? MRT_STATS_LATEST : MRT_STATS_OUTDATED], t, s->now_ms);
@@ -50,7 +51,7 @@ static void write_life_time(struct mu_jw *w, struct mrt_stats *s)
     for (size_t i = 0; i < s->age_count; i++) {
         sum += (double)s->ages_ms[i];
     }
-    /* With an even number of tasks, the median is the mean of the two in the middle. */
+    /* With an even number of tasks, the median is the mean of the two middle values. */
     int64_t low = s->ages_ms[(s->age_count - 1) / 2];
     int64_t high = s->ages_ms[s->age_count / 2];
     mu_jw_key(w, "lifeTime");

@@ -1,6 +1,7 @@
 /* Computes `taskStats` of an app: the number of tasks and how long they have been
- * running. There are four groups: all tasks, those with the newest configuration, those
- * with an older one, and those started after the last scaling. Pure functions. */
+ * running. There are four categories: all tasks, tasks with the newest configuration,
+ * tasks with an older configuration, and tasks started after the last scaling. Pure
+ * functions. */
 #ifndef MRT_TASK_STATS_H
 #define MRT_TASK_STATS_H
 
@@ -23,7 +24,7 @@ struct mrt_stats {
 
 struct mrt_task_stats {
     const struct mu_app *app;
-    int64_t now_ms; /* wall */
+    int64_t now_ms; /* wall clock */
     struct mrt_stats of[MRT_STATS_COUNT];
 };
 

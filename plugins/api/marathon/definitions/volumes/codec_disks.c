@@ -76,7 +76,8 @@ void mrt_disk_decode(const struct mrt_at *at,
 
 void mrt_disks_default(const json_t *body, const struct mu_app *base, struct mu_app *app)
 {
-    /* A stored app with volumes has these defaults already, or its own choice. */
+    /* A stored app with volumes already has the default strategies, or strategies that
+     * the user chose. */
     if (app->disk_count == 0 || (base != NULL && base->disk_count > 0)) {
         return;
     }
@@ -146,8 +147,8 @@ void mrt_residency_write(struct mu_jw *w, const struct mu_app *app)
     if (app->disk_count == 0) {
         return;
     }
-    /* Old clients look for this member to recognise such apps. An instance always waits
-     * for its volumes. */
+    /* Old clients look for this member to recognise apps with persistent volumes. An
+     * instance always waits for its volumes. */
     mu_jw_key(w, "residency");
     mu_jw_object_begin(w);
     mu_jw_kv_int(w, "relaunchEscalationTimeoutSeconds", 3600);

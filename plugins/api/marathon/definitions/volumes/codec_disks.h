@@ -7,13 +7,13 @@
 struct json_t;
 struct mrt_at;
 
-/* Read the volume e, which at names. */
+/* Read e, one element of `container.volumes`. `at` is its position in the body. */
 void mrt_disk_decode(const struct mrt_at *at,
                      const struct json_t *e,
                      const char *container_path,
                      struct mu_app *app);
-/* Set the defaults that an app has with its first persistent volumes. base: the stored
- * definition, or NULL. */
+/* Set the default strategies if the app gets its first persistent volumes. base: the
+ * stored definition, or NULL. */
 void mrt_disks_default(const struct json_t *body,
                        const struct mu_app *base,
                        struct mu_app *app);

@@ -1,6 +1,6 @@
-/* See codec_external.h. The program of the agent decides which providers and options
- * exist. So only those rules of Marathon are checked that concern the scheduler, or that
- * catch mistakes early. */
+/* See codec_external.h. The agent's --volume_program decides which providers and options
+ * exist. So this file checks a rule of Marathon only if the rule concerns the scheduler
+ * or catches mistakes early. */
 #include "definitions/volumes/codec_external.h"
 
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 #include "json/members.h"
 #include "json/problems.h"
 
-#define MILLI_PER_GIB 1024000 /* of a MiB */
+#define MILLI_PER_GIB 1024000 /* thousandths of a MiB in one GiB */
 #define SIZE_MAX_GIB 1000000000
 
 static bool is_csi(const struct mu_external_volume *v)
@@ -24,7 +24,7 @@ static bool is_csi(const struct mu_external_volume *v)
 /* ---- reading ---- */
 
 /* Options of CSI volumes may be objects. They are stored as JSON, with sorted members, so
- * that a definition which a client sends back is equal to the stored one. */
+ * that a definition which a client sends back is equal to the stored definition. */
 static void decode_csi_options(const struct mrt_at *at,
                                const json_t *external,
                                struct mu_external_volume *v)
@@ -113,7 +113,7 @@ void mrt_external_default(const json_t *body,
                           struct mu_app *app)
 {
     /* Set the defaults only when the app gets its first unshared volume. The stored
-     * strategies were chosen for an app without one. */
+     * strategies were chosen for an app without such a volume. */
     if (!has_own_volume(app) || has_own_volume(base)) {
         return;
     }

@@ -8,14 +8,14 @@
 struct json_t;
 struct mrt_at;
 
-/* at: the place of the volume. */
+/* `at` is the position of the volume in the body. */
 void mrt_external_decode(const struct mrt_at *at,
                          const struct json_t *volume,
                          const char *container_path,
                          bool is_read_only,
                          struct mu_app *app);
-/* Set the strategies that an app with such volumes has by default. base: the stored app,
- * or NULL. */
+/* Set the default strategies if the app gets its first external volume that is not
+ * shared. base: the stored app, or NULL. */
 void mrt_external_default(const struct json_t *body,
                           const struct mu_app *base,
                           struct mu_app *app);
