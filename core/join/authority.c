@@ -229,6 +229,16 @@ int authority_issue(const char *ca_cert,
     return write_cert(cert, is_made, out_cert, err, "the host's certificate");
 }
 
+int authority_first_cert(const char *text, char **out_cert, struct mu_error *err)
+{
+    int status = start(err);
+    if (status < 0) {
+        return status;
+    }
+    X509 *cert = read_cert(text);
+    return write_cert(cert, cert != NULL, out_cert, err, "the certificate");
+}
+
 int authority_fingerprint(const char *cert_text,
                           char out[AUTHORITY_PRINT_SIZE],
                           struct mu_error *err)

@@ -31,6 +31,11 @@ MU_NODISCARD int authority_issue(const char *ca_cert,
 /* Returns whether a certificate can have this host name or IP address. */
 bool authority_is_name(const char *name);
 
+/* Copy the first certificate of `text`, without anything before or after it. The caller
+ * frees *out_cert. */
+MU_NODISCARD int
+authority_first_cert(const char *text, char **out_cert, struct mu_error *err);
+
 /* The SHA-256 of a certificate, in hexadecimal digits. */
 enum { AUTHORITY_PRINT_SIZE = 65 };
 MU_NODISCARD int authority_fingerprint(const char *cert,

@@ -4,6 +4,7 @@ Runs in a network of its own, because the commands print the default ports."""
 import base64
 import contextlib
 import http.client
+import http.server
 import json
 import os
 import pathlib
@@ -11,6 +12,7 @@ import shutil
 import ssl
 import subprocess
 import tempfile
+import threading
 
 import cluster
 from cluster import Process, check, wait
@@ -110,6 +112,34 @@ def broken_init_leaves_nothing_open(root):
     check("password" in host.configure("init"), "the next attempt works")
 
 
+def only_the_authority_of_the_token_is_trusted(root, ca, token):
+    """A server of another cluster presents the right authority, and its own authority after that. It must not receive the token."""
+    other = Host(root, "other")
+    other.configure("init")
+    secure, received = other.dir / "config/secure", []
+    both = json.dumps({"authority": pathlib.Path(ca).read_text() + (secure / "ca.pem").read_text()}).encode()
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            received.append(self.command)
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(both)
+
+        do_POST = do_GET
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(secure / "host.pem", secure / "host.key")
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            text = Host(root, "misled").configure("agent", "join", f"127.0.0.1:{server.server_port}", token, code=1)
+        finally:
+            server.shutdown()
+    check(received == ["GET"] and "certificate" in text, "the token is not sent", received, text)
+
+
 def main():
     root = pathlib.Path(tempfile.mkdtemp(prefix="muster-secure-"))
     processes = []
@@ -133,6 +163,7 @@ def main():
         join = ("agent", "join", "https://127.0.0.1:5050", token)
         wrong = token[:-1] + ("0" if token[-1] != "0" else "1")
         check("does not belong" in worker.configure(*join[:3], wrong, code=1), "a token of another cluster")
+        only_the_authority_of_the_token_is_trusted(root, ca, token)
         check("--port" in worker.configure(*join[:2], "https://127.0.0.1:8080", token, code=1), "the port of the app scheduler")
         worker.configure(*join[:2], "127.0.0.1/", token)
         check("master=127.0.0.1:5050" in (worker.dir / "config/agent.conf").read_text().splitlines(), "the address that has answered")

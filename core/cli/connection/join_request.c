@@ -76,6 +76,8 @@ static int ask(const char *address,
     if (ca != NULL) {
         struct curl_blob blob = {(void *)(uintptr_t)ca, strlen(ca), CURL_BLOB_NOCOPY};
         CLI_SET_OPTION(easy, CURLOPT_CAINFO_BLOB, &blob);
+        /* Otherwise libcurl also trusts the public authorities of the system. */
+        CLI_SET_OPTION(easy, CURLOPT_CAPATH, NULL);
         CLI_SET_OPTION(easy, CURLOPT_POSTFIELDS, body);
     } else {
         CLI_SET_OPTION(easy, CURLOPT_SSL_VERIFYPEER, 0L);
@@ -127,14 +129,17 @@ static int find_authority(const char *address,
         return status;
     }
     char actual[AUTHORITY_PRINT_SIZE];
-    const char *ca = json_string_value(json_object_get(answer, "authority"));
-    if (ca == NULL || authority_fingerprint(ca, actual, NULL) < 0 ||
-        strcmp(actual, print) != 0) {
+    const char *sent = json_string_value(json_object_get(answer, "authority"));
+    /* The fingerprint covers one certificate. libcurl would trust every certificate in
+     * the string, so drop any that the server has appended. */
+    mu_auto_free char *ca = NULL;
+    if (sent == NULL || authority_first_cert(sent, &ca, NULL) < 0 ||
+        authority_fingerprint(ca, actual, NULL) < 0 || strcmp(actual, print) != 0) {
         status =
             mu_fail(err, MU_E_INVALID,
                     "%s does not belong to the cluster that has made the token", address);
     } else {
-        *out_ca = mu_xstrdup(ca);
+        *out_ca = mu_steal(&ca);
     }
     json_decref(answer);
     return status;
