@@ -1,5 +1,6 @@
 # One shared module per plugin, named <kind>_<name>.so, all in one directory so that the executable in the build tree finds them.
-# Each folder adds: plugin_list += {'kind_name': {'sources': files(...), 'deps': [...]}}; needs libmuster and its own library only.
+# Each folder adds: plugin_list += {'kind_name': {'sources': files(...), 'deps': [...]}}
+# A plugin links only libmuster and the libraries in its 'deps'.
 plugin_list = {}
 inc_plugins = [inc_public, include_directories('.')] # "common/alloc.h"
 subdir('common')
@@ -9,8 +10,9 @@ subdir('registry')
 subdir('containerizer')
 subdir('api')
 
-# -Dstatic_plugins=true: linked into the executable instead, with an entry each in the table of core/loader/static_plugins.h.
-# plugin_parts: a library of each plugin's objects, for tests that call into it. A module lends its objects, so they are compiled once.
+# -Dstatic_plugins=true links the plugins into the executable instead. Each gets an entry in the table of core/loader/static_plugins.h.
+# plugin_parts has a static library for each plugin, for tests that call the plugin's functions.
+# The library reuses the object files of the shared module, so that the sources are compiled only once.
 plugin_targets = {}
 plugin_parts = {}
 static_plugin_libs = []

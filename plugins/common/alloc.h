@@ -49,9 +49,9 @@ static inline void *plug_realloc(void *old, size_t size)
     return p;
 }
 
-/* Return the array v with room for at least one more than count elements. It may have
- * moved. *cap is its capacity, and size that of one element:
- * list->v = plug_grow(list->v, list->count, &list->cap, sizeof(*list->v)); */
+/* Return the array v with space for at least count + 1 elements. The array may have
+ * moved. *cap is its capacity, and size is the size of one element: list->v =
+ * plug_grow(list->v, list->count, &list->cap, sizeof(*list->v)); */
 static inline void *plug_grow(void *v, size_t count, size_t *cap, size_t size)
 {
     if (count < *cap) {
@@ -75,7 +75,7 @@ static inline void *plug_copy(const void *data, size_t len)
     return copy;
 }
 
-/* Return NULL for NULL, so that callers can copy an optional text without a check. */
+/* Return NULL for NULL, so that callers can copy an optional string without a check. */
 static inline char *plug_strdup(const char *s)
 {
     return s == NULL ? NULL : plug_copy(s, strlen(s));

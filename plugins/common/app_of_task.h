@@ -16,9 +16,9 @@ static inline bool plug_app_of_task(const char *task_id, struct plug_app_id *out
     return mu_app_of_task(task_id, out->s);
 }
 
-/* Each container of a pod is a task of its own, whose id ends with its name, as in
- * "shop_pod.instance-2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11.web". Return the name, which
- * points into task_id. NULL: the id has no such form. */
+/* Each container of a pod is a separate task. The task's id ends with the container's
+ * name, as in "shop_pod.instance-2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11.web". Return this
+ * name, which points into task_id, or NULL if the id does not have this form. */
 static inline const char *plug_container_of_task(const char *task_id)
 {
     struct plug_app_id pod;

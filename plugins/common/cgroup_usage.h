@@ -5,8 +5,9 @@
 
 #include <muster/kind/containerizer.h>
 
-/* These add to *out, which the caller has zeroed. The memory does not contain the page
- * cache, as in Mesos. Return false if CPU time or memory is missing. */
+/* Both functions fill in *out, which the caller has zeroed. As in Mesos, the memory
+ * figure does not include the page cache. Return false if CPU time or memory is
+ * missing. */
 bool plug_cgroup_usage_v2(const char *dir, struct mu_container_usage *out);
 /* cpu_dir is in the hierarchy of the controller cpuacct. */
 bool plug_cgroup_usage_v1(const char *cpu_dir,

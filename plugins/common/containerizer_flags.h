@@ -1,4 +1,5 @@
-/* The flags that both containerizers have. Each operator sets them once for both. */
+/* The flags that the containerizers `docker` and `mesos` share. An operator sets such a
+ * flag once, and it applies to both containerizers. */
 #ifndef PLUG_CONTAINERIZER_FLAGS_H
 #define PLUG_CONTAINERIZER_FLAGS_H
 
@@ -21,7 +22,7 @@
     {.name = "docker_config", .type = MU_FLAG_STRING, \
      .bits = MU_FLAG_GLOBAL_NAME | MU_FLAG_SECRET, .value_name = "JSON|PATH", \
      .help = "Credentials for registries, in the form of Docker's config.json or .dockercfg. " \
-             "They count for tasks that have none in their sandbox. A PATH is read for each " \
+             "They apply to tasks that have none in their sandbox. A PATH is read for each " \
              "pull, and file://PATH once at the start."}
 
 #define PLUG_FLAG_IMAGE_GC_CONFIG \
@@ -37,7 +38,8 @@
      .help = "Where a container with an image sees its sandbox."}
 /* clang-format on */
 
-/* Below this, the notes about removed output would take much of the file. */
+/* The lowest value of --max_sandbox_log_size. In a smaller file, the markers for removed
+ * output (output_limit.c) would take up much of the space. */
 enum { PLUG_OUTPUT_MAX_MIN = 64 * 1024 };
 
 /* Read --max_sandbox_log_size. 0: no limit. */

@@ -13,8 +13,8 @@ struct plug_deployment_part {
 };
 
 /* Copy d without the apps that is_wanted refuses. The steps keep their numbers, so a step
- * may become empty. The texts are borrowed from d. Returns false if nothing is left.
- * Release out in any case. */
+ * may become empty. The strings are borrowed from d. Returns false if no app is left.
+ * Release out even then. */
 bool plug_deployment_part(const struct mu_deployment_row *d,
                           bool (*is_wanted)(void *arg, const char *app_id),
                           void *arg,

@@ -39,8 +39,8 @@ int64_t plug_read_names(int fd, size_t most, struct mu_strings *names)
     }
     (void)closedir(dir); /* it was only read */
     if (names->count > 1) {
-        /* readdir() has no defined order. A page that is loaded again should look the
-         * same. */
+        /* readdir() has no defined order. Sort the names, so that a listing looks the
+         * same each time it is requested. */
         qsort(names->v, names->count, sizeof(*names->v), compare);
     }
     return count;

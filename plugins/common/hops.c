@@ -25,9 +25,10 @@ static const char *const never[] = {
     "Proxy-Connection",
     NULL,
 };
-/* Left out of requests only. Without Accept-Encoding, the next process answers
- * uncompressed, and this one compresses the answer for the client. The server has
- * decompressed the body already. This process writes the other headers itself. */
+/* Headers that are left out of requests only. Without Accept-Encoding, the next process
+ * answers uncompressed, and this process compresses the answer for the client. The server
+ * has decompressed the body already. This process writes the last three headers
+ * itself. */
 static const char *const never_up[] = {
     "Accept-Encoding", "Content-Encoding", "Via", "X-Forwarded-For", PLUG_PASSED_BY, NULL,
 };
@@ -92,7 +93,8 @@ static void init(struct plug_hops *h)
     mu_buf_init(&h->forwarded, TEXT_MAX);
 }
 
-/* Write all values of the header `name` as one list, with prefix and last at the end. */
+/* Write all values of the header `name` as one list, and append one more element that
+ * consists of prefix and last. */
 static void join(const struct mu_http_request *req,
                  const char *name,
                  const char *prefix,
@@ -164,8 +166,8 @@ int plug_hops_request(struct plug_hops *h,
     }
     plug_hops_peer_ip(req->peer, ip, sizeof(ip));
     join(req, "X-Forwarded-For", "", ip, &h->forwarded);
-    /* RFC 9110, section 7.6.3: each proxy adds itself to Via. plug_hops_is_loop() finds a
-     * loop by it. */
+    /* RFC 9110, section 7.6.3: each proxy adds itself to Via. plug_hops_is_loop() uses
+     * these entries to detect a loop. */
     join(req, "Via", "1.1 ", self, &h->via);
     rc = rc < 0 ? rc : add(h, "X-Forwarded-For", mu_buf_str(&h->forwarded));
     rc = rc < 0 ? rc : add(h, "Via", mu_buf_str(&h->via));

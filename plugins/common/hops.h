@@ -1,7 +1,7 @@
 /* The headers of a request that one process passes on to another, and of the answer on
  * its way back (RFC 9110, section 7.6). Headers that concern only one connection are left
  * out. This process adds itself to Via, and the client's address to X-Forwarded-For. Pure
- * functions. The texts in struct plug_hops are borrowed from the request or the answer,
+ * functions. The strings in struct plug_hops are borrowed from the request or the answer,
  * or point into its own buffers. */
 #ifndef PLUG_HOPS_H
 #define PLUG_HOPS_H
@@ -9,11 +9,11 @@
 #include <muster/buf.h>
 #include <muster/http.h>
 
-/* Header of a request that a master has passed on. Via does not prove this, because any
- * proxy adds one. */
+/* This header marks a request that a master has passed on. Via cannot serve as the mark,
+ * because any proxy adds a Via header. */
 #define PLUG_PASSED_BY "X-Muster-Passed-By"
-/* Header of an answer to such a request: nothing was done, so the request may be sent
- * again. */
+/* This header marks the answer to a request that a master has passed on. It means that
+ * the receiver did not act on the request, so the request may be sent again. */
 #define PLUG_NOT_TAKEN "X-Muster-Not-Taken"
 
 enum { PLUG_HOPS_HEADERS_MAX = 160 };
@@ -30,11 +30,12 @@ bool plug_hops_was_passed(const struct mu_http_request *req);
 /* Return true if this request has already passed through `self` ("host:port"). */
 bool plug_hops_is_loop(const struct mu_http_request *req, const char *self);
 /* Fill h with the headers to send to the next master. MU_E_LIMIT: there are more headers
- * than can be passed on. Release h in any case. */
+ * than can be passed on. Release h even after an error. */
 int plug_hops_request(struct plug_hops *h,
                       const struct mu_http_request *req,
                       const char *self);
-/* The same for the headers of an answer on its way back to the client. */
+/* Fill h with the headers of an answer on its way back to the client. Errors and
+ * ownership are as in plug_hops_request(). */
 int plug_hops_answer(struct plug_hops *h,
                      const struct mu_http_header *headers,
                      size_t count,

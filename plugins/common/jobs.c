@@ -24,8 +24,8 @@ static void on_over(void *arg)
     }
 }
 
-/* The report comes from a timer, because the owner of the last job may still use its
- * memory, and because a plugin must not report its end inside of stop(). */
+/* A timer calls over_cb, because the owner of the last job may still use its memory, and
+ * because a plugin must not report its end inside of stop(). */
 static void report_if_over(struct plug_jobs *jobs)
 {
     if (jobs->count == 0 && jobs->over_cb != NULL && jobs->timer == NULL) {
@@ -55,8 +55,8 @@ static void on_done(void *arg)
 {
     struct job *job = arg;
     struct plug_jobs *jobs = job->jobs;
-    /* The job counts until its callback has returned. So the plugin cannot stop in
-     * between. */
+    /* The job stays in the count until its callback has returned, so the plugin cannot
+     * finish stopping during the callback. */
     job->done(job->arg);
     free(job);
     plug_jobs_end(jobs);

@@ -1,8 +1,8 @@
-/* Counts the jobs of a plugin that are under way, so that its stop can wait for them.
+/* Counts the jobs of a plugin that are under way, so that the plugin can wait for them
+ * when it stops.
  *
- * A job is work on a worker thread, a callback that comes later, or anything else between
- * plug_jobs_begin() and plug_jobs_end(). Loop thread.
- */
+ * A job is work on a worker thread, a deferred callback, or anything else between
+ * plug_jobs_begin() and plug_jobs_end(). Loop thread. */
 #ifndef PLUG_JOBS_H
 #define PLUG_JOBS_H
 
@@ -23,7 +23,7 @@ void plug_jobs_end(struct plug_jobs *jobs);
 /* Run work(arg) on a worker thread, and then done(arg) on the loop. If the host
  * cannot start a thread, both run on the loop, which blocks until work() returns. */
 void plug_jobs_work(struct plug_jobs *jobs, mu_cb work, mu_cb done, void *arg);
-/* Run cb(arg) in the next turn of the loop. */
+/* Run cb(arg) in the next loop iteration. */
 void plug_jobs_later(struct plug_jobs *jobs, mu_cb cb, void *arg);
 /* Call over_cb once when no job is under way, never inside this call. */
 void plug_jobs_wait(struct plug_jobs *jobs, mu_cb over_cb, void *arg);

@@ -1,9 +1,10 @@
 /* Detects that the leadership has changed while a long answer is being written.
  *
- * A master that does not lead shows no agents, frameworks and tasks. That is not an
- * error, so an answer that goes on after the leadership would look complete without them.
- * The owner of a struct plug_pieces notes the leadership before the first piece, and
- * checks it each time before it writes. Loop thread. */
+ * A master that does not lead shows no agents, frameworks and tasks. Its queries still
+ * succeed, so an answer that continues after the master has lost the leadership would
+ * lack these rows but look complete. To prevent this, the owner of a struct plug_pieces
+ * (pieces.h) records the leadership before the first piece, and checks it before each
+ * write. Loop thread. */
 #ifndef PLUG_LEADERSHIP_H
 #define PLUG_LEADERSHIP_H
 
@@ -15,8 +16,9 @@ struct plug_leadership {
 };
 
 void plug_leadership_note(struct plug_leadership *l, const struct mu_core *core);
-/* Returns 0, or MU_E_NOT_LEADER if that leadership is over, even if the master leads
- * again. If the master did not lead, 0 means that it still does not. */
+/* Returns 0 if nothing has changed since plug_leadership_note(): the master still leads
+ * in the same term, or it still does not lead. Otherwise returns MU_E_NOT_LEADER, even if
+ * the master has been elected again in the meantime. */
 int plug_leadership_check(const struct plug_leadership *l, const struct mu_core *core);
 
 #endif

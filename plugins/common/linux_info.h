@@ -1,6 +1,6 @@
-/* What an app asks for in `container.linuxInfo`. It travels to the agent in the
- * container's parameters, under these keys, and the native containerizer reads it there.
- * Lists have commas between their names. */
+/* What an app asks for in `container.linuxInfo`. These settings are sent to the agent in
+ * the container's parameters, under the keys below. The native containerizer reads them
+ * from the parameters. The names in a list are separated by commas. */
 #ifndef PLUG_LINUX_INFO_H
 #define PLUG_LINUX_INFO_H
 

@@ -1,5 +1,5 @@
-/* Copies of struct mu_member that own their texts. Any thread may call these functions.
- */
+/* Copies of struct mu_member that own their strings. Any thread may call these
+ * functions. */
 #ifndef PLUG_MEMBER_H
 #define PLUG_MEMBER_H
 
@@ -7,7 +7,7 @@
 
 #include "common/alloc.h"
 
-/* to must not own any texts. */
+/* `to` is overwritten, so it must not own any strings. */
 static inline void plug_member_copy(struct mu_member *to, const struct mu_member *from)
 {
     *to = (struct mu_member){
@@ -22,7 +22,8 @@ static inline void plug_member_copy(struct mu_member *to, const struct mu_member
     };
 }
 
-/* m is a copy or zeroed. It is zeroed afterwards. */
+/* Free the strings of m and zero it. m must come from plug_member_copy(), or be
+ * zeroed. */
 static inline void plug_member_release(struct mu_member *m)
 {
     const char *const texts[] = {m->id, m->hostname, m->ip, m->version, m->znode};

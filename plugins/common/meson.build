@@ -1,11 +1,11 @@
 # Code that several plugins share; no plugin of its own. alloc.h needs no library.
-plug_output_limit_source = files('output_limit.c') # muster-container takes this file alone
+plug_output_limit_source = files('output_limit.c') # muster-container compiles this file without the library
 plug_sandbox_file_source = files('sandbox_file.c')
 plug_common = static_library('plug_common', 'cgroup_usage.c', 'deployment_part.c', 'directory_names.c', 'hops.c', 'jobs.c', 'leadership.c', 'metric_name.c', 'pieces.c', 'prometheus.c', 'relay.c', 'task_place.c', 'to_leader.c', 'viewer.c', plug_sandbox_file_source, plug_output_limit_source,
     include_directories: inc_plugins, gnu_symbol_visibility: 'hidden', pic: true)
 dep_common = declare_dependency(link_with: plug_common)
 
-# Code about images that both containerizers use. It needs jansson.
+# Code about images that the containerizers `docker` and `mesos` use. It needs jansson.
 plug_images = static_library('plug_images', 'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c',
     include_directories: inc_plugins, dependencies: dep_jansson, gnu_symbol_visibility: 'hidden', pic: true)
 dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_common, dep_jansson])

@@ -44,7 +44,7 @@ static bool fits(const char *pattern, const char *name, struct plug_metric_name 
     bool is_long = pattern[1 + key_len] == '*';
     const char *rest = strchr(pattern, '}') + 1;
     struct plug_metric_part *part = &out->parts[out->count++];
-    /* A long part ends at the last slash that lets the rest fit. */
+    /* A part with a star ends at the last slash after which the rest still matches. */
     for (size_t len = is_long ? strlen(name) : strcspn(name, "/"); len > 0; len--) {
         bool can_end = name[len] == '/' || name[len] == '\0';
         if (can_end && fits(rest, name + len, out)) {

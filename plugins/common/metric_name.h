@@ -1,5 +1,5 @@
-/* The parts of a metric's name that name a framework, a role or a principal. Most names
- * have no such parts. Pure. */
+/* Splits a metric's name into its variable parts, such as a framework, a role or a
+ * principal. Most names have no variable parts. Pure. */
 #ifndef PLUG_METRIC_NAME_H
 #define PLUG_METRIC_NAME_H
 
@@ -11,7 +11,7 @@ enum { PLUG_METRIC_PARTS_MAX = 4 };
 struct plug_metric_part {
     const char *key; /* "framework_id"; not terminated */
     size_t key_len;
-    const char *value; /* in the name; not terminated */
+    const char *value; /* points into the name; not terminated */
     size_t len;
 };
 struct plug_metric_name {
@@ -21,9 +21,9 @@ struct plug_metric_name {
     size_t count;
 };
 
-/* Returns false if the name has no such parts. out refers to name. */
+/* Returns false if the name has no variable parts. *out points into name. */
 bool plug_metric_parse(const char *name, struct plug_metric_name *out);
-/* NULL: the name has no such part. */
+/* Return the part with this key, or NULL if the name has no such part. */
 const struct plug_metric_part *plug_metric_part(const struct plug_metric_name *n,
                                                 const char *key);
 

@@ -8,22 +8,22 @@
  * limit the length of a file (ext4: 16 TiB). So a file that gets this long is emptied. */
 #define SEEMING_MAX ((off_t)1 << 40)
 
-/* Readers must notice that output is missing. So there is one note in the first block of
- * the file, which stays, and another one where the output continues. The second note
- * overwrites some bytes of the output. */
+/* Readers must notice that output is missing. So one marker is written into the first
+ * block of the file, which is never removed, and a second marker where the kept output
+ * begins. The second marker overwrites some bytes of the output. */
 static void mark_begin(int fd, off_t from)
 {
     char text[PLUG_OUTPUT_BLOCK] = "";
     (void)snprintf(text, sizeof(text), /* fits */
                    "[muster: the output up to byte %lld was cut off]\n", (long long)from);
-    (void)!pwrite(fd, text, sizeof(text), 0); /* if it fails, only the note is missing */
+    (void)!pwrite(fd, text, sizeof(text), 0); /* a failure only loses the marker */
 }
 
 static void mark_cut(int fd, off_t from)
 {
     static const char text[] = "\n[muster: older output was cut off, as the file had "
                                "grown over --max_sandbox_log_size]\n";
-    /* If it fails, only the note is missing. */
+    /* A failure only loses the marker. */
     (void)!pwrite(fd, text, sizeof(text) - 1, from);
 }
 

@@ -1,9 +1,9 @@
 /* Limits the size of a task's stdout or stderr (--max_sandbox_log_size).
  *
- * The oldest part of the file becomes a hole. So no output is copied, and offsets stay
- * valid for programs that follow the file. Any thread. Blocks. This file uses only the C
- * library, because muster-container needs it, too.
- */
+ * The oldest part of the file becomes a hole (a sparse range that uses no disk space). So
+ * no output is copied, and offsets stay valid for programs that follow the file. Any
+ * thread may call the function, which blocks. This file uses only the C library, because
+ * muster-container needs it, too. */
 #ifndef PLUG_OUTPUT_LIMIT_H
 #define PLUG_OUTPUT_LIMIT_H
 
@@ -15,7 +15,8 @@ enum { PLUG_OUTPUT_BLOCK = 4096 };
 
 /* Keep the newest max / 2 bytes of a file that has grown over max bytes. Then the next
  * cut is not needed for a while. fd must be writable, without O_APPEND. size is the size
- * of the file. Returns where the output continues. */
+ * of the file. Returns the offset at which the kept output begins, or 0 if the file had
+ * to be emptied. */
 off_t plug_output_cut(int fd, off_t size, uint64_t max);
 
 #endif

@@ -4,7 +4,8 @@
 #include <muster/error.h>
 
 enum {
-    /* The usual size. The next piece is written when less than this is unsent. */
+    /* The default size of a piece. The next piece is written when the server has fewer
+     * unsent bytes than this. */
     PIECE = 128 * 1024,
     /* Maximum calls of write() per piece. A filter may drop most rows, so the size alone
      * would not limit how long a piece takes. */

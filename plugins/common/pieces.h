@@ -2,8 +2,9 @@
  * between, and so that a slow client does not fill the memory.
  *
  * The owner embeds a struct plug_pieces, and its function `write` continues the text in
- * `out`. Between two calls, everything may change: so the owner holds places and ids, and
- * no pointers to rows. The text that is written already is gone from `out`.
+ * `out`. The cluster may change between two calls. So the owner remembers positions and
+ * ids, and keeps no pointers to the rows of a query. Text that has been sent is removed
+ * from `out`.
  *
  *     p->write = my_write;
  *     int rc = plug_pieces_fill(p);
@@ -13,8 +14,8 @@
  *         // Answer with all of p->out, or with an error, and free the owner.
  *     }
  *
- * If the answer cannot be completed, the connection is cut, so that no client takes a
- * part for the whole. Loop thread. */
+ * If the answer cannot be completed, the connection is cut, so that no client mistakes a
+ * partial answer for a complete one. Loop thread. */
 #ifndef PLUG_PIECES_H
 #define PLUG_PIECES_H
 
@@ -36,7 +37,7 @@ struct plug_pieces {
     void (*destroy)(struct plug_pieces *p);
     /* Set by plug_pieces_send(): */
     struct plug_pieces **list, *next;
-    size_t sent;   /* bytes of `out` that the server has taken */
+    size_t sent;   /* bytes of `out` passed to the server */
     bool has_more; /* write() has not reached the end */
 };
 
@@ -48,14 +49,14 @@ void plug_pieces_init(struct plug_pieces *p,
 void plug_pieces_release(struct plug_pieces *p);
 /* Write the next piece. Returns the same as write(). */
 int plug_pieces_fill(struct plug_pieces *p);
-/* Send the first piece and then the rest, with status 200. Each running answer is in a
- * list of its owner, which begins as NULL. */
+/* Send the first piece and then the rest, with status 200. p stays in *list until the
+ * answer ends. The owner keeps this list and initializes it to NULL. */
 void plug_pieces_send(struct plug_pieces *p,
                       struct plug_pieces **list,
                       const struct mu_http_header *headers,
                       size_t header_count);
 size_t plug_pieces_count(const struct plug_pieces *list);
-/* Cut all answers in the list. */
+/* Abort all answers in the list, and cut their connections. */
 void plug_pieces_stop(struct plug_pieces **list);
 
 #endif

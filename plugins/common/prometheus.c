@@ -60,7 +60,7 @@ struct samples {
 };
 
 /* Write the fixed parts of the pattern. If its last part is a label, append "by_LABEL",
- * because the name without it belongs to the metric with the sum. */
+ * because the name without this suffix belongs to the metric that holds the total. */
 static void write_pattern(struct mu_buf *out, const char *pattern)
 {
     const char *p = pattern;
@@ -181,7 +181,8 @@ void plug_prom_reply(const struct mu_host *host,
 {
     static const struct mu_http_header headers[] = {
         {"Content-Type", PLUG_PROMETHEUS_TYPE}};
-    /* Half of the metrics would look like a cluster that has lost the other half. */
+    /* Never send a truncated list. With half of the metrics missing, the cluster would
+     * seem to have lost half of its objects. */
     if (mu_buf_ok(metrics)) {
         host->http_reply(x, 200, headers, 1, mu_buf_str(metrics), metrics->len);
     } else {

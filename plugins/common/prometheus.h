@@ -1,7 +1,7 @@
 /* Writes metrics in Prometheus' text format, version 0.0.4.
  *
  * All samples of one metric must follow each other, after one line with its type. So
- * write one metric for all apps, and then the next one. */
+ * write one metric for all apps, and then the next metric. */
 #ifndef PLUG_PROMETHEUS_H
 #define PLUG_PROMETHEUS_H
 
@@ -13,12 +13,13 @@
 #define PLUG_PROMETHEUS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
 struct plug_prom_label {
-    const char *name, *value; /* the value is escaped */
+    const char *name, *value; /* the writer escapes the value */
 };
 
-/* Write all metrics of the host that the person may see. "master/tasks_running" becomes
- * master_tasks_running. Frameworks, roles and types become labels, so
- * "master/frameworks/NAME/ID/calls/accept" becomes master_frameworks_calls_by_type. */
+/* Write all metrics of this process that the viewer v may see (viewer.h).
+ * "master/tasks_running" becomes master_tasks_running. Frameworks, roles and types become
+ * labels, so "master/frameworks/NAME/ID/calls/accept" becomes
+ * master_frameworks_calls_by_type. */
 void plug_prom_host(struct mu_buf *out, const struct plug_viewer *v);
 /* Begin a gauge. The help is one line. */
 void plug_prom_gauge(struct mu_buf *out, const char *name, const char *help);

@@ -1,8 +1,8 @@
 /* See relay.h.
  *
  * A relay begins with an exchange (x) and gets a target. With the first byte of the
- * answer, it takes over the client's connection, and x becomes a stream. Each side is
- * paused while too many bytes are unsent on the other one, so a relay holds little
+ * answer, the relay takes over the client's connection, and x becomes a stream. Each side
+ * is paused while too many bytes are unsent on the other side, so a relay holds little
  * memory, and a slow reader slows only its own sender. */
 #include "common/relay.h"
 
@@ -24,9 +24,10 @@ struct plug_relay {
     void *arg;
     struct mu_http_exchange *x; /* NULL: the client has gone, or `client` is set */
     struct mu_stream *client, *target;
-    struct mu_timer *timer;    /* until the answer begins */
-    bool is_connected;         /* the target may have got the request */
-    struct mu_buf status_line; /* of the answer, if answer_head has to follow it */
+    struct mu_timer *timer; /* until the answer begins */
+    bool is_connected;      /* the target may have got the request */
+    /* The status line of the answer. Used only if answer_head is set. */
+    struct mu_buf status_line;
     /* The client may send bytes after the request. */
     bool is_upgrade;
 };
@@ -119,8 +120,8 @@ static void copy(struct plug_relay *r,
                  size_t len)
 {
     const struct mu_host *host = r->all->host;
-    /* The source is paused in time, so the target always accepts the data. An error means
-     * that the connection is over, and closed() follows. */
+    /* `from` is paused before the buffer of `to` is full, so `to` always accepts the
+     * data. An error means that the connection is over, and closed() follows. */
     (void)host->stream_write(to, data, len);
     if (host->stream_unsent(to) > MU_STREAM_LOW_BYTES) {
         host->stream_pause(from, true);
@@ -173,8 +174,9 @@ static void take_client(struct plug_relay *r)
     }
 }
 
-/* Only the last answer may pass. Header lines behind an interim answer, such as 103,
- * would not protect the answer that follows it. */
+/* Return true if the status line belongs to a final answer. Interim answers, such as 103,
+ * are refused: answer_head would be inserted into the interim answer, and would not
+ * protect the final answer that follows. */
 static bool is_last_answer(const struct plug_relay *r, bool *out_upgrades)
 {
     const char *line = mu_buf_str(&r->status_line);
@@ -184,8 +186,8 @@ static bool is_last_answer(const struct plug_relay *r, bool *out_upgrades)
 }
 
 /* Pass the status line on when it is complete, and answer_head behind it. Returns the
- * number of bytes that belong to the line. If it is not complete, or if the relay has
- * ended, that is all of them. */
+ * number of bytes of data that belong to the line. Returns len if the line is not
+ * complete or the relay has ended. */
 static size_t pass_status_line(struct plug_relay *r, const char *data, size_t len)
 {
     const char *end_of_line = memchr(data, '\n', len);
@@ -289,8 +291,9 @@ static const char *header(const struct mu_http_request *req, const char *name)
     return mu_http_header_get(req->headers, req->header_count, name);
 }
 
-/* Write the request line and the headers. "close" matters even for an upgrade: if the
- * target refuses it, the client must not send its next request to the same target. */
+/* Write the request line and the headers. "Connection: close" matters even for an
+ * upgrade: if the target refuses the upgrade, the client must not send its next request
+ * to the same target. */
 static int write_head(const struct plug_relay *r,
                       const struct mu_http_request *req,
                       const char *path,

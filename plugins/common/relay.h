@@ -1,5 +1,6 @@
-/* Relays: each passes one HTTP request to a byte stream, and then copies bytes in both
- * directions until either side closes. Upgraded connections pass too.
+/* A relay passes one HTTP request to a byte stream (the target), and then copies bytes in
+ * both directions until either side closes. This also works for requests that upgrade
+ * their connection.
  *
  *     struct plug_relay *r = plug_relay_begin(&p->relays, x, &relay_end, p);
  *     int rc = core->agent_connect(core, id, &plug_relay_target, r, &target, &err);
@@ -9,10 +10,9 @@
  *         plug_relay_send(r, target, path, query);
  *     }
  *
- * The client's connection stays an ordinary exchange until the target answers. So the
- * client gets a clear error if there is no answer. After the answer, its connection is
- * closed. A relay frees itself at its end. Loop thread.
- */
+ * The client's connection stays an ordinary HTTP exchange until the target answers. So
+ * the client can get a clear error if the target does not answer. After the answer, the
+ * client's connection is closed. A relay frees itself at its end. Loop thread. */
 #ifndef PLUG_RELAY_H
 #define PLUG_RELAY_H
 
@@ -22,13 +22,13 @@
 
 struct plug_relay;
 
-/* Exactly one of these functions tells the end of a relay. */
+/* When a relay ends, exactly one of these functions is called. */
 struct plug_relay_end {
-    /* The request has no answer. Answer it, or pass it on again. status is one of
-     * 431  the request has too many headers
-     * 502  the target has closed the connection without an answer
-     * 503  the target has certainly not got the request, so it may be sent again
-     * 504  the target has not answered in time
+    /* The target has not answered. Answer x, or pass it on again. status is one of
+     *   431  the request has too many headers
+     *   502  the target has closed the connection without an answer
+     *   503  the target has certainly not received the request, so it may be sent again
+     *   504  the target has not answered in time
      * and text is a phrase that says why. */
     void (*refused)(void *arg, struct mu_http_exchange *x, int status, const char *text);
     /* The relay has ended in any other way. May be NULL. */
@@ -43,8 +43,9 @@ struct plug_relays {
     /* If the answer has not begun after this time, the client gets 504. 0: one minute. */
     uint64_t answer_ms;
     /* For targets that are less trusted than this process. These header lines, each with
-     * its line end, go into every answer before those of the target, and an answer that
-     * could get around them is refused. NULL: answers pass unchanged. */
+     * its line end, are inserted into every answer before the target's headers. An answer
+     * that could bypass them, such as an interim answer, is refused. NULL: answers pass
+     * unchanged. */
     const char *answer_head;
 
     /* The rest belongs to relay.c. count is the number of relays. */
@@ -61,15 +62,16 @@ struct plug_relay *plug_relay_begin(struct plug_relays *all,
                                     const struct plug_relay_end *events,
                                     void *arg);
 /* Send the request to the target, which may still be connecting. path and query are as in
- * struct mu_http_request, that is with their escapes. NULL: those of the request. */
+ * struct mu_http_request, that is with their escapes. If path or query is NULL, the value
+ * of the client's request is used. */
 void plug_relay_send(struct plug_relay *r,
                      struct mu_stream *target,
                      const char *path,
                      const char *query);
-/* There is no target. refused() runs inside this call. */
+/* End a relay for which there is no target. refused() runs inside this call. */
 void plug_relay_refuse(struct plug_relay *r, int status, const char *text);
-/* End all relays, because the plugin stops. Requests without an answer get to refused()
- * with 503. */
+/* End all relays, because the plugin stops. For each request that has no answer yet,
+ * refused() is called with 503. */
 void plug_relays_stop(struct plug_relays *all);
 
 /* Return the rest of a path behind its first `count` segments: 2 and "/a/b/c%20d" give

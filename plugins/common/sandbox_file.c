@@ -11,12 +11,12 @@
 static bool is_below(const char *path, const char *directory)
 {
     size_t n = strlen(directory);
-    /* A slash must follow. Otherwise "/runs/10" would lie below "/runs/1". */
+    /* A slash must follow. Otherwise "/runs/10" would count as being below "/runs/1". */
     return strncmp(path, directory, n) == 0 && (path[n] == '\0' || path[n] == '/');
 }
 
-/* A task can replace a part of its sandbox by a symbolic link after realpath() has looked
- * at it. So compare the path of the open file, too. */
+/* A task can replace a part of its sandbox by a symbolic link after realpath() has
+ * resolved the path. So compare the path of the open file, too. */
 static int open_real(const char *real, int flags)
 {
     char link[64];

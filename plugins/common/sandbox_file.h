@@ -1,8 +1,8 @@
 /* Opens files below a directory whose content a task controls, such as its sandbox.
  *
- * The real path of the file must lie below the real path of the directory. So neither
- * ".." nor a symbolic link leads out of it. Any thread. Blocks.
- */
+ * The real path of the file must be below the real path of the directory. So neither ".."
+ * nor a symbolic link can lead out of the directory. Any thread may call the function,
+ * which blocks. */
 #ifndef PLUG_SANDBOX_FILE_H
 #define PLUG_SANDBOX_FILE_H
 

@@ -20,7 +20,7 @@ static void on_visible_task(void *arg, const void *row)
     if (strcmp(t->info->id.s, s->task_id) != 0) {
         return;
     }
-    /* Live tasks come first. */
+    /* The query returns live tasks before ended tasks, so the first match wins. */
     if (s->visible++ == 0) {
         (void)snprintf(s->place.agent_id, sizeof(s->place.agent_id), "%s",
                        t->info->agent_id.s);
@@ -42,8 +42,9 @@ enum plug_permission plug_task_place(const struct plug_viewer *v,
 {
     struct search s = {.viewer = v, .task_id = task_id, .action = action};
     (void)plug_view(v, MU_Q_TASKS, NULL, on_visible_task, &s);
-    /* Tasks of different frameworks may have the same id, and the agent chooses one. So
-     * refuse an id that a hidden task also has, or a person could reach that task. */
+    /* Tasks of different frameworks may have the same id, and the agent would choose one
+     * of them. So refuse an id that a hidden task also has. Otherwise a person could
+     * reach the hidden task. */
     if (!v->sees_all) {
         (void)v->core->query(v->core, MU_Q_TASKS, NULL, count_task, &s);
     }

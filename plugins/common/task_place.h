@@ -1,7 +1,8 @@
-/* Finds the agent that has a task, for requests that a master passes on to it.
+/* Finds the agent that has a task, for requests that a master passes on to this agent.
  *
- * An agent trusts its master and does not know the person. So the master decides with
- * this function before it connects to the agent. */
+ * An agent trusts its master and does not know which person sent the request. So the
+ * master checks the person's permission with this function before it connects to the
+ * agent. */
 #ifndef PLUG_TASK_PLACE_H
 #define PLUG_TASK_PLACE_H
 
@@ -18,7 +19,8 @@ struct plug_task_place {
     bool has_ended;
 };
 
-/* action: one whose object is the user of the task. */
+/* Find the task's agent, and decide whether the viewer may perform the action on the
+ * task. The action must be one whose object in the rules of --acls is the task's user. */
 enum plug_permission plug_task_place(const struct plug_viewer *v,
                                      const char *task_id,
                                      enum mu_action action,

@@ -1,7 +1,8 @@
 /* See to_leader.h.
  *
- * A passage is one request. It waits for a leader, and then has a relay. If the leader
- * cannot be reached, it waits again. */
+ * A passage is one request on its way to the leader. It waits until a leader is known,
+ * and then gets a relay (relay.h). If the leader cannot be reached, the passage waits
+ * again. */
 #include "common/to_leader.h"
 
 #include <stdio.h>
@@ -12,10 +13,11 @@
 
 #define POLL_MS 50u
 #define CONNECT_MS 3000u
-/* Beyond this number, requests get 503. Each holds a connection and its body. */
+/* With this many passages, further requests get 503. Each passage holds a connection and
+ * a request body. */
 #define PASSAGES_MAX 4096u
-/* How many of the requests that wait begin in one turn. A new leader could not accept all
- * connections at once. */
+/* The maximum number of waiting requests that one poll passes on. A new leader could not
+ * accept all connections at once. */
 #define BEGIN_MAX 64u
 
 struct plug_passage {
@@ -131,7 +133,8 @@ on_refused(void *arg, struct mu_http_exchange *x, int status, const char *text)
 {
     struct plug_passage *p = arg;
     (void)x; /* p->x */
-    /* The leader has not got the request. Perhaps it is dead, and another one follows. */
+    /* 503 means that the leader has not received the request. The leader may be dead, so
+     * wait for the next leader and try again. */
     if (status == 503) {
         wait(p, text);
     } else {
@@ -192,7 +195,7 @@ static void on_poll(void *arg)
     struct leader leaders[2];
     find_leader(t, false, &leaders[0]);
     find_leader(t, true, &leaders[1]);
-    /* Each step may free its passage, but no other one. */
+    /* go_on() may free p, but no other passage, so `next` stays valid. */
     size_t begun = 0;
     for (struct plug_passage *p = t->first, *next; p != NULL && begun < BEGIN_MAX;
          p = next) {
@@ -229,8 +232,9 @@ bool plug_to_leader(struct plug_to_leader *t,
     if (l.place == HERE) {
         return true;
     }
-    /* Another master believes that this one leads. It must look for the leader again: two
-     * masters could otherwise pass a request back and forth. */
+    /* Another master passed the request on because it believes that this master leads.
+     * Refuse the request, so that the sender has to find the leader again. Otherwise two
+     * masters could pass a request back and forth. */
     if (plug_hops_was_passed(req) && l.place == THERE) {
         t->refuse(t->arg, x, 503, "this master does not lead any more");
         return false;

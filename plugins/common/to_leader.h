@@ -1,5 +1,5 @@
-/* Passes requests on to the leading master, also those that upgrade their connection. For
- * plugins whose requests only the leader can answer.
+/* Passes requests on to the leading master, including requests that upgrade their
+ * connection. This module is for plugins whose requests only the leader can answer.
  *
  *     static void on_apps(void *arg, struct mu_http_exchange *x, ...)
  *     {
@@ -38,14 +38,15 @@ struct plug_to_leader {
     bool is_stopping;
 };
 
-/* Return true if this master leads and knows its state. Then the caller answers the
- * request. Otherwise this module owns the request: it is passed on, or again(arg) gets it
- * when this master has become the leader, or it is refused. */
+/* Return true if this master leads and has recovered its state. The caller then answers
+ * the request. Otherwise this module owns the request. It passes the request to the
+ * leader, or calls again(arg) with it when this master has become the leader, or refuses
+ * it. */
 bool plug_to_leader(struct plug_to_leader *t,
                     struct mu_http_exchange *x,
                     mu_http_handler_cb again,
                     void *arg);
-/* End all that is under way, because the plugin stops. */
+/* End all requests that wait or are being passed on, because the plugin stops. */
 void plug_to_leader_stop(struct plug_to_leader *t);
 
 #endif

@@ -1,7 +1,7 @@
 /* See viewer.h.
  *
  * A view can have 100,000 rows. Rows of the same app, framework or user mostly follow
- * each other, so the last answer about each of them is kept. */
+ * each other, so a filter caches the last permission check for each of these kinds. */
 #include "common/viewer.h"
 
 #include <stdlib.h>
@@ -47,10 +47,10 @@ bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *ob
     return v->is_process || v->host->may(v->host, v->principal, action, object);
 }
 
-/* ---- questions with a memory ---- */
+/* ---- cached permission checks ---- */
 
 struct last_answer {
-    char *object; /* NULL: nobody has asked yet */
+    char *object; /* NULL: nothing is cached */
     bool may;
 };
 
@@ -60,7 +60,7 @@ struct filter {
     void *arg;
     int shown;
     struct last_answer app, framework, user, role;
-    char *framework_user; /* of the framework that was asked about last */
+    char *framework_user; /* the user of the framework that was checked last */
 };
 
 static bool is_last(const struct last_answer *l, const char *object)
@@ -98,8 +98,8 @@ static void take_user(void *arg, const void *row)
 static bool sees_framework(struct filter *f, const char *id)
 {
     if (!is_last(&f->framework, id)) {
-        /* If the framework is unknown, so is its user. Then the answer is only yes if the
-         * person may see the frameworks of all users. */
+        /* If the framework is unknown, so is its user. Such a framework is visible only
+         * if the person may see the frameworks of all users. */
         mu_text_set(&f->framework_user, NULL);
         (void)f->v->core->query(f->v->core, MU_Q_FRAMEWORKS, id, take_user,
                                 &f->framework_user);
@@ -109,7 +109,7 @@ static bool sees_framework(struct filter *f, const char *id)
     return f->framework.may;
 }
 
-/* Mesos' rule: a task without a user of its own runs as that of its framework. */
+/* Mesos' rule: a task without a user of its own runs as the user of its framework. */
 static const char *user_of(const struct mu_task_info *t, const char *framework_user)
 {
     return t->command.user != NULL ? t->command.user : framework_user;
@@ -144,8 +144,8 @@ bool plug_sees_task(const struct plug_viewer *v,
     return is_visible;
 }
 
-/* A program in a container can change all that the app does. So the person also needs the
- * right to change the app, which the rules of Mesos do not know. */
+/* A program in a container can change everything that the app does. So the person also
+ * needs the right to change the app. Mesos' own rules do not have this right. */
 static bool
 may_with_app(const struct plug_viewer *v, enum mu_action action, const char *id)
 {
@@ -237,9 +237,9 @@ static void on_framework(void *arg, const void *row)
 
 /* ---- reservations ---- */
 
-/* May the person see this resource of an agent? Its role comes first, and then the
- * details of its reservation (struct mu_resource). If the reservation belongs to an app,
- * it has a label with an id of the same form as that of a task. */
+/* May the person see this resource of an agent? r->role contains the role, followed by
+ * the details of the reservation (see struct mu_resource). If the reservation belongs to
+ * an app, it has a label whose value has the form of a task id. */
 static bool sees_resource(struct filter *f, const struct mu_resource *r)
 {
     static const char label[] = ",marathon_task_id=";
@@ -346,7 +346,8 @@ static void on_local_task(void *arg, const void *row)
          row);
 }
 
-/* Usage names a task only by its ids, so look for the task itself. */
+/* A usage row contains only the ids of its task. So search the visible tasks for these
+ * ids. */
 struct search {
     const char *framework_id;
     bool is_found;
@@ -371,8 +372,8 @@ static void on_local_usage(void *arg, const void *row)
     show(arg, u->task_id == NULL || s.is_found, row);
 }
 
-/* Return the function that decides about the rows of a view. *out_is_open: all rows are
- * visible. */
+/* Return the function that decides about the rows of a view. *out_is_open becomes true if
+ * all rows are visible. NULL means that the view cannot be filtered by rows. */
 static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *out_is_open)
 {
     *out_is_open = v->sees_all;
@@ -419,7 +420,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
         return on_local_task;
     case MU_Q_LOCAL_USAGE:
         return on_local_usage;
-    /* The URLs get the events of all apps. */
+    /* The callback URLs receive the events of all apps. */
     case MU_Q_CALLBACKS:
         *out_is_open = v->sees_apps;
         return NULL;
@@ -518,7 +519,7 @@ static bool sees_event(struct filter *f, const struct mu_event *ev)
     const char *id = ev->app != NULL    ? ev->app->id
                      : ev->task != NULL ? ev->task->app_id
                                         : ev->app_id;
-    /* An event that names no app, such as the change of a group, may be about any. */
+    /* An event that names no app, such as the change of a group, may concern any app. */
     return id != NULL && sees_app(f, id);
 }
 

@@ -1,7 +1,8 @@
 /* What a person may see of the cluster.
  *
- * The views of the core show everything. A handler that answers a person reads them with
- * plug_view(), which leaves out what the rules of --acls hide from this person:
+ * The views of the core (the results of query()) show everything. A handler that answers
+ * a person reads the views with plug_view(), which leaves out what the rules of --acls
+ * hide from this person:
  *
  *     struct plug_viewer v;
  *     plug_viewer_init(&v, host, core, req);
@@ -18,14 +19,13 @@
  *   framework is visible.
  * - A role is visible if the person may view it. Hidden frameworks are left out of it.
  * - An agent is visible to everybody. The details of its reservations are visible if
- *   their role is, and the app that they belong to.
- * - A metric is visible if the framework and the role in its name are. A principal in its
- *   name is visible to people who may view all frameworks, because others could belong to
- *   it.
+ *   the reservation's role and the app that owns the reservation are visible.
+ * - A metric is visible if the framework and the role in its name are visible. A metric
+ *   with a principal in its name is visible only to people who may view all frameworks,
+ *   because hidden frameworks could belong to this principal.
  *
- * A viewer borrows the name of the person from the request, and is valid as long as that.
- * Loop thread.
- */
+ * A viewer borrows the name of the person from the request, and is valid as long as the
+ * request. Loop thread. */
 #ifndef PLUG_VIEWER_H
 #define PLUG_VIEWER_H
 
@@ -35,7 +35,7 @@ struct plug_viewer {
     const struct mu_host *host;
     const struct mu_core *core;
     const char *principal;
-    bool is_process; /* the process itself, which no rule binds */
+    bool is_process; /* the process itself: no rule applies */
     bool sees_apps;  /* all of them */
     bool sees_all;   /* all apps, frameworks and tasks */
 };
@@ -45,7 +45,8 @@ void plug_viewer_init(struct plug_viewer *v,
                       const struct mu_core *core,
                       const struct mu_http_request *req);
 
-/* The same for a person whose name is known. NULL: nobody has signed in. */
+/* Initialize a viewer from the name of a person. principal is NULL for a person who has
+ * not signed in. */
 void plug_viewer_init_person(struct plug_viewer *v,
                              const struct mu_host *host,
                              const struct mu_core *core,
@@ -56,10 +57,11 @@ void plug_viewer_init_all(struct plug_viewer *v,
                           const struct mu_host *host,
                           const struct mu_core *core);
 
-/* May the person do this with the object? NULL: with every object. */
+/* Return true if the person may perform the action on the object. If object is NULL, the
+ * person must be allowed to perform it on every object. */
 bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *object);
-/* The same for an action whose object is the user of a task. Running programs in the task
- * of an app also needs the right to change the app. */
+/* Like plug_may(), for an action whose object is the user of a task. Running programs in
+ * the task of an app also needs the right to change the app. */
 bool plug_may_with_task(const struct plug_viewer *v,
                         enum mu_action action,
                         const struct mu_task_row *t);
@@ -72,12 +74,12 @@ bool plug_may_with_local_task(const struct plug_viewer *v,
                               const struct mu_local_task_row *t);
 
 /* Like query() of the core, without the hidden rows. A deployment that also changes
- * hidden apps is shown without these. MU_E_UNSUPPORTED: the view cannot be divided, and
- * the person may not see all of it. */
+ * hidden apps is shown without the hidden apps. Returns MU_E_UNSUPPORTED if the view
+ * cannot be filtered by rows and the person may not see the whole view. */
 int plug_view(
     const struct plug_viewer *v, uint32_t type, const char *key, mu_row_cb cb, void *arg);
-/* The same in parts, like read_begin() and read_next() of the core. The reader borrows v.
- */
+/* Like plug_view(), but read the rows in parts, as with read_begin() and read_next() of
+ * the core. The reader borrows v. */
 struct plug_reader;
 struct plug_reader *
 plug_read_begin(const struct plug_viewer *v, uint32_t type, const char *key);

@@ -11,7 +11,7 @@
 
 #include "common/alloc.h"
 
-/* The default registry has one name in Docker's files and another in images. */
+/* The default registry has one name in Docker's files and another in image names. */
 #define DEFAULT_KEY "https://index.docker.io/v1/"
 #define DEFAULT_NAME "docker.io"
 
@@ -233,8 +233,8 @@ static int set_text(json_t *object, const char *name, const char *text)
     return *text == '\0' ? 0 : json_object_set_new(object, name, json_string(text));
 }
 
-/* Make the value of X-Registry-Auth. The engine expects the alphabet for URLs. NULL: a
- * text is not UTF-8. */
+/* Build the value of X-Registry-Auth. The engine expects the base64 alphabet for URLs.
+ * Returns NULL if a string is not UTF-8. */
 static char *encode_header(const struct entry *login, const char *registry)
 {
     json_auto_t *root = json_object();
@@ -252,8 +252,8 @@ static char *encode_header(const struct entry *login, const char *registry)
     return header;
 }
 
-/* Make the file for skopeo. It takes the user and the password from "auth" only. NULL: a
- * text is not UTF-8. */
+/* Build the file for skopeo, which reads the user and the password only from "auth".
+ * Returns NULL if a string is not UTF-8. */
 static char *encode_file(const struct entry *login, const char *registry)
 {
     char *pair = plug_format("%s:%s", login->user, login->password);
@@ -268,8 +268,8 @@ static char *encode_file(const struct entry *login, const char *registry)
     return root == NULL ? NULL : json_dumps(root, JSON_COMPACT);
 }
 
-/* Make the login from one entry. `docker login` leaves an entry without credentials when
- * a helper program keeps them. That counts as MU_E_NOT_FOUND. */
+/* Build the login from one entry. `docker login` leaves an entry without credentials when
+ * a helper program keeps them. Such an entry gives MU_E_NOT_FOUND. */
 static int decode_entry(json_t *entry,
                         const char *registry,
                         struct plug_login *out,

@@ -1,5 +1,5 @@
-/* Reads Docker's configuration files and makes what programs need to log in to a
- * registry.
+/* Reads Docker's configuration files and builds the credentials with which a Docker
+ * engine or skopeo logs in to a registry.
  *
  * Accepts `.docker/config.json` ({"auths": {REGISTRY: {...}}}) and the older `.dockercfg`
  * ({REGISTRY: {...}}), in UTF-8 or UTF-16, with or without a byte-order mark. The files
@@ -11,8 +11,8 @@
 
 #include <muster/error.h>
 
-/* Return how long the registry at the beginning of an image's name is: 5 for "reg:1/a".
- * 0: the name has none, as "busybox" and "team/a". */
+/* Return the length of the registry at the beginning of an image's name: 5 for "reg:1/a".
+ * Return 0 if the name has no registry, as with "busybox" and "team/a". */
 size_t plug_registry_length(const char *image);
 
 /* Check that the text is a JSON object. Errors: MU_E_INVALID. */
@@ -27,7 +27,7 @@ struct plug_login { /* zeroed: none */
 void plug_login_release(struct plug_login *login);
 
 /* Find the credentials for the registry of an image. Errors: MU_E_NOT_FOUND (the file
- * says nothing about this registry), MU_E_UNSUPPORTED (a helper program keeps the
+ * has no credentials for this registry), MU_E_UNSUPPORTED (a helper program keeps the
  * credentials), MU_E_INVALID (the file or the entry cannot be read). */
 MU_NODISCARD int plug_decode_credentials(const char *text,
                                          size_t len,

@@ -35,12 +35,12 @@ int plug_decode_gc_config(const char *text,
                           struct plug_gc_config *out,
                           struct mu_error *err)
 {
-    /* The value has the form of ImageGcConfig in Mesos, so that its users can
-     * keep theirs. */
+    /* The value has the form of ImageGcConfig in Mesos, so that users of Mesos can keep
+     * their configuration. */
     struct plug_gc_config c = {0};
     const char *given = text == NULL ? "{}" : text;
     json_error_t where;
-    /* With all numbers as doubles, none is too large. */
+    /* Decode all numbers as doubles, so that no integer overflows. */
     json_auto_t *root = json_loads(given, JSON_DECODE_INT_AS_REAL, &where);
     if (root == NULL) {
         return mu_fail(err, MU_E_INVALID,

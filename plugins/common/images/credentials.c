@@ -46,7 +46,7 @@ static int read_file(int fd, struct mu_buf *out, struct mu_error *err)
 }
 
 /* The task's owner decides what is in the sandbox, and the agent may read more files than
- * that owner. A symbolic link could lead to somebody else's credentials, so none is
+ * that owner. A symbolic link could lead to somebody else's credentials, so no link is
  * followed. O_NONBLOCK keeps a named pipe from blocking the worker thread. */
 static int open_in_sandbox(const char *sandbox, const char *dir, const char *file)
 {
@@ -70,13 +70,13 @@ static int open_in_sandbox(const char *sandbox, const char *dir, const char *fil
 
 /* ---- sources; on a worker thread ---- */
 
-/* Note why a source has no credentials. If no source has any, the user sees all of these
- * notes. */
+/* Record why a source has no credentials. If no source has credentials, the user sees all
+ * recorded reasons. */
 static void note(struct plug_credentials_search *s, const char *source, const char *why)
 {
     (void)mu_buf_printf(&s->origin, "%s%s: %s",
                         s->origin.len == 0 ? "no credentials: " : "; ", source,
-                        why); /* a text that is too long ends early */
+                        why); /* a text that is too long is truncated */
 }
 
 /* Returns true if this source has credentials for the image. */
@@ -123,7 +123,7 @@ static bool try_sandbox(struct plug_credentials_search *s,
                         const char *file)
 {
     int fd = s->sandbox == NULL ? -ENOENT : open_in_sandbox(s->sandbox, dir, file);
-    /* Most tasks have no such file, so a missing one is no error to report. */
+    /* Most tasks have no such file, so a missing file is not reported as an error. */
     return fd != -ENOENT && try_file(s, source, fd);
 }
 
@@ -132,7 +132,7 @@ static bool try_flag(struct plug_credentials_search *s)
     if (s->flag == NULL) {
         return false;
     }
-    /* A value that is no path is the text of a configuration file. */
+    /* A value that is not a path is the content of a configuration file. */
     if (s->flag[0] != '/') {
         return try_text(s, "--docker_config", s->flag, strlen(s->flag));
     }

@@ -22,11 +22,11 @@ typedef void (*plug_credentials_cb)(void *arg, const struct plug_credentials *fo
 
 struct plug_credentials_search;
 
-/* Check that the value of --docker_config is a path or the text of such a file. Does not
- * read the file. */
+/* Check that the value of --docker_config is a path or the content of a Docker
+ * configuration file. Does not read the file. */
 MU_NODISCARD int plug_credentials_check_flag(const char *value, struct mu_error *err);
 
-/* All texts are copied. */
+/* All strings are copied. */
 struct plug_credentials_ask {
     const char *sandbox; /* of the task; NULL: none */
     const char *image;

@@ -4,7 +4,7 @@
 
 #include <muster/abi.h>
 
-/* Counts like df: without the blocks that only root may use. */
+/* As in df, these figures leave out the blocks that only root may use. */
 struct plug_disk {
     double free_bytes, all_bytes;
 };

@@ -52,8 +52,8 @@ static int recover(void *instance,
     struct dkr_instance *in = instance;
 
     if (in->may_sweep) {
-        /* A second recovery would come too late: the first one has begun to remove all
-         * containers that the agent did not name. */
+        /* A second recovery would come too late: the first recovery has begun to remove
+         * all containers that the agent did not name. */
         return mu_fail(err, -EALREADY, "recover was called before");
     }
     in->on_recovered = on_each;
@@ -66,11 +66,12 @@ static int recover(void *instance,
     }
     if (count == 0) {
         /* There is no container whose answer would end the recovery. Answer in the next
-         * turn of the loop, because a callback must not come inside this call. */
+         * loop iteration, because a callback must not run inside this call. */
         plug_jobs_later(&in->jobs, on_nothing_recovered, in);
     }
     dkr_image_gc_start(in->image_gc);
-    /* All known containers are in the list, so the sweep does not remove them. */
+    /* All known containers are in the list, so the sweep for orphans
+     * (container/orphans.h) does not remove them. */
     dkr_orphans_start(in);
     return 0;
 }
@@ -84,8 +85,8 @@ static int launch(void *instance,
     struct dkr_instance *in = instance;
     const char *trouble = dkr_engine_trouble(in->engine);
     if (trouble != NULL) {
-        /* Refuse at once while the engine is away. Otherwise the task would wait for
-         * several attempts before it fails. */
+        /* Refuse at once while the engine is unavailable. Otherwise the task would wait
+         * for several attempts before it fails. */
         return mu_fail(err, MU_E_UNAVAILABLE, "%s", trouble);
     }
     return dkr_container_launch(in, spec, cb, arg, err);
@@ -109,7 +110,7 @@ static int send_signal(void *instance,
     if (c == NULL) {
         return mu_fail(err, -ESRCH, "container '%s' is not known", id->s);
     }
-    /* Note the signal before it is sent, because the container may end at once. */
+    /* Record the signal before it is sent, because the container may end at once. */
     int rc = dkr_container_expect_end(c, err);
     if (rc < 0) {
         return rc;
@@ -137,7 +138,8 @@ static int exec_program(void *instance,
     if (rc < 0) {
         return rc;
     }
-    /* exec/tree.c needs the first process to find the orphans of a program. */
+    /* exec/tree.c needs the container's first process to find the orphans of a
+     * program. */
     const struct dkr_exec_place place = {.engine_id = c->machine.id,
                                          .first_pid = c->machine.pid};
     return dkr_exec(instance, &place, spec, events, arg, out_exec, err);
@@ -165,7 +167,7 @@ destroy(void *instance, const struct mu_container_id *id, mu_status_cb cb, void 
         return;
     }
     /* The container is gone already, which is what the agent wants. Answer in the next
-     * turn of the loop, because a callback must not come inside this call. */
+     * loop iteration, because a callback must not run inside this call. */
     struct answer_later *a = plug_alloc(sizeof(*a));
     *a = (struct answer_later){.cb = cb, .arg = arg};
     plug_jobs_later(&in->jobs, on_answer_due, a);

@@ -16,7 +16,7 @@ struct dkr_image_gc;
 struct dkr_instance {
     const struct mu_host *host;
     char *socket, *sandbox_directory;
-    /* A path, or the text of a file with credentials. NULL: none. */
+    /* --docker_config: the path or the content of a file with credentials. NULL: none. */
     char *docker_config;
     bool enable_cfs;
     bool has_own_prefix; /* --docker_name_prefix=muster- */
@@ -31,15 +31,15 @@ struct dkr_instance {
     void *events_arg;
 
     struct dkr_container *containers;
-    /* Delivers events in the next turn of the loop, because no callback may run inside a
-     * call. */
+    /* Delivers events in the next loop iteration, because no callback may run inside a
+     * call from the agent. */
     struct mu_timer *wake;
-    struct plug_jobs jobs; /* log files that are being closed count, too */
+    struct plug_jobs jobs; /* includes the closing of log files */
 
     struct dkr_stop *stops; /* stop.c: containers that were asked to stop */
 
     struct mu_exec *execs;      /* exec/driver.c: programs beside tasks */
-    struct plug_jobs exec_jobs; /* one for each of them */
+    struct plug_jobs exec_jobs; /* one job for each entry of execs */
 
     /* the recovery, while it is under way */
     size_t recover_left;

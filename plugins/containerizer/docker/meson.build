@@ -1,4 +1,4 @@
-# The pure part stands apart, so that tests can link it with nothing else.
+# The pure sources have their own list, so that tests can link them without the rest.
 dkr_pure_sources = files(
     'container/effects.c',
     'container/exit_status.c',

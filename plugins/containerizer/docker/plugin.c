@@ -65,8 +65,9 @@ static void on_engine_change(void *arg, bool is_ready, const char *text)
     /* The engine may have restarted with another configuration of its logs. */
     in->engine_log = DKR_LOG_UNKNOWN;
     if (is_ready) {
-        /* While the engine was away, calls may have failed after the engine got them. So
-         * there may be containers that the agent does not know. */
+        /* While the engine was unavailable, a call may have been reported as failed
+         * although the engine carried it out. So there may be containers that the agent
+         * does not know. */
         dkr_orphans_sweep_soon(in);
     }
 }
@@ -145,8 +146,8 @@ static int dkr_start(void *instance, struct mu_error *err)
 {
     struct dkr_instance *in = instance;
     (void)err;
-    /* The engine may be away. That is no error: the agent refuses Docker tasks until it
-     * answers. */
+    /* The engine may be unavailable. That is not an error: the agent refuses Docker tasks
+     * until the engine answers. */
     dkr_engine_start(in->engine);
     return 0;
 }
@@ -177,8 +178,8 @@ static void dkr_stop(void *instance, mu_cb stopped_cb, void *arg)
     dkr_stops_end(in);
     dkr_containers_stop(in);
     dkr_report_recovery_over(in, -ECANCELED, "stopping");
-    /* The engine's client stops last, because programs beside tasks are ended with its
-     * help. */
+    /* The engine's client stops last, because it is needed to end the programs that run
+     * beside tasks (health checks and shells). */
     dkr_execs_stop(in, on_execs_stopped, in);
 }
 

@@ -1,4 +1,4 @@
-/* Small functions for text. Any thread may call them. */
+/* Small functions for strings. Any thread may call them. */
 #ifndef DKR_TEXT_H
 #define DKR_TEXT_H
 
@@ -19,15 +19,16 @@ static inline bool dkr_starts_with(const char *s, const char *prefix)
     return strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
-/* Cut the text before the next separator off *rest. After the last one, *rest is NULL. */
+/* Return the part of *rest before the next separator, and advance *rest past the
+ * separator. After the last part, *rest is NULL. */
 static inline char *dkr_cut(char **rest, const char *separators)
 {
     char *word = strsep(rest, separators);
-    assert(word != NULL); /* callers look at *rest first */
+    assert(word != NULL); /* callers check *rest first */
     return word;
 }
 
-/* Replace the text in *slot with a copy of s. Free the old text. */
+/* Replace the string in *slot with a copy of s, and free the old string. */
 static inline void dkr_set(char **slot, const char *s)
 {
     char *copy = plug_strdup(s);

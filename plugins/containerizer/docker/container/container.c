@@ -47,7 +47,7 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
     return c;
 }
 
-/* The log files are closed already. See let_go() in driver.c. */
+/* The caller has closed the log files already. See let_go() in driver.c. */
 void dkr_container_free(struct dkr_container *c)
 {
     unlink_from_list(c);

@@ -27,26 +27,28 @@ struct dkr_container {
     struct mu_container_id id;
     struct mu_task_info *task;
     char name[DKR_NAME_MAX];
-    /* An earlier run of the agent made it, perhaps with the other name prefix. */
+    /* An earlier run of the agent created the container, perhaps with another value of
+     * --docker_name_prefix. */
     bool may_have_other_name;
     char *agent_label;
     char *image, *sandbox;
     char *create_body; /* JSON; freed after the start */
-    /* The same with a size limit for the engine's log. NULL: the task chooses its log. */
+    /* Like create_body, but with a size limit for the engine's log. NULL if the task has
+     * its own log settings. */
     char *bounded_body;
     bool has_plain_log;                  /* it was created from create_body */
     char created_id[DKR_ENGINE_ID_SIZE]; /* while engine_calls.c checks its log */
     struct dkr_logs *logs;
 
-    /* Events that the next turn of the loop delivers. See driver.c. */
+    /* Events that the next loop iteration delivers. See driver.c. */
     unsigned posted;
-    /* For a recovery: true if the agent had heard of the start. */
+    /* For a recovery: true if the agent had been notified that the container started. */
     bool known_launched;
     struct dkr_call *call, *wait;
     enum dkr_effect_type call_type;
     /* Pull the image even if the engine has it. */
     bool must_pull;
-    struct plug_credentials_search *credentials_search; /* comes before image_wait */
+    struct plug_credentials_search *credentials_search; /* runs before image_wait */
     struct dkr_image_wait *image_wait;
     struct mu_timer *timer;
 
@@ -57,8 +59,8 @@ struct dkr_container {
     bool is_gone;
 };
 
-/* Make a container and add it to the list. is_resumed: the agent knows it from before its
- * restart. */
+/* Create a container and add it to the list. is_resumed is true for a container from
+ * before the agent's restart. */
 struct dkr_container *dkr_container_create(struct dkr_instance *in,
                                            const struct mu_container_spec *spec,
                                            bool has_tty,

@@ -40,11 +40,12 @@ static void on_logs_closed(void *arg)
     plug_jobs_end(&in->jobs);
 }
 
-/* Close the log files, and then free the container. Nothing else uses it any more. */
+/* Close the log files, and then free the container. No other code uses the container any
+ * more. */
 static void let_go(struct dkr_container *c, bool is_removed)
 {
     /* From here on, dkr_container_find() does not return the container. So the agent can
-     * launch another one with the same id while the files are being closed. */
+     * launch another container with the same id while the files are being closed. */
     c->is_gone = true;
     plug_jobs_begin(&c->in->jobs);
     dkr_logs_close(c->logs, is_removed, on_logs_closed, c);
@@ -53,14 +54,14 @@ static void let_go(struct dkr_container *c, bool is_removed)
 
 /* ---- events from the agent ---- */
 
-/* Events are posted here and delivered in the next turn of the loop, because the agent
- * must not get a callback inside its own call. */
+/* Deliver the events that post() has queued. They are delayed until the next loop
+ * iteration, because the agent must not get a callback inside its own call. */
 
 static void deliver(struct dkr_container *c)
 {
-    /* The agent may destroy a container in the same turn in which it launches it. The
-     * machine must get the launch first, or it would forget the container before the
-     * agent's launch has an answer. */
+    /* The agent may destroy a container in the same loop iteration in which it launches
+     * the container. The machine must get the launch first, or it would forget the
+     * container before the agent's launch has an answer. */
     static const struct {
         unsigned bit;
         enum dkr_event_type type;
@@ -85,7 +86,7 @@ static void on_wake(void *arg)
     struct dkr_container *next = NULL;
 
     in->wake = NULL;
-    /* A container is freed in a later turn of the loop, so next stays valid. */
+    /* A container is freed in a later loop iteration, so next stays valid. */
     for (struct dkr_container *c = in->containers; c != NULL; c = next) {
         next = c->next;
         if (c->posted != 0) {
@@ -133,8 +134,9 @@ static void on_logs_drained(void *arg)
 
 static void cancel_call(struct dkr_container *c)
 {
-    /* DKR_FX_IMAGE is a call in several steps: find the credentials, then pull. At most
-     * one of these three is under way, and cancelling accepts NULL. */
+    /* The machine's current call is an engine call or one of the two steps of
+     * DKR_FX_IMAGE: the search for credentials and the pull. At most one of these three
+     * is under way, and the cancel functions accept NULL. */
     dkr_engine_cancel(c->call);
     c->call = NULL;
     plug_credentials_cancel(c->credentials_search);
@@ -166,7 +168,8 @@ static void on_credentials(void *arg, const struct plug_credentials *found)
     c->image_wait = dkr_images_ensure(c->in->images, &ask, on_image, c);
 }
 
-/* Find the credentials for the image, and then get it. on_image() reports the result. */
+/* Find the credentials for the image, and then get the image. on_image() reports the
+ * result. */
 static void have_image(struct dkr_container *c, bool force)
 {
     c->must_pull = force;
@@ -176,8 +179,8 @@ static void have_image(struct dkr_container *c, bool force)
     c->credentials_search = plug_credentials_find(&c->in->jobs, &ask, on_credentials, c);
 }
 
-/* Carry out one effect. The callbacks of calls and timers come later, and never inside
- * this function. */
+/* Carry out one effect. The callbacks of calls and timers run later, never inside this
+ * function. */
 static void apply(struct dkr_container *c, const struct dkr_effect *fx)
 {
     switch (fx->type) {
@@ -228,8 +231,8 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_report_recovered(c, fx->is_running, fx->exit);
         break;
     case DKR_FX_EXITED:
-        /* The end is a use, too. Without this, the image of a task that ran for long
-         * would be removed first. */
+        /* The end counts as a use of the image. Otherwise the image of a long-running
+         * task would look unused, and would be removed first. */
         dkr_image_gc_on_used(c->in->image_gc, c->image);
         dkr_report_exited(c, fx->exit);
         break;
@@ -286,8 +289,8 @@ static int build(const struct dkr_instance *in,
     if (rc < 0) {
         return rc;
     }
-    /* Only this step finds texts that are not UTF-8, so even a check of the task needs
-     * it. */
+    /* Only the encoder detects strings that are not UTF-8. So the body is encoded even if
+     * the caller only checks the task. */
     rc = dkr_encode_create(&out->fields, out_body, err);
     if (rc < 0) {
         dkr_spec_release(out);
@@ -352,8 +355,8 @@ void dkr_container_recover(struct dkr_instance *in,
     struct dkr_spec built = {0};
 
     /* Build the settings again, because they tell whether the container has a terminal.
-     * The container was launched from this spec, so that works. If it fails all the same,
-     * assume that there is no terminal. */
+     * The container was launched from this spec, so building should succeed. If it fails
+     * anyway, assume that there is no terminal. */
     bool is_built = dkr_spec_build(&known->spec, &options, &built, NULL) == 0;
     struct dkr_container *c =
         dkr_container_create(in, &known->spec, is_built && built.has_tty, true);
@@ -385,8 +388,8 @@ void dkr_container_destroy(struct dkr_container *c, mu_status_cb cb, void *arg)
     post(c, POSTED_DESTROY);
 }
 
-/* A signal call that is under way. It does not point to the container, which may be
- * gone before the answer. */
+/* A signal call that is under way. It does not point to the container, which may be freed
+ * before the answer arrives. */
 struct signal_call {
     const struct mu_host *host;
     struct mu_container_id id;
@@ -437,8 +440,8 @@ void dkr_containers_compare(struct dkr_instance *in, const struct dkr_list *list
             is_seen =
                 list->v[i].is_running && dkr_equal(list->v[i].container_id, c->id.s);
         }
-        /* The engine may have made the list before the container started. So the list is
-         * only a hint, and the machine asks the engine about this container. */
+        /* The engine may have compiled the list before the container started. So the list
+         * is only a hint, and the machine asks the engine about this container. */
         if (!c->is_gone && !is_seen && c->machine.state == DKR_RUNNING) {
             post(c, POSTED_HINT);
         }
@@ -460,7 +463,8 @@ void dkr_containers_stop(struct dkr_instance *in)
         cancel_call(c);
         cancel_wait(c);
         stop_timer(c);
-        /* The agent's callbacks come exactly once, even if the launch did not finish. */
+        /* Each callback of the agent runs exactly once, even if the launch did not
+         * finish. */
         if (c->launched_cb != NULL) {
             c->launched_cb(c->launched_arg, -ECANCELED, "stopping", NULL);
         }

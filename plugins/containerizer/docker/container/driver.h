@@ -7,8 +7,8 @@
 #include "engine/codec_answers.h"
 #include "instance.h"
 
-/* Check whether a container can be made from this spec. MU_E_INVALID: err says why not.
- */
+/* Check whether a container can be created from this spec. MU_E_INVALID: err says why
+ * not. */
 MU_NODISCARD int dkr_container_check_spec(const struct dkr_instance *in,
                                           const struct mu_container_spec *spec,
                                           struct mu_error *err);
@@ -27,16 +27,17 @@ int dkr_container_progress(const struct dkr_container *c,
                            uint64_t *out_mark,
                            struct mu_buf *text);
 void dkr_container_destroy(struct dkr_container *c, mu_status_cb cb, void *arg);
-/* The agent is about to signal the container, so the end will count as wanted. -ESRCH:
- * the container does not run. */
+/* The agent is about to signal the container, so the container's end will be treated as
+ * requested. -ESRCH: the container does not run. */
 MU_NODISCARD int dkr_container_expect_end(struct dkr_container *c, struct mu_error *err);
 /* Have the engine signal the container's first process. A failure is only logged. */
 void dkr_container_signal(struct dkr_container *c, int signal_number);
-/* Ask the engine about each container that should run, but does not run according to
- * list. */
+/* Compare the containers with the engine's list. If a container should be running but the
+ * list does not show it as running, ask the engine about this container. */
 void dkr_containers_compare(struct dkr_instance *in, const struct dkr_list *list);
 
-/* Release all containers, which keep running. Pending callbacks get -ECANCELED. */
+/* Free the plugin's data about all containers. The containers keep running. Pending
+ * callbacks get -ECANCELED. */
 void dkr_containers_stop(struct dkr_instance *in);
 
 #endif

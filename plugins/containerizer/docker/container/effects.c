@@ -5,8 +5,9 @@
 enum {
     BACKOFF_FIRST_MS = 100,
     BACKOFF_MAX_MS = 5000,
-    /* The steps of output/logs.c have shorter limits of their own. This limit makes sure
-     * that the agent hears of the end, even if one of them hangs. */
+    /* The steps of output/logs.c have shorter limits of their own. This limit ensures
+     * that the agent is notified of the container's end, even if one of these steps
+     * hangs. */
     DRAIN_MS = 60000,
 };
 
@@ -115,8 +116,8 @@ void dkr_act(struct dkr_machine *m, struct dkr_effects *out)
         dkr_fx_wait(m, out);
         break;
     case DKR_DRAIN:
-        /* This works without an open stream, too. There is none if the container ended
-         * while the agent was away. */
+        /* This works without an open stream, too. No stream is open if the container
+         * ended while the agent was down. */
         (void)dkr_fx_emit(out, DKR_FX_LOGS_DRAIN);
         m->logs_open = true;
         dkr_fx_timer(m, out, DRAIN_MS);
@@ -178,8 +179,8 @@ void dkr_fx_recovered_running(struct dkr_machine *m, struct dkr_effects *out)
 void dkr_fx_exit(struct dkr_machine *m, struct dkr_effects *out)
 {
     m->exit.was_killed = m->was_killed;
-    /* The answer to recover can carry the end, so the agent gets no second callback for
-     * it. */
+    /* The answer to recover can carry the end, so the agent gets no separate callback for
+     * the end. */
     if (m->owes_recovered) {
         dkr_fx_emit(out, DKR_FX_RECOVERED)->exit = m->was_launched ? &m->exit : NULL;
     } else if (m->owes_exit) {

@@ -52,7 +52,7 @@ static bool look_at_log(struct dkr_container *c, const char *engine_id);
 
 /* The operator may have changed --docker_name_prefix while the container ran. So a
  * recovered container is gone only if the engine knows neither name. Returns true if the
- * call is repeated with the other one. */
+ * call is repeated with the other name. */
 static bool try_other_name(struct dkr_container *c, const struct dkr_reply *reply)
 {
     if (!c->may_have_other_name || c->machine.id[0] != '\0' ||
@@ -172,8 +172,8 @@ void dkr_calls_begin(struct dkr_container *c, enum dkr_effect_type type)
     c->call_type = type;
     const char *body = NULL;
     if (type == DKR_FX_CREATE) {
-        /* If the engine's logs are known to have no limit, create the container with one
-         * at once. See "the size of the engine's own log" below. */
+        /* If the engine's logs are known to have no default limit, create the container
+         * with a limit right away. See "the size of the engine's own log" below. */
         c->has_plain_log =
             c->in->engine_log != DKR_LOG_ENDLESS || c->bounded_body == NULL;
         body = c->has_plain_log ? c->create_body : c->bounded_body;
@@ -183,8 +183,8 @@ void dkr_calls_begin(struct dkr_container *c, enum dkr_effect_type type)
 
 /* ---- the size of the engine's own log ---- */
 
-/* The engine's log has no size limit, unless the operator has configured one. No call of
- * the engine tells that. So the plugin inspects the first container that it creates. If
+/* The engine's log has no size limit, unless the operator has configured one. No API call
+ * reports this default. So the plugin inspects the first container that it creates. If
  * the log has no limit, the plugin removes the container and creates it again with a
  * limit. Later containers get the limit at once. */
 
@@ -201,14 +201,14 @@ static void on_endless_removed(void *arg, const struct dkr_reply *reply)
     if (reply->outcome == DKR_OK || reply->http_status == 404) {
         dkr_calls_begin(c, DKR_FX_CREATE);
     } else {
-        /* A container with an endless log is better than none. */
+        /* A container with an endless log is better than no container. */
         tell_created(c);
     }
 }
 
 static void remove_endless(struct dkr_container *c)
 {
-    /* The machine does not know the id yet, so name the container by its name. */
+    /* The machine does not know the id yet, so use the container's name. */
     static const struct dkr_endpoint removal = {"DELETE", "/containers/@?force=1&v=1",
                                                 REMOVE_TIMEOUT_MS, true};
     c->call = dkr_calls_ask(c, &removal, NULL, on_endless_removed, c);

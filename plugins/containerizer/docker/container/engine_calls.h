@@ -9,7 +9,7 @@ struct dkr_endpoint {
     const char *method;
     const char *format; /* the path; @ stands for the container */
     uint64_t timeout_ms;
-    /* Name the container by its name, even if its id is known. */
+    /* Put the container's name into the path, even if its id is known. */
     bool by_name;
 };
 

@@ -46,8 +46,8 @@ void dkr_exit_from(struct dkr_machine *m, const struct dkr_found *found)
 void dkr_exit_of_missing(struct dkr_machine *m)
 {
     if (m->has_wait_code) {
-        /* The long poll tells the exit status, but not whether the container exceeded its
-         * memory limit. */
+        /* The long poll reports the exit status, but not whether the container exceeded
+         * its memory limit. */
         set_status(m, m->wait_code, false, "");
     } else {
         dkr_exit_lost(

@@ -1,5 +1,5 @@
-/* Describes how a container ended, as a status and as text, in m->exit. The agent makes
- * TASK_FAILED or TASK_FINISHED of it (core/agent/task_end.c). Pure. */
+/* Describes how a container ended, as a status and as text, in m->exit. The agent turns
+ * the description into TASK_FAILED or TASK_FINISHED (core/agent/task_end.c). Pure. */
 #ifndef DKR_CONTAINER_EXIT_STATUS_H
 #define DKR_CONTAINER_EXIT_STATUS_H
 
@@ -7,7 +7,8 @@
 
 /* The exit status cannot be found out, for the reason `why`. */
 void dkr_exit_lost(struct dkr_machine *m, const char *why);
-/* The container does not run, and an inspect found this. */
+/* An inspect call has found that the container does not run. Describe the end from the
+ * call's result. */
 void dkr_exit_from(struct dkr_machine *m, const struct dkr_found *found);
 /* The engine does not know the container. Use the exit status of the long poll, if there
  * is one. */

@@ -10,7 +10,8 @@
 
 enum { GROUP_PATH_MAX = 1024, GROUPS_TEXT_MAX = 4096 };
 
-/* Return true if the list of a line, such as "cpu,cpuacct", names the controller. */
+/* Return true if a list of controllers, such as "cpu,cpuacct", contains the
+ * controller. */
 static bool has_controller(const char *list, size_t len, const char *controller)
 {
     size_t wanted = strlen(controller);
@@ -28,8 +29,8 @@ static bool has_controller(const char *list, size_t len, const char *controller)
 }
 
 /* If the agent runs in a container itself, it may see only the lower part of the path. So
- * leave out the first part until the directory exists. The part with the container's id
- * must stay, because a shorter path would be another group. */
+ * remove leading components of the path until the directory exists. The component with
+ * the container's id must stay, because a shorter path would be another group. */
 static bool find_below(const char *root,
                        const char *controller,
                        const char *path,
@@ -84,13 +85,13 @@ int dkr_groups_usage(const char *root,
     struct mu_container_usage usage = {.struct_size = sizeof(usage)};
     bool is_read = false;
 
-    /* The engine's pid 0 means that it is not known. Without an id, every path would
+    /* The engine reports pid 0 if the pid is not known. Without an id, every path would
      * match. */
     if (pid <= 0 || engine_id[0] == '\0' ||
         dkr_proc_read(pid, "cgroup", text, sizeof(text)) <= 0) {
         return -ESRCH;
     }
-    /* Hosts with both versions have the controllers in v1. */
+    /* Hosts with both cgroup versions have the controllers in v1. */
     if (dkr_groups_find(root, text, "cpuacct", engine_id, cpu, sizeof(cpu)) &&
         dkr_groups_find(root, text, "memory", engine_id, memory, sizeof(memory))) {
         is_read = plug_cgroup_usage_v1(cpu, memory, &usage);

@@ -1,6 +1,7 @@
 /* Each state has one function that handles its events. states.c has the table of the
  * allowed moves. dkr_act() makes the call of a state, on entry and again after a
- * back-off. So every such call must be safe to repeat. in_start() names an exception. */
+ * back-off. So every such call must be safe to repeat. The exception is a start call that
+ * got no answer: see in_start(). */
 #include "machine.h"
 
 #include <assert.h>
@@ -15,13 +16,13 @@ enum {
     LAUNCH_ATTEMPTS = 7,
     PID_KILL_ATTEMPTS = 3,
     /* The pauses between these attempts add up to about 16 s. Then the agent gets an
-     * answer, even if the engine is still away. */
+     * answer, even if the engine is still unavailable. */
     GIVE_UP_ATTEMPTS = 9,
-    /* The name of a container is taken for a while if the engine still carries out a
-     * create call that the agent sent before it crashed. See in_clash(). */
+    /* The name of a container stays taken for a while if the engine is still carrying out
+     * a create call that the agent sent before a crash. See in_clash(). */
     CLASHES_MAX = 7,
-    /* Another program may remove the image between the pull and the create call, so pull
-     * it twice. */
+    /* Another program may remove the image between the pull and the create call, so allow
+     * a second pull. */
     IMAGE_TRIES = 2,
     /* After this many SIGKILLs, the machine has the engine remove the container by
      * force. */
@@ -35,7 +36,7 @@ static void finish(struct dkr_machine *m, struct dkr_effects *out)
 {
     dkr_enter(m, out, DKR_GONE);
     dkr_fx_stop_following(m, out);
-    /* If no inspect has found the end, nobody knows the status. That happens if the
+    /* If no inspect has found the end, the exit status is unknown. That happens if the
      * machine gave up waiting for the end and removed the container by force. */
     if (m->exit.message == NULL && m->was_killed && !m->has_wait_code) {
         dkr_exit_lost(m, "Container was removed by force");
@@ -76,8 +77,8 @@ static void note_missing(struct dkr_machine *m)
 
 /* ---- ways out of a launch ---- */
 
-/* The launch failed, or the agent wants the container destroyed. Remove what the engine
- * has of it. */
+/* The launch failed, or the agent wants the container destroyed. Remove the container
+ * from the engine, if it may exist there. */
 static void give_up(struct dkr_machine *m, struct dkr_effects *out)
 {
     m->is_start_unsure = false;
@@ -145,7 +146,7 @@ in_new(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *ou
         m->owes_recovered = true;
         m->was_launched = ev->was_launched;
         /* The agent writes a task to its journal before the launch. So the container may
-         * exist, whether or not the agent heard of the start. */
+         * exist, whether or not the agent was notified of the start. */
         m->may_exist = true;
         dkr_move(m, out, DKR_ADOPT);
     } else if (ev->type == DKR_EV_DESTROY) {
@@ -166,14 +167,14 @@ adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effec
             dkr_fx_follow_logs(m, out);
             dkr_move(m, out, m->is_destroying ? DKR_KILLING : DKR_RUNNING);
         } else if (ev->found->was_started) {
-            /* The agent died before it heard of the start. The container has run all the
-             * same, so its end counts as the end of the task. */
+            /* The agent may have died before it was notified of the start. The container
+             * has run in any case, so its end counts as the end of the task. */
             m->was_launched = true;
             dkr_exit_from(m, ev->found);
             dkr_move(m, out, DKR_DRAIN);
         } else {
-            /* The container was created but never started. finish() tells the agent after
-             * the removal, when the container's id is free again. */
+            /* The container was created but never started. finish() notifies the agent
+             * after the removal, when the container's id is free again. */
             dkr_exit_from(m, ev->found);
             dkr_move(m, out, DKR_REMOVE);
         }
@@ -188,8 +189,8 @@ adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effec
         dkr_fx_recovered_running(m, out);
         dkr_move(m, out, DKR_EXAMINE);
     } else {
-        /* The container may run, but the agent never heard of its start. So the agent
-         * does not count it as running, and it must go. */
+        /* The container may run, but the agent was never notified of its start. So the
+         * agent does not treat it as running, and the container must be removed. */
         dkr_exit_lost(m, "");
         dkr_fx_exit(m, out);
         m->is_destroying = true;
@@ -234,7 +235,8 @@ create_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effe
     }
     if (m->is_destroying) {
         /* The agent asked for the removal while the create call was under way.
-         * in_create() waited for this answer, because it tells the id to remove. */
+         * in_create() waited for this answer, because the answer contains the id of the
+         * container to remove. */
         give_up(m, out);
     } else if (ev->outcome == DKR_OK) {
         dkr_move(m, out, DKR_START);
@@ -285,7 +287,7 @@ in_clash(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
                  "the container's name is taken by a container that is not ours");
         }
     } else if (ev->type == DKR_EV_ANSWER && is_refused_with(ev, 404)) {
-        /* The container with this name is gone, or does not show yet: the engine may
+        /* The container with this name is gone, or is not visible yet: the engine may
          * still carry out a create that the agent sent before it crashed. Such a create
          * holds the name, but an inspect does not find it. */
         dkr_enter(m, out, DKR_CREATE);
@@ -328,8 +330,8 @@ in_start(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
                ++m->unsure_starts >= LAUNCH_ATTEMPTS) {
         fail(m, out, MU_E_UNAVAILABLE, ev->text);
     } else if (ev->type == DKR_EV_ANSWER && ev->outcome == DKR_UNKNOWN) {
-        /* The container may have run and ended already. To repeat the call would run its
-         * command a second time. So look first, after a pause. */
+        /* The container may have run and ended already. Repeating the call would run its
+         * command a second time. So pause, and then inspect the container first. */
         m->is_start_unsure = true;
         dkr_enter(m, out, DKR_LOOK);
         dkr_fx_back_off(m, out, m->unsure_starts);
@@ -343,13 +345,13 @@ in_start(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
 static void enter_running(struct dkr_machine *m, struct dkr_effects *out)
 {
     if (!m->wait_pending && m->has_wait_code) {
-        /* The long poll reported an end while the inspect was under way. The inspect may
-         * be older than that, so ask again. */
+        /* The long poll reported an end while the inspect was under way. The inspect's
+         * answer may describe the time before this end, so inspect again. */
         dkr_enter(m, out, DKR_RUNNING);
         dkr_move(m, out, DKR_EXAMINE);
     } else if (!m->wait_pending && m->wait_failures > 0) {
         /* The long poll has failed. Start it again after a pause, because an engine in
-         * trouble would make it fail at once again and again. */
+         * trouble would make each new poll fail at once. */
         dkr_enter(m, out, DKR_RUNNING);
         dkr_fx_back_off(m, out, m->wait_failures);
     } else {
@@ -365,7 +367,7 @@ look_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effect
         dkr_move(m, out, DKR_START);
     } else if (ev->outcome == DKR_OK) {
         note_found(m, ev->found);
-        if (m->is_start_unsure) { /* in_start() did not begin these */
+        if (m->is_start_unsure) { /* in_start() began no long poll or log */
             m->is_start_unsure = false;
             m->unsure_starts = 0;
             dkr_fx_wait(m, out);
@@ -375,13 +377,14 @@ look_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effect
         if (ev->found->is_running) {
             enter_running(m, out);
         } else {
-            /* The container has ended already. The agent still hears of the launch first,
-             * because it expects an end only after a launch. */
+            /* The container has ended already. The agent is still notified of the launch
+             * first, because it expects an end only after a launch. */
             dkr_exit_from(m, ev->found);
             dkr_move(m, out, DKR_DRAIN);
         }
     } else if (is_refused_with(ev, 404) && m->has_wait_code) {
-        /* It ended and was removed at once, but the long poll has told its status. */
+        /* The container ended and was removed at once, but the long poll has reported its
+         * exit status. */
         dkr_fx_launched(m, out, 0);
         note_missing(m);
         dkr_move(m, out, DKR_DRAIN);
@@ -393,7 +396,7 @@ look_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effect
         fail(m, out, MU_E_UNAVAILABLE, ev->text);
     } else {
         /* The engine has confirmed the start, so the launch has succeeded. DKR_EXAMINE
-         * keeps asking for the rest. */
+         * keeps asking for the pid and the address. */
         dkr_fx_launched(m, out, 0);
         dkr_move(m, out, DKR_EXAMINE);
     }
@@ -414,16 +417,16 @@ static void
 in_running(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *out)
 {
     if (ev->type == DKR_EV_WAITED || ev->type == DKR_EV_HINT) {
-        /* The long poll also ends when the engine restarts. So only an inspect says that
-         * the container has ended. */
+        /* The long poll also ends when the engine restarts. So only an inspect can
+         * confirm that the container has ended. */
         dkr_move(m, out, DKR_EXAMINE);
     } else if (ev->type == DKR_EV_DESTROY) {
         dkr_move(m, out, DKR_KILLING);
     }
 }
 
-/* The engine does not answer. If the container must go, kill its first process ourselves,
- * and later have the engine remove it by force. */
+/* The engine does not answer. If the container is being destroyed, kill its first process
+ * ourselves, and later have the engine remove it by force. */
 static void examine_trouble(struct dkr_machine *m,
                             const struct dkr_event *ev,
                             struct dkr_effects *out)
@@ -452,8 +455,8 @@ examine_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_eff
         dkr_move(m, out, DKR_DRAIN);
     } else if (ev->outcome == DKR_OK && ev->found->is_running) {
         note_found(m, ev->found);
-        /* Another program has started the container again, so the exit status of the long
-         * poll is out of date. */
+        /* If the long poll has reported an exit status, another program has started the
+         * container again since then. So that status is out of date. */
         m->has_wait_code = false;
         if (!m->is_destroying) {
             dkr_fx_follow_logs(m, out);
@@ -500,21 +503,21 @@ in_killing(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects
     if (ev->type == DKR_EV_WAITED || ev->type == DKR_EV_TIMER) {
         dkr_move(m, out, DKR_EXAMINE);
     } else if (ev->type == DKR_EV_ANSWER && ev->outcome == DKR_OK) {
-        /* SIGKILL is sent, and the long poll tells when the processes are gone. */
+        /* SIGKILL is sent, and the long poll reports when the processes are gone. */
         if (m->wait_pending) {
             dkr_fx_timer(m, out, KILL_WAIT_MS);
         } else {
             dkr_move(m, out, DKR_EXAMINE);
         }
     } else if (ev->type == DKR_EV_ANSWER) {
-        /* The engine refuses to kill a container that does not run. So this one may have
-         * ended by itself. */
+        /* The engine refuses to kill a container that does not run. So this container may
+         * have ended by itself. */
         dkr_move(m, out, DKR_EXAMINE);
     }
 }
 
-/* The agent hears of the end when the last output is in the sandbox. So a user who sees
- * that a task has failed also finds all that it has written. */
+/* The agent is notified of the end only when the last output is in the sandbox. So a user
+ * who sees that a task has failed also finds the task's complete output. */
 static void
 in_drain(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *out)
 {
@@ -534,7 +537,8 @@ in_drain(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
 }
 
 /* The container stays until the agent has stored the end and asks for the removal. If the
- * agent dies before that, it finds the exit status again. */
+ * agent dies before that, the restarted agent can still read the exit status from the
+ * engine. */
 static void
 in_exited(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *out)
 {
@@ -543,8 +547,8 @@ in_exited(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects 
     }
 }
 
-/* The engine does not remove the container. Try again and again, and after
- * GIVE_UP_ATTEMPTS tell the agent, which may wait for an answer. */
+/* The engine does not remove the container. Keep trying. After GIVE_UP_ATTEMPTS, also
+ * give the agent the answers that it waits for. */
 static void removal_trouble(struct dkr_machine *m,
                             const struct dkr_event *ev,
                             struct dkr_effects *out)
@@ -556,8 +560,8 @@ static void removal_trouble(struct dkr_machine *m,
     }
     if (m->attempts >= GIVE_UP_ATTEMPTS) {
         dkr_fx_launched(m, out, m->fail_status < 0 ? m->fail_status : -ECANCELED);
-        /* The recovery of the agent ends only when each container has an answer, so one
-         * container must not hold it up. */
+        /* The recovery of the agent ends only when each container has an answer, and one
+         * container must not block the recovery. */
         if (m->owes_recovered) {
             dkr_fx_exit(m, out);
         }
@@ -595,12 +599,12 @@ in_remove(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects 
     }
 }
 
-/* Do what an event means in every state. */
+/* Apply the part of an event that is the same in every state. */
 static void note_event(struct dkr_machine *m, const struct dkr_event *ev)
 {
     switch (ev->type) {
     case DKR_EV_ANSWER:
-        /* The driver reports no answer to a cancelled call, so this one belongs to the
+        /* The driver reports no answer to a cancelled call, so this answer belongs to the
          * present call. */
         assert(m->call_pending);
         m->call_pending = false;
@@ -653,7 +657,8 @@ void dkr_machine_step(struct dkr_machine *m,
         [DKR_EXITED] = in_exited,   [DKR_FIND] = in_find,
         [DKR_REMOVE] = in_remove,
     };
-    /* In the other states, the timer ends a back-off: repeat the call of the state. */
+    /* DKR_KILLING and DKR_DRAIN use the timer as a time limit. In all other states, the
+     * timer ends a back-off, and the state's call is repeated. */
     bool has_own_timer = m->state == DKR_KILLING || m->state == DKR_DRAIN;
     out->count = 0;
     note_event(m, ev);
@@ -672,7 +677,8 @@ void dkr_machine_init(struct dkr_machine *m, bool force_pull)
 bool dkr_machine_can_be_signalled(const struct dkr_machine *m)
 {
     /* In the states before DKR_LOOK, the engine has not confirmed that the container
-     * runs. In those after DKR_KILLING, the container has ended or is being removed. */
+     * runs. In the states after DKR_KILLING, the container has ended or is being
+     * removed. */
     return m->state == DKR_LOOK || m->state == DKR_RUNNING || m->state == DKR_EXAMINE ||
            m->state == DKR_KILLING;
 }

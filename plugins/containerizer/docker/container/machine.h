@@ -1,20 +1,19 @@
 /* The life of one Docker container as a pure state machine: events in, effects out.
  *
  * The machine decides what to ask the engine next, what to do when the engine refuses, is
- * away or gives no answer, and when to tell the agent. It knows no clock, no sockets and
- * no JSON. driver.c turns callbacks into events, and effects into calls.
+ * unavailable or gives no answer, and when to notify the agent. It uses no clock, no
+ * sockets and no JSON. driver.c turns callbacks into events, and effects into calls.
  *
  * The machine makes one engine call at a time: the effects under "calls" below.
- * DKR_EV_ANSWER answers the call. Three things run beside it: the long poll for the
+ * DKR_EV_ANSWER answers the call. Three things run beside the call: the long poll for the
  * container's end (DKR_FX_WAIT, DKR_EV_WAITED), the log stream (DKR_FX_LOGS_*,
  * DKR_EV_LOGS_DONE) and one timer. After DKR_FX_CANCEL the driver must not report the
  * answer.
  *
  * Effects point into the machine, so the driver carries them out before the next step.
  * The owes_* members say which callbacks the agent still waits for: the answers to
- * launch, recover and destroy, and the end of the container. The machine gives each of
- * them exactly once.
- */
+ * launch, recover and destroy, and the end of the container. The machine emits each of
+ * these callbacks exactly once. */
 #ifndef DKR_CONTAINER_MACHINE_H
 #define DKR_CONTAINER_MACHINE_H
 
@@ -26,11 +25,11 @@
 enum dkr_event_type {
     DKR_EV_LAUNCH,
     DKR_EV_RECOVER, /* with was_launched */
-    DKR_EV_DESTROY, /* may come several times */
+    DKR_EV_DESTROY, /* may arrive several times */
     /* The agent asked for a signal, so it expects the end of the container. */
     DKR_EV_KILL_SENT,
-    /* A list of the engine shows that the container does not run. Ask the engine
-     * again. */
+    /* The engine's list of containers shows that this container does not run. The list
+     * may be outdated, so the machine inspects the container. */
     DKR_EV_HINT,
     DKR_EV_ANSWER, /* the answer to the call */
     /* The long poll ended. With DKR_OK, `code` is the exit status. */
@@ -77,8 +76,8 @@ enum dkr_effect_type {
     DKR_FX_LOGS_FOLLOW,
     DKR_FX_LOGS_DRAIN, /* read to the end, then DKR_EV_LOGS_DONE */
     DKR_FX_LOGS_STOP,
-    /* The engine does not stop the container. Kill its process `pid`, if the pid still
-     * belongs to it. */
+    /* The engine does not stop the container. Kill the process `pid` directly, if this
+     * pid still belongs to the container. */
     DKR_FX_KILL_PID,
     /* Send DKR_EV_TIMER after delay_ms. This replaces an earlier timer. */
     DKR_FX_TIMER,
@@ -108,7 +107,7 @@ struct dkr_effects {
     size_t count;
 };
 
-/* Only the machine writes it. Others may read it. */
+/* Only the machine writes this struct. Other code may read it. */
 struct dkr_machine {
     enum dkr_state state;
     bool force_pull;
@@ -130,8 +129,8 @@ struct dkr_machine {
     /* The engine got the request to start the container, but did not answer. */
     bool is_start_unsure;
     unsigned unsure_starts;
-    /* The engine has confirmed a start. After a restart of the agent, its journal or the
-     * engine tells this. */
+    /* The engine has confirmed a start. After a restart of the agent, this fact comes
+     * from the agent's journal or from the engine. */
     bool was_launched;
     bool has_wait_code;
     int64_t wait_code;

@@ -14,7 +14,7 @@
 
 enum {
     /* The delay before the second sweep. By then the engine has finished the calls that
-     * were still under way during the first one. */
+     * were still under way during the first sweep. */
     SWEEP_FIRST_MS = 2000,
     SWEEP_MAX_MS = 60000,
     LIST_TIMEOUT_MS = 30000,
@@ -80,7 +80,7 @@ static void sweep_later(struct dkr_instance *in)
     if (in->sweep_timer == NULL && !in->is_stopping) {
         in->sweep_timer =
             in->host->timer_start(in->host, in->sweep_delay_ms, on_sweep_due, in);
-        /* Orphans appear only after crashes and lost answers, so look less and less
+        /* Orphans appear only after crashes and lost answers, so sweep less and less
          * often. */
         in->sweep_delay_ms *= 2;
         if (in->sweep_delay_ms > SWEEP_MAX_MS) {
@@ -107,7 +107,7 @@ static void on_listed(void *arg, const struct dkr_reply *reply)
     }
     for (size_t i = 0; i < list.count; i++) {
         /* The engine filtered the list by the label of the agent. A container that also
-         * has the label with Muster's container id was made by this plugin. */
+         * has the label with Muster's container id was created by this plugin. */
         if (list.v[i].container_id[0] != '\0' &&
             dkr_container_find(in, list.v[i].container_id) == NULL) {
             remove_orphan(in, &list.v[i]);
@@ -158,8 +158,8 @@ void dkr_orphans_sweep_soon(struct dkr_instance *in)
 void dkr_orphans_start(struct dkr_instance *in)
 {
     in->may_sweep = true;
-    /* The label's value is the agent's work_dir. The specs of known containers contain
-     * it, but the agent may have none. */
+    /* The label's value is the agent's work_dir. It is usually taken from the specs of
+     * the recovered containers, but the agent may have no containers. */
     if (in->agent_label == NULL && in->host->work_dir(in->host) != NULL) {
         dkr_set(&in->agent_label, in->host->work_dir(in->host));
     }

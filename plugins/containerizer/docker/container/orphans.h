@@ -3,17 +3,19 @@
  * never became known. The engine is asked only for containers with our label, so other
  * containers are safe.
  *
- * This runs after the recovery, whenever the engine comes back, and then at growing
- * intervals of up to a minute. The same list shows containers that should run but do not.
- */
+ * A sweep lists the containers and removes the orphans. It runs when the agent has named
+ * its containers in the recovery, whenever the engine becomes available again, and then
+ * at growing intervals of up to a minute. The sweep's list also reveals containers that
+ * should be running but are not. */
 #ifndef DKR_CONTAINER_ORPHANS_H
 #define DKR_CONTAINER_ORPHANS_H
 
 #include "instance.h"
 
-/* The agent has named all its containers. From now on, the others are orphans. */
+/* The agent has named all its containers. From now on, all other containers with its
+ * label are orphans. */
 void dkr_orphans_start(struct dkr_instance *in);
-/* Look for orphans now and again soon, then less and less often. */
+/* Sweep at once, again after a short delay, and then at growing intervals. */
 void dkr_orphans_sweep_soon(struct dkr_instance *in);
 void dkr_orphans_stop(struct dkr_instance *in);
 

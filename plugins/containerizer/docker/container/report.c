@@ -3,8 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-/* The status borrows its texts from the container, so it is valid until the container is
- * freed. */
+/* The status borrows its strings from the container, so it is valid until the container
+ * is freed. */
 static struct mu_container_status status_of(const struct dkr_container *c)
 {
     return (struct mu_container_status){.struct_size = sizeof(struct mu_container_status),

@@ -1,5 +1,5 @@
-/* Tells the agent about a container: the answers that the agent waits for, and the end.
- * Loop thread. */
+/* Notifies the agent about a container: delivers the answers that the agent waits for,
+ * and reports the container's end. Loop thread. */
 #ifndef DKR_CONTAINER_REPORT_H
 #define DKR_CONTAINER_REPORT_H
 

@@ -22,7 +22,8 @@ enum dkr_state {
     DKR_DRAIN,   /* it has ended: reading the last output */
     /* The agent knows of the end. The machine waits for destroy. */
     DKR_EXITED,
-    /* A create call had no answer. Look for a container with our name. */
+    /* A create call had no answer. Before the removal, ask the engine whether it has a
+     * container with this name. */
     DKR_FIND,
     DKR_REMOVE, /* removing the container */
     /* The container is removed, and the agent has all its callbacks. */

@@ -19,8 +19,8 @@ enum {
     URL_PATH_MAX = 512,
 };
 
-/* A call that is under way. It does not point to the container, which may be gone before
- * the answer. */
+/* A call that is under way. It does not point to the container, which may be freed before
+ * the answer arrives. */
 struct question {
     int64_t cpus_limit_milli;
     mu_usage_cb usage_cb;
@@ -58,8 +58,8 @@ static void ask(struct dkr_instance *in,
     mu_buf_init(&path, URL_PATH_MAX);
     (void)mu_buf_printf(&path, "/containers/%s/%s", engine_id, what);
     how->path = mu_buf_str(&path);
-    /* Nobody cancels this call. So the agent gets its answer, even if the container ends
-     * meanwhile. */
+    /* This call is never cancelled. So the agent gets its answer, even if the container
+     * ends meanwhile. */
     (void)dkr_engine_ask(in->engine, how, cb, q);
     mu_buf_release(&path);
 }
@@ -106,7 +106,8 @@ static void on_groups_read(void *arg)
         return;
     }
     if (q->code < 0) {
-        /* The engine may run on another host, or in a container of its own. */
+        /* The control groups cannot be read. The engine may run on another host, or in a
+         * container of its own. */
         ask_engine(q);
         return;
     }
@@ -164,8 +165,9 @@ int dkr_update(void *instance,
     dkr_spec_limits(resources, NULL, in->enable_cfs, &fields);
     const struct dkr_field *memory = dkr_fields_find(&fields, "HostConfig.Memory");
     if (memory != NULL && memory->number <= INT64_MAX / 2) {
-        /* The engine uses this value when it creates a container. If the old value
-         * stayed, the engine would refuse a larger memory limit. */
+        /* When the engine creates a container, it sets the limit for memory plus swap to
+         * twice the memory limit. If that old value stayed, the engine would refuse a
+         * larger memory limit. */
         dkr_fields_int(&fields, "HostConfig.MemorySwap", memory->number * 2);
     }
     rc = dkr_encode_update(&fields, &body, err);

@@ -11,7 +11,8 @@
 #include "settings/values.h"
 #include "text.h"
 
-/* Copy a text that may be missing. A text that is too long is cut. Ids always fit. */
+/* Copy a JSON string, which may be missing. A string that is too long is truncated. Ids
+ * always fit. */
 static void copy_text(char *out, size_t size, const json_t *text)
 {
     const char *s = json_string_value(text);
@@ -237,8 +238,8 @@ int dkr_decode_wait(const char *body, size_t len, int64_t *out_code, struct mu_e
     }
     json_t *code = json_object_get(root, "StatusCode");
     json_t *error = json_object_get(root, "Error");
-    /* An error means that the engine could not wait. Then the status code says
-     * nothing. */
+    /* An error means that the engine could not wait. Then the status code is
+     * meaningless. */
     if (!json_is_number(code) || json_is_object(error)) {
         return mu_fail(err, MU_E_PROTOCOL, "docker engine: wait without a status: %s",
                        json_is_object(error)
@@ -291,8 +292,8 @@ static uint64_t unsigned_member(const json_t *object, const char *name)
     return value > 0 ? (uint64_t)value : 0;
 }
 
-/* Half of the largest number means "no limit", too, because cgroup v1 rounds the largest
- * number down to whole pages. */
+/* Return 0 for "no limit". cgroup v1 shows "no limit" as the largest number, rounded down
+ * to whole pages. So every value above INT64_MAX / 2 is treated as "no limit". */
 static uint64_t limit_member(const json_t *object, const char *name)
 {
     uint64_t value = unsigned_member(object, name);
@@ -320,8 +321,8 @@ int dkr_decode_usage(const char *body,
     made.cpu_user_us = unsigned_member(cpu, "usage_in_usermode") / 1000;
     made.cpu_system_us = unsigned_member(cpu, "usage_in_kernelmode") / 1000;
     made.mem_limit_bytes = limit_member(memory, "limit");
-    /* The member is called "rss" with cgroup v1 and "anon" with v2. Without both, take
-     * the whole usage. */
+    /* The member is called "rss" with cgroup v1 and "anon" with v2. If both are missing,
+     * use the total usage. */
     made.mem_rss_bytes = unsigned_member(detail, "rss");
     if (made.mem_rss_bytes == 0) {
         made.mem_rss_bytes = unsigned_member(detail, "anon");
@@ -349,7 +350,7 @@ int dkr_decode_pull_record(const char *record,
     struct dkr_pull_record made = {0};
 
     copy_text(made.status, sizeof(made.status), json_object_get(root, "status"));
-    /* A record with an id is about one layer. The others are about the whole pull. */
+    /* A record with an id is about one layer. Other records are about the whole pull. */
     copy_text(made.layer, sizeof(made.layer), json_object_get(root, "id"));
     made.current = integer(json_object_get(progress, "current"));
     made.total = integer(json_object_get(progress, "total"));

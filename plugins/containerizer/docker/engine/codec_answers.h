@@ -1,8 +1,8 @@
 /* Decodes the engine's answers.
  *
- * Engine versions differ in which members they send. The decoders treat a missing member
- * as empty, and refuse one of the wrong type. Loop thread.
- */
+ * Engine versions differ in which members they send. The decoders treat a member as empty
+ * if it is missing or has the wrong type. They fail only if the answer is malformed or
+ * lacks an essential member, such as the id. Loop thread. */
 #ifndef DKR_ENGINE_CODEC_ANSWERS_H
 #define DKR_ENGINE_CODEC_ANSWERS_H
 
@@ -11,7 +11,7 @@
 #include "outcome.h"
 
 struct dkr_version {
-    /* 141 means 1.41. `oldest` is 0 if the engine does not tell it. */
+    /* 141 means 1.41. `oldest` is 0 if the engine does not report it. */
     unsigned newest, oldest;
     char engine[64]; /* "20.10.24" */
 };

@@ -15,8 +15,9 @@ struct segment {
     bool is_append, is_last;
 };
 
-/* A path, split at its dots. names[i] is the member's name: for "*", the field's key,
- * which may be longer than a segment. */
+/* A path, split at its dots. settings/fields.h explains the segments "+", "$" and "*".
+ * names[i] is the name of the JSON member. For "*", this is the field's key, which may be
+ * longer than SEGMENT_MAX. */
 struct path {
     struct segment v[PATH_DEPTH_MAX];
     const char *names[PATH_DEPTH_MAX];
@@ -28,7 +29,7 @@ static void split_path(const char *text, const char *key, struct path *out)
     out->count = 0;
     for (const char *p = text; *p != '\0';) {
         size_t len = strcspn(p, ".");
-        /* Paths are constants of this plugin, so a wrong one is a bug and no user's
+        /* Paths are constants of this plugin, so a wrong path is a bug, not a user's
          * mistake. */
         assert(out->count < PATH_DEPTH_MAX && len > 0 && len < SEGMENT_MAX);
         struct segment *s = &out->v[out->count];
@@ -62,14 +63,14 @@ static json_t *leaf(const struct dkr_field *field)
 }
 
 /* Return the child of parent that segment i names. Create it if it is missing. The parent
- * owns it. NULL: the fields contradict each other, or a key is not UTF-8. */
+ * owns the child. NULL: the fields contradict each other, or a key is not UTF-8. */
 static json_t *descend(json_t *parent, const struct path *path, size_t i)
 {
     const struct segment *s = &path->v[i];
     const struct segment *next = &path->v[i + 1];
     json_t *child = NULL;
 
-    /* "$" is the last element, which an earlier "+" has made. */
+    /* "$" is the last element, which an earlier "+" has appended. */
     if (s->is_last) {
         size_t size = json_array_size(parent);
         child = size == 0 ? NULL : json_array_get(parent, size - 1);
@@ -97,7 +98,7 @@ static int set_leaf(json_t *parent, const struct path *path, json_t *value)
     return json_object_set_new(parent, path->names[last], value);
 }
 
-/* Write one field into the JSON tree. Objects and arrays on its path are made as
+/* Write one field into the JSON tree. Objects and arrays on its path are created as
  * needed. */
 static int apply(json_t *root,
                  const struct dkr_field *field,

@@ -9,12 +9,12 @@
 #include "settings/fields.h"
 
 /* The body of "create container", with the members in the order of the fields. The caller
- * frees *out_json. MU_E_INVALID: a text is not UTF-8, or the fields contradict each
+ * frees *out_json. MU_E_INVALID: a string is not UTF-8, or the fields contradict each
  * other. */
 MU_NODISCARD int
 dkr_encode_create(const struct dkr_fields *fields, char **out_json, struct mu_error *err);
-/* The body of "update container". All fields are in HostConfig, and the body leaves that
- * name out. */
+/* The body of "update container". The paths of all fields must begin with "HostConfig.".
+ * The body has these members at its top level. */
 MU_NODISCARD int
 dkr_encode_update(const struct dkr_fields *fields, char **out_json, struct mu_error *err);
 /* Return {"label":["key=value"]}, the filter for a list of containers. The caller frees

@@ -20,7 +20,7 @@ enum {
     URL_MAX = 16 * 1024,
 };
 
-/* ENGINE_UNASKED: the engine has not told its API versions yet, so calls wait.
+/* ENGINE_UNASKED: the engine has not reported its API versions yet, so calls wait.
  * ENGINE_AWAY: it does not answer, so calls fail at once. */
 enum engine_state { ENGINE_UNASKED, ENGINE_READY, ENGINE_AWAY };
 
@@ -34,14 +34,14 @@ struct dkr_call {
     void *arg;
 
     struct mu_http_call *http; /* NULL: not sent yet */
-    /* Reports a failure in the next turn of the loop, because cb must not run inside
+    /* Reports a failure in the next loop iteration, because cb must not run inside
      * dkr_engine_ask(). */
     struct mu_timer *timer;
     char failure[DKR_TEXT_SIZE];
     /* is_good: the status is below 300, so on_data gets the body. */
     bool was_renegotiated, is_good;
-    /* The answer has arrived, and cb is about to run. became_away() must not let it fail
-     * once more. */
+    /* The answer has arrived, and cb is about to run. became_away() must not report a
+     * second result for this call. */
     bool is_over;
     struct mu_buf error_body; /* of a streamed answer with an error status */
 };
@@ -177,7 +177,7 @@ static void fail_later(struct dkr_call *call, const char *text)
 
 static void start_probe(struct dkr_engine *e);
 
-/* The engine does not answer. Fail the calls that wait for its version, and tell the
+/* The engine does not answer. Fail the calls that wait for its version, and notify the
  * owner. */
 static void became_away(struct dkr_engine *e, const char *why)
 {
@@ -189,8 +189,8 @@ static void became_away(struct dkr_engine *e, const char *why)
     e->state = ENGINE_AWAY;
     for (struct dkr_call *call = e->calls; call != NULL; call = call->next) {
         if (call->http == NULL && !call->is_over) {
-            /* This call waits for the engine's version. Calls that were sent go on: their
-             * own connections tell how they end. */
+            /* This call waits for the engine's version. Calls that were already sent
+             * continue, and get their results from their own connections. */
             fail_later(call, e->trouble);
         }
     }
@@ -221,7 +221,7 @@ static void probe_later(struct dkr_engine *e)
     }
 }
 
-/* Return true if the connection failed, so that the engine cannot have got the
+/* Return true if the connection failed, so that the engine cannot have received the
  * request. */
 static bool is_unreached(int code)
 {
@@ -242,8 +242,9 @@ static bool is_version_refusal(const struct mu_http_answer *answer, const char *
     return answer->status == 400 && strstr(text, "client version") != NULL;
 }
 
-/* The call got no HTTP answer. Tell the caller whether the engine can have got the
- * request. If it can, the engine may have carried it out. */
+/* The call got no HTTP answer. Report DKR_UNREACHED if the engine cannot have received
+ * the request. Otherwise report DKR_UNKNOWN, because the engine may have carried the
+ * request out. */
 static void answer_failure(struct dkr_call *call, const struct mu_http_answer *answer)
 {
     struct dkr_engine *e = call->engine;
@@ -266,8 +267,8 @@ static void answer_failure(struct dkr_call *call, const struct mu_http_answer *a
     call_answer(call, &reply);
 }
 
-/* The HTTP exchange is over, with an answer, an error or a cancellation. Each call gets
- * here once. */
+/* The HTTP exchange is over, with an answer, an error or a cancellation. This function
+ * runs once for each request that was sent. */
 static void on_http_done(void *arg, const struct mu_http_answer *answer)
 {
     struct dkr_call *call = arg;
@@ -289,8 +290,8 @@ static void on_http_done(void *arg, const struct mu_http_answer *answer)
         return;
     }
     if (answer->status < 300 || answer->status == 304) {
-        /* 304 means that the container is already in the wanted state. The engine answers
-         * so when it should start a container that runs. */
+        /* 304 means that the container is already in the wanted state. The engine sends
+         * 304 when it is asked to start a running container. */
         call_answer(call, &reply);
         return;
     }
@@ -321,7 +322,7 @@ static void on_http_headers(void *arg,
     struct dkr_call *call = arg;
     (void)headers, (void)header_count;
     /* A streamed answer with an error status has the error text as its body. The caller
-     * must not take that for data. */
+     * must not mistake this text for data. */
     call->is_good = status < 300;
 }
 
@@ -404,8 +405,8 @@ struct dkr_call *dkr_engine_ask(struct dkr_engine *e,
         e->calls->prev = call;
     }
     e->calls = call;
-    /* In the state ENGINE_UNASKED, the call waits until the engine has told its API
-     * versions. became_ready() sends it. */
+    /* In the state ENGINE_UNASKED, the call waits until the engine has reported its API
+     * versions. became_ready() then sends the call. */
     if (e->is_stopping) {
         fail_later(call, "stopping");
     } else if (e->state == ENGINE_READY) {
@@ -435,7 +436,7 @@ void dkr_engine_cancel(struct dkr_call *call)
 /* ---- the version ---- */
 
 /* Choose the newest API version that both sides support. If the engine supports only
- * newer versions than ours, take its oldest. */
+ * newer versions than ours, choose its oldest version. */
 static int choose_version(struct dkr_engine *e, const struct dkr_version *v)
 {
     unsigned chosen = v->newest < API_NEWEST ? v->newest : API_NEWEST;
@@ -454,8 +455,8 @@ static int choose_version(struct dkr_engine *e, const struct dkr_version *v)
     return 0;
 }
 
-/* The engine has told its versions. Send the calls that waited for that, and tell the
- * owner. */
+/* The engine has reported its versions. Send the calls that waited for the versions, and
+ * notify the owner. */
 static void became_ready(struct dkr_engine *e, const struct dkr_version *v)
 {
     struct dkr_call *next = NULL;
@@ -498,7 +499,7 @@ static void on_probed(void *arg, const struct mu_http_answer *answer)
             return;
         }
     } else if (answer->status >= 0) {
-        /* The engine, or a proxy in front of it, refuses to tell the version. */
+        /* The engine, or a proxy in front of it, refuses to report the version. */
         char text[DKR_TEXT_SIZE];
         dkr_decode_error(answer->status, answer->body, answer->body_len, text);
         became_away(e, text);

@@ -1,12 +1,12 @@
 /* Calls to the Docker engine over its unix socket.
  *
- * Before the first call, the client agrees with the engine on an API version (GET
- * /version), and again when the engine refuses the version. Calls made until then wait
- * for it. While the engine is away, every call fails at once with DKR_UNREACHED. The
- * client then asks the engine again with growing delays, and on_change reports when it is
- * back. The number of simultaneous calls has no limit: the engine works in parallel, and
- * long polls must not delay short calls. Loop thread.
- */
+ * Before the first call, the client negotiates an API version with the engine (GET
+ * /version). It negotiates again if the engine refuses the version. Calls wait until the
+ * negotiation has finished. While the engine is away (unreachable or unusable), every
+ * call fails at once with DKR_UNREACHED. The client then probes the engine with growing
+ * delays, and on_change reports when the engine is available again. The number of
+ * simultaneous calls has no limit: the engine works in parallel, and long polls must not
+ * delay short calls. Loop thread. */
 #ifndef DKR_ENGINE_H
 #define DKR_ENGINE_H
 
@@ -26,7 +26,8 @@ struct dkr_ask {
     /* The header X-Registry-Auth. NULL: none. It is copied. */
     const char *registry_auth;
     uint64_t timeout_ms; /* 0: no timeout, for long polls and streams */
-    /* Gets the body of a successful answer in pieces. dkr_reply.body is empty then. */
+    /* If set, this callback receives the body of a successful answer in pieces, and
+     * dkr_reply.body is empty. */
     void (*on_data)(void *arg, const char *data, size_t len);
 };
 
@@ -49,11 +50,11 @@ struct dkr_engine *dkr_engine_create(const struct mu_host *host,
                                      void *arg);
 void dkr_engine_destroy(struct dkr_engine *e); /* after the stop, or if never started */
 void dkr_engine_start(struct dkr_engine *e);
-/* End all calls. Calls that were not sent get DKR_UNREACHED, the others DKR_UNKNOWN.
- * stopped_cb runs when all of them have been answered. */
+/* End all calls. Calls that were not sent get DKR_UNREACHED, and calls that were sent get
+ * DKR_UNKNOWN. stopped_cb runs when all calls have been answered. */
 void dkr_engine_stop(struct dkr_engine *e, mu_cb stopped_cb, void *arg);
 
-/* cb runs exactly once, never inside this call. Until then the result can be
+/* cb runs exactly once, never inside this call. Until cb runs, the returned call can be
  * cancelled. */
 struct dkr_call *dkr_engine_ask(struct dkr_engine *e,
                                 const struct dkr_ask *ask,
@@ -62,9 +63,11 @@ struct dkr_call *dkr_engine_ask(struct dkr_engine *e,
 /* After this, neither cb nor on_data runs. Accepts NULL. */
 void dkr_engine_cancel(struct dkr_call *call);
 
-/* Why the engine is away. NULL: it answers, or is not asked yet. */
+/* Return why the engine is unavailable. NULL: the engine answers, or has not been asked
+ * yet. */
 const char *dkr_engine_trouble(const struct dkr_engine *e);
-/* 141 is 1.41. Before the engine has told its version, the newest that we support. */
+/* Return the API version in use: 141 means 1.41. Until the engine has reported its
+ * versions, this is the newest version that we support. */
 unsigned dkr_engine_api_version(const struct dkr_engine *e);
 
 /* Append text percent-encoded, for a value in a path or query. */

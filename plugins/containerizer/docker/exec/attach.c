@@ -16,7 +16,7 @@
 
 enum {
     READ_SIZE = 64 * 1024,
-    /* Room for an incomplete head and one more read. */
+    /* Space for an incomplete HTTP head and one more read. */
     ANSWER_MAX = 2 * READ_SIZE,
     /* The position of the status in "HTTP/1.1 101 UPGRADED". */
     STATUS_AT = 9,
@@ -31,7 +31,7 @@ struct dkr_attach {
     struct mu_buf answer; /* received before the streams began */
     struct mu_buf input;  /* written before the streams began */
     bool is_streaming, has_input_end, is_paused;
-    /* The size of a write that found no room. 0: there is none. */
+    /* The size of the write that was refused with -EAGAIN. 0: there is none. */
     size_t refused;
     mu_cb closed_cb;
     void *closed_arg;
@@ -111,7 +111,7 @@ int dkr_attach_write(struct dkr_attach *a, const void *data, size_t len)
         return -EPIPE;
     }
     if (len == 0) {
-        /* The owner ends the input. Before the streams begin, only note it:
+        /* The owner ends the input. Before the streams begin, only record this:
          * begin_streams() sends the end after the input. */
         a->has_input_end = true;
         if (a->is_streaming) {
@@ -187,8 +187,8 @@ static void begin_streams(struct dkr_attach *a, size_t head_len)
     mu_buf_release(&answer);
 }
 
-/* Return the length of the body. -1: the head does not tell it, so the body ends with the
- * connection. */
+/* Return the length of the body. -1: the head has no Content-Length, so the body ends
+ * with the connection. */
 static int64_t body_length(const char *head)
 {
     static const char name[] = "\r\nContent-Length:";
@@ -223,7 +223,8 @@ static void take_answer(struct dkr_attach *a, bool is_end)
 
     if (body == NULL || body - head < STATUS_AT + 3 ||
         !dkr_starts_with(head, "HTTP/1.")) {
-        /* Wait for the rest of the head, unless there will be none. */
+        /* Wait for the rest of the head, unless no more can arrive or the head is
+         * malformed. */
         if (is_end || body != NULL || !mu_buf_ok(&a->answer)) {
             end(a, DKR_UNKNOWN, "the answer to the start is not understood");
         }

@@ -1,10 +1,11 @@
-/* A connection to the engine that starts an exec and then carries the program's streams.
+/* A connection to the engine that starts an exec (a program in a running container) and
+ * then carries the program's streams.
  *
  * The host's HTTP client cannot send data after its request, but stdin needs that. So
- * this file opens its own connection to the engine's socket. It sends one POST. The
- * request goes on with the program's stdin, and the answer with its output until the
- * program ends. The caller owns the connection until dkr_attach_close. Loop thread.
- */
+ * this file opens its own connection to the engine's socket. It sends one POST. After the
+ * POST, the connection carries the program's stdin to the engine, and the program's
+ * output back until the program ends. The caller owns the connection until
+ * dkr_attach_close. Loop thread. */
 #ifndef DKR_EXEC_ATTACH_H
 #define DKR_EXEC_ATTACH_H
 
@@ -19,12 +20,12 @@ struct dkr_attach;
 struct dkr_attach_events {
     /* The engine has accepted the start. */
     void (*opened)(void *arg);
-    /* Output in frames, see demux.h. That of a terminal comes as it is. The data is valid
-     * during the call. */
+    /* The program's output, in frames (see output/demux.h). The output of a terminal has
+     * no frames. The data is valid during the call. */
     void (*data)(void *arg, const char *data, size_t len);
-    /* After a write was refused with -EAGAIN: there is room for it. */
+    /* A write that was refused with -EAGAIN would now fit. */
     void (*writable)(void *arg);
-    /* Runs once, as the last one. DKR_OK: the streams have ended. DKR_REFUSED,
+    /* Runs once, as the last callback. DKR_OK: the streams have ended. DKR_REFUSED,
      * DKR_UNREACHED: no program was started, and text says why. DKR_UNKNOWN: there was no
      * usable answer. */
     void (*ended)(void *arg, enum dkr_outcome outcome, const char *text);
@@ -41,8 +42,8 @@ void dkr_attach_start(struct dkr_attach *a,
                       const char *path,
                       bool has_terminal);
 /* Write to stdin. len 0 closes it. -EPIPE: stdin is closed. -EAGAIN: more than
- * MU_EXEC_UNREAD_MAX bytes would wait here. Then nothing was written, and the callback
- * writable follows. */
+ * MU_EXEC_UNREAD_MAX bytes would be buffered. In this case nothing was written, and the
+ * callback writable follows. */
 MU_NODISCARD int dkr_attach_write(struct dkr_attach *a, const void *data, size_t len);
 /* Stop or resume reading. While reading is stopped, the engine's buffers fill, and then
  * the program blocks. */

@@ -17,11 +17,11 @@
 #include "tree.h"
 
 enum {
-    /* Each program needs a connection, and engines start only some tens of programs per
+    /* Each program needs a connection, and engines start only a few dozen programs per
      * second. */
     EXECS_MAX = 1024,
-    /* The first output is held back up to this size. A longer one counts as the
-     * program's. */
+    /* The first output is held back up to this size, because it may be an error text of
+     * the engine. Longer output is treated as the program's own. */
     HELD_MAX = 4096,
     CREATE_TIMEOUT_MS = 60000,
     LOOK_TIMEOUT_MS = 10000,
@@ -30,7 +30,7 @@ enum {
     API_WITH_ENV = 125,
 };
 
-/* Output that arrived while the owner pauses. */
+/* Output that arrived while the owner had paused the output. */
 struct piece {
     struct piece *next;
     int stream;
@@ -42,17 +42,18 @@ struct mu_exec {
     struct dkr_instance *in;
     struct mu_exec *prev, *next;
     struct dkr_run run;
-    char id[DKR_ENGINE_ID_SIZE]; /* the engine's */
-    struct dkr_tree tree;        /* its processes; the pid is the machine's */
+    char id[DKR_ENGINE_ID_SIZE]; /* the engine's id of the exec */
+    struct dkr_tree tree;        /* its processes; tree.pid comes from run.pid */
 
     const struct mu_exec_events *events;
     void *arg;
     bool has_stdin, is_told;
 
-    struct dkr_call *call; /* create or look */
+    struct dkr_call *call; /* the create call or a status lookup */
     struct dkr_attach *attach;
     struct mu_timer *timer;
-    struct mu_timer *wish_timer; /* delivers a kill or stop in the next turn */
+    /* Delivers `wish` (a kill or a stop) in the next loop iteration. */
+    struct mu_timer *wish_timer;
     enum dkr_run_event_type wish;
     /* The number of kills and closing handles under way. They cannot be cancelled. */
     unsigned pending;
@@ -64,8 +65,8 @@ struct mu_exec {
     struct mu_buf held;
     /* Output was passed on, or will be at once. */
     bool has_output;
-    /* Output that the owner did not take yet. It is the rest of one read at most, because
-     * reading stops while the owner pauses. */
+    /* Output that has not been passed to the owner yet. This is at most the rest of one
+     * read, because reading stops while the owner pauses. */
     struct piece *waiting, **waiting_end;
 };
 
@@ -125,7 +126,8 @@ static void close_attach(struct mu_exec *x)
 static void pass_on(struct mu_exec *x, int stream, const char *data, size_t len)
 {
     if (x->is_told) {
-        /* ended() was the last event, so the owner must not get more output. */
+        /* The callback ended() was the last event, so the owner must not get more
+         * output. */
         return;
     }
     if (!x->run.is_paused && x->waiting == NULL) {
@@ -141,7 +143,7 @@ static void pass_on(struct mu_exec *x, int stream, const char *data, size_t len)
     x->waiting_end = &piece->next;
 }
 
-/* Pass on the waiting output, until it is empty or the owner pauses again. */
+/* Pass on the waiting output, until none is left or the owner pauses again. */
 static void pass_waiting(struct mu_exec *x)
 {
     while (x->waiting != NULL && !x->run.is_paused) {
@@ -163,13 +165,14 @@ static void pass_waiting(struct mu_exec *x)
 static void settle_output(struct mu_exec *x)
 {
     pass_waiting(x);
-    /* Read on only when the owner has taken all waiting output. */
+    /* Resume reading only when the owner has received all waiting output. */
     if (x->attach != NULL) {
         dkr_attach_pause(x->attach, x->run.is_paused || x->waiting != NULL);
     }
 }
 
-/* The held output is the program's own. It comes before all later output. */
+/* The held output has turned out to come from the program, not from the engine. Pass it
+ * on before all later output. */
 static void release_held(struct mu_exec *x)
 {
     x->has_output = true;
@@ -185,8 +188,8 @@ static void on_output(void *arg, int stream, const char *data, size_t len)
 
     if (!x->has_output && !x->run.is_held && stream == DKR_STDOUT &&
         x->held.len + len <= HELD_MAX) {
-        /* The first output may be an error text of the engine. on_data() decides when the
-         * frame is complete. */
+        /* The first output may be an error text of the engine. When the frame is
+         * complete, on_data() decides what to do with it. */
         (void)mu_buf_append(&x->held, data, len); /* fits */
         return;
     }
@@ -201,7 +204,8 @@ static bool may_be_the_engines(const struct mu_buf *held)
     return held->len > 2 && memcmp(held->data + held->len - 2, "\r\n", 2) == 0;
 }
 
-/* The output of a terminal has no frames. So a piece counts as one. */
+/* The output of a terminal has no frames. So the data of each read is treated as one
+ * frame. */
 static void on_terminal_data(struct mu_exec *x, const char *data, size_t len)
 {
     on_output(x, DKR_STDOUT, data, len);
@@ -292,8 +296,7 @@ static void on_looked(void *arg, const struct dkr_reply *reply)
     x->call = NULL;
     if (reply->outcome == DKR_OK &&
         dkr_exec_decode(reply->body, reply->len, &ev.seen, &err) < 0) {
-        /* The engine has answered in a form that is not known. That counts as no
-         * answer. */
+        /* The engine's answer cannot be decoded. Treat it like a missing answer. */
         ev.outcome = DKR_UNKNOWN;
         ev.text = err.text;
     }
@@ -325,8 +328,8 @@ static void on_killed(void *arg, unsigned signalled, const char *text)
     struct mu_exec *x = arg;
     x->pending--;
     if (x->run.state == DKR_RUN_OVER) {
-        /* The machine takes no more events. This callback only had to come before the
-         * struct is freed. */
+        /* The machine accepts no more events. The struct was kept only for this callback,
+         * so it can be freed now. */
         maybe_free(x);
         return;
     }
@@ -384,7 +387,8 @@ static void let_go(struct mu_exec *x)
     dkr_resize_stop(&x->resize);
     host->timer_cancel(host, x->wish_timer);
     x->wish_timer = NULL;
-    /* The owner may have paused in its last callback. */
+    /* The owner may have paused in its last callback, and dkr_exec_pause() sets the
+     * timer. */
     set_timer(x, 0);
     close_attach(x);
     maybe_free(x);
@@ -392,7 +396,7 @@ static void let_go(struct mu_exec *x)
 
 static void apply(struct mu_exec *x, const struct dkr_run_effects *fx)
 {
-    /* The timer comes first, because the callbacks below may call dkr_exec_pause(), which
+    /* Set the timer first, because the callbacks below may call dkr_exec_pause(), which
      * sets it again. */
     set_timer(x, fx->wake_ms);
     if (fx->release) {
@@ -406,8 +410,8 @@ static void apply(struct mu_exec *x, const struct dkr_run_effects *fx)
         look(x);
     }
     if (fx->kill) {
-        /* The worker thread cannot be cancelled. `pending` keeps the struct until it is
-         * done. */
+        /* The worker thread cannot be cancelled. `pending` keeps the struct alive until
+         * the worker is done. */
         x->pending++;
         x->tree.pid = x->run.pid;
         x->tree.is_hang_up = fx->is_hang_up;
@@ -452,8 +456,8 @@ static int check(const struct dkr_instance *in,
                  const struct mu_exec_spec *spec,
                  struct mu_error *err)
 {
-    /* Find all errors before anything is started, because no event may follow an
-     * error. */
+    /* Find all errors before anything is started, because no callback may run after
+     * dkr_exec() has returned an error. */
     const char *trouble = dkr_engine_trouble(in->engine);
 
     if (spec->argv == NULL || spec->argv[0] == NULL || spec->argv[0][0] == '\0') {
@@ -520,7 +524,7 @@ int dkr_exec(struct dkr_instance *in,
         (void)snprintf(tree.engine_id, sizeof(tree.engine_id), "%s", /* fits */
                        place->engine_id);
         /* tree.c finds the program's daemons by this variable. The number is random, so
-         * that no other program has the same. */
+         * that no other program has the same value. */
         if (dkr_engine_api_version(in->engine) >= API_WITH_ENV) {
             (void)snprintf(tree.mark, sizeof(tree.mark), "MUSTER_EXEC=%016llx", /* fits */
                            (unsigned long long)host->random(host));
@@ -568,11 +572,12 @@ static void on_wish_due(void *arg)
     step(x, (struct dkr_run_event){.type = x->wish});
 }
 
-/* Events from the owner are delivered in the next turn of the loop, because ended() must
- * not come inside the owner's call. */
+/* Events from the owner are delivered in the next loop iteration, because the callback
+ * ended() must not run inside the owner's call. */
 static void wish(struct mu_exec *x, enum dkr_run_event_type what)
 {
-    /* A stop replaces a kill that was not delivered yet, because it allows less time. */
+    /* A stop replaces a kill that was not delivered yet, because a stop allows the
+     * program less time to end. */
     x->wish = what;
     if (x->wish_timer == NULL && x->run.state != DKR_RUN_OVER) {
         x->wish_timer = x->in->host->timer_start(x->in->host, 0, on_wish_due, x);
@@ -592,7 +597,8 @@ void dkr_exec_pause(struct mu_exec *x, bool is_paused)
 
     dkr_run_pause(&x->run, is_paused, host->now_ms(host));
     if (x->run.is_paused && x->attach != NULL) {
-        /* Stop reading at once. settle_output() goes on when the pause is over. */
+        /* Stop reading at once. settle_output() resumes reading when the pause is
+         * over. */
         dkr_attach_pause(x->attach, true);
     }
     wake_in(x, 0); /* the callbacks must not run inside this call */

@@ -28,7 +28,7 @@ void dkr_exec_kill(struct mu_exec *x);
 void dkr_exec_pause(struct mu_exec *x, bool is_paused);
 void dkr_exec_resize(struct mu_exec *x, uint16_t rows, uint16_t columns);
 
-/* Kill all programs and tell their owners. This takes a few seconds at most, and needs
+/* Kill all programs and notify their owners. This takes a few seconds at most, and needs
  * the engine. stopped_cb runs when no program is left, never inside this call. */
 void dkr_execs_stop(struct dkr_instance *in, mu_cb stopped_cb, void *arg);
 

@@ -7,9 +7,10 @@
 #include "reason.h"
 
 enum {
-    /* Intervals of the lookups while the connection is open. They tell the pid, which is
-     * needed to kill the program when the engine is away. They also find an end that the
-     * connection does not show. Most programs end before the first lookup. */
+    /* Intervals of the lookups while the connection is open. The lookups return the pid,
+     * which is needed to kill the program if the engine becomes unavailable. They also
+     * find an end that the connection does not show. Most programs end before the first
+     * lookup. */
     OPEN_LOOK_MS = 1000,
     OPEN_LOOK_MAX_MS = 10000,
     /* Intervals of the lookups while the program should end. */
@@ -19,17 +20,19 @@ enum {
 
     /* How long a program may save its work after its terminal was hung up. */
     GRACE_MS = 1000,
-    /* How long output may still come after the program's end. See linger(). */
+    /* How long output may still arrive after the program's end. See linger(). */
     LINGER_MS = 1000,
-    /* How long the machine waits until a killed program ends, or until a lost engine is
-     * back. */
+    /* How long the machine waits until a killed program ends, or until an unreachable
+     * engine answers again. */
     END_WAIT_MS = 5000,
-    /* The same, after the signal was sent, or when it cannot be sent. */
+    /* How long the machine waits for the program's end after the signal was sent, or
+     * after sending has failed. */
     SETTLED_WAIT_MS = 1000,
-    /* The same, when the agent stops. The agent's exit waits for all programs. */
+    /* How long the machine waits for the program's end when the agent stops. The time is
+     * short, because the agent cannot exit before this wait is over. */
     STOP_WAIT_MS = 2000,
-    /* How long the machine looks for a program that may still run, after the owner got
-     * its answer. */
+    /* How long the machine keeps trying to kill a program that may still run, after the
+     * owner got its answer. */
     LEFT_MS = 120000,
     /* A lookup takes a few milliseconds. After this time, the engine counts as silent. */
     SILENT_MS = 500,
@@ -82,7 +85,8 @@ static void why_it_ends(const struct dkr_run *r, char *out, size_t size)
 static void tell(struct dkr_run *r, struct dkr_run_effects *fx)
 {
     if (r->state != DKR_RUN_LEFT) {
-        /* In DKR_RUN_LEFT the owner has its answer already, and it gets only one. */
+        /* In DKR_RUN_LEFT the owner has its answer already, and must not get a second
+         * answer. */
         r->exit.struct_size = sizeof(r->exit);
         r->exit.message = r->exit_text;
         fx->tell = true;
@@ -117,8 +121,9 @@ static void not_started(struct dkr_run *r,
 
 static void ended(struct dkr_run *r, struct dkr_run_effects *fx)
 {
-    /* The engine reports 128 + signal both for a signal and for an exit with that status.
-     * We know that the program was killed only if we sent the signal. */
+    /* The engine reports 128 + N both when signal N killed the program and when the
+     * program exited with this status. We know that the program was killed only if we
+     * sent the signal. */
     bool was_killed = r->was_signalled && r->code == CODE_KILLED;
     char signal[32] = "";
 
@@ -151,20 +156,21 @@ static void kill_it(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effects *
 {
     bool is_hang_up = now_ms < r->kill_at_ms && !r->is_forgotten;
     if (is_hang_up && r->was_signalled) {
-        /* The program already got SIGHUP. The lookups go on, and one of them comes after
-         * the grace period. */
+        /* The program already got SIGHUP. The lookups continue, and the first lookup
+         * after the grace period leads to SIGKILL. */
         return;
     }
     if (!r->kill_pending) {
         r->is_hang_up_pending = fx->is_hang_up = is_hang_up;
     }
-    /* One kill at a time. A second one would signal the same processes. */
+    /* One kill at a time. A second kill would signal the same processes. */
     fx->kill = fx->kill || !r->kill_pending;
     r->kill_pending = true;
 }
 
-/* Return true if the engine is to blame for a missing end. It is not if the program has
- * timed out and got the signal, because then the program had its full time. */
+/* The program's end is unknown. Return true if the engine is to blame for that, because
+ * it did not answer. Return false if the program has timed out and was signalled: the
+ * program had its full time, so the result is a timeout. */
 static bool has_engine_failed(const struct dkr_run *r, uint64_t now_ms)
 {
     bool is_silent = !r->was_taken || r->was_unanswered ||
@@ -172,8 +178,8 @@ static bool has_engine_failed(const struct dkr_run *r, uint64_t now_ms)
     return is_silent && !(r->is_timed_out && r->was_signalled);
 }
 
-/* The machine does not know how the program ended. The owner does not wait any longer.
- * But if the engine finds the program again, it is killed again. */
+/* The machine does not know how the program ended. Give the owner its answer anyway. If a
+ * later lookup still finds the program, the machine kills the program again. */
 static void leave(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effects *fx)
 {
     char why[64];
@@ -222,8 +228,8 @@ static void linger(struct dkr_run *r, uint64_t now_ms)
 
 void dkr_run_pause(struct dkr_run *r, bool is_paused, uint64_t now_ms)
 {
-    /* A program that must end must not pause. Otherwise it could wait for ever with
-     * its output blocked. */
+    /* Ignore a pause if the program must end. Otherwise the program could wait for ever
+     * with its output blocked. */
     if (r->is_paused != is_paused && !(is_paused && r->must_end)) {
         r->is_paused = is_paused;
         if (r->has_code) {
@@ -237,7 +243,8 @@ static void end_it(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effects *f
     uint64_t wait_ms = r->is_stopping ? STOP_WAIT_MS : END_WAIT_MS;
 
     r->must_end = true;
-    /* ended() waits until the output is delivered, so a pause would delay the end. */
+    /* The end is reported only after the output is delivered, so a pause would delay the
+     * end. */
     dkr_run_pause(r, false, now_ms);
     if (r->state == DKR_RUN_CREATE) {
         /* The exec is not started yet, and it never will be. So nothing runs, and there
@@ -270,7 +277,7 @@ created(struct dkr_run *r, const struct dkr_run_event *ev, struct dkr_run_effect
     fx->attach = true;
 }
 
-/* The engine says that the program does not run. */
+/* The engine reports that the program does not run. */
 static void seen_ended(struct dkr_run *r,
                        const struct dkr_run_event *ev,
                        const char *held,
@@ -356,14 +363,14 @@ not_seen(struct dkr_run *r, const struct dkr_run_event *ev, struct dkr_run_effec
     r->is_forgotten = ev->outcome == DKR_REFUSED && ev->http_status == 404;
     if (r->is_forgotten) {
         /* The container may have survived a restart of the engine. Then the program still
-         * runs, and nobody watches it. */
+         * runs, but its status cannot be looked up. So kill it. */
         kill_it(r, ev->now_ms, fx);
         return;
     }
     (void)snprintf(r->trouble, sizeof(r->trouble), "%s", ev->text); /* may be cut */
     if (r->state == DKR_RUN_UP && !r->is_open && r->give_up_at_ms == 0) {
-        /* Without a connection, only the engine's status can tell the end. So give the
-         * engine a limited time to come back. */
+        /* Without a connection, only the engine's status can show the program's end. So
+         * give the engine a limited time to answer again. */
         r->give_up_at_ms = ev->now_ms + END_WAIT_MS;
     }
 }
@@ -375,13 +382,14 @@ killed(struct dkr_run *r, const struct dkr_run_event *ev, struct dkr_run_effects
     r->was_signalled = r->was_signalled || ev->signalled > 0;
     r->is_unkillable = ev->text[0] != '\0';
     if (r->is_forgotten && r->is_hang_up_pending) {
-        /* Nobody can tell whether SIGHUP was enough. */
+        /* The engine has forgotten the exec, so no lookup can show whether SIGHUP was
+         * enough. Send SIGKILL. */
         kill_it(r, ev->now_ms, fx);
         return;
     }
     if (r->is_forgotten) {
-        /* The engine cannot tell the status any more. not_seen() asked for this kill to
-         * make sure that nothing runs on. */
+        /* The engine cannot report the status any more. not_seen() asked for this kill to
+         * make sure that no process keeps running. */
         forgotten(r, fx);
         return;
     }
@@ -389,8 +397,8 @@ killed(struct dkr_run *r, const struct dkr_run_event *ev, struct dkr_run_effects
         (void)snprintf(r->trouble, sizeof(r->trouble), "%s", /* may be cut */
                        r->is_unkillable ? ev->text : "the agent does not see it");
     }
-    /* The program has got its signal, or nobody can send it one, or the engine was away
-     * for long already. So wait only a little longer for the end. */
+    /* The program has received its signal, or cannot be signalled, or the engine has been
+     * unavailable for a long time. So wait only a little longer for the end. */
     uint64_t from_ms = ev->now_ms > r->kill_at_ms ? ev->now_ms : r->kill_at_ms;
     if ((r->is_unkillable || r->was_signalled || r->is_lost) &&
         r->state == DKR_RUN_ENDING && r->give_up_at_ms > from_ms + SETTLED_WAIT_MS) {
@@ -445,7 +453,7 @@ static void take_event(struct dkr_run *r,
         r->is_stopping = r->is_stopping || ev->type == DKR_RUN_EV_STOP;
         end_it(r, ev->now_ms, fx);
         break;
-    /* settle() does what is due. */
+    /* settle() handles the deadlines, after every event. */
     case DKR_RUN_EV_TIMER:
         break;
     }
@@ -488,7 +496,8 @@ static void settle_time(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effec
         if (r->has_code) {
             ended(r, fx);
         } else if (r->state == DKR_RUN_UP) {
-            /* Kill the program, because nobody can watch it any longer. */
+            /* Kill the program, because the connection is closed and the engine does not
+             * answer lookups. */
             r->is_lost = true;
             end_it(r, now_ms, fx);
         } else if (r->state == DKR_RUN_ENDING) {
@@ -501,8 +510,8 @@ static void settle_time(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effec
 
 static bool can_look(const struct dkr_run *r)
 {
-    /* During a kill, a lookup would often still find the program, and ask for the next
-     * kill. */
+    /* Do not look up the status while a kill is under way. The lookup would often still
+     * find the program, which would cause another kill. */
     return r->state != DKR_RUN_CREATE && !r->look_pending && !r->kill_pending &&
            !r->has_code;
 }

@@ -1,15 +1,16 @@
 /* The life of one program that runs beside a task in its container, as a pure state
  * machine: events in, effects out.
  *
- * The engine creates an exec, starts it on a connection that carries the streams, and
- * reports its status only when asked. It never kills the program. So the machine asks for
- * the status: seldom while the connection is open, and often after the connection has
- * ended or when the program must end. A program that must end is killed again at every
- * lookup that still finds it. If it has a terminal whose user has gone, it first gets
- * SIGHUP and some time to save its work.
+ * The engine creates an exec (its record of the program), starts it on a connection that
+ * carries the streams, and reports its status only when asked. The engine never kills the
+ * program. So the machine polls the status. Each such call is a "lookup" (`look` in
+ * names). Lookups are rare while the connection is open, and frequent after the
+ * connection has ended or when the program must end. A program that must end is killed
+ * again after every lookup that still finds it. If the user of the program's terminal has
+ * left, the program first gets SIGHUP and some time to save its work.
  *
- * Each event carries the time. The caller carries out the effects before the next step.
- */
+ * The "owner" is the code that asked for the program and gets its output and result. Each
+ * event carries the time. The caller carries out the effects before the next step. */
 #ifndef DKR_EXEC_MACHINE_H
 #define DKR_EXEC_MACHINE_H
 
@@ -21,7 +22,7 @@
 enum dkr_run_state {
     /* The engine is creating the exec. Nothing runs yet. */
     DKR_RUN_CREATE,
-    /* The start call is made, so the program may run. */
+    /* The start call was sent, so the program may run. */
     DKR_RUN_UP,
     /* The program is killed, and the machine waits for its end. */
     DKR_RUN_ENDING,
@@ -40,7 +41,7 @@ enum dkr_run_event_type {
     /* The first output may be an error of the engine. See dkr_run_step(). */
     DKR_RUN_EV_HELD,
     DKR_RUN_EV_CLOSED, /* the connection has ended */
-    DKR_RUN_EV_LOOKED, /* the result of the effect look: outcome, seen */
+    DKR_RUN_EV_LOOKED, /* result of `look`; sets outcome and seen */
     /* The result of the effect `kill`. Sets signalled and text. */
     DKR_RUN_EV_KILLED,
     DKR_RUN_EV_KILL, /* the owner wants the program to end */
@@ -61,8 +62,8 @@ struct dkr_run_event {
     uint64_t now_ms;
     enum dkr_outcome outcome; /* CREATED, REFUSED, LOOKED */
     int http_status;          /* with DKR_REFUSED */
-    /* The error. In DKR_RUN_EV_KILLED, it says why a signal failed, and "" means that
-     * none did. */
+    /* The error. In DKR_RUN_EV_KILLED, the text says why a signal failed, and "" means
+     * that no signal failed. */
     const char *text;
     struct dkr_run_seen seen; /* LOOKED with DKR_OK */
     unsigned signalled;       /* KILLED: how many processes got the signal */
@@ -85,7 +86,7 @@ struct dkr_run_effects {
     uint64_t wake_ms;
 };
 
-/* Only the machine writes it. Others may read it. */
+/* Only the machine writes this struct. Other code may read it. */
 struct dkr_run {
     enum dkr_run_state state;
     bool has_terminal;
@@ -95,7 +96,7 @@ struct dkr_run {
     bool is_open;   /* the connection is open */
     bool was_taken; /* the engine has accepted the start */
     bool is_held;
-    /* The owner takes no output. This is never set while the program must end. */
+    /* The owner has paused the output. This is never set while the program must end. */
     bool is_paused;
     bool look_pending, kill_pending;
     uint64_t looked_at_ms; /* when the last lookup began */
@@ -119,7 +120,7 @@ struct dkr_run {
     /* Says why the program cannot be killed or looked up. "": there is no problem. */
     char trouble[256];
 
-    struct mu_exec_exit exit; /* valid from the effect tell on */
+    struct mu_exec_exit exit; /* valid once the effect `tell` is emitted */
     char exit_text[640];
 };
 
@@ -141,8 +142,8 @@ void dkr_run_step(struct dkr_run *r,
                   const struct dkr_run_event *ev,
                   const char *held,
                   struct dkr_run_effects *out);
-/* The owner stops or resumes taking output. There are no effects, so the caller must send
- * a TIMER event soon. */
+/* The owner pauses or resumes the output. This function returns no effects, so the caller
+ * must send a TIMER event soon. */
 void dkr_run_pause(struct dkr_run *r, bool is_paused, uint64_t now_ms);
 /* Check the machine's invariants. For tests. */
 MU_NODISCARD int dkr_run_check(const struct dkr_run *r, struct mu_error *err);

@@ -1,6 +1,6 @@
-/* Gives the terminal of an exec its size. The engine can do that only while the program
+/* Sets the size of an exec's terminal. The engine can do that only while the program
  * runs, and it may answer late. So this module keeps the newest size until the engine has
- * taken it. Loop thread. */
+ * accepted it. Loop thread. */
 #ifndef DKR_EXEC_RESIZE_H
 #define DKR_EXEC_RESIZE_H
 
@@ -8,7 +8,8 @@
 
 struct dkr_call;
 
-/* The owner zeroes it. Nothing needs to be released after dkr_resize_stop(). */
+/* The owner initializes this struct with zeros. Nothing needs to be released after
+ * dkr_resize_stop(). */
 struct dkr_resize {
     struct dkr_instance *in;
     const char *exec_id; /* NULL: the program was not started yet */
@@ -22,7 +23,7 @@ struct dkr_resize {
 void dkr_resize_to(struct dkr_resize *r, uint16_t rows, uint16_t columns);
 /* The engine starts the program. exec_id is borrowed until dkr_resize_stop(). */
 void dkr_resize_begin(struct dkr_resize *r, struct dkr_instance *in, const char *exec_id);
-/* This may be called in every state, and again. */
+/* This function may be called in any state, and more than once. */
 void dkr_resize_stop(struct dkr_resize *r);
 
 #endif

@@ -15,7 +15,8 @@
 #include "signals/proc.h"
 
 /* A program may start processes while it is killed, so several rounds are needed. If it
- * does so all the time (a fork bomb), the next call goes on. */
+ * keeps starting processes (a fork bomb), the next call of dkr_tree_kill() continues the
+ * work. */
 enum { ROUNDS_MAX = 8, ENVIRON_MAX = 256 * 1024 };
 
 struct process {
@@ -29,8 +30,8 @@ struct processes {
 
 struct tree_kill {
     struct dkr_tree tree;
-    /* The kernel makes orphaned processes children of this process, or of the first
-     * one. */
+    /* The parent of the container's first process. The kernel makes orphans children of
+     * this parent or of the first process. */
     int64_t adopter;
     dkr_tree_cb cb;
     void *arg;
@@ -38,8 +39,8 @@ struct tree_kill {
     unsigned signalled;
     /* The error of the last signal that failed. 0: none did. */
     int failure;
-    /* There is a process of which it is not clear yet whether it belongs to the
-     * program. */
+    /* The variables of a process could not be read yet, so it is unclear whether this
+     * process belongs to the program. */
     bool is_unsure;
 };
 
@@ -120,7 +121,7 @@ static bool has_mark(struct tree_kill *k, int64_t pid)
     char *text = plug_realloc(NULL, ENVIRON_MAX);
     ssize_t len = dkr_proc_read(pid, "environ", text, ENVIRON_MAX);
     if (len <= 0 && dkr_proc_read(pid, "cmdline", text, sizeof("x")) <= 0) {
-        /* The kernel still loads its program, or it has ended. */
+        /* The process is still in the middle of execve(), or it has ended. */
         k->is_unsure = true;
     } else if (len <= 0) {
         len = dkr_proc_read(pid, "environ", text, ENVIRON_MAX); /* loaded by now */
@@ -132,9 +133,9 @@ static bool has_mark(struct tree_kill *k, int64_t pid)
 }
 
 /* When a process loses its parent, the kernel makes it a child of the container's first
- * process, or of the engine's process above that. Only their children are searched for
- * the mark, because it would take long to read the variables of all processes on the
- * host. */
+ * process, or of the engine's process that is the parent of the first process. Only the
+ * children of these two processes are searched for the mark, because it would take long
+ * to read the variables of all processes on the host. */
 static bool is_marked_orphan(struct tree_kill *k, const struct process *p)
 {
     return k->tree.mark[0] != '\0' && p->parent > 0 &&
@@ -165,8 +166,8 @@ static void signal_one(struct tree_kill *k, int64_t pid)
     }
 }
 
-/* Signal the processes of the program that are not in `found` yet. Parents come first,
- * because a shell starts its next command when its child is killed. */
+/* Signal the processes of the program that are not in `found` yet. Parents are signalled
+ * first, because a shell starts its next command when its child is killed. */
 static void
 signal_new(struct tree_kill *k, const struct processes *all, struct processes *found)
 {

@@ -11,7 +11,7 @@
 #include "engine/outcome.h"
 #include "instance.h"
 
-/* signalled: how many processes got the signal. text: why others did not, or "". */
+/* signalled: how many processes got the signal. text: why a signal failed, or "". */
 typedef void (*dkr_tree_cb)(void *arg, unsigned signalled, const char *text);
 
 enum { DKR_MARK_SIZE = 48 };
@@ -22,7 +22,7 @@ struct dkr_tree {
     /* The pid of the container's first process. 0: it is not known. */
     int64_t first_pid;
     char engine_id[DKR_ENGINE_ID_SIZE]; /* of the container */
-    char mark[DKR_MARK_SIZE];           /* "NAME=value"; "" none */
+    char mark[DKR_MARK_SIZE];           /* "NAME=value"; "": none */
     bool is_hang_up;                    /* send SIGHUP instead of SIGKILL */
 };
 

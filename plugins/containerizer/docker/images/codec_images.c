@@ -28,7 +28,7 @@ load(const char *text, size_t len, json_type type, const char *what, struct mu_e
     return root;
 }
 
-/* Return a text member. A missing one counts as "". */
+/* Return a string member, or "" if the member is missing. */
 static const char *text_of(const json_t *object, const char *name)
 {
     const char *s = json_string_value(json_object_get(object, name));
@@ -76,7 +76,7 @@ static bool take_image(const json_t *object, struct dkr_image_seen *out)
     json_array_foreach (tags, index, tag) {
         const char *name = json_string_value(tag);
         if (name != NULL && !dkr_equal(name, "<none>:<none>")) {
-            /* Older engines write this for an image without a name. */
+            /* Older engines write "<none>:<none>" for an image without a name. */
             first = seen.tag_count == 0 ? name : first;
             seen.tag_count++;
         }
@@ -130,8 +130,8 @@ int dkr_decode_used_images(const char *body,
     stock->used = plug_alloc_array(json_array_size(root), sizeof(stock->used[0]));
     json_array_foreach (root, index, container) {
         if (!copy_id(stock->used[stock->used_count], text_of(container, "ImageID"))) {
-            /* Without this image's name, nobody can say that an image is unused. So
-             * remove none. */
+            /* Without the id of this container's image, any image could be in use. So
+             * fail, and no image is removed. */
             return mu_fail(err, MU_E_INVALID, "a container does not name its image");
         }
         stock->used_count++;

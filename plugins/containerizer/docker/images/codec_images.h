@@ -7,16 +7,17 @@
 
 #include "pulled.h"
 
-/* Take the directory of the engine's images from the answer to /info. The caller frees
- * it. */
+/* Read the directory of the engine's images from the answer to /info. The caller frees
+ * *out. */
 MU_NODISCARD int
 dkr_decode_root_dir(const char *body, size_t len, char **out, struct mu_error *err);
-/* Decode an inspect of one image. The caller frees out->tag. */
+/* Decode the answer to an inspect call for one image. The caller frees out->tag. */
 MU_NODISCARD int dkr_decode_image(const char *body,
                                   size_t len,
                                   struct dkr_image_seen *out,
                                   struct mu_error *err);
-/* Decode the list of images and the list of containers. Each fills its part of *stock. */
+/* Decode the list of images and the list of containers. Each function fills its part of
+ * *stock. */
 MU_NODISCARD int dkr_decode_images(const char *body,
                                    size_t len,
                                    struct dkr_stock *stock,

@@ -38,7 +38,8 @@ struct dkr_image_gc {
     bool is_busy; /* a round is under way */
     /* The disk was short of space at the last measurement. */
     bool was_short;
-    /* The log already says that the disk is short and that no image can go. */
+    /* A warning was already logged that the disk is short of space and that no image can
+     * be removed. */
     bool is_told;
     struct dkr_stock stock;
     char removing[DKR_ENGINE_ID_SIZE];
@@ -102,10 +103,11 @@ static void on_removed(void *arg, const struct dkr_reply *reply)
                                          dkr_equal(gc->file.list.v[i].id, gc->removing);
         }
     } else {
-        end_round(gc); /* the engine is away */
+        end_round(gc); /* the engine is unavailable */
         return;
     }
-    /* Measure again after each image, so that no more of them go than needed. */
+    /* Measure again after each image, so that no more images are removed than
+     * necessary. */
     measure(gc);
 }
 
@@ -113,14 +115,14 @@ static void remove_one(struct dkr_image_gc *gc)
 {
     const struct mu_host *host = gc->in->host;
     if (dkr_pulled_compare(&gc->file.list, &gc->stock) > 0) {
-        /* Somebody else has removed images. */
+        /* Another program has removed images, so the list has changed. */
         dkr_pulled_file_save(&gc->file);
     }
     const struct dkr_pulled *image =
         dkr_pulled_oldest(&gc->file.list, &gc->stock, is_needed, gc);
     if (image == NULL) {
         if (!gc->is_told) {
-            /* Say this once, not at every measurement. */
+            /* Log this once, not at every measurement. */
             host->log(
                 host, MU_WARN,
                 "disk of the docker engine is almost full, and no image that Muster "
@@ -150,8 +152,9 @@ static void on_images(void *arg, const struct dkr_reply *reply)
     }
 }
 
-/* The list of containers comes before the list of images. A container that starts in
- * between keeps its image, because the engine does not remove an image that is in use. */
+/* The list of containers is requested before the list of images. A container that starts
+ * in between keeps its image, because the engine does not remove an image that is in
+ * use. */
 static void on_containers(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_image_gc *gc = arg;
@@ -276,8 +279,8 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
     if (reply->outcome == DKR_OK &&
         dkr_decode_image(reply->body, reply->len, &seen, &err) == 0) {
         if (seen.tag_count <= 1) {
-            /* With more than one name, the engine had the image already. Muster did not
-             * bring it, so Muster does not remove it. */
+            /* An image with more than one name was on the engine before the pull. Muster
+             * did not download it, so Muster does not remove it. */
             dkr_pulled_add(&gc->file.list, seen.id, a->ref, seen.tag,
                            host->wall_ms(host));
             dkr_pulled_file_save(&gc->file);

@@ -1,11 +1,11 @@
 /* Removes images that Muster pulled and no task uses, when the disk with the engine's
- * images gets full. pulled.h decides which images may go.
+ * images gets full. pulled.h decides which images may be removed.
  *
  * If an image is missing in the stored list (pulled_file.h), because of a crash or a full
  * disk, it is never removed. The agent measures the disk only while the list has images.
- * Sandboxes of ended tasks go first: the agent removes them while the disk fills. So an
- * image goes only if the disk was also short of space at the measurement before. Loop
- * thread. */
+ * When the disk fills, the agent first removes the sandboxes of ended tasks. That may
+ * free enough space. So an image is removed only if the disk was short of space at two
+ * measurements in a row. Loop thread. */
 #ifndef DKR_IMAGES_IMAGE_GC_H
 #define DKR_IMAGES_IMAGE_GC_H
 
@@ -18,11 +18,11 @@ MU_NODISCARD int dkr_image_gc_create(struct dkr_instance *in,
                                      const char *config,
                                      struct dkr_image_gc **out,
                                      struct mu_error *err);
-void dkr_image_gc_destroy(struct dkr_image_gc *gc); /* takes NULL */
+void dkr_image_gc_destroy(struct dkr_image_gc *gc); /* accepts NULL */
 /* Read the list and begin to watch the disk. Call it once, when the work_dir exists. */
 void dkr_image_gc_start(struct dkr_image_gc *gc);
 void dkr_image_gc_stop(struct dkr_image_gc *gc);
-/* A pull brought an image that the engine did not have. arg is the collector. */
+/* A pull has downloaded an image that the engine did not have. arg is the collector. */
 void dkr_image_gc_on_pulled(void *arg, const char *ref);
 /* A container started from this image, or ended. */
 void dkr_image_gc_on_used(struct dkr_image_gc *gc, const char *ref);

@@ -1,5 +1,5 @@
 /* Splits the answer to a pull into its records. They are JSON objects, one after the
- * other, and the data may come in pieces of any size. Pure. */
+ * other, and the data may arrive in pieces of any size. Pure. */
 #ifndef DKR_IMAGES_PULL_STREAM_H
 #define DKR_IMAGES_PULL_STREAM_H
 

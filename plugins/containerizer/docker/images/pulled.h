@@ -1,10 +1,10 @@
-/* The images that Muster pulled, and the choice of the next one to remove when the disk
+/* The images that Muster pulled, and the choice of the next image to remove when the disk
  * fills. Pure.
  *
- * An image may be removed if no container uses it (stopped containers and those of other
- * programs count, too), no other image is built on it, no task is about to start from it,
- * and it has no second name. Among these, the one that was used longest ago goes first.
- */
+ * An image may be removed if no container uses it (not even a stopped container, or a
+ * container of another program), no other image is built on it, no task is about to start
+ * from it, and it has no second name. Among these images, the least recently used image
+ * is removed first. */
 #ifndef DKR_IMAGES_PULLED_H
 #define DKR_IMAGES_PULLED_H
 
@@ -51,7 +51,8 @@ void dkr_pulled_add(struct dkr_pulled_list *l,
                     int64_t used_ms);
 void dkr_pulled_drop(struct dkr_pulled_list *l, const char *id);
 void dkr_pulled_release(struct dkr_pulled_list *l);
-/* Drop the images that the engine does not have. Returns how many there were. */
+/* Drop the entries of images that the engine does not have. Returns the number of dropped
+ * entries. */
 size_t dkr_pulled_compare(struct dkr_pulled_list *l, const struct dkr_stock *s);
 /* The image to remove next. NULL: none may be removed. */
 struct dkr_pulled *dkr_pulled_oldest(const struct dkr_pulled_list *l,

@@ -29,8 +29,8 @@ static int write_all(int fd, const char *text, size_t len)
         text += n > 0 ? n : 0;
         len -= n > 0 ? (size_t)n : 0;
     }
-    /* The rename may reach the disk before the data does. Then a power failure would
-     * leave an empty list. */
+    /* Without fsync(), the rename may reach the disk before the data does. Then a power
+     * failure would leave an empty list. */
     return fsync(fd) < 0 ? -errno : 0;
 }
 
@@ -78,7 +78,7 @@ void dkr_pulled_file_save(struct dkr_pulled_file *f)
     if (f->path == NULL || in->is_stopping) {
         return;
     }
-    /* If a save is under way, on_saved() begins the next one. */
+    /* If a save is under way, on_saved() begins the next save. */
     f->is_changed = f->is_saving;
     if (f->is_saving) {
         /* Two saves at the same time would write to the same new file. */
@@ -127,7 +127,7 @@ static void read_list(struct dkr_pulled_file *f)
 void dkr_pulled_file_open(struct dkr_pulled_file *f, struct dkr_instance *in)
 {
     const char *work_dir = in->host->work_dir(in->host);
-    char path[PATH_MAX_BYTES - 8]; /* room for ".new" */
+    char path[PATH_MAX_BYTES - 8]; /* space for ".new" */
     f->in = in;
     if (work_dir == NULL || snprintf(path, sizeof(path), "%s/meta/docker-images.json",
                                      work_dir) >= (int)sizeof(path)) {

@@ -33,7 +33,7 @@ struct layer {
     int64_t current, total;
 };
 
-/* An image that tasks wait for. All of them have the same credentials. */
+/* An image that tasks wait for. All of these tasks have the same credentials. */
 struct image {
     struct dkr_images *images;
     struct image *next;
@@ -48,7 +48,7 @@ struct image {
     struct dkr_pull_stream stream;
     uint64_t started_ms, heard_ms;
     uint64_t mark; /* changes whenever the pull has made progress */
-    /* The engine unpacks or checks, and may report nothing. */
+    /* The engine is unpacking or verifying a layer, and may report nothing. */
     bool is_unpacking;
     char error[DKR_TEXT_SIZE]; /* an error that the pull reported */
     /* The last report that is not about a layer. */
@@ -154,7 +154,8 @@ static struct layer *layer_of(struct image *image, const char *id)
         }
     }
     if (image->layer_count == LAYERS_MAX) {
-        /* Only the progress report uses the layers, so it may miss the last ones. */
+        /* Only the progress report uses the layers, so it is acceptable to ignore further
+         * layers. */
         return NULL;
     }
     image->layers =
@@ -176,8 +177,8 @@ static void on_record(void *arg, const char *record, size_t len)
         return;
     }
     if (r.error[0] != '\0') {
-        /* The answer began with the status 200, before the engine pulled anything. So it
-         * reports a later failure as a record. */
+        /* The answer began with the status 200, before the engine pulled anything. So the
+         * engine reports a later failure as a record in the body. */
         memcpy(image->error, r.error, sizeof(image->error));
     }
     /* During these steps, the engine may report nothing for minutes. See
@@ -257,8 +258,8 @@ static void on_pulled(void *arg, const struct dkr_reply *reply)
     } else if (image->error[0] != '\0') {
         image_refused(image, image->error);
     } else if (!dkr_pull_stream_is_complete(&image->stream)) {
-        /* The answer ended in the middle of a record, so nobody knows whether the pull is
-         * complete. */
+        /* The answer ended in the middle of a record, so it is unknown whether the pull
+         * is complete. */
         image_refused(image, "the engine's report of the pull is not understood");
     } else {
         log_progress(image, "image pulled");
@@ -279,7 +280,7 @@ static void append_ref(struct mu_buf *path, const char *ref)
     const char *slash = strrchr(ref, '/');
     const char *name = slash == NULL ? ref : slash;
     const char *cut = strchr(name, '@');
-    /* An "@" begins a digest. Without one, the last colon begins the tag. */
+    /* An "@" begins a digest. Without a digest, the last colon begins the tag. */
     if (cut == NULL) {
         cut = strrchr(name, ':');
     }
@@ -366,8 +367,8 @@ struct dkr_image_wait *dkr_images_ensure(struct dkr_images *images,
                                          dkr_image_cb cb,
                                          void *arg)
 {
-    /* Only tasks with the same credentials share a pull, because the registry must decide
-     * about each of them. */
+    /* Only tasks with the same credentials share a pull, because the registry must check
+     * each set of credentials. */
     struct image *image = images->first;
     while (image != NULL && (!dkr_equal(image->ref, ask->ref) ||
                              !has_credentials(image, ask->credentials))) {
@@ -389,8 +390,8 @@ struct dkr_image_wait *dkr_images_ensure(struct dkr_images *images,
     *wait = (struct dkr_image_wait){
         .image = image, .next = image->waits, .cb = cb, .arg = arg};
     image->waits = wait;
-    /* Another task may have begun the check. on_inspected() then pulls the image for
-     * both. */
+    /* Another task may have begun the check. on_inspected() then pulls the image for both
+     * tasks. */
     image->must_pull = image->must_pull || ask->force;
     if (is_new && ask->force) {
         start_pull(image);
@@ -411,8 +412,8 @@ int dkr_images_progress(const struct dkr_image_wait *wait,
     if (!image->is_pulling) {
         return -ESRCH;
     }
-    /* While the engine unpacks a large layer, it reports nothing for minutes. Count that
-     * as progress. STALL_MS still limits it. */
+    /* While the engine unpacks a large layer, it reports nothing for minutes. Treat this
+     * silence as progress. STALL_MS still limits its length. */
     image->mark += image->is_unpacking ? 1 : 0;
     *out_mark = image->mark;
     add_up(image, &current, &total);

@@ -1,6 +1,6 @@
 /* Gets images onto the engine. For each pair of image and credentials, one check and one
- * pull serve all tasks that wait for it. Tasks with different credentials never share a
- * pull, because the registry must decide about each of them.
+ * pull serve all tasks that wait for the image. Tasks with different credentials never
+ * share a pull, because the registry must check each set of credentials.
  *
  * When no task waits any more, the pull is cancelled. The progress is logged, and a pull
  * without progress for 10 minutes fails. Loop thread.
@@ -19,12 +19,12 @@ typedef void (*dkr_image_cb)(void *arg, enum dkr_outcome outcome, const char *te
 
 struct dkr_images *dkr_images_create(const struct mu_host *host,
                                      struct dkr_engine *engine);
-/* Called when a pull brought an image that the engine did not have. */
+/* Called when a pull has downloaded an image that the engine did not have. */
 typedef void (*dkr_image_new_cb)(void *arg, const char *ref);
 void dkr_images_on_new(struct dkr_images *images, dkr_image_new_cb cb, void *arg);
 void dkr_images_destroy(struct dkr_images *images); /* when no task waits any more */
 
-/* All texts are copied. */
+/* All strings are copied. */
 struct dkr_image_ask {
     const char *ref;         /* with tag or digest */
     bool force;              /* pull it even if the engine has it */

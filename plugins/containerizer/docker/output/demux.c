@@ -54,7 +54,7 @@ bool dkr_demux_is_inside(const struct dkr_demux *d)
     return d->head_len > 0;
 }
 
-/* Take bytes of the present message, after its time. */
+/* Handle the payload of the current message, which follows its timestamp. */
 static void payload(struct dkr_demux *d, const char *data, size_t len)
 {
     uint64_t skip = d->seek[d->stream].skip;
@@ -87,8 +87,9 @@ static void begin_message(struct dkr_demux *d)
     if (!d->seek[d->stream].is_seeking) {
         return;
     }
-    /* Positions have the same form as times in the log, so they can be compared as texts.
-     * A message without a time cannot be placed, so drop it. */
+    /* Positions have the same form as times in the log, so they can be compared as
+     * strings. A message without a time cannot be compared with the position, so drop
+     * it. */
     int order = d->has_stamp ? strcmp(d->stamp, pos->stamp) : -1;
     if (order > 0) {
         /* The log was rotated and starts after the position. So go on here. */
@@ -125,7 +126,7 @@ static void end_message(struct dkr_demux *d)
 }
 
 /* Convert a time from the engine's time zone, such as "2014-05-06T09:08:07.5+02:00", to
- * the form that positions use. Then times can be compared as texts. */
+ * the form that positions use. Then times can be compared as strings. */
 static bool read_stamp(const char *text, size_t len, char out[DKR_STAMP_LEN + 1])
 {
     enum { SECONDS_LEN = 19 }; /* "2014-05-06T09:08:07" */
@@ -281,8 +282,8 @@ void dkr_since(const struct dkr_position *pos, char out[DKR_SINCE_SIZE])
     int64_t wall_ms = 0;
 
     out[0] = '\0';
-    /* The log is in the order of time, except for RACE_S. So everything before the newer
-     * of the two positions has been read. */
+    /* The log is sorted by time, with errors of at most RACE_S. So everything that is
+     * more than RACE_S older than the newer position has been read. */
     if (strcmp(pos[DKR_STDERR].stamp, stamp) > 0) {
         stamp = pos[DKR_STDERR].stamp;
     }

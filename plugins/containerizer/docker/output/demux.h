@@ -1,5 +1,5 @@
 /* Splits the engine's log stream into the bytes of stdout and stderr, and keeps the
- * position that each has reached.
+ * position that each of the two streams has reached.
  *
  * The agent reads the log with timestamps: each message starts with its time and a space.
  * Without a TTY, messages come in frames ([type,0,0,0,length BE32] payload). With a TTY
@@ -14,8 +14,7 @@
  * The output of a program that runs beside a task (exec/) has the same frames, but no
  * times.
  *
- * Pure. The data may come in pieces of any size.
- */
+ * Pure. The data may arrive in pieces of any size. */
 #ifndef DKR_OUTPUT_DEMUX_H
 #define DKR_OUTPUT_DEMUX_H
 
@@ -35,7 +34,7 @@ typedef void (*dkr_bytes_cb)(void *arg, int stream, const char *data, size_t len
 
 struct dkr_demux {
     struct dkr_position pos[DKR_STREAMS]; /* after all bytes given to on_bytes */
-    bool is_broken;                       /* this is no log stream: read it again */
+    bool is_broken;                       /* not a valid log stream: read it again */
 
     /* internal */
     bool is_raw, is_untimed;
@@ -56,8 +55,8 @@ struct dkr_demux {
     bool has_stamp, in_message, is_dropped;
     uint64_t message_read; /* bytes of its payload so far */
     int stream;
-    /* The bytes that are left in the frame. Without frames: until the engine cuts the
-     * message. */
+    /* The bytes that are left in the frame. Without frames, the bytes that are left until
+     * the engine cuts the message. */
     uint64_t left;
 };
 
@@ -74,10 +73,10 @@ void dkr_demux_init_untimed(struct dkr_demux *d, dkr_bytes_cb on_bytes, void *ar
 bool dkr_demux_is_inside(const struct dkr_demux *d);
 void dkr_demux_feed(struct dkr_demux *d, const char *data, size_t len);
 
-/* Write the value of the engine's `since` parameter that continues both streams. It is a
- * little before the later of the two positions: messages of the two streams can be out of
- * order only by that much, so everything older was read of both. "": from the
- * beginning. */
+/* Write the value of the engine's `since` parameter that continues both streams. The
+ * value is two seconds before the later of the two positions. Messages of the two streams
+ * are out of order by at most this time, so all older messages of both streams have been
+ * read. "" means the beginning of the log. */
 enum { DKR_SINCE_SIZE = 40 };
 void dkr_since(const struct dkr_position *pos, char out[DKR_SINCE_SIZE]);
 

@@ -25,7 +25,8 @@ void dkr_log_files_init(struct dkr_log_files *f, const char *sandbox)
     struct mu_buf note;
     size_t len = strlen(sandbox);
 
-    /* With a slash at the end, the sandbox would have no name. */
+    /* With a slash at the end, the last component of the path, which is part of the
+     * note's name, would be empty. */
     while (len > 1 && sandbox[len - 1] == '/') {
         len--;
     }
@@ -52,8 +53,8 @@ void dkr_note_format(const struct dkr_position pos[DKR_STREAMS],
                      char out[DKR_NOTE_SIZE])
 {
     /* The text always has the same length, so a single write replaces the old note. The
-     * size is the one at the position, without the bytes after it. From the difference,
-     * dkr_log_files_open() later finds out how many bytes follow the position. */
+     * stored size leaves out the `extra` bytes. dkr_log_files_open() later computes
+     * `extra` as the file's real size minus the stored size. */
     (void)snprintf(out, /* fits */
                    DKR_NOTE_SIZE,
                    "1 %-30s %10" PRIu32 " %20" PRIu64 "\n1 %-30s %10" PRIu32 " %20" PRIu64
@@ -220,7 +221,7 @@ int dkr_log_files_open(const struct dkr_log_files *f,
         return dir;
     }
     if (!is_resumed) {
-        /* Make both files now, so that users find them from the start. */
+        /* Create both files now, so that users find them from the start. */
         for (int i = 0; i < DKR_STREAMS; i++) {
             struct stat st;
             int fd = open_stream(dir, i, &st, err);
@@ -235,14 +236,15 @@ int dkr_log_files_open(const struct dkr_log_files *f,
     close(dir);
     if (is_resumed) {
         if (!read_note(f, pos, noted)) {
-            /* Without a note, all that is in the files counts as read from the log, from
-             * its beginning on. */
+            /* Without a note, assume that the files hold the beginning of the engine's
+             * log, so that these bytes are not copied again. */
             memset(pos, 0, sizeof(pos));
             memset(noted, 0, sizeof(noted));
         }
         for (int i = 0; i < DKR_STREAMS; i++) {
-            /* The agent may have died between the output and the note. Bytes added to the
-             * file since the note come after the noted position. */
+            /* The agent may have died after writing the output and before writing the
+             * note. Bytes added to the file since the note come after the noted
+             * position. */
             pos[i].extra = size[i] > noted[i] ? size[i] - noted[i] : 0;
         }
     }
@@ -262,13 +264,14 @@ static void limit_size(int fd, uint64_t max)
     if (max == 0 || fstat(fd, &st) < 0 || (uint64_t)st.st_size <= max) {
         return;
     }
-    /* Earlier cuts have left a hole behind the first block. The file holds what follows
-     * it. */
+    /* Earlier cuts have left a hole behind the first block. Only the data behind the hole
+     * counts towards the limit. */
     off_t kept = lseek(fd, PLUG_OUTPUT_BLOCK, SEEK_DATA);
     if ((uint64_t)(st.st_size - (kept > PLUG_OUTPUT_BLOCK ? kept : 0)) <= max) {
         return;
     }
-    /* With O_APPEND, pwrite would write the notes at the end of the file. */
+    /* With O_APPEND, pwrite() would write the markers for removed output at the end of
+     * the file. */
     int flags = fcntl(fd, F_GETFL);
     if (flags >= 0 && fcntl(fd, F_SETFL, flags & ~O_APPEND) == 0) {
         (void)plug_output_cut(fd, st.st_size, max);
@@ -285,8 +288,8 @@ int dkr_log_files_append(const struct dkr_log_files *f,
     struct stat st;
     int rc = 0;
 
-    /* Open the file anew for each job. If the task has renamed or deleted it, a new one
-     * appears. */
+    /* Open the file anew for each job. If the task has renamed or deleted it, a new file
+     * is created. */
     *out_written = 0;
     int dir = open_sandbox(f, err);
     if (dir < 0) {
@@ -298,7 +301,7 @@ int dkr_log_files_append(const struct dkr_log_files *f,
         return fd;
     }
     while (*out_written < len && rc == 0) {
-        /* write() may take only a part, for example when the disk gets full. */
+        /* write() may write only a part, for example when the disk gets full. */
         ssize_t n = write(fd, data + *out_written, len - *out_written);
         if (n > 0) {
             *out_written += (size_t)n;
@@ -330,5 +333,5 @@ int dkr_log_files_note(const struct dkr_log_files *f,
 
 void dkr_log_files_forget(const struct dkr_log_files *f)
 {
-    (void)unlink(f->note); /* it may never have been made */
+    (void)unlink(f->note); /* it may never have been created */
 }

@@ -1,5 +1,6 @@
-/* The blocking half of logs.c: the files in the sandbox, and the note that says what was
- * written.
+/* The blocking half of logs.c: the files in the sandbox, and the "note". The note is a
+ * small file beside the sandbox that records how much of the engine's log has been copied
+ * (see logs.h).
  *
  * Runs on a worker thread and touches only its own job. The task can change the files in
  * its sandbox. So this code does not follow links there, and writes only to regular
@@ -41,7 +42,8 @@ int dkr_log_files_note(const struct dkr_log_files *f,
                        struct mu_error *err);
 void dkr_log_files_forget(const struct dkr_log_files *f);
 
-/* Format the text of a note. size[i] is the size of the file at the position pos[i]. */
+/* Format the text of a note. size[i] is the current size of the file, including the
+ * pos[i].extra bytes. */
 enum { DKR_NOTE_SIZE = 200 };
 void dkr_note_format(const struct dkr_position pos[DKR_STREAMS],
                      const uint64_t size[DKR_STREAMS],

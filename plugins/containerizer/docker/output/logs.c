@@ -205,7 +205,7 @@ static void write_failed(struct dkr_logs *logs)
         }
     }
     if (!logs->write_is_failing) {
-        /* Log only the first failure in a row. */
+        /* Log only the first of consecutive failures. */
         logs->host->log(logs->host, MU_WARN,
                         "container output cannot be written, trying again",
                         "sandbox=%s reason=%s", logs->files.sandbox, job->err.text);
@@ -269,7 +269,7 @@ static void start_job(struct dkr_logs *logs, enum job_type type)
     logs->is_busy = true;
     if (logs->host->work(logs->host, on_work, on_work_done, logs) < 0) {
         /* The host cannot start a thread. Do the work here, but report the result in the
-         * next turn of the loop, as the thread would. */
+         * next loop iteration, as the thread would. */
         on_work(logs);
         logs->job_timer = logs->host->timer_start(logs->host, 0, on_work_done, logs);
     }
@@ -280,7 +280,7 @@ static void start_job(struct dkr_logs *logs, enum job_type type)
 static void on_bytes(void *arg, int stream, const char *data, size_t len)
 {
     struct dkr_logs *logs = arg;
-    (void)mu_buf_append(&logs->pending[stream], data, len); /* on_data keeps room */
+    (void)mu_buf_append(&logs->pending[stream], data, len); /* on_data() ensures space */
 }
 
 static void on_data(void *arg, const char *data, size_t len)
@@ -296,9 +296,9 @@ static void on_data(void *arg, const char *data, size_t len)
         retry_later(logs);
     } else if (pending_bytes(logs) > PENDING_MAX) {
         /* The disk is slower than the container. Close the stream, so that the output
-         * stays in the engine's log. tick() reads on when the output in memory is
+         * stays in the engine's log. tick() resumes reading when the output in memory is
          * written. */
-        drop_call(logs); /* tick() reads on when this output is written */
+        drop_call(logs);
     }
     /* The stream works, so the next break is a new problem with a short first pause. */
     if (pending_bytes(logs) > 0) {
@@ -307,8 +307,8 @@ static void on_data(void *arg, const char *data, size_t len)
     tick(logs);
 }
 
-/* The container's log driver keeps no output that the engine can return. Write that into
- * stderr, where the user looks for output. */
+/* The container's log driver keeps no output that the engine can return. Write a message
+ * about this into stderr, where the user looks for output. */
 static void note_unreadable(struct dkr_logs *logs, const char *why)
 {
     logs->is_unreadable = true;
@@ -319,7 +319,8 @@ static void note_unreadable(struct dkr_logs *logs, const char *why)
                         "The output of this container cannot be read: %s\n", why);
 }
 
-/* The last reading of the log has ended. Decide whether it must be repeated. */
+/* The final read of the log, after the container's end, is over. Decide whether it must
+ * be repeated. */
 static void final_ended(struct dkr_logs *logs, const struct dkr_reply *reply)
 {
     logs->final_attempts++;
@@ -335,8 +336,8 @@ static void final_ended(struct dkr_logs *logs, const struct dkr_reply *reply)
     }
 }
 
-/* The answer has ended, because the container's output is over, the engine went away, or
- * the engine refused the call. */
+/* The answer has ended, because the container's output is over, the connection to the
+ * engine broke, or the engine refused the call. */
 static void on_stream_end(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_logs *logs = arg;
@@ -368,7 +369,7 @@ static void start_stream(struct dkr_logs *logs, bool is_final)
     struct dkr_position pos[DKR_STREAMS];
 
     /* `since` is only a rough start: the engine repeats some messages. The demuxer drops
-     * those before the position. */
+     * the messages before the position. */
     memcpy(pos, logs->demux.pos, sizeof(pos));
     dkr_demux_init(&logs->demux, logs->has_tty, pos, on_bytes, logs);
     dkr_since(pos, since);
@@ -420,8 +421,8 @@ static void close_tick(struct dkr_logs *logs)
     }
 }
 
-/* Return true if nothing more can be read or written. If output is missing, the log says
- * so already. */
+/* Return true if nothing more can be read or written. If output is missing, a warning has
+ * already been logged. */
 static bool is_drained(const struct dkr_logs *logs)
 {
     bool is_hopeless = logs->write_failures >= FINAL_ATTEMPTS;
@@ -497,11 +498,11 @@ void dkr_logs_drain(struct dkr_logs *logs,
 {
     if (engine_id[0] != '\0') {
         /* The engine may not know the container any more. Then there is no new id, and
-         * the one of dkr_logs_follow() stays. */
+         * the id from dkr_logs_follow() stays. */
         set_engine_id(logs, engine_id);
     }
     logs->drains = true;
-    /* The last output gets all its attempts, even if earlier ones have failed. */
+    /* The last output gets all its attempts, even if earlier writes have failed. */
     logs->write_failures = 0;
     logs->done_cb = done_cb;
     logs->done_arg = arg;

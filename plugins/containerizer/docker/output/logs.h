@@ -1,20 +1,21 @@
 /* Copies the output of one container from the engine's log into the files stdout and
  * stderr of the sandbox.
  *
- * The engine keeps the log, so output that is written while the agent is away is not
- * lost, as long as the engine's log has room for it. A small file beside the sandbox,
- * ".<sandbox name>.log-position", notes how far the agent has read. For each stream it
- * holds the time of the last message, how many messages had that time, and the size of
- * the sandbox file then. The agent writes the note after the output, so the note may be
- * behind. In that case the sandbox file has grown since, and the difference says by how
- * many bytes. So after a restart, a kill -9 or a full disk the agent continues with
- * exactly the next byte. The note is outside the sandbox, where the task cannot change
- * it.
+ * The engine keeps the log, so output that is written while the agent is down is not
+ * lost, as long as the engine's log has space for it. A small file beside the sandbox,
+ * ".<sandbox name>.log-position", records how far the agent has read. The code calls this
+ * file the "note". For each stream, the note holds the time of the last message, the
+ * number of messages with that time, and the size that the sandbox file had after these
+ * messages. The agent writes the note after the output, so the note may be outdated. In
+ * that case the sandbox file is larger than the recorded size, and the difference is the
+ * number of bytes to skip. So after a restart, a kill -9 or a full disk the agent
+ * continues with exactly the next byte. The note is outside the sandbox, where the task
+ * cannot change it.
  *
  * A worker thread opens, writes and closes the files, never the loop. Each container has
  * at most one such job at a time. If the disk is slower than the container's output, the
- * agent closes the stream and reads on later, so the memory is limited.
- */
+ * agent closes the stream and resumes reading later. This limits the memory that it
+ * uses. */
 #ifndef DKR_OUTPUT_LOGS_H
 #define DKR_OUTPUT_LOGS_H
 
@@ -23,8 +24,8 @@
 struct dkr_logs;
 
 /* sandbox is an absolute path, and is copied. has_tty: the stream has no frames.
- * is_resumed: the agent found the container after a restart. If there is no note then,
- * all that is in the sandbox files counts as read from the log. */
+ * is_resumed: the agent found the container after a restart. If such a container has no
+ * note, the sandbox files are assumed to hold the beginning of the log. */
 struct dkr_logs *dkr_logs_create(const struct mu_host *host,
                                  struct dkr_engine *engine,
                                  const char *sandbox,

@@ -63,7 +63,7 @@ static bool is_at_or_below(const char *path, const char *top)
 
 void dkr_fields_unset(struct dkr_fields *f, const char *path)
 {
-    /* Keep the order of the others, because a later assignment wins. */
+    /* Keep the order of the remaining assignments, because a later assignment wins. */
     size_t kept = 0;
     for (size_t i = 0; i < f->count; i++) {
         if (is_at_or_below(f->v[i].path, path)) {

@@ -10,9 +10,8 @@
  *     HostConfig.Ulimits.$.Soft              = 1024
  *     HostConfig.PortBindings.*.+.HostPort   = "31000"   key "80/tcp"
  *
- * If two assignments have the same path without special segments, the later one wins. The
- * list owns its texts. Loop thread.
- */
+ * If two assignments have the same path without special segments, the later assignment
+ * wins. The list owns its strings. Loop thread. */
 #ifndef DKR_SETTINGS_FIELDS_H
 #define DKR_SETTINGS_FIELDS_H
 
@@ -39,7 +38,8 @@ struct dkr_fields {
     size_t count, cap;
 };
 
-void dkr_fields_release(struct dkr_fields *f); /* accepts a zeroed struct, leaves one */
+/* Free the list and zero the struct. Accepts a zeroed struct. */
+void dkr_fields_release(struct dkr_fields *f);
 
 /* The list keeps the pointer to path: pass string constants. key is NULL for a path
  * without "*". */

@@ -2,9 +2,9 @@
  *
  * Each option has one line: its names, the function that reads its value, and the field
  * of the Engine API that it sets. Options with a syntax of their own are in
- * params_special.c. If an option is repeated, a path with "+" gets all values, and one
- * with "*" gets one for each key. Otherwise the last one wins, as on the command line.
- */
+ * params_special.c. If an option is repeated, a path with "+" gets all values, and a path
+ * with "*" gets one value for each key. Otherwise the last value wins, as on the command
+ * line. */
 #include "params.h"
 
 #include <stdlib.h>

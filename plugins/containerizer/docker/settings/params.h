@@ -2,9 +2,8 @@
  * the Engine API.
  *
  * The table in params.c lists all options. A key that is not in the table is an error and
- * is never ignored, because a user who asks for a limit must not run without it. Keys may
- * have leading dashes. Pure.
- */
+ * is never ignored, because a user who asks for a limit must not get a container without
+ * the limit. Keys may have leading dashes. Pure. */
 #ifndef DKR_SETTINGS_PARAMS_H
 #define DKR_SETTINGS_PARAMS_H
 
@@ -27,8 +26,8 @@ MU_NODISCARD int dkr_params_apply(const struct mu_pairs *list,
                                   struct dkr_params_target *target,
                                   struct mu_error *err);
 
-/* Return the network that the parameters `net` or `network` ask for. The first one
- * counts. NULL: there is none. The result points into list. */
+/* Return the network that the parameters `net` or `network` ask for. The first such
+ * parameter wins. Returns NULL if there is none. The result points into list. */
 const char *dkr_params_network(const struct mu_pairs *list);
 
 /* Return true if a user created this network. The engine's built-in networks accept no

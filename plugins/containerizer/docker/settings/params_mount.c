@@ -10,7 +10,8 @@
 #include "text.h"
 #include "values.h"
 
-/* The members of one --mount option. The texts point into a copy of its value. */
+/* The members of one --mount option. The strings point into a copy of the option's
+ * value. */
 struct mount {
     const char *type, *source, *target, *propagation, *consistency, *driver;
     bool read_only, no_copy;
@@ -19,7 +20,7 @@ struct mount {
 
 static const char *const types[] = {"bind", "volume", "tmpfs", "npipe"};
 
-/* Volume options and labels may come several times. They are written after the other
+/* Volume options and labels may appear several times. They are written after the other
  * members. */
 static bool is_repeatable(const char *name)
 {

@@ -12,8 +12,8 @@
 #include "text.h"
 #include "values.h"
 
-/* On the command line, "-e NAME" copies a variable of the caller. There is no caller
- * here, so the value must be given. */
+/* On the command line, "-e NAME" copies a variable from the environment of the docker
+ * client. There is no client here, so the value must be given. */
 DKR_SPECIAL(env)
 {
     const char *equals = strchr(value, '=');
@@ -24,7 +24,7 @@ DKR_SPECIAL(env)
     return 0;
 }
 
-/* A label without a value has an empty one, as on the command line. */
+/* A label without a value gets an empty value, as on the command line. */
 DKR_SPECIAL(label)
 {
     size_t len = strcspn(value, "=");
@@ -50,7 +50,7 @@ DKR_SPECIAL(mac_address)
 {
     (void)err;
     if (t->api_version >= 144) {
-        /* These engines do not read the top-level field. */
+        /* Engines with API 1.44 or newer do not read the top-level field. */
         dkr_fields_string(t->fields, "NetworkingConfig.EndpointsConfig.*.MacAddress",
                           t->network, value);
     } else {
@@ -106,8 +106,8 @@ static const char *last_colon(const char *text)
     return found;
 }
 
-/* Split "ip:ports" or "ports". The ports may be empty: then the engine picks one. An IPv6
- * address loses its brackets. */
+/* Split "ip:ports" or "ports". The ports may be empty: then the engine picks a port. An
+ * IPv6 address loses its brackets. */
 static void split_host(char *text, const char **out_ip, const char **out_ports)
 {
     const char *colon = last_colon(text);
@@ -169,7 +169,7 @@ DKR_SPECIAL(publish)
     char *host_part = plug_copy(value, colon == NULL ? 0 : (size_t)(colon - value));
 
     (void)path;
-    int rc = publish(t, host_part, inside, err); /* no host part: the engine picks one */
+    int rc = publish(t, host_part, inside, err); /* host_part may be empty */
     free(host_part);
     return rc;
 }
@@ -201,8 +201,8 @@ DKR_SPECIAL(tmpfs)
     return 0;
 }
 
-/* The engine accepts these options only in a network that a user made. In the others, it
- * chooses addresses and names itself. */
+/* The engine accepts these options only in a network that a user created. In its built-in
+ * networks, the engine chooses addresses and names itself. */
 DKR_SPECIAL(endpoint)
 {
     if (!dkr_network_is_user_defined(t->network)) {
@@ -214,8 +214,8 @@ DKR_SPECIAL(endpoint)
     return 0;
 }
 
-/* In a network that a user made, a link belongs to the container's endpoint. Elsewhere it
- * is a setting of the container. */
+/* In a network that a user created, a link belongs to the container's endpoint. Elsewhere
+ * it is a setting of the container. */
 DKR_SPECIAL(link)
 {
     (void)err;
@@ -326,8 +326,8 @@ static int split_device(const char *value,
     return 0;
 }
 
-/* The four throttles differ only in the name of their array. Field paths must be
- * constants, so they are listed here. */
+/* The four throttles differ only in the name of their array. The list of fields does not
+ * copy paths, so every path must be a string constant in this table. */
 static void
 add_throttle(struct dkr_fields *f, const char *array, const char *device, int64_t rate)
 {

@@ -12,7 +12,8 @@
 #include "text.h"
 
 enum {
-    /* The size limit for a variable or a path. The kernel accepts no longer variable. */
+    /* The size limit for a variable or a path. The kernel refuses variables above this
+     * size. */
     TEXT_MAX = 128 * 1024,
     /* Mesos uses the same period, shares and minimums, so a task gets the same limits
      * from both. The minimums are those of the kernel. */
@@ -24,8 +25,8 @@ enum {
 };
 static const int64_t mib = 1024 * 1024;
 static const int64_t memory_min_mib = 32;
-/* Limits for the size of one file of the engine's log. The minimum has room for a burst
- * of output. */
+/* Limits for the size of one file of the engine's log. The minimum leaves space for a
+ * burst of output. */
 static const uint64_t log_min = 4000000, log_max = 100000000;
 
 /* The data that the functions below share while they build one spec. */
@@ -144,8 +145,8 @@ static int build_command(struct build *b, struct mu_error *err)
         if (!command->has_value || command->value == NULL) {
             return mu_fail(err, MU_E_INVALID, "a shell command without a value");
         }
-        /* The image may have an entrypoint of its own. It would get the shell's
-         * arguments, so replace it, as Mesos does. */
+        /* The image may have an entrypoint of its own. That entrypoint would get the
+         * shell command as its arguments. So replace it with the shell, as Mesos does. */
         dkr_fields_string(b->fields, "Entrypoint.+", NULL, "/bin/sh");
         dkr_fields_string(b->fields, "Cmd.+", NULL, "-c");
         dkr_fields_string(b->fields, "Cmd.+", NULL, command->value);
@@ -166,7 +167,8 @@ static int64_t memory_bytes(int64_t mem_milli)
     int64_t bytes = 0;
     if (__builtin_mul_overflow(mem_milli / 1000, mib, &bytes) ||
         __builtin_add_overflow(bytes, mem_milli % 1000 * mib / 1000, &bytes)) {
-        /* A limit that is too large for the engine's number is no limit. */
+        /* The limit does not fit into the engine's 64-bit number, so it is in effect
+         * unlimited. */
         return INT64_MAX;
     }
     return bytes > memory_min_mib * mib ? bytes : memory_min_mib * mib;
@@ -174,7 +176,7 @@ static int64_t memory_bytes(int64_t mem_milli)
 
 static void add_cpus(int64_t cpus_milli, int64_t quota_milli, struct dkr_fields *out)
 {
-    /* Shares are a weight: they count only while the processors are busy. The quota is a
+    /* Shares are a weight: they matter only while the processors are busy. The quota is a
      * hard limit. */
     int64_t shares = cpus_milli * CPU_SHARES_PER_CPU / 1000;
     dkr_fields_int(out, "HostConfig.CpuShares",
@@ -240,7 +242,7 @@ add_bind(struct build *b, const char *host, const char *target, bool read_only)
     mu_buf_release(&bind);
 }
 
-/* Return true if one of the path's names is "..". */
+/* Return true if a component of the path is "..". */
 static bool has_dot_dot(const char *path)
 {
     for (const char *p = path; *p != '\0'; p += strspn(p, "/")) {
@@ -273,7 +275,8 @@ build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *e
     if (outside == NULL || *outside == '\0') { /* a directory of the sandbox */
         outside = inside + strspn(inside, "/");
         if (*inside != '/') {
-            /* The container sees the sandbox, and so this directory, too. */
+            /* This directory is in the sandbox, which is mounted anyway. It needs no
+             * mount of its own. */
             return 0;
         }
     }
@@ -330,7 +333,7 @@ static int build_ports(struct build *b, struct mu_error *err)
         const struct mu_port_mapping *port = &ports->v[i];
         char host_port[8];
         /* The task may only use ports that it was offered. Otherwise two tasks could ask
-         * for the same one. */
+         * for the same port. */
         if (!mu_resources_has_port(&b->task->resources, port->host_port)) {
             return mu_fail(err, MU_E_INVALID, "Port [%u] not included in resources",
                            port->host_port);
@@ -396,10 +399,10 @@ static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err
     }
     target.network = b->network;
     /* The user's docker parameters come after the task's other settings, because a later
-     * setting replaces an earlier one. */
+     * setting replaces an earlier setting. */
     rc = dkr_params_apply(&b->container->parameters, &target, err);
-    /* Hand the list over before the check, so that the caller frees it after an error,
-     * too. */
+    /* Hand the list over before rc is checked, so that the caller frees it after an
+     * error, too. */
     out->ignored = target.ignored;
     if (rc < 0) {
         return rc;

@@ -2,7 +2,7 @@
  * on the docker command line. Here they become fields of the Engine API.
  *
  * Pure. This code finds every error of a DOCKER container that can be found without
- * asking the engine. So it also answers can_run. */
+ * asking the engine. So the plugin's can_run() uses it, too. */
 #ifndef DKR_SETTINGS_SPEC_H
 #define DKR_SETTINGS_SPEC_H
 
@@ -31,7 +31,7 @@ struct dkr_spec {
     struct dkr_fields fields;
     struct mu_strings ignored; /* docker parameters without effect here */
     char *image;               /* with a tag or digest */
-    bool has_tty;              /* its output comes without frames */
+    bool has_tty;              /* its output has no frames */
 };
 
 /* MU_E_INVALID: the task is wrong, and err says why. On success the caller releases
@@ -41,20 +41,21 @@ MU_NODISCARD int dkr_spec_build(const struct mu_container_spec *in,
                                 struct dkr_spec *out,
                                 struct mu_error *err);
 /* Limit the size of the engine's log of the container. The agent copies the log all the
- * time, so the log only has to hold what the container writes while the agent is away.
+ * time, so the log only has to hold what the container writes while the agent is down.
  * output_max is --max_sandbox_log_size. Returns false and changes nothing if no limit is
  * wanted, or if the task's parameters choose a log. */
 bool dkr_spec_bound_log(struct dkr_spec *spec, uint64_t output_max);
-void dkr_spec_release(struct dkr_spec *spec); /* accepts a zeroed struct, leaves one */
+/* Free the spec and zero the struct. Accepts a zeroed struct. */
+void dkr_spec_release(struct dkr_spec *spec);
 
 /* The name of the container: "mesos-<container id>" or "muster-<container id>". */
 void dkr_spec_name(const struct mu_container_id *id,
                    bool has_own_prefix,
                    char out[DKR_NAME_MAX]);
 
-/* Only the limits, also for the update of a running container. The memory limit is at
- * least 32 MiB, because containers do not start with less. limits: the task's own hard
- * limits, or NULL. */
+/* Add only the CPU and memory limits to *out. The update of a running container uses this
+ * function, too. The memory limit is at least 32 MiB, because containers do not start
+ * with less. limits: the task's own hard limits, or NULL. */
 void dkr_spec_limits(const struct mu_resources *resources,
                      const struct mu_limits *limits,
                      bool enable_cfs,

@@ -109,7 +109,8 @@ int dkr_parse_size(const char *text, int64_t *out, struct mu_error *err)
         }
         factor = (int64_t)1 << (10 * (found - units));
     }
-    /* Multiply the whole units first. The thousandths of a petabyte would overflow. */
+    /* Multiply the whole units first. Multiplying the number in thousandths could
+     * overflow for petabytes. */
     if (__builtin_mul_overflow(milli / 1000, factor, &value) ||
         __builtin_add_overflow(value, milli % 1000 * factor / 1000, &value)) {
         return mu_fail(err, MU_E_INVALID, "'%s' is too large", text);

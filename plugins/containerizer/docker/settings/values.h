@@ -1,7 +1,7 @@
 /* Parses values of the docker command line: numbers, booleans, sizes, durations, ports.
  *
- * Pure. Errors name the wrong text, but not the parameter. The caller adds that.
- */
+ * Pure. Errors name the wrong text, but not the parameter. The caller adds the
+ * parameter's name. */
 #ifndef DKR_SETTINGS_VALUES_H
 #define DKR_SETTINGS_VALUES_H
 

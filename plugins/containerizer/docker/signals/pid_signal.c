@@ -19,8 +19,8 @@ struct pid_kill {
     bool was_killed;
 };
 
-/* The pid may belong to another process by now. The path of a container's control group
- * contains the container's id. */
+/* The pid may belong to another process by now. So check the path of the process's
+ * control group, which contains the id of its container. */
 bool dkr_pid_belongs(int64_t pid, const char *id)
 {
     char text[4096];
@@ -35,8 +35,8 @@ int dkr_pid_signal(int64_t pid, const char *engine_id, int signal_number)
     if (fd < 0) {
         return -errno;
     }
-    /* The descriptor is open already, so it still means the same process after this
-     * check, even if the pid is used again. */
+    /* The descriptor is open already, so it still refers to the same process after this
+     * check, even if the pid is reused. */
     if (dkr_pid_belongs(pid, engine_id)) {
         rc = syscall(SYS_pidfd_send_signal, fd, signal_number, NULL, 0) == 0 ? 0 : -errno;
     }
@@ -65,7 +65,7 @@ static void on_work_done(void *arg)
 void dkr_pid_kill(struct dkr_instance *in, int64_t pid, const char *engine_id)
 {
     if (engine_id[0] == '\0') {
-        /* Every path contains the empty text, so dkr_pid_belongs() would accept any
+        /* Every path contains the empty string, so dkr_pid_belongs() would accept any
          * process. */
         return;
     }

@@ -18,7 +18,7 @@
 #include "stop_plan.h"
 #include "text.h"
 
-/* The pauses between two looks at the processes, the size of a status file, and the time
+/* The pauses between two scans of the processes, the size of a status file, and the time
  * limit of the script in signal_from_inside(). */
 enum { LOOK_FIRST_MS = 100, LOOK_MAX_MS = 1000, STATUS_MAX = 3072, BLIND_MS = 10000 };
 
@@ -38,7 +38,7 @@ struct dkr_stop {
     int64_t *signalled;
     size_t signalled_count;
     bool is_visible, was_visible, first_gets, was_refused;
-    /* The first process handles the signal, so it must end the others itself. */
+    /* The first process handles the signal, so it must end the other processes itself. */
     bool is_settled;
 };
 
@@ -127,7 +127,8 @@ static bool is_forwarder(const char *text)
     return has_name(text, names);
 }
 
-/* "NSpid: 4711 1" means that the process is the first one of a namespace below ours. */
+/* "NSpid: 4711 1" means that the process is the first process of a PID namespace below
+ * ours. If the kernel has no such field, assume that it is. */
 static bool is_first_of_namespace(const char *text)
 {
     const char *pids = field(text, "NSpid:");
@@ -183,8 +184,8 @@ static bool has_process(const struct processes *all, int64_t pid)
 }
 
 /* Add the children of a process. Each of its threads has a list of its own. If a list is
- * cut off, the next look reads the rest. Returns false if this kernel has no such
- * lists. */
+ * too long for the buffer, a later scan finds the remaining children. Returns false if
+ * this kernel has no such lists. */
 static bool read_children(const struct dkr_stop *s, int64_t pid, struct processes *all)
 {
     char path[64];
@@ -234,9 +235,9 @@ static void read_all(const struct dkr_stop *s, struct processes *all)
 }
 
 /* Read the container's processes. Usually the first process handles the signal, and no
- * other is needed. Otherwise follow the lists of children, because that costs less than
- * reading all processes of the host. Kernels without CONFIG_PROC_CHILDREN have no such
- * lists. */
+ * other process needs to be read. Otherwise follow the lists of children, because that
+ * costs less than reading all processes of the host. Kernels without CONFIG_PROC_CHILDREN
+ * have no such lists. */
 static void read_container(struct dkr_stop *s, struct processes *all)
 {
     read_process(s, s->first_pid, all);
@@ -299,9 +300,9 @@ static void on_blind_ended(void *arg, const struct mu_exec_exit *how)
 }
 
 /* Run a script in the container that signals all processes, unless the first process
- * handles the signal and so must end the others itself. The script uses only features
- * that every shell has. `kill -1` does not signal the first process and the shell
- * itself. */
+ * handles the signal and so must end the other processes itself. $0 is the signal's
+ * number. The script uses only features that every shell has. `kill -1` signals all
+ * processes except the first process and the script's own shell. */
 static void signal_from_inside(struct dkr_stop *s, struct dkr_container *c)
 {
     static const struct mu_exec_events events = {.output = on_blind_output,
@@ -320,7 +321,8 @@ static void signal_from_inside(struct dkr_stop *s, struct dkr_container *c)
     struct mu_error err = {0};
 
     if (!c->task->command.shell) {
-        /* The image may have no shell. Its own program is the first process anyway. */
+        /* The image may have no shell. The task has no shell command, so its program is
+         * the first process and gets the signal from the engine. */
         return;
     }
     (void)snprintf(number, sizeof(number), "%d", s->signal_number); /* fits */
@@ -347,7 +349,7 @@ static void stop_free(struct dkr_stop *s)
     free(s);
 }
 
-/* Free it now, or when its worker is done. */
+/* Free s now, or when its worker is done. */
 static void stop_end(struct dkr_stop *s)
 {
     s->is_over = true;
@@ -380,13 +382,13 @@ static void go_on(struct dkr_stop *s)
         dkr_container_signal(c, s->signal_number);
     }
     if (s->was_refused || !s->is_visible) {
-        /* More looks would not help: the agent cannot signal these processes itself. */
+        /* More scans would not help: the agent cannot signal these processes itself. */
         signal_from_inside(s, c);
         stop_end(s);
         return;
     }
     if (s->is_settled) {
-        /* The first process handles the signal, so it has to end the others. */
+        /* The first process handles the signal, so it has to end the other processes. */
         stop_end(s);
         return;
     }
@@ -419,8 +421,8 @@ void dkr_stop_begin(struct dkr_instance *in,
                     const struct mu_container_id *id,
                     int signal_number)
 {
-    /* The agent asks again when a user shortens the grace period. Begin anew then, so
-     * that every process gets the signal again. */
+    /* The agent asks again when a user shortens the grace period. Start again in that
+     * case, so that every process gets the signal again. */
     struct dkr_stop *next;
     for (struct dkr_stop *old = in->stops; old != NULL; old = next) {
         next = old->next;

@@ -1,17 +1,16 @@
 /* Decides which processes of a container get a stop signal. Pure.
  *
  * An engine signals only the first process. The kernel drops a signal that the first
- * process of a PID namespace does not handle, and a shell handles none. So the program in
- * `sh -c program` would never get the signal. Therefore Muster signals the processes that
- * handle it, searching from the first process downwards. It does not signal the
- * descendants of such a process: as with `docker stop`, the process must end them
- * itself.
+ * process of a PID namespace does not handle, and a shell does not handle the stop
+ * signal. So the program in `sh -c program` would never get the signal. Therefore Muster
+ * signals the processes that handle it, searching from the first process downwards. It
+ * does not signal the descendants of such a process: as with `docker stop`, the process
+ * must end them itself.
  *
  * A process that does not handle the signal dies of it. Its parent may be a shell, which
  * then ends or goes on with its next command. If the first process ends, the whole
  * container ends with it. So a process without a handler gets the signal only when it has
- * no children (any more).
- */
+ * no children left. */
 #ifndef DKR_SIGNALS_STOP_PLAN_H
 #define DKR_SIGNALS_STOP_PLAN_H
 
@@ -24,16 +23,17 @@ struct dkr_stop_process {
     bool handles;       /* it catches, blocks or ignores the signal */
     bool was_signalled; /* by an earlier plan */
     bool gets;          /* the result: signal it now */
-    /* The plan uses the next two itself. */
+    /* dkr_stop_plan() uses the next two members internally. */
     bool has_children;
-    /* Outside the container, or inside it without or with an ancestor that handles the
-     * signal. */
+    /* OUTSIDE: the process is not in the container. OPEN: it is in the container, and
+     * none of its ancestors handles the signal. COVERED: an ancestor in the container
+     * handles the signal. */
     enum { DKR_STOP_OUTSIDE, DKR_STOP_OPEN, DKR_STOP_COVERED } place;
 };
 
 /* Fill in `gets`. v holds all processes that may belong to the container. The function
- * sorts it. is_immune: the first process has a PID namespace of its own, so the kernel
- * drops signals that it does not handle. */
+ * sorts v. is_immune: the first process has a PID namespace of its own, so the kernel
+ * drops signals that this process does not handle. */
 void dkr_stop_plan(struct dkr_stop_process *v,
                    size_t count,
                    int64_t first_pid,
