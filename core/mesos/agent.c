@@ -9,8 +9,8 @@
 
 Mesos__V1__AgentInfo *mesos_agent_create(const struct mu_agent_info *a)
 {
-    /* Executors get the newer form, in which a resource without a reservation has no
-     * role. */
+    /* Executors get resources in Mesos' newer form, with the list `reservations` (see
+     * resources.h). In that form, an unreserved resource has no role. */
     static const struct mesos_resources_form form = {.has_reservations = true};
     Mesos__V1__AgentInfo *m = mesos_message_create(&mesos__v1__agent_info__descriptor);
     m->hostname = mu_xstrdup(a->hostname == NULL ? "" : a->hostname);

@@ -70,7 +70,8 @@ static int read_predicate(const predicate_message *m,
     if (m->text_not_matches != NULL) {
         set_test(out, OFFER_NOT_MATCHES, m->text_not_matches->regex, &count);
     }
-    /* A newer framework may use a test that we do not know. Its offers would be wrong. */
+    /* A newer framework may use a test that we do not know. Refuse the test, because if
+     * we ignored it, the framework would get offers that it does not want. */
     return count == 1 ? 0 : mu_fail(err, MU_E_INVALID, "Unknown predicate type");
 }
 
@@ -120,7 +121,7 @@ int mesos_constraints_read(const Mesos__V1__Scheduler__OfferConstraints *m,
     }
     struct offer_constraints *c = offer_constraints_create();
     for (size_t i = 0; i < m->n_role_constraints; i++) {
-        /* Both parts of a map's entry may be missing in protobuf. */
+        /* In protobuf, an entry of a map may lack its key or its value. */
         const char *role = m->role_constraints[i]->key;
         int status =
             read_groups(role != NULL ? role : "", m->role_constraints[i]->value, c, err);

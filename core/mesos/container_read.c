@@ -6,7 +6,8 @@
 
 #include "base/alloc.h"
 
-/* The master and the agent compare each variable with all others. */
+/* The number of variables is limited, because the master and the agent compare each
+ * variable with all others, which takes quadratic time. */
 #define VARIABLES_MAX 2000
 
 /* ---- commands ---- */
@@ -93,9 +94,9 @@ int mesos_command_read(const Mesos__V1__CommandInfo *m,
 
 /* ---- volumes ---- */
 
-/* The host path of a volume. A relative one is a path in the sandbox. The tasks of a
- * group share the sandbox of their executor, which has the path "../..". The caller frees
- * the result. NULL: the kind is not supported. */
+/* Return the host path of a volume, or NULL if this kind of source is not supported. The
+ * caller frees the result. A relative path starts at the task's sandbox. The tasks of a
+ * group share the sandbox of their executor, which they reach as "../..". */
 static char *source_path(const source *s)
 {
     if (s->host_path != NULL) {
@@ -210,7 +211,7 @@ read_image(const Mesos__V1__Image *m, struct mu_container_info *out, struct mu_e
     return 0;
 }
 
-/* A network with a name is one that the operator has made. */
+/* If a network has a name, it is a network that the operator has created. */
 static int read_networks(const Mesos__V1__ContainerInfo *m,
                          struct mu_container_info *out,
                          struct mu_error *err)

@@ -7,21 +7,23 @@
 #include "mesos/containers.pb-c.h"
 
 /* A volume with a source of the type DOCKER_VOLUME becomes an external volume. Its driver
- * and options get the names that they have in an app of Marathon with the provider
- * `dvdi`, so that the programs of agents see one form. */
+ * and options get the same names as in a Marathon app that uses the provider `dvdi`. So
+ * the program that attaches volumes on an agent (--volume_program) has to handle only one
+ * form. */
 #define MESOS_DVDI_PREFIX "dvdi/"
 #define MESOS_DVDI_DRIVER "dvdi/driver"
 
-/* Variables whose value is a reference to a secret go to secret_env, as in struct
- * mu_task_info. The old content of the results is not released. On an error, the results
- * are incomplete, but the caller must release them. MU_E_INVALID: err says what a task
- * cannot have. */
+/* Read a command. Variables whose value is a reference to a secret are stored in
+ * out_secret_env, like secret_env of struct mu_task_info. The old content of the results
+ * is not released. On an error, the results are incomplete, but the caller must release
+ * them. On MU_E_INVALID, err names the invalid variable. MU_E_LIMIT means that there are
+ * too many variables. */
 MU_NODISCARD int mesos_command_read(const Mesos__V1__CommandInfo *m,
                                     struct mu_command *out,
                                     struct mu_pairs *out_secret_env,
                                     struct mu_error *err);
-/* externals gets the volumes that the agent has to attach. NULL: this container cannot
- * have any. */
+/* Read a container. The volumes that the agent has to attach are added to externals. If
+ * externals is NULL, such volumes are refused. */
 MU_NODISCARD int mesos_container_read(const Mesos__V1__ContainerInfo *m,
                                       struct mu_container_info *out,
                                       struct mu_external_volumes *externals,

@@ -62,7 +62,8 @@ bool mesos_field_is_set(const ProtobufCMessage *m, const ProtobufCFieldDescripto
     if (f->type == PROTOBUF_C_TYPE_STRING || f->type == PROTOBUF_C_TYPE_MESSAGE) {
         const void *value;
         memcpy(&value, mesos_field_at(m, f), sizeof(value));
-        /* An unset text with a default points to the descriptor's text. */
+        /* An unset string field with a default points to the default in the
+         * descriptor. */
         return value != NULL && value != f->default_value;
     }
     return f->label == PROTOBUF_C_LABEL_REQUIRED || *mesos_field_mark(m, f) != 0;

@@ -1,6 +1,6 @@
-/* Where a message of protobuf-c keeps its fields. The JSON codec and the reader for
- * protobuf work on every message through its descriptor, and these functions are what
- * they share. Any thread may call them. */
+/* Finds the fields in the C struct of a protobuf-c message, and creates and frees
+ * messages. The JSON codec and the protobuf reader share these functions, because they
+ * handle every type of message through its descriptor. Any thread may call them. */
 #ifndef MU_MESOS_FIELDS_H
 #define MU_MESOS_FIELDS_H
 
@@ -10,33 +10,37 @@
 #include <protobuf-c/protobuf-c.h>
 
 enum {
-    /* How many objects and lists may be inside each other, counted as in JSON. The JSON
-     * writer takes 64 levels, so a message still fits into a larger answer. */
+    /* The maximum nesting depth of objects and lists, counted as in JSON. The JSON writer
+     * allows 64 levels, so a message can still be embedded in a larger answer. */
     MESOS_DEPTH_MAX = 48,
-    /* How many objects and lists a message may contain. An empty object is two bytes for
-     * a peer and a few hundred for us. */
+    /* How many objects and lists a message may contain. The limit protects our memory: a
+     * peer needs only two bytes to send an empty object, but we need a few hundred bytes
+     * to store it. */
     MESOS_OBJECTS_MAX = 512 * 1024,
 };
 
-/* The address of the field. For a repeated field, the pointer to its items is there. */
+/* The address of the field. For a repeated field, this address holds the pointer to the
+ * items. */
 void *mesos_field_at(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f);
 /* The number of items of a repeated field. */
 size_t *mesos_field_count(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f);
-/* The mark that says whether an optional number, truth value, enum or bytes is set. */
+/* The flag has_<name>, which tells whether an optional field is set. Only numbers,
+ * booleans, enums and bytes have such a flag. */
 protobuf_c_boolean *mesos_field_mark(const ProtobufCMessage *m,
                                      const ProtobufCFieldDescriptor *f);
 /* The size of one value in a message. */
 size_t mesos_field_size(const ProtobufCFieldDescriptor *f);
 /* True if this field is set, even if it is set to its default. */
 bool mesos_field_is_set(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f);
-/* A map is a list of messages with a key and a value. protobuf-c has no other sign. */
+/* True if the field is a map. protobuf-c has no flag for maps, so a map is recognized by
+ * its shape: a list of messages with a key and a value. */
 bool mesos_field_is_map(const ProtobufCFieldDescriptor *f);
 
-/* Create a message whose fields are unset or have their defaults. Its texts, lists and
+/* Create a message whose fields are unset or have their defaults. Its strings, lists and
  * inner messages must be allocated with malloc(), because the message owns them:
  * offer->agent_id = mesos_message_create(&mesos__v1__agent_id__descriptor); */
 void *mesos_message_create(const ProtobufCMessageDescriptor *d);
-/* Free a message that a function of this folder made. NULL is accepted. */
+/* Free a message that a function of this folder created. NULL is accepted. */
 void mesos_message_destroy(ProtobufCMessage *m);
 
 #endif

@@ -39,7 +39,7 @@ static uint32_t read_capabilities(const Mesos__V1__FrameworkInfo *m)
     return bits;
 }
 
-/* The field has a default, which counts only if the framework has sent it. */
+/* True if the framework has sent `role`. The field has a default, so it is never NULL. */
 static bool has_role(const Mesos__V1__FrameworkInfo *m)
 {
     const ProtobufCFieldDescriptor *f = protobuf_c_message_descriptor_get_field_by_name(
@@ -60,12 +60,13 @@ void mesos_framework_read(const Mesos__V1__FrameworkInfo *m,
     mu_text_set(&f.hostname, m->hostname);
     mu_text_set(&f.principal, m->principal);
     mu_text_set(&f.webui_url, m->webui_url);
-    /* Mesos accepts a negative time. It means that the framework ends with its
-     * connection, like 0. */
+    /* Mesos accepts a negative time. Like 0, it means that the framework is removed as
+     * soon as its connection ends. */
     int64_t timeout_ms = mesos_ms_from_seconds(m->failover_timeout);
     f.failover_timeout_ms = timeout_ms > 0 ? (uint64_t)timeout_ms : 0;
     f.checkpoint = m->checkpoint != 0;
-    /* muster scheduler decides about its tasks itself, like the app scheduler. */
+    /* The process `muster scheduler` sets the member `muster`. It makes all decisions
+     * about its tasks itself, like the app scheduler inside a master. */
     f.capabilities = read_capabilities(m) | (m->muster ? MU_CAP_MUSTER : MU_CAP_MESOS) |
                      (m->muster_moves ? MU_CAP_MOVES : 0u);
     for (size_t i = 0; i < m->n_roles; i++) {

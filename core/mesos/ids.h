@@ -1,7 +1,8 @@
 /* Converts ids between messages and our own structs. Any thread may call these functions.
  *
- * Each kind of id is a message with the text `value`. For each kind there is a function
- * such as mesos_agent_id_create(text). To read an id, use MU_ID_SET() on `value`. */
+ * Each kind of id is a message with the string field `value`. For each kind there is a
+ * function such as mesos_agent_id_create(text). To read an id, use MU_ID_SET() on
+ * `value`. */
 #ifndef MU_MESOS_IDS_H
 #define MU_MESOS_IDS_H
 
@@ -9,7 +10,7 @@
 
 #include "mesos/values.pb-c.h"
 
-/* Create a message of a type whose only required field is the text `value`. */
+/* Create a message of a type whose only required field is the string `value`. */
 void *mesos_id_create(const ProtobufCMessageDescriptor *d, const char *value);
 
 #define MESOS_ID_KINDS(X)                                                                \
@@ -29,14 +30,14 @@ void *mesos_id_create(const ProtobufCMessageDescriptor *d, const char *value);
 MESOS_ID_KINDS(MESOS_ID_CREATE)
 #undef MESOS_ID_CREATE
 
-/* A UUID has 16 bytes in messages and is a text in our own structs. MU_E_INVALID: the
- * length is wrong, and err has the text of Mesos. */
+/* A UUID is 16 bytes in messages and a string in our own structs. If the length is wrong,
+ * the result is MU_E_INVALID, and err has Mesos' error text. */
 MU_NODISCARD int mesos_uuid_decode(const ProtobufCBinaryData *bytes,
                                    struct mu_uuid *out,
                                    struct mu_error *err);
-/* The caller owns out->data. If the text is no UUID, the result is empty. */
+/* The caller owns out->data. If the string is not a valid UUID, the result is empty. */
 void mesos_uuid_encode(const struct mu_uuid *uuid, ProtobufCBinaryData *out);
-/* Operations have their UUID in a message. */
+/* Create the message UUID, which operations use in place of plain bytes. */
 Mesos__V1__UUID *mesos_uuid_create(const struct mu_uuid *uuid);
 
 #endif

@@ -22,7 +22,8 @@
 #include "mesos/json_text.h"
 #include "mesos/values.pb-c.h"
 
-/* Where a message is inside the others, for the names of missing fields. */
+/* The position of a nested message. Error texts use it to give the full path of a missing
+ * field. */
 struct place {
     const struct place *outer;
     const ProtobufCFieldDescriptor *field;
@@ -73,8 +74,8 @@ static void note_missing(struct reader *r, const struct place *at, const char *n
     (void)mu_buf_puts(&r->missing, name);
 }
 
-/* A number of JSON, or the text of one. A double only has 53 bits, so integers are kept
- * apart: sizes and times need all 64. */
+/* A JSON number, or a number that was given as a string. Integers are stored separately,
+ * because a double has only 53 bits of precision, and sizes and times need all 64. */
 struct number {
     bool is_integer, is_negative;
     uint64_t size; /* the absolute value of an integer */
@@ -242,7 +243,7 @@ static int read_string(struct reader *r,
     return 1;
 }
 
-/* Clients break long texts into lines, and some leave out the padding. */
+/* Decode base64. Some clients break long values into lines or leave out the padding. */
 static int read_bytes(struct reader *r,
                       const ProtobufCFieldDescriptor *f,
                       const json_t *v,
@@ -323,8 +324,8 @@ static bool fits(const ProtobufCFieldDescriptor *f, const json_t *v)
     return json_is_number(v) || json_is_string(v);
 }
 
-/* A duration may also be a text: "1.5s" as in protobuf, or "10mins" as in Mesos' flags.
- */
+/* A duration may also be a string: "1.5s" as in protobuf, or "10mins" as in Mesos'
+ * flags. */
 static int read_duration(struct reader *r,
                          const ProtobufCFieldDescriptor *f,
                          const json_t *v,
@@ -357,8 +358,9 @@ static bool is_in_nanoseconds(const json_t *v)
 }
 
 /* The answers of Mesos, and most of its calls, have durations with the member
- * `nanoseconds`. Accept it here too. Without it, the duration would be 0, and a
- * misspelled grace period would kill tasks at once. */
+ * `nanoseconds`. Accept this form for google.protobuf.Duration too. If the member were
+ * ignored as unknown, the duration would be 0, and a grace period in this form would kill
+ * tasks at once. */
 static int read_nanoseconds(struct reader *r,
                             const json_t *v,
                             ProtobufCMessage **out,
@@ -507,7 +509,7 @@ static int read_message(struct reader *r,
                        MESOS_DEPTH_MAX);
     }
     const ProtobufCMessageDescriptor *d = m->descriptor;
-    /* Mesos names the missing fields of a message before those of its members. */
+    /* Mesos names the missing fields of a message before those of nested messages. */
     for (unsigned i = 0; i < d->n_fields; i++) {
         const json_t *v = json_object_get(o, d->fields[i].name);
         if (d->fields[i].label == PROTOBUF_C_LABEL_REQUIRED &&

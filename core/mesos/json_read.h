@@ -1,6 +1,6 @@
 /* Reads a JSON text into any message of Mesos' v1 APIs, by the rules of Mesos: unknown
- * members are ignored, null counts as unset, numbers and truth values may be given as
- * texts, and an optional enum with an unknown name counts as unset. */
+ * members are ignored, null counts as unset, numbers and booleans may be given as
+ * strings, and an optional enum with an unknown name counts as unset. */
 #ifndef MU_MESOS_JSON_READ_H
 #define MU_MESOS_JSON_READ_H
 

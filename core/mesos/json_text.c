@@ -8,7 +8,7 @@
 
 #include "mesos/fields.h"
 
-/* Return the position after the quotation mark that ends the text that begins at i. */
+/* A JSON string begins at position i. Return the position after its closing quote. */
 static size_t after_string(const char *text, size_t len, size_t i)
 {
     for (i++; i < len && text[i] != '"'; i++) {
@@ -17,7 +17,8 @@ static size_t after_string(const char *text, size_t len, size_t i)
     return i + 1;
 }
 
-/* jansson needs a few hundred bytes for each object, so count them before. */
+/* jansson needs a few hundred bytes for each object, so count the objects before
+ * parsing. */
 static bool has_too_many_objects(const char *text, size_t len)
 {
     size_t count = 0;
@@ -45,9 +46,10 @@ static bool may_be_too_large(const char *number, size_t len)
            memchr(number, 'E', len) != NULL;
 }
 
-/* jansson refuses integers of 2^63 and more and doubles such as 1e999. Mesos takes both:
- * an unlimited size is 18446744073709551615. Put quotation marks around them, because the
- * reader also accepts a number that is given as a text. */
+/* jansson refuses integers of 2^63 and more and doubles such as 1e999. Mesos accepts
+ * both. For example, an unlimited size is 18446744073709551615. Put quotation marks
+ * around such numbers and parse again. This works because json_read.c also accepts a
+ * number that is given as a string. */
 static json_t *parse_with_large_numbers(const char *text, size_t len, json_error_t *where)
 {
     struct mu_buf quoted;
@@ -74,14 +76,14 @@ static json_t *parse_with_large_numbers(const char *text, size_t len, json_error
     return root;
 }
 
-/* Quote the line from the error on, as Mesos does. */
+/* Set err. As in Mesos, it quotes the rest of the line in which the error is. */
 static void
 explain(const char *text, size_t len, const json_error_t *where, struct mu_error *err)
 {
     size_t begin = where->position > 0 ? (size_t)where->position : 0;
     begin = begin < len ? begin : len;
     if (json_error_code(where) != json_error_premature_end_of_input && begin > 0) {
-        /* jansson reports the end of the wrong word. */
+        /* jansson reports where the invalid token ends. Go back to its start. */
         begin--;
         while (begin > 0 && isalnum((unsigned char)text[begin]) &&
                isalnum((unsigned char)text[begin - 1])) {

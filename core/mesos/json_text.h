@@ -8,7 +8,8 @@
 #include <muster/error.h>
 
 /* Returns NULL on an error, which is MU_E_INVALID. If a member is given twice, the last
- * one counts. A number that jansson cannot hold becomes a text with the same digits. */
+ * value is used. A number that jansson cannot hold becomes a string with the same
+ * digits. */
 json_t *mesos_json_parse(const char *text, size_t len, struct mu_error *err);
 
 #endif

@@ -127,8 +127,8 @@ static void write_list(struct mu_jw *w,
     mu_jw_array_end(w);
 }
 
-/* Mesos leaves out empty lists. But it writes the JSON of these messages with other code,
- * and scripts rely on their lists. */
+/* Mesos leaves out empty lists. These four messages are exceptions: Mesos writes them
+ * with special code that keeps empty lists, and scripts rely on that. */
 static bool has_all_lists(const ProtobufCMessageDescriptor *d)
 {
     return d == &mesos__v1__master__response__get_agents__descriptor ||
@@ -137,7 +137,7 @@ static bool has_all_lists(const ProtobufCMessageDescriptor *d)
            d == &mesos__v1__master__response__get_tasks__descriptor;
 }
 
-/* A field that nobody has set is still written if clients expect its default. */
+/* An unset field is still written if clients expect its default. */
 static bool is_written(const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f)
 {
     bool is_deprecated = (f->flags & PROTOBUF_C_FIELD_FLAG_DEPRECATED) != 0;

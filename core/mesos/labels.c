@@ -54,7 +54,7 @@ void mesos_attributes_read(Mesos__V1__Attribute *const *v,
     }
 }
 
-/* The text has the form of ranges. */
+/* text must be a valid list of ranges, such as "[1-5]". */
 static Mesos__V1__Value__Ranges *create_ranges(const char *text)
 {
     struct mu_resources r = {0};

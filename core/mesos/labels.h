@@ -7,14 +7,14 @@
 
 #include "mesos/values.pb-c.h"
 
-/* Append the labels to out. NULL is accepted. A label without a value gets an empty
- * one. */
+/* Append the labels to out. NULL is accepted. A label without a value gets the empty
+ * string. */
 void mesos_labels_read(const Mesos__V1__Labels *m, struct mu_pairs *out);
 /* Returns NULL if there are no pairs, because Mesos leaves out empty labels. */
 Mesos__V1__Labels *mesos_labels_create(const struct mu_pairs *pairs);
 
-/* Our own attributes are texts, as in the flag --attributes: "3" is a scalar, and
- * "[1-5]" are ranges. Append them to out. */
+/* Append the attributes to out. We store their values as strings, as in the flag
+ * --attributes: "3" is a scalar, and "[1-5]" is a list of ranges. */
 void mesos_attributes_read(Mesos__V1__Attribute *const *v,
                            size_t count,
                            struct mu_pairs *out);

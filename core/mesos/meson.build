@@ -43,7 +43,7 @@ mesos_sources = files(
     'resources/volume_resize.c',
     'wire.c',
 )
-# protoc-c makes a header and a source of each file. Others include "mesos/<name>.pb-c.h" and need dep_mesos.
+# protoc-c generates a header and a source from each .proto file. Their users include "mesos/<name>.pb-c.h" and need dep_mesos.
 mesos_imports = files('proto/allocator.proto', 'proto/cluster.proto', 'proto/containers.proto', 'proto/duration.proto',
     'proto/maintenance.proto', 'proto/offers.proto', 'proto/operator.proto', 'proto/quota.proto', 'proto/resources.proto',
     'proto/scheduler.proto', 'proto/tasks.proto', 'proto/values.proto')
@@ -57,8 +57,9 @@ foreach name : ['agent', 'allocator', 'cluster', 'containers', 'driver_call', 'd
     mesos_generated += made
     mesos_headers += made[1]
 endforeach
-# protobuf-c adds a value to each enum, which every switch would have to name. gcc and clang make enums as large as an int
-# without it. Fields that are deprecated in Mesos still have to be read here, so they cause no warnings.
+# protobuf-c adds a value to each enum, which every switch would have to name. The first option removes this value: gcc and clang
+# make enums as large as an int anyway. The second option turns off warnings about fields that Mesos has deprecated,
+# because we still have to read them.
 mesos_types_args = ['-DPROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(name)=', '-DPROTOBUF_C__NO_DEPRECATED']
 mu_mesos_types = static_library('mu_mesos_types', mesos_generated, pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-w', mesos_types_args], dependencies: dep_protobuf_c)

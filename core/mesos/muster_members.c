@@ -11,8 +11,8 @@
 static char *finish(struct mu_jw *w, struct mu_buf *out)
 {
     mu_jw_object_end(w);
-    /* A text that is too long would be cut. The task then has no checks, and the
-     * framework makes them itself. */
+    /* Return no JSON rather than truncated JSON. The agent then gets no checks for the
+     * task, and the framework runs the checks itself. */
     if (!mu_buf_ok(out)) {
         mu_buf_release(out);
         return NULL;
@@ -22,8 +22,9 @@ static char *finish(struct mu_jw *w, struct mu_buf *out)
 
 char *mesos_muster_task_create(const struct mu_task_info *t)
 {
-    /* Mesos' messages do not say whether a network is a bridge. Checks connect to the
-     * host then. */
+    /* For a container that is not of the type DOCKER, Mesos' messages do not say whether
+     * its network is a bridge. The agent must know this, because for a bridge network,
+     * checks connect to the host's address and not to the container's. */
     bool is_bridge = t->container.network == MU_NETWORK_BRIDGE &&
                      t->container.type != MU_CONTAINER_DOCKER;
     if (t->checks.count == 0 && t->secret_env.count == 0 && t->externals.count == 0 &&

@@ -1,14 +1,15 @@
-/* Members that Muster adds to Mesos' messages, so that a framework can use what only
- * Muster's agents have: checks of every kind, and secrets. Their numbers begin at 1000,
- * and every other program ignores them.
+/* Members that Muster adds to Mesos' messages, so that a framework can use features that
+ * only Muster's agents have, such as secrets and all kinds of checks. The field numbers
+ * begin at 1000, and every other program ignores them.
  *
- * - FrameworkInfo.muster_moves: MU_CAP_MOVES.
+ * - FrameworkInfo.muster, FrameworkInfo.muster_moves: the framework has the capability
+ *   MU_CAP_MUSTER or MU_CAP_MOVES (enum mu_framework_capability).
  * - Offer.muster_abilities: what the agent can do, from enum mu_ability. The framework
- *   sends the next member only to agents that have offered themselves like this.
+ *   sends TaskInfo.muster only to agents whose offers have this member.
  * - TaskInfo.muster: the checks and the external volumes of the task, and the variables
  *   with secrets, in JSON.
  * - TaskStatus.muster: the results of these checks, in JSON.
- * - ReactivateAgent.force: also while the agent's tasks are still leaving it.
+ * - ReactivateAgent.force: reactivate the agent even while it is still being drained.
  *
  * Any thread may call these functions. */
 #ifndef MU_MESOS_MUSTER_MEMBERS_H
@@ -16,10 +17,11 @@
 
 #include <muster/task.h>
 
-/* The value of TaskInfo.muster. NULL: the task does not need this member. */
+/* Create the value of TaskInfo.muster. Returns NULL if the task does not need this
+ * member, or if the value would be longer than 1 MiB. */
 char *mesos_muster_task_create(const struct mu_task_info *t);
-/* Replace the checks, secrets and external volumes of t. json may be NULL. MU_E_INVALID:
- * t stays as it was. */
+/* Replace the checks, secrets and external volumes of t. json may be NULL. If json has no
+ * external volumes, t keeps its own. On MU_E_INVALID, t is unchanged. */
 MU_NODISCARD int
 mesos_muster_task_read(const char *json, struct mu_task_info *t, struct mu_error *err);
 

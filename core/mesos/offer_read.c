@@ -5,7 +5,8 @@
 #include "mesos/labels.h"
 #include "mesos/resources.h"
 
-/* Read each resource alone, so that one of an unknown kind does not hide the others. */
+/* Read each resource separately, so that an unsupported resource does not make the whole
+ * list fail. */
 static void read_resources(const Mesos__V1__Offer *m, struct mu_resources *out)
 {
     for (size_t i = 0; i < m->n_resources; i++) {
@@ -69,7 +70,8 @@ int mesos_offer_read(const Mesos__V1__Offer *m,
         o.ip = mu_xstrdup(m->url->address->ip);
         o.port = (uint32_t)m->url->address->port;
     }
-    /* A master of Mesos does not send the member. Its agents can keep volumes. */
+    /* A Mesos master does not send muster_abilities. All Mesos agents support
+     * reservations and persistent volumes. */
     o.abilities = m->has_muster_abilities ? m->muster_abilities : MU_CAN_RESERVE;
     o.unavailable = read_unavailability(m->unavailability);
     read_resources(m, &o.resources);

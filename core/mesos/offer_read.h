@@ -6,11 +6,11 @@
 #include "mesos/offers.pb-c.h"
 
 /* Resources that struct mu_resources cannot hold, such as shared and revocable ones, are
- * left out, because the app scheduler cannot use them. MU_E_INVALID: an id does not fit.
+ * left out, because the app scheduler cannot use them. MU_E_INVALID: an id is too long.
  * *out is only written on success, and the caller releases it. */
 MU_NODISCARD int
 mesos_offer_read(const Mesos__V1__Offer *m, struct mu_offer *out, struct mu_error *err);
-/* The same for an inverse offer. It has no resources. */
+/* Like mesos_offer_read(), but for an inverse offer, which has no resources. */
 MU_NODISCARD int mesos_inverse_offer_read(const Mesos__V1__InverseOffer *m,
                                           struct mu_offer *out,
                                           struct mu_error *err);

@@ -15,7 +15,7 @@ static Mesos__V1__URL *create_url(const struct mu_offer *o)
     url->address->hostname = mu_xstrdup(o->hostname != NULL ? o->hostname : "");
     url->address->ip = o->ip != NULL ? mu_xstrdup(o->ip) : NULL;
     url->address->port = (int32_t)o->port;
-    /* Frameworks append the path of an agent's endpoint to this one. */
+    /* Frameworks append the path of an agent's endpoint to this path. */
     url->path = mu_xstrdup("/slave(1)");
     return url;
 }
@@ -52,7 +52,7 @@ Mesos__V1__Offer *mesos_offer_create(const struct mu_offer *o, uint32_t capabili
 {
     Mesos__V1__Offer *m = mesos_message_create(&mesos__v1__offer__descriptor);
     const char *role = o->role != NULL ? o->role : "*";
-    /* As in Mesos, frameworks that know only one role do not see the allocation. */
+    /* As in Mesos, only frameworks with MULTI_ROLE get allocation_info. */
     bool is_multi = (capabilities & MU_CAP_MULTI_ROLE) != 0;
     const struct mesos_resources_form form = {
         .allocated_role = is_multi ? role : NULL,

@@ -11,8 +11,9 @@
 #include "mesos/resources/resource_role.h"
 #include "mesos/values.h"
 
-/* Mesos has no limits. But the time to add up a list grows with the square of these
- * numbers, and the master does nothing else in the meantime. */
+/* Limits for the resources in one list and for the items in one set. Mesos has no such
+ * limits. But the time to add up a list grows with the square of these numbers, and the
+ * master does nothing else in the meantime. */
 #define RESOURCES_MAX 500
 #define ITEMS_MAX 1000
 
@@ -60,7 +61,8 @@ void mesos_resources_write(const struct mu_resources *r,
 
 /* ---- reading ---- */
 
-/* The kinds of resources that no agent of this cluster has. */
+/* If m is a kind of resource that Muster does not support, return the name of that kind
+ * for an error text. Otherwise return NULL. */
 static const char *unsupported_kind(const Mesos__V1__Resource *m)
 {
     const Mesos__V1__Resource__DiskInfo__Source *source =
@@ -93,8 +95,9 @@ static int compare_ranges(const void *a, const void *b)
     return (x->begin > y->begin) - (x->begin < y->begin);
 }
 
-/* Each addition copies the whole list. So the ranges are added as one value, which begins
- * with the first of them. */
+/* Each addition to a resource copies its whole list of ranges, so adding the ranges one
+ * by one would be slow. Create a resource from the first range, and then add all ranges
+ * to it in one step. */
 static int add_ranges(struct mu_resources *sum,
                       const Mesos__V1__Resource *m,
                       const char *role,
@@ -185,8 +188,9 @@ int mesos_resources_read(Mesos__V1__Resource *const *v,
                      ? mu_fail(err, MU_E_LIMIT, "More than %d resources", RESOURCES_MAX)
                      : 0;
     for (size_t i = 0; i < count && status == 0; i++) {
-        /* As in Mesos, a resource without a role belongs to the role of its offer. Many
-         * schedulers copy volumes from the offer, and write the other resources anew. */
+        /* As in Mesos, a resource without allocation_info belongs to the role of its
+         * offer. So a list may mix resources with and without it. Many schedulers copy
+         * the volumes from the offer, but build the other resources themselves. */
         const char *other = allocated_role(v[i]);
         role = role != NULL ? role : other;
         if (other != NULL && strcmp(role, other) != 0) {

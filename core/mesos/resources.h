@@ -1,9 +1,9 @@
 /* Converts resources between messages and struct mu_resources.
  *
- * Mesos has two forms for the role that a resource is reserved for. The old one is
- * `role`. The new one is the list `reservations`, for frameworks with the capability
- * RESERVATION_REFINEMENT. Both are read, and the receiver decides which one is written.
- * Any thread may call these functions. */
+ * Mesos has two forms for the role that a resource is reserved for. The old form is the
+ * field `role`. The new form is the list `reservations`, for frameworks with the
+ * capability RESERVATION_REFINEMENT. The reader accepts both forms. The writer uses the
+ * form that the receiver of the message needs. Any thread may call these functions. */
 #ifndef MU_MESOS_RESOURCES_H
 #define MU_MESOS_RESOURCES_H
 
@@ -24,11 +24,11 @@ void mesos_resources_write(const struct mu_resources *r,
                            Mesos__V1__Resource ***out);
 
 /* Check the resources of a message and add them up. *out_allocated_role is the role that
- * they are allocated to, or NULL. It belongs to the message.
+ * they are allocated to, or NULL. This string belongs to the message.
  *
  * MU_E_INVALID: err says what is wrong with which resource, in the words of Mesos.
  * MU_E_UNSUPPORTED: struct mu_resources cannot hold this kind of resource. *out is only
- * written on success, and is not released before. */
+ * written on success, and its old content is not released. */
 MU_NODISCARD int mesos_resources_read(Mesos__V1__Resource *const *v,
                                       size_t count,
                                       struct mu_resources *out,

@@ -66,7 +66,7 @@ static void write_resources(const struct mu_operation *o, Mesos__V1__Offer__Oper
     const struct mesos_resources_form form = {0};
     size_t *count = NULL;
     Mesos__V1__Resource ***v = NULL;
-    m->type = (Mesos__V1__Offer__Operation__Type)o->type; /* the numbers of Mesos */
+    m->type = (Mesos__V1__Offer__Operation__Type)o->type; /* same numbers as Mesos */
     if (o->type == MU_OPERATION_RESERVE) {
         m->reserve =
             mesos_message_create(&mesos__v1__offer__operation__reserve__descriptor);
@@ -130,7 +130,8 @@ static void write_accept(const struct mu_msg *msg, bool is_for_muster, call_t *c
     call->accept = m;
     write_offer_ids(msg, &m->n_offer_ids, &m->offer_ids);
     m->filters = create_filters(msg->refuse_ms);
-    /* The message has either operations, or tasks, which are one LAUNCH. */
+    /* Our message has either operations or tasks. The tasks become one LAUNCH
+     * operation. */
     const struct mu_operation launch = {
         .type = MU_OPERATION_LAUNCH, .tasks = msg->tasks, .task_count = msg->task_count};
     const struct mu_operation *operations =

@@ -7,9 +7,10 @@
 
 /* True if Mesos has a call for this type of message. */
 bool mesos_call_exists(enum mu_msg_type type);
-/* Append the call. framework_id is the id from SUBSCRIBED. SUBSCRIBE has its own.
- * is_for_muster: the agent of an ACCEPT belongs to Muster. If the call does not fit, out
- * has its overflow flag set. */
+/* Append the call. framework_id is the id from the event SUBSCRIBED. It is not used for
+ * SUBSCRIBE, whose message contains the id. is_for_muster matters only for ACCEPT, and is
+ * true if the offers come from a Muster agent and not from a Mesos agent. If the call
+ * does not fit, out has its overflow flag set. */
 void mesos_call_write(const struct mu_msg *msg,
                       const struct mu_framework_id *framework_id,
                       bool is_for_muster,

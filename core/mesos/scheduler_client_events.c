@@ -10,7 +10,8 @@
 #include "mesos/status.h"
 #include "mesos/times.h"
 
-#define HEARTBEAT_MS 15000 /* of Mesos, if SUBSCRIBED does not name another interval */
+/* Mesos' interval of heartbeats. It is used if SUBSCRIBED does not name an interval. */
+#define HEARTBEAT_MS 15000
 
 typedef Mesos__V1__Scheduler__Event event_t;
 
@@ -103,7 +104,8 @@ static int read_failure(const event_t *ev, struct mu_msg *out, struct mu_error *
     return rc;
 }
 
-/* An event can lack the member that its type names. Then there is nothing to do. */
+/* Check which member is set, and not the type, because an event can lack the member that
+ * its type names. Such an event becomes MU_MSG_NONE. */
 static int read_event(const event_t *ev,
                       const struct mu_framework_id *framework_id,
                       struct mu_msg *out,

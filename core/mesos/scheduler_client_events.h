@@ -1,13 +1,13 @@
-/* Reads the events of Mesos' v1 scheduler API as the messages that a scheduler gets. Any
- * thread may call this. */
+/* Converts the events of Mesos' v1 scheduler API to struct mu_msg, for the app scheduler.
+ * Any thread may call this. */
 #ifndef MU_MESOS_SCHEDULER_CLIENT_EVENTS_H
 #define MU_MESOS_SCHEDULER_CLIENT_EVENTS_H
 
 #include "domain/message.h"
 
 /* Read one event in JSON. The type of *out is MU_MSG_NONE if the app scheduler has no use
- * for the event. Without an error, the caller releases *out. framework_id is the id from
- * SUBSCRIBED, which events about tasks do not repeat. */
+ * for the event. On success, the caller releases *out. framework_id is the id from the
+ * event SUBSCRIBED. It is needed because events about tasks do not contain it. */
 MU_NODISCARD int mesos_event_read(const char *text,
                                   size_t len,
                                   const struct mu_framework_id *framework_id,

@@ -73,7 +73,7 @@ static Mesos__V1__CheckStatusInfo *create_check(const struct mu_check *check,
     Mesos__V1__CheckStatusInfo *m =
         mesos_message_create(&mesos__v1__check_status_info__descriptor);
     m->has_type = 1;
-    /* After a time-out there is no status. */
+    /* A check that timed out has no HTTP status and no exit code. */
     bool is_known = r != NULL && r->is_known && (r->is_good || r->status != 0);
     switch ((enum mu_check_protocol)check->protocol) {
     case MU_CHECK_HTTP:
@@ -108,12 +108,12 @@ static void add_check(Mesos__V1__TaskStatus *m, const struct mesos_status_more *
             bool has_result = more->results != NULL && i < more->results->count;
             m->check_status =
                 create_check(check, has_result ? &more->results->v[i] : NULL);
-            return; /* a task of Mesos has at most one */
+            return; /* in Mesos, a task has at most one such check */
         }
     }
 }
 
-/* Start with the status that the executor has sent. */
+/* Return the status that the executor has sent, or an empty one if there is none. */
 static Mesos__V1__TaskStatus *create_base(const struct mesos_status_more *more)
 {
     ProtobufCMessage *m = NULL;
@@ -136,7 +136,8 @@ Mesos__V1__TaskStatus *mesos_status_create(const struct mu_task_status *s,
     if (is_new) {
         m->task_id = mesos_task_id_create(s->task_id.s);
     }
-    /* The executor may have left these out, or the agent has corrected them. */
+    /* Always set the following members, because the executor may have left them out, or
+     * the agent may have corrected them. */
     m->state = (Mesos__V1__TaskState)s->state;
     m->has_source = 1;
     m->source = (Mesos__V1__TaskStatus__Source)s->source;
@@ -152,7 +153,7 @@ Mesos__V1__TaskStatus *mesos_status_create(const struct mu_task_status *s,
         m->container_status = mesos_container_status_create(s);
     }
     if (!is_new) {
-        return m; /* the other members are as the executor wants them */
+        return m; /* keep the other members as the executor sent them */
     }
     if (more->executor_id != NULL && !MU_ID_EMPTY(*more->executor_id)) {
         m->executor_id = mesos_executor_id_create(more->executor_id->s);

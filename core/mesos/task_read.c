@@ -17,10 +17,11 @@
 
 /* The longest description of a task or an executor, in protobuf. In JSON it can be up to
  * 14 times as long, because a control character needs six bytes there, and the agent gets
- * some parts more than once. It must fit into a record of the agent's journal: if one
- * record is too long, the agent takes no more tasks. */
+ * some parts more than once. The JSON must fit into one record of the agent's journal,
+ * because an agent accepts no more tasks after a record that was too long. */
 #define DESCRIPTION_MAX (1024u * 1024)
-/* The same for all descriptions that a group of tasks needs in one message. */
+/* The limit for the sum of all descriptions in a group of tasks, in protobuf. The agent
+ * gets them in one message. */
 #define GROUP_MAX (8u * 1024 * 1024)
 /* Large enough for a description after it is quoted for a shell or escaped for JSON. */
 #define TEXT_MAX (8u * DESCRIPTION_MAX)
@@ -101,7 +102,8 @@ static void quote(struct mu_buf *out, const char *text)
     (void)mu_buf_puts(out, "'");
 }
 
-/* Our checks have one text for /bin/sh. A program with arguments becomes such a text. */
+/* Read the command of a check. struct mu_check holds only a command line for /bin/sh, so
+ * a program with arguments is converted to such a line. */
 static int
 read_probe(const Mesos__V1__CommandInfo *m, struct mu_check *out, struct mu_error *err)
 {
@@ -117,7 +119,7 @@ read_probe(const Mesos__V1__CommandInfo *m, struct mu_check *out, struct mu_erro
     mu_buf_init(&text, TEXT_MAX);
     (void)mu_buf_puts(&text, "exec");
     quote(&text, m->value);
-    /* arguments[0] is the name that the program sees for itself. */
+    /* Skip arguments[0], which is only the name that the program sees as argv[0]. */
     for (size_t i = 1; i < m->n_arguments; i++) {
         quote(&text, m->arguments[i]);
     }
@@ -304,7 +306,7 @@ static int
 read_limits(const Mesos__V1__TaskInfo *m, struct mu_limits *out, struct mu_error *err)
 {
     for (size_t i = 0; i < m->n_limits; i++) {
-        /* Both parts of a map's entry may be missing in protobuf. */
+        /* In protobuf, an entry of a map may lack its key or its value. */
         const char *name = m->limits[i]->key != NULL ? m->limits[i]->key : "";
         bool is_cpus = strcmp(name, "cpus") == 0;
         if (!is_cpus && strcmp(name, "mem") != 0) {
@@ -316,7 +318,8 @@ read_limits(const Mesos__V1__TaskInfo *m, struct mu_limits *out, struct mu_error
         int64_t milli = MU_UNLIMITED;
         int status =
             isinf(value) && value > 0 ? 0 : mu_milli_from_double(value, &milli, err);
-        /* 0 and -1 have a meaning of their own in struct mu_limits. */
+        /* Refuse 0 and negative values. In struct mu_limits, 0 means "as much as the task
+         * has asked for", and -1 is MU_UNLIMITED. */
         if (status < 0 || (milli <= 0 && milli != MU_UNLIMITED) || value <= 0) {
             return mu_fail(err, MU_E_INVALID, "The limit of '%s' is invalid", name);
         }

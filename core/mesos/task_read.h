@@ -1,8 +1,9 @@
 /* Reads TaskInfo and ExecutorInfo. Any thread may call these functions.
  *
- * The master tells a framework which of its tasks are not valid. So the results always
- * exist and have their ids, also on an error. The master checks the rules of Mesos. An
- * error here means that the text cannot be represented at all. */
+ * These functions create their result and set its ids even on an error, because the
+ * master needs the ids to tell the framework which tasks are invalid. An error here means
+ * that our structs cannot represent the message. The master checks the other rules of
+ * Mesos later. */
 #ifndef MU_MESOS_TASK_READ_H
 #define MU_MESOS_TASK_READ_H
 
@@ -10,14 +11,15 @@
 
 #include "mesos/tasks.pb-c.h"
 
-/* The caller drops the reference to *out. Custom executors get a copy of the message, so
- * the result then has it in `wire`. */
+/* The caller drops the reference to *out. For a custom executor, (*out)->wire holds the
+ * message in protobuf, because the agent passes the original message on to the
+ * executor. */
 int mesos_executor_read(const Mesos__V1__ExecutorInfo *m,
                         const struct mu_framework_id *framework,
                         struct mu_executor_info **out,
                         struct mu_error *err);
-/* group is the executor of a group of tasks, which all its tasks refer to. NULL: the task
- * is not in a group. */
+/* If the task is part of a group, `group` is the executor that all tasks of the group
+ * share. Otherwise `group` is NULL. The caller drops the reference to *out. */
 int mesos_task_read(const Mesos__V1__TaskInfo *m,
                     const struct mu_framework_id *framework,
                     const struct mu_executor_info *group,

@@ -97,7 +97,7 @@ create_docker(const struct mu_container_info *c)
         mesos_message_create(&mesos__v1__container_info__docker_info__descriptor);
     m->image = mu_xstrdup(c->image != NULL ? c->image : "");
     m->has_network = m->has_privileged = m->has_force_pull_image = 1;
-    /* Both enums have the numbers of Mesos. */
+    /* Our enum uses the same numbers as Mesos' enum. */
     m->network = (Mesos__V1__ContainerInfo__DockerInfo__Network)c->network;
     m->privileged = c->privileged;
     m->force_pull_image = c->force_pull;
@@ -137,8 +137,9 @@ create_native(const struct mu_container_info *c)
     return m;
 }
 
-/* A container in a network of its own has a NetworkInfo. Docker takes the ports from
- * DockerInfo, and the network plugins of Mesos take them from here. */
+/* A container in a network of its own has a NetworkInfo. The port mappings of a Docker
+ * container are in DockerInfo. Those of other containers are in NetworkInfo, where the
+ * network plugins of Mesos read them. */
 static Mesos__V1__NetworkInfo *create_network(const struct mu_container_info *c)
 {
     Mesos__V1__NetworkInfo *m =
@@ -192,7 +193,8 @@ static Mesos__V1__Volume *create_external_volume(const struct mu_external_volume
     return m;
 }
 
-/* On its agent, a task has each external volume also as a volume of the host. */
+/* The agent adds a host volume to the task for each external volume that it attaches.
+ * This function finds such a volume, so that the message does not list it twice. */
 static bool has_volume(const struct mu_volumes *volumes, const char *container_path)
 {
     for (size_t i = 0; i < volumes->count; i++) {
@@ -304,7 +306,8 @@ static Mesos__V1__HealthCheck *create_health_check(const struct mu_check *c)
     m->timeout_seconds = (double)c->timeout_ms / 1000;
     m->has_grace_period_seconds = m->has_consecutive_failures = 1;
     m->grace_period_seconds = (double)c->grace_ms / 1000;
-    /* 0 means never, for which Mesos has no number. */
+    /* max_failures 0 means that the task is never killed. Mesos has no value for this, so
+     * use the largest number. */
     m->consecutive_failures = c->max_failures != 0 ? c->max_failures : UINT32_MAX;
     return m;
 }
@@ -315,7 +318,7 @@ static Mesos__V1__DiscoveryInfo *create_discovery(const char *json)
 {
     ProtobufCMessage *m = NULL;
     struct mu_error err;
-    /* The scheduler has written this text itself. */
+    /* Muster has written this JSON itself, so a parse error is not expected. */
     if (json == NULL ||
         mesos_json_read(json, strlen(json), &mesos__v1__discovery_info__descriptor, &m,
                         &err) < 0) {
@@ -355,7 +358,7 @@ Mesos__V1__ExecutorInfo *mesos_group_executor_create(const struct mu_executor_in
     return m;
 }
 
-/* The members that a Task has, too. */
+/* Create a TaskInfo with the members that the operator API's message Task also has. */
 static Mesos__V1__TaskInfo *create_shown(const struct mu_task_info *t)
 {
     Mesos__V1__TaskInfo *m = mesos_message_create(&mesos__v1__task_info__descriptor);

@@ -1,5 +1,5 @@
-/* Writes a task as a framework sends it to a master: a TaskInfo as Marathon makes it. Any
- * thread may call these functions. */
+/* Creates the TaskInfo that a framework sends to a master, in the same form as Marathon.
+ * Any thread may call these functions. */
 #ifndef MU_MESOS_TASK_WRITE_H
 #define MU_MESOS_TASK_WRITE_H
 
@@ -7,16 +7,19 @@
 
 #include "mesos/tasks.pb-c.h"
 
-/* Mesos runs one health check for each task, as a part of the task. It must be a command,
- * or connect from inside of the task's network. This is the index of the check that fits,
- * or checks->count. Somebody else has to make the others. */
+/* Return the index of the check that a Mesos agent can run, or checks->count if there is
+ * none. Mesos runs only one health check for each task. That check must be a command, or
+ * connect from inside the task's network. The framework must run the other checks
+ * itself. */
 size_t mesos_task_health_check(const struct mu_checks *checks);
 
-/* is_for_muster: the agent belongs to Muster, so it gets all checks and secrets
- * (muster_members.h). Mesos has no place for these members of t, and they are left out:
- * secret_env, and the checks that mesos_task_health_check() does not choose. */
+/* If is_for_muster is true, the task is for a Muster agent, and the message has all
+ * checks and secrets (muster_members.h). For a Mesos agent, the message lacks
+ * t->secret_env and the checks that mesos_task_health_check() does not choose, because
+ * Mesos has no fields for them. */
 Mesos__V1__TaskInfo *mesos_task_create(const struct mu_task_info *t, bool is_for_muster);
-/* Only the members that clients see, without the command, the resources and the name. */
+/* Create a partial TaskInfo, from which the operator API builds the message Task. It
+ * lacks the command, the resources and the name. */
 Mesos__V1__TaskInfo *mesos_task_create_shown(const struct mu_task_info *t);
 /* The executor of a group of tasks. */
 Mesos__V1__ExecutorInfo *mesos_group_executor_create(const struct mu_executor_info *e);

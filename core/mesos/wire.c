@@ -9,15 +9,15 @@
 
 enum wire_type { WIRE_VARINT = 0, WIRE_64BIT = 1, WIRE_BYTES = 2, WIRE_32BIT = 5 };
 
-/* The greatest number that protobuf allows for a field. 0 is not allowed either. */
+/* The greatest number that protobuf allows for a field. The smallest is 1. */
 #define NUMBER_MAX ((1 << 29) - 1)
 
 struct cursor {
     const uint8_t *at, *end;
 };
 
-/* Protobuf's varint: seven bits per byte, the lowest first. The highest bit says that
- * more follows. */
+/* Protobuf's varint: seven bits per byte, the lowest first. The highest bit of a byte is
+ * set if another byte follows. */
 static bool take_varint(struct cursor *c, uint64_t *out)
 {
     uint64_t v = 0;
@@ -42,7 +42,7 @@ static bool take_bytes(struct cursor *c, uint64_t len, struct cursor *out)
     return true;
 }
 
-/* Take the value that follows a tag. Its bytes are in *out. */
+/* Consume the value that follows a tag. *out gets its bytes, or is empty for a varint. */
 static bool take_value(struct cursor *c, unsigned type, struct cursor *out)
 {
     uint64_t len;
@@ -61,9 +61,11 @@ static bool take_value(struct cursor *c, unsigned type, struct cursor *out)
     }
 }
 
-/* C would cut off a text that contains '\0', and two ids could become the same. Protobuf
- * demands UTF-8, but its libraries for C and C++ do not check it. Agents get the texts as
- * JSON, where each wrong byte becomes three. An id could then be too long for them. */
+/* Check that a string field has no '\0' and is valid UTF-8. A C string ends at the first
+ * '\0', so two different ids could become equal. Protobuf demands UTF-8, but its
+ * libraries for C and C++ do not check it. The master sends the strings to agents as
+ * JSON, where each invalid byte becomes a replacement character of three bytes. An id
+ * could then be too long for the agent. */
 static bool is_text(struct cursor c, const ProtobufCFieldDescriptor *f)
 {
     size_t len = (size_t)(c.end - c.at);
@@ -99,7 +101,8 @@ static bool is_harmless(struct cursor c,
         if (f->type == PROTOBUF_C_TYPE_STRING && !is_text(value, f)) {
             return false;
         }
-        /* In JSON, a repeated field is a list around the object. */
+        /* Count the depth as in JSON, where a repeated field adds a list around the
+         * object. */
         int levels = f->label == PROTOBUF_C_LABEL_REPEATED ? 2 : 1;
         if (f->type == PROTOBUF_C_TYPE_MESSAGE &&
             !is_harmless(value, f->descriptor, depth + levels, count)) {
@@ -116,7 +119,8 @@ static bool is_known_enum(const ProtobufCFieldDescriptor *f, const void *at)
     return protobuf_c_enum_descriptor_get_value(f->descriptor, number) != NULL;
 }
 
-/* Remove the numbers that have no name. Returns false if the field is required. */
+/* Remove unknown numbers from an enum field. Returns false if a required field has an
+ * unknown number. */
 static bool settle_enum(ProtobufCMessage *m, const ProtobufCFieldDescriptor *f)
 {
     void *at = mesos_field_at(m, f);

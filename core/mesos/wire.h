@@ -1,7 +1,7 @@
 /* Reads and writes messages in the binary form of protobuf.
  *
  * protobuf-c does the work, but trusts its input: it follows messages inside messages to
- * any depth. So these functions first look through the bytes. */
+ * any depth. So mesos_wire_read() checks the bytes first. */
 #ifndef MU_MESOS_WIRE_H
 #define MU_MESOS_WIRE_H
 

@@ -83,12 +83,12 @@ static void add_metric(void *arg, const char *name, double value)
     MU_VEC_PUSH(list, m);
 }
 
-/* The timeout of the call does not matter, because all values are at hand. */
+/* The timeout of the call does not matter, because all values are available at once. */
 static void on_metrics(void *arg, struct operator_call *c)
 {
     const struct operator_common *common = arg;
     struct metric_list list = {0};
-    /* The endpoint with the same answer has this path. */
+    /* Use the permission of the endpoint /metrics/snapshot, which gives the same data. */
     if (!operator_call_may(c, MU_ACTION_GET_ENDPOINTS, "/metrics/snapshot")) {
         return;
     }
@@ -128,7 +128,8 @@ static void on_get_level(void *arg, struct operator_call *c)
     operator_call_answer(c, m);
 }
 
-/* The member `set_logging_level` of the call, which has the same type for all roles. */
+/* The member `set_logging_level` of the call, which has the same type in the calls of
+ * masters and agents. */
 static const Mesos__V1__Operator__SetLoggingLevel *level_of(const struct operator_call *c)
 {
     const ProtobufCFieldDescriptor *f = protobuf_c_message_descriptor_get_field_by_name(

@@ -1,6 +1,6 @@
 /* The calls that masters and agents answer in the same way: health, flags, version,
- * metrics, the logging level and files. One struct operator_common belongs to the whole
- * process, because they are about the process. Loop thread only. */
+ * metrics, the logging level and files. These calls are about the process, so its master
+ * and agent share one struct operator_common. Loop thread only. */
 #ifndef MU_OPERATOR_COMMON_CALLS_H
 #define MU_OPERATOR_COMMON_CALLS_H
 
@@ -15,14 +15,15 @@ struct operator_common {
     struct flags *flags;
     const char *version;
     const struct mu_core *core; /* reads files; set after operator_common_init() */
-    /* The level of SET_LOGGING_LEVEL, and its end. */
-    uint32_t verbosity;      /* 0: as the process was started */
-    int normal_level;        /* enum mu_log_level */
+    /* The state of SET_LOGGING_LEVEL, which raises the log level for a limited time. */
+    uint32_t verbosity;      /* 0: use normal_level */
+    int normal_level;        /* enum mu_log_level, as at the start */
     struct mu_timer *normal; /* will set the verbosity to 0 */
 };
 
 enum { OPERATOR_COMMON_COUNT = 8 };
-/* They get the struct operator_common as their first argument. */
+/* The functions of these entries get the struct operator_common as their first
+ * argument. */
 extern const struct operator_entry operator_common_entries[OPERATOR_COMMON_COUNT];
 
 void operator_common_init(struct operator_common *c,

@@ -65,7 +65,8 @@ static void on_part(void *arg, const struct mu_file_part *part)
     end(r);
 }
 
-/* The member of the call with this name. Both roles have the same type for it. */
+/* Return the call's member with this name. The member has the same type in the calls of
+ * masters and agents. */
 static const void *part_of(const struct operator_call *c, const char *name)
 {
     const void *part;
@@ -89,8 +90,8 @@ begin(const struct mu_core *core, struct operator_call *c, struct mu_file_ask *a
         free(r);
         return;
     }
-    /* The process may stop while the worker still waits for a slow disk. Then it cancels
-     * the call. */
+    /* The process may stop while the worker still waits for a slow disk. In that case,
+     * operator_api_destroy() calls end(). */
     c->cancel = end;
     c->cancel_arg = r;
 }
@@ -106,7 +107,7 @@ void operator_read_file(const struct mu_core *core, struct operator_call *c)
 {
     const Mesos__V1__Operator__ReadFile *m = part_of(c, "read_file");
     struct mu_file_ask ask = {.verb = MU_FILE_READ, .path = m->path, .length = -1};
-    /* No file is larger than INT64_MAX, so larger numbers mean the same. */
+    /* No file is larger than INT64_MAX, so larger numbers can be reduced to INT64_MAX. */
     ask.offset = m->offset < INT64_MAX ? (int64_t)m->offset : INT64_MAX;
     if (m->has_length) {
         ask.length = m->length < INT64_MAX ? (int64_t)m->length : INT64_MAX;

@@ -189,8 +189,8 @@ int operator_api_start(struct operator_api *api, struct mu_error *err)
 
 void operator_api_stop(struct operator_api *api)
 {
-    /* A callback may begin another call, and giving up may free this one. So go back to
-     * the start of the list after each call that is given up. */
+    /* operator_call_give_up() may free the call, and the plugin's callback may add a new
+     * call to the list. So start again at the head of the list each time. */
     struct mu_list *at = api->calls.next;
     while (at != &api->calls) {
         struct operator_call *c = mu_list_entry(at, struct operator_call, node);

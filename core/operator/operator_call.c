@@ -108,7 +108,7 @@ static void fill(ProtobufCMessage *response, const char *type, ProtobufCMessage 
         protobuf_c_message_descriptor_get_field_by_name(d, "type");
     const ProtobufCEnumValue *value =
         protobuf_c_enum_descriptor_get_value_by_name(f->descriptor, type);
-    MU_ASSERT(value != NULL); /* this type of call has no response */
+    MU_ASSERT(value != NULL); /* the type of call must have a response */
     memcpy(mesos_field_at(response, f), &value->value, sizeof(value->value));
     *mesos_field_mark(response, f) = 1;
     char name[64] = "";

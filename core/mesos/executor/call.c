@@ -6,7 +6,7 @@
 #include "mesos/status.h"
 #include "mesos/wire.h"
 
-/* A status travels in a message and in a record of the journal. */
+/* A status must fit into a message to the master and into a record of the journal. */
 #define STATUS_MAX (1024u * 1024)
 
 static int missing(struct mu_error *err, const char *member)
@@ -43,8 +43,9 @@ static int check_status(const Mesos__V1__Executor__Call *call,
                        "'SOURCE_EXECUTOR'",
                        executor, framework);
     }
-    /* Only the master knows that an agent is unreachable. It then offers the resources of
-     * the task to others, which must not happen while the task runs. */
+    /* An executor must not report TASK_UNREACHABLE, because only the master can know that
+     * an agent is unreachable. The master would offer the task's resources to other
+     * frameworks while the task still runs. */
     bool is_staging = s->state == MESOS__V1__TASK_STATE__TASK_STAGING;
     if (is_staging || s->state == MESOS__V1__TASK_STATE__TASK_UNREACHABLE) {
         return mu_fail(err, MU_E_INVALID,

@@ -12,7 +12,8 @@ MU_NODISCARD int mesos_executor_call_check(const Mesos__V1__Executor__Call *call
                                            struct mu_error *err);
 
 /* Fill a STATUS_UPDATE with the status, and with its protobuf form in `data`. The caller
- * releases *out. Errors: as in mesos_executor_call_check(), and -E2BIG. */
+ * releases *out. The errors are those of mesos_executor_call_check(), and -E2BIG if the
+ * status is too long. */
 MU_NODISCARD int mesos_executor_update_read(const Mesos__V1__Executor__Call *call,
                                             const Mesos__V1__TaskStatus *status,
                                             struct mu_msg *out,

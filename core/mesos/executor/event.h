@@ -5,7 +5,7 @@
 #include "domain/message.h"
 #include "mesos/executor.pb-c.h"
 
-/* What an executor learns when it subscribes. */
+/* The content of the event SUBSCRIBED. */
 struct mesos_executor_welcome {
     const struct mu_executor_info *executor;
     const struct mu_framework_info *framework;
@@ -15,9 +15,9 @@ struct mesos_executor_welcome {
 Mesos__V1__Executor__Event *
 mesos_executor_subscribed_create(const struct mesos_executor_welcome *w);
 
-/* RUN_TASK, RUN_GROUP, KILL_TASK, ACK_UPDATE, EXECUTOR_DATA, SHUTDOWN_EXECUTOR and
- * HEARTBEAT become LAUNCH, LAUNCH_GROUP, KILL, ACKNOWLEDGED, MESSAGE, SHUTDOWN and
- * HEARTBEAT. */
+/* Convert one of our messages to an event. RUN_TASK becomes LAUNCH, RUN_GROUP becomes
+ * LAUNCH_GROUP, KILL_TASK becomes KILL, ACK_UPDATE becomes ACKNOWLEDGED, EXECUTOR_DATA
+ * becomes MESSAGE, and SHUTDOWN_EXECUTOR becomes SHUTDOWN. HEARTBEAT keeps its name. */
 Mesos__V1__Executor__Event *mesos_executor_event_create(const struct mu_msg *m);
 
 #endif

@@ -19,8 +19,9 @@ int mesos_v0_update_read(const Mesos__Internal__StatusUpdate *update,
         strcmp(update->framework_id->value, framework->s) != 0) {
         return mu_fail(err, MU_E_INVALID, "the update does not name this executor");
     }
-    /* Drivers put these members around the status, or leave them to the agent. The copies
-     * borrow all their pointers. */
+    /* In v0, the following members are in the StatusUpdate around the status, or the
+     * agent has to set them. `status` and `call` are shallow copies, so they must not be
+     * freed. */
     Mesos__V1__TaskStatus status = *update->status;
     status.has_uuid = update->has_uuid;
     status.uuid = update->uuid;
@@ -66,8 +67,9 @@ static int compare(const void *left, const void *right)
     return (x->index > y->index) - (x->index < y->index);
 }
 
-/* The driver for Go lists its updates in a random order, and its times are whole seconds.
- * So the stage in the life of a task counts first. */
+/* The driver library for Go lists its updates in a random order, and its timestamps are
+ * whole seconds. So sort first by the task's state (starting, running, killing, others),
+ * and only then by time. */
 void mesos_v0_updates_sort(Mesos__Internal__ReregisterExecutorMessage *m)
 {
     if (m->n_updates < 2) {

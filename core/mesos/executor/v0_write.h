@@ -1,5 +1,6 @@
-/* Creates the messages that an agent sends to drivers of the v0 protocol. The caller
- * frees each result with mesos_message_destroy(). Any thread may call these functions. */
+/* Creates the messages that an agent sends to executors that use the v0 protocol, which
+ * is the protocol of Mesos' older driver library. The caller frees each result with
+ * mesos_message_destroy(). Any thread may call these functions. */
 #ifndef MU_MESOS_EXECUTOR_V0_WRITE_H
 #define MU_MESOS_EXECUTOR_V0_WRITE_H
 

@@ -50,7 +50,7 @@ static bool accepts(const char *accept, const char *type)
         }
         accept += len;
     }
-    return accept == NULL; /* without the header, everything is fine */
+    return accept == NULL; /* without the header, every type is allowed */
 }
 
 bool mesos_http_accept_read(const struct mu_http_request *request,

@@ -1,6 +1,7 @@
 /* Reads what the HTTP requests of all v1 APIs have in common: the call in the body, in
  * JSON or protobuf, and the form of the answer that the client wants. The refusals have
- * the statuses and texts of Mesos. No I/O; any thread may call these functions. */
+ * the statuses and texts of Mesos. These functions do no I/O, and any thread may call
+ * them. */
 #ifndef MU_MESOS_HTTP_REQUEST_H
 #define MU_MESOS_HTTP_REQUEST_H
 
@@ -12,7 +13,7 @@
 #define MESOS_PROTOBUF_TYPE "application/x-protobuf"
 
 struct mesos_refusal {
-    int status; /* of HTTP */
+    int status; /* the HTTP status */
     struct mu_error text;
 };
 
@@ -27,8 +28,8 @@ bool mesos_http_call_read(const struct mu_http_request *request,
                           ProtobufCMessage **out_call,
                           struct mesos_refusal *out_refusal);
 
-/* Read the header Accept. A client that takes both forms gets JSON. Returns false and
- * fills *out_refusal if it takes neither. */
+/* Read the header Accept. A client that accepts both forms gets JSON. Returns false and
+ * fills *out_refusal if the client accepts neither. */
 bool mesos_http_accept_read(const struct mu_http_request *request,
                             bool *out_wants_protobuf,
                             struct mesos_refusal *out_refusal);

@@ -31,7 +31,7 @@ Mesos__V1__AgentInfo *mesos_agent_info_row_create(const struct mu_agent_row *row
 static Mesos__V1__DrainInfo *create_drain(const struct mu_agent_row *row)
 {
     Mesos__V1__DrainInfo *m = CREATE(drain_info);
-    m->state = (Mesos__V1__DrainState)row->drain; /* both have the numbers of Mesos */
+    m->state = (Mesos__V1__DrainState)row->drain; /* same numbers as Mesos */
     m->config = CREATE(drain_config);
     m->config->has_mark_gone = 1;
     m->config->mark_gone = row->drain_marks_gone;

@@ -7,10 +7,11 @@
 
 #include "mesos/master.pb-c.h"
 
-/* row is one of MU_Q_AGENTS. */
+/* row is a result of the query MU_Q_AGENTS. */
 Mesos__V1__Master__Response__GetAgents__Agent *
 mesos_agent_row_create(const struct mu_agent_row *row);
-/* Only its description, as for an agent that has not come back after a failover. */
+/* Create only the AgentInfo. Answers use this form for an agent that has not registered
+ * again after a failover of the master. */
 Mesos__V1__AgentInfo *mesos_agent_info_row_create(const struct mu_agent_row *row);
 
 #endif

@@ -84,7 +84,8 @@ mesos_framework_row_create(const struct mu_framework_row *row)
     if (row->completed) {
         m->unregistered_time = mesos_time_create(row->unregistered_ms);
     }
-    /* The master keeps only sums for all roles of a framework. */
+    /* The master keeps only the sum over all roles of a framework. So the resources can
+     * name their role only if the framework has exactly one. */
     const char *role = row->role_count == 1 ? row->roles[0] : NULL;
     mesos_resources_show(row->used, role, &m->n_allocated_resources,
                          &m->allocated_resources);
@@ -142,7 +143,7 @@ Mesos__V1__ExecutorInfo *mesos_executor_row_create(const struct mu_executor_info
         m->name = mu_xstrdup(e->name);
         m->labels = mesos_labels_create(&e->labels);
         m->has_type = 1;
-        m->type = (Mesos__V1__ExecutorInfo__Type)e->type; /* the numbers of Mesos */
+        m->type = (Mesos__V1__ExecutorInfo__Type)e->type; /* same numbers as Mesos */
         mesos_resources_show(&e->resources, role, &m->n_resources, &m->resources);
     }
     if (m->framework_id == NULL) {

@@ -7,12 +7,12 @@
 
 #include "mesos/master.pb-c.h"
 
-/* The caller may add the offers. */
+/* The message has no offers. The caller may add them. */
 Mesos__V1__Master__Response__GetFrameworks__Framework *
 mesos_framework_row_create(const struct mu_framework_row *row);
 Mesos__V1__FrameworkInfo *
 mesos_framework_info_row_create(const struct mu_framework_row *row);
-/* hostname is that of the agent. */
+/* hostname is the name of the offer's agent. */
 Mesos__V1__Offer *mesos_offer_row_create(const struct mu_offer_row *row,
                                          const char *hostname);
 /* Environment variables can hold secrets, so they are left out. */

@@ -32,7 +32,7 @@ Mesos__V1__Operation *mesos_operation_row_create(const struct mu_framework_id *f
     m->agent_id = mesos_agent_id_create(s->agent_id.s);
     m->info = CREATE(offer__operation);
     m->info->has_type = 1;
-    m->info->type = (Mesos__V1__Offer__Operation__Type)type; /* the numbers of Mesos */
+    m->info->type = (Mesos__V1__Offer__Operation__Type)type; /* same numbers as Mesos */
     m->info->id = s->id != NULL ? mesos_operation_id_create(s->id) : NULL;
     m->latest_status = mesos_operation_status_create(s, true);
     m->uuid = mesos_uuid_create(&s->operation);

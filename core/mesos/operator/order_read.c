@@ -14,13 +14,13 @@
 
 #define TYPE(name) MESOS__V1__MASTER__CALL__TYPE__##name
 
-/* Replace an id that is too long by one that matches nothing. A cut id could match
- * something else. */
+/* Replace an id that is too long by one that matches nothing. A truncated id could match
+ * another agent or framework. */
 #define COPY_ID(id, text)                                                                \
     ((void)snprintf((id).s, sizeof((id).s), "%s",                                        \
                     strlen(text) < sizeof((id).s) ? (text) : "(too long)"))
 
-/* Some lists are searched for each of their items. */
+/* The limit for the lists in a call. Checking some of them takes quadratic time. */
 #define ITEMS_MAX 5000u
 
 static int check_count(size_t count, const char *what, struct mu_error *err)
@@ -78,8 +78,9 @@ static int read_operation(uint32_t type,
     return mesos_resources_read(v, count, &out->operation.resources, &role, err);
 }
 
-/* status: whether the operation could be read. Mesos also changes the volumes of resource
- * providers, which have no agent. Muster has none. */
+/* Finish the order for GROW_VOLUME or SHRINK_VOLUME. `status` is the result of reading
+ * the operation. agent_id is optional in Mesos, because the volumes of resource providers
+ * have no agent. Muster has no resource providers, so it requires agent_id. */
 static int read_resize(uint32_t type,
                        const Mesos__V1__AgentID *agent,
                        int status,
@@ -103,7 +104,7 @@ static int read_reserve(const Mesos__V1__Master__Call__ReserveResources *m,
                         struct mu_error *err)
 {
     /* `source` names the resources before the change. Muster supports only unreserved
-     * ones, which is also the meaning of a missing `source`. */
+     * resources here. A missing `source` also means unreserved resources. */
     for (size_t i = 0; i < m->n_source; i++) {
         const Mesos__V1__Resource *r = m->source[i];
         if (r->n_reservations > 0 || r->reservation != NULL ||
@@ -177,7 +178,8 @@ static int read_drain(const Mesos__V1__Master__Call__DrainAgent *m,
         if (grace->seconds < 0 || grace->nanos < 0) {
             return mu_fail(err, MU_E_INVALID, "'max_grace_period' is negative");
         }
-        /* Longer than any task waits. The limit avoids an overflow. */
+        /* Limit the period to about 292 years, so that the nanoseconds do not
+         * overflow. */
         const int64_t longest_s = INT64_MAX / 1000000000 - 2;
         int64_t seconds = grace->seconds < longest_s ? grace->seconds : longest_s;
         out->has_grace = true;
@@ -192,7 +194,7 @@ static int read_drain(const Mesos__V1__Master__Call__DrainAgent *m,
 static int
 read_call(const Mesos__V1__Master__Call *c, struct mu_order *out, struct mu_error *err)
 {
-    switch ((int)c->type) { /* calls that only read do not come here */
+    switch ((int)c->type) { /* read-only calls never reach this function */
     case TYPE(TEARDOWN):
         out->type = MU_ORDER_TEARDOWN;
         COPY_ID(out->framework_id, c->teardown->framework_id->value);

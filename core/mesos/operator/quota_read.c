@@ -5,7 +5,8 @@
 
 #include <muster/resources.h>
 
-/* The limit for one call. Setting a quota is slow if there are many. */
+/* The limit for the quotas in one call, and for the resources in one quota. Setting a
+ * quota is slow if there are many. */
 #define QUOTAS_MAX 5000u
 
 static int read_quantity(const char *role,
@@ -78,7 +79,7 @@ int mesos_quota_update_read(const Mesos__V1__Master__Call__UpdateQuota *m,
 
 /* ---- the old form ---- */
 
-/* A quota is about quantities only. */
+/* A quota may contain only plain quantities. Return the rule that r breaks, or NULL. */
 static const char *find_fault(const Mesos__V1__Resource *r)
 {
     if (r->type != MESOS__V1__VALUE__TYPE__SCALAR || r->scalar == NULL) {

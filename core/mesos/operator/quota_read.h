@@ -5,12 +5,12 @@
 #include "domain/operator/order.h"
 #include "mesos/master.pb-c.h"
 
-/* On an error, the caller releases *out too. MU_E_INVALID: err says which role and
- * resource is wrong. */
+/* The caller must release *out, even after an error. MU_E_INVALID: err says which role
+ * and resource is wrong. */
 MU_NODISCARD int mesos_quota_update_read(const Mesos__V1__Master__Call__UpdateQuota *m,
                                          struct mu_order *out,
                                          struct mu_error *err);
-/* The old form: a guarantee is a limit, too. */
+/* Read the older call SET_QUOTA, in which each guarantee is also a limit. */
 MU_NODISCARD int mesos_quota_request_read(const Mesos__V1__Quota__QuotaRequest *m,
                                           struct mu_order *out,
                                           struct mu_error *err);

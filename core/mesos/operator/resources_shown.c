@@ -15,7 +15,8 @@ void mesos_resources_show(const struct mu_resources *r,
                                               .has_reservations = true};
     mesos_resources_write(r, &form, out_count, out);
     for (size_t i = 0; i < *out_count; i++) {
-        /* Old clients read `role`, which is that of the innermost reservation. */
+        /* Old clients read `role`, which is the role of the last, most refined
+         * reservation. */
         Mesos__V1__Resource *m = (*out)[i];
         const char *role =
             m->n_reservations > 0 ? m->reservations[m->n_reservations - 1]->role : "*";

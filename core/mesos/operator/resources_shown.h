@@ -1,5 +1,6 @@
-/* Creates the resources of an agent or a framework as the operator API shows them: with
- * both forms of a reservation. Any thread may call this. */
+/* Creates the resources of an agent or a framework as the operator API shows them. Each
+ * resource has both the old field `role` and the new list `reservations`. Any thread may
+ * call this. */
 #ifndef MU_MESOS_OPERATOR_RESOURCES_SHOWN_H
 #define MU_MESOS_OPERATOR_RESOURCES_SHOWN_H
 

@@ -12,7 +12,7 @@ Mesos__V1__Quota__QuotaConfig *mesos_quota_config_create(const struct role_quota
 Mesos__V1__Quota__QuotaInfo *mesos_quota_info_create(const struct role_quota *q);
 
 Mesos__V1__Maintenance__Schedule *mesos_schedule_create(const struct maintenance *m);
-/* A machine in the schedule that is not down is draining. */
+/* Each machine in the schedule is reported as draining, unless it is down. */
 Mesos__V1__Maintenance__ClusterStatus *
 mesos_cluster_status_create(const struct maintenance *m);
 

@@ -17,7 +17,8 @@
         (info)->member = NULL;                                                           \
     } while (0)
 
-/* The entries of both messages have the same members, but different types. */
+/* The limits of Task and TaskInfo have the same members, but different C types. So the
+ * list cannot be moved as a whole. */
 static void move_limits(Mesos__V1__Task *m, Mesos__V1__TaskInfo *info)
 {
     m->limits = mu_xcalloc(info->n_limits, sizeof(*m->limits));
@@ -63,10 +64,10 @@ Mesos__V1__Task *mesos_task_row_create(const struct mu_task_info *t,
         .allocated_role = t->role != NULL ? t->role : "*", .has_reservations = true};
     m->name = mu_xstrdup(t->name != NULL ? t->name : "");
     m->framework_id = mesos_framework_id_create(t->framework_id.s);
-    /* As in Mesos, a task with a command of its own has no such id. */
+    /* As in Mesos, a task with a command of its own has no executor id. */
     m->executor_id =
         t->executor != NULL ? mesos_executor_id_create(t->executor->id.s) : NULL;
-    m->state = (Mesos__V1__TaskState)state; /* both have the numbers of Mesos */
+    m->state = (Mesos__V1__TaskState)state; /* same numbers as Mesos */
     m->user = mu_xstrdup(t->command.user);
     mesos_resources_write(&t->resources, &form, &m->n_resources, &m->resources);
     MOVE(m, info, task_id);

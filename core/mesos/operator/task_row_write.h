@@ -7,8 +7,8 @@
 
 #include "mesos/tasks.pb-c.h"
 
-/* statuses: oldest first. Environment variables can hold secrets, and the message has no
- * place for them. */
+/* `statuses` must be sorted, oldest first. The message has no environment variables, so
+ * it does not reveal secrets that they may hold. */
 Mesos__V1__Task *mesos_task_row_create(const struct mu_task_info *t,
                                        uint32_t state,
                                        const struct mu_task_status *statuses,

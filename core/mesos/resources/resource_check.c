@@ -12,7 +12,8 @@
 #include "domain/role.h"
 #include "mesos/resources/resource_text.h"
 
-/* A list of a hostile client may be long, so sort before looking at neighbours. */
+/* The checks for overlaps and duplicates sort a list and compare neighbours. Comparing
+ * all pairs would be too slow for the long list of a hostile client. */
 static int compare_ranges(const void *a, const void *b)
 {
     const Mesos__V1__Value__Range *x = *(Mesos__V1__Value__Range *const *)a;
@@ -61,7 +62,7 @@ static const char *set_fault(const Mesos__V1__Value__Set *m)
     return NULL;
 }
 
-/* Exactly the value that the type names must be there. */
+/* The member that `type` names must be set, and the other value members must not. */
 static const char *value_fault(const Mesos__V1__Resource *m)
 {
     int values = (m->scalar != NULL) + (m->ranges != NULL) + (m->set != NULL);
@@ -117,8 +118,8 @@ static const char *reservation_fault(const Mesos__V1__Resource__ReservationInfo 
                  "below the role of the reservation before";
 }
 
-/* `role` and `reservation` are the old form of `reservations`. Both may be there if they
- * say the same. */
+/* `role` and `reservation` are the old form of `reservations`. A resource may have both
+ * forms if they agree. */
 static const char *old_form_fault(const Mesos__V1__Resource *m)
 {
     bool has_role = strcmp(m->role, "*") != 0;

@@ -7,7 +7,7 @@
 
 #include "mesos/resources.pb-c.h"
 
-/* MU_E_INVALID: the text names the resource and the rule that it breaks. */
+/* On MU_E_INVALID, err names the resource and the rule that it breaks. */
 MU_NODISCARD int mesos_resource_check(const Mesos__V1__Resource *m, struct mu_error *err);
 
 #endif

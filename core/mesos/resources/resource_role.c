@@ -88,11 +88,12 @@ static void write_reservations(Mesos__V1__Resource *m, const struct resource_det
     }
 }
 
-/* The old form has room for the last reservation only. */
+/* The old form can hold only the last reservation. */
 static void write_old_form(Mesos__V1__Resource *m, const struct resource_details *d)
 {
     const struct reservation *last = d->count > 0 ? &d->v[d->count - 1] : NULL;
-    /* Also "*": frameworks without RESERVATION_REFINEMENT expect a role. */
+    /* Set the role even if it is "*", because frameworks without RESERVATION_REFINEMENT
+     * expect one. */
     m->role = mu_xstrdup(last != NULL ? last->role : "*");
     if (last != NULL && last->is_dynamic) {
         m->reservation = create_reservation(last);
@@ -140,7 +141,7 @@ void mesos_resource_role_write(Mesos__V1__Resource *m,
 {
     struct resource_details d = {0};
     int status = resource_details_parse(role, &d, NULL);
-    MU_ASSERT(status == 0); /* the role was checked when the resource was made */
+    MU_ASSERT(status == 0); /* the role was checked when the resource was created */
     if (form->has_reservations) {
         write_reservations(m, &d);
     } else {

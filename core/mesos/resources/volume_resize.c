@@ -8,7 +8,7 @@
 #include "domain/reservation.h"
 #include "mesos/resources.h"
 
-/* Read one resource that must be a number. */
+/* Read one resource that must be a scalar. */
 static int read_one(const Mesos__V1__Resource *r,
                     const char *what,
                     struct mu_resources *out,
@@ -41,7 +41,7 @@ static bool fits(const struct mu_resource *volume, const struct mu_resource *add
 {
     struct resource_details d = {0};
     int rc = resource_details_parse(volume->role, &d, NULL);
-    MU_ASSERT(rc == 0); /* a resource is only in a list after a check of its role */
+    MU_ASSERT(rc == 0); /* the role was checked when the resource was read */
     resource_details_drop_volume(&d);
     mu_auto_free char *role = resource_details_format(&d);
     resource_details_release(&d);

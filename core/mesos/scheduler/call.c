@@ -17,20 +17,21 @@
 
 #define TYPE(name) MESOS__V1__SCHEDULER__CALL__TYPE__##name
 
-/* Each agent stores the FrameworkInfo together with each task. */
+/* The size of a FrameworkInfo is limited, because agents store a copy with each task. */
 #define FRAMEWORK_MAX (256u * 1024)
 
 typedef Mesos__V1__Scheduler__Call scheduler_call;
 
-/* Replace an id that is too long by one that matches nothing. A cut id could match
- * something else. */
+/* Replace an id that is too long by one that matches nothing. A truncated id could match
+ * another task, agent or offer. */
 #define COPY_ID(id, text)                                                                \
     ((void)snprintf((id).s, sizeof((id).s), "%s",                                        \
                     strlen(text) < sizeof((id).s) ? (text) : "(too long)"))
 
 /* ---- checks ---- */
 
-/* The part of the call that belongs to its type. NULL: the type has none. */
+/* Return the name of the member that the call's type requires, if that member is missing.
+ * Otherwise return NULL. */
 static const char *missing_part(const scheduler_call *c)
 {
     const struct {
@@ -179,7 +180,8 @@ static void read_group(const Mesos__V1__Offer__Operation__LaunchGroup *m,
     mu_executor_info_unref(e);
 }
 
-/* The master refuses the operation with this text. */
+/* If status is an error, store err's text in the operation. The master then refuses the
+ * operation with that text. */
 static void note_fault(int status, const struct mu_error *err, struct mu_operation *out)
 {
     if (status < 0) {
@@ -229,8 +231,8 @@ static void read_operation(const Mesos__V1__Offer__Operation *m,
 
 /* ---- offers ---- */
 
-/* As in Mesos, 5 s is the default, also for values that make no sense, and a year is the
- * longest time. */
+/* As in Mesos, the default is 5 s, and it also replaces negative values and NaN. The
+ * maximum is one year. */
 static uint64_t refuse_ms(const Mesos__V1__Filters *filters)
 {
     const double year = 365.0 * 24 * 3600;
@@ -351,8 +353,8 @@ static void read_framework(const Mesos__V1__FrameworkInfo *m,
     }
 }
 
-/* The master refuses the framework with the text, as it does for a wrong FrameworkInfo.
- */
+/* If the constraints are invalid, store the error text in the message. The master then
+ * refuses the framework with that text, as it does for an invalid FrameworkInfo. */
 static void read_constraints(const Mesos__V1__Scheduler__OfferConstraints *m,
                              struct mu_msg *out)
 {
@@ -415,7 +417,8 @@ static void read_inverse_answer(const scheduler_call *c, struct mu_msg *out)
                                        : c->decline_inverse_offers->filters);
 }
 
-/* The calls that say something about the framework as a whole. */
+/* Read the calls that change the framework's settings: SUBSCRIBE, UPDATE_FRAMEWORK,
+ * REVIVE and SUPPRESS. */
 static void
 read_wishes(const scheduler_call *c, const char *principal, struct mu_msg *out)
 {

@@ -6,14 +6,15 @@
 #include "domain/message.h"
 #include "mesos/scheduler.pb-c.h"
 
-/* Check that the call has all parts that its type needs. principal is the sender, or NULL
- * if nobody has to sign in. MU_E_INVALID: err has the text of Mesos. */
+/* Check that the call has all parts that its type needs. principal is the authenticated
+ * sender, or NULL if authentication is off. MU_E_INVALID: err has the text of Mesos. */
 MU_NODISCARD int scheduler_call_check(const Mesos__V1__Scheduler__Call *call,
                                       const char *principal,
                                       struct mu_error *err);
-/* Convert a call that was checked. The caller releases *out. Its type is MU_MSG_NONE if
- * the call has no effect in this version. In SUBSCRIBE and UPDATE_FRAMEWORK, principal
- * replaces a missing one. */
+/* Convert a call that has passed scheduler_call_check(). The caller releases *out.
+ * out->type is MU_MSG_NONE if the call has no effect in this version. If the
+ * FrameworkInfo of SUBSCRIBE or UPDATE_FRAMEWORK names no principal, it gets
+ * `principal`. */
 void scheduler_call_read(const Mesos__V1__Scheduler__Call *call,
                          const char *principal,
                          struct mu_msg *out);

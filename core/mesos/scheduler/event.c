@@ -123,7 +123,8 @@ fill(event *e, const struct mu_msg *msg, const struct scheduler_reader *reader)
         write_inverse_offers(e, msg);
         return true;
     case MU_MSG_UPDATE:
-        /* Mesos has no updates about the progress of a launch. */
+        /* An UPDATE with heartbeat_ms only reports the progress of a launch. Mesos has no
+         * such updates. */
         if (msg->heartbeat_ms != 0) {
             return false;
         }

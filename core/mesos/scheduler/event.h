@@ -7,13 +7,15 @@
 #include "domain/message.h"
 #include "mesos/scheduler.pb-c.h"
 
+/* The details of a scheduler's connection that its events depend on. */
 struct scheduler_reader {
     const struct mu_member *master; /* the sender, for SUBSCRIBED */
     uint32_t capabilities;          /* enum mu_framework_capability */
 };
 
-/* Call cb for each event that the message becomes. Most become one event, and RESCIND
- * becomes one for each offer. The event is valid during the call. */
+/* Convert the message to events, and call cb for each event. Most messages become one
+ * event, but RESCIND becomes one event for each offer. An event is valid only until cb
+ * returns. */
 void scheduler_events_each(const struct mu_msg *msg,
                            const struct scheduler_reader *reader,
                            void (*cb)(void *arg,

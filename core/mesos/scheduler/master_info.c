@@ -32,8 +32,8 @@ Mesos__V1__MasterInfo *mesos_master_info_create(const struct mu_member *master)
 {
     Mesos__V1__MasterInfo *m = CREATE(master_info);
     struct in_addr ip = {0};
-    /* Mesos writes the four bytes as they are in memory. An IPv6 address has no place
-     * here. */
+    /* Mesos writes the four bytes as they are in memory. For an IPv6 address, this field
+     * stays 0. */
     if (inet_pton(AF_INET, master->ip != NULL ? master->ip : "", &ip) == 1) {
         m->ip = ip.s_addr;
     }

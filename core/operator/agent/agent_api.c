@@ -19,8 +19,9 @@ struct agent_api {
     struct operator_api *api;
 };
 
-/* MU_ACTION_OPEN: answers leave out what the caller may not see, and the calls about
- * containers ask for the permission themselves. */
+/* Most calls have MU_ACTION_OPEN, so no permission is checked before they run. Their
+ * answers leave out what the caller may not see, and the calls about containers check the
+ * permission themselves. */
 static const struct operator_entry entries[] = {
     {.type = "GET_STATE", .action = MU_ACTION_OPEN, .run = reads_state},
     {.type = "GET_TASKS", .action = MU_ACTION_OPEN, .run = reads_tasks},
@@ -100,7 +101,7 @@ void agent_api_call(struct agent_api *a,
 void agent_api_stop(struct agent_api *a)
 {
     if (a != NULL) {
-        /* The nested containers end first, so that everybody who waits for them gets an
+        /* The nested containers end first, so that all calls that wait for them get an
          * answer. */
         nested_stop(agent_driver_nested(a->calls.driver));
         images_stop(&a->calls);

@@ -1,5 +1,5 @@
-/* The data for the calls of an agent. Each function of the table gets it as first
- * argument. Loop thread only. */
+/* The data for the calls of an agent. Each function of the table in agent_api.c gets this
+ * struct as its first argument. Loop thread only. */
 #ifndef MU_OPERATOR_AGENT_AGENT_CALLS_H
 #define MU_OPERATOR_AGENT_AGENT_CALLS_H
 
@@ -12,9 +12,9 @@ struct agent_driver;
 
 struct agent_calls {
     const struct mu_host *host;
-    const struct mu_core *core; /* for the views */
+    const struct mu_core *core; /* answers queries about tasks */
     struct agent_driver *driver;
-    struct mu_list removals; /* images.c */
+    struct mu_list removals; /* unanswered PRUNE_IMAGES calls (images.c) */
 };
 
 #endif

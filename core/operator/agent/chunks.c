@@ -7,10 +7,10 @@
 
 enum state {
     SIZE,      /* the hexadecimal digits of a chunk's size */
-    EXTENSION, /* what follows them in the line; it has no meaning here */
+    EXTENSION, /* the rest of the size's line, which is ignored */
     DATA,
-    DATA_END, /* the line end behind the data */
-    TRAILER,  /* a line behind the last chunk has begun */
+    DATA_END, /* the line end after the data */
+    TRAILER,  /* at the start of a line after the last chunk */
     TRAILER_LINE,
 };
 

@@ -10,7 +10,7 @@
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 
-/* The name is also that of a directory in the sandbox. */
+/* A container's name is also used as the name of a directory in the sandbox. */
 #define NAME_MAX_BYTES 200
 
 static int check(const char *name, struct mu_error *err)
@@ -39,7 +39,8 @@ int container_id_read(const Mesos__V1__ContainerID *m,
     size_t at = NESTED_ID_MAX - 1;
     char text[NESTED_ID_MAX];
     text[at] = '\0';
-    /* The message begins with the innermost container, and the text with the root. */
+    /* The message begins with the innermost container, but the string begins with the
+     * root. So fill the buffer from its end. */
     for (const Mesos__V1__ContainerID *c = m; c != NULL; c = c->parent) {
         int rc = check(c->value, err);
         if (rc < 0) {

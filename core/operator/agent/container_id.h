@@ -1,5 +1,5 @@
-/* Container ids of the operator API, and who may do something with a container. In texts,
- * the names of a container's ancestors come first: "root.child". */
+/* Converts the container ids of the operator API, and checks permissions for containers.
+ * As a string, an id begins with the names of the container's ancestors: "root.child". */
 #ifndef MU_OPERATOR_AGENT_CONTAINER_ID_H
 #define MU_OPERATOR_AGENT_CONTAINER_ID_H
 
@@ -16,8 +16,9 @@ MU_NODISCARD int container_id_read(const Mesos__V1__ContainerID *m,
 /* The caller owns the message. */
 Mesos__V1__ContainerID *container_id_create(const char *id);
 
-/* May this person do that with the container? The answer depends on the task or executor
- * to which it belongs. If there is none, everybody may: the call will not find it. */
+/* Return true if the principal has the permission for this action on the container. The
+ * permission depends on the task or executor that owns the root container. If the root
+ * container does not exist, the result is true, because the call then fails anyway. */
 bool container_may(const struct agent_calls *a,
                    const char *principal,
                    enum mu_action action,

@@ -21,7 +21,7 @@ typedef Mesos__V1__Agent__ResourceStatistics statistics;
 struct list {
     struct plug_viewer viewer;
     MU_VEC(container *) all;
-    struct mu_map by_id;   /* those of `all` that belong to tasks or executors */
+    struct mu_map by_id;   /* the containers of tasks and executors */
     struct mu_map by_task; /* the same containers, by "FRAMEWORK TASK" */
 };
 
@@ -37,7 +37,7 @@ static void add(void *arg, const void *row)
     const struct mu_executor_info *e = t->info->executor;
     if (t->completed || (t->state != MU_TASK_RUNNING && t->state != MU_TASK_KILLING) ||
         !plug_may_with_local_task(&l->viewer, MU_ACTION_VIEW_CONTAINERS, t) ||
-        /* All tasks of a custom executor run in its container. */
+        /* List a container only once. All tasks of a custom executor share it. */
         mu_map_get(&l->by_id, t->container->s) != NULL) {
         return;
     }
@@ -68,7 +68,7 @@ static void add_statistics(void *arg, const void *row)
 {
     const struct list *l = arg;
     const struct mu_usage_row *u = row;
-    /* The row without a task is that of the whole host. */
+    /* The row without a task describes the whole host. */
     if (u->task_id == NULL || u->latest == NULL || u->sample_count == 0) {
         return;
     }
@@ -97,7 +97,8 @@ static void add_nested(void *arg, const char *id, const char *root)
 {
     struct list *l = arg;
     const container *parent = mu_map_get(&l->by_id, root);
-    /* The caller may not see the parent. */
+    /* Hide a nested container if its root container is not in the list, for example
+     * because the caller lacks the permission. */
     if (parent == NULL) {
         return;
     }

@@ -1,4 +1,4 @@
-/* GET_CONTAINERS: the containers that run on this agent, and what they use. */
+/* GET_CONTAINERS: the containers that run on this agent, and their resource usage. */
 #ifndef MU_OPERATOR_AGENT_CONTAINER_LIST_H
 #define MU_OPERATOR_AGENT_CONTAINER_LIST_H
 

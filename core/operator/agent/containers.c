@@ -20,7 +20,8 @@ static const Mesos__V1__Agent__Call *message_of(const struct operator_call *c)
     return (const Mesos__V1__Agent__Call *)c->message;
 }
 
-/* Read the id, and ask whether the caller may do this. Otherwise the call is refused. */
+/* Read the container id, and check the caller's permission. If either fails, refuse the
+ * call and return false. */
 static bool begin(const struct agent_calls *a,
                   struct operator_call *c,
                   const Mesos__V1__ContainerID *m,
@@ -42,7 +43,7 @@ static bool begin(const struct agent_calls *a,
 
 /* ---- launch ---- */
 
-/* An answer that comes when the program has started. */
+/* A launch call that waits. It is answered when the program has started. */
 struct start {
     struct operator_call *c;
     struct nested *n;
@@ -111,7 +112,7 @@ static int launch(const struct agent_calls *a,
     return rc;
 }
 
-/* form NULL: no session. */
+/* form is the format of the output stream for a session, and NULL for other launches. */
 static void begin_launch(const struct agent_calls *a,
                          struct operator_call *c,
                          const struct process_form *form)
@@ -150,12 +151,13 @@ void containers_launch(void *arg, struct operator_call *c)
     begin_launch(arg, c, NULL);
 }
 
-/* Read the form of the stream. Otherwise the call is refused. */
+/* Read which format the client wants for the output stream. On an error, refuse the call
+ * and return false. */
 static bool read_form(struct operator_call *c, struct process_form *form)
 {
     struct mesos_refusal refusal;
     if (c->exchange == NULL) {
-        (void)operator_call_take(c); /* refuses it */
+        (void)operator_call_take(c); /* refuses a plugin's call */
         return false;
     }
     if (!process_form_read(c->host->http_request_of(c->exchange), form, &refusal)) {
@@ -233,8 +235,8 @@ void containers_wait(void *arg, struct operator_call *c)
     }
     struct wait *w = MU_NEW(struct wait);
     *w = (struct wait){.w = {.ended = on_ended, .arg = w}, .c = c};
-    /* An executor may lose its connection and ask again, many times. So a wait ends with
-     * its client. */
+    /* An executor may lose its connection and ask again, many times. So end the wait when
+     * the client disconnects, or old waits would pile up. */
     struct mu_http_exchange *x = c->exchange;
     if (x != NULL) {
         c->host->http_on_close(x, on_gone, w);
@@ -262,7 +264,8 @@ void containers_kill(void *arg, struct operator_call *c)
     struct mu_error err;
     int number = part->has_signal ? part->signal : SIGKILL;
     if (number < 1 || number > 64) {
-        mu_auto_free char *text = mu_xasprintf("'signal' %d is no signal", number);
+        mu_auto_free char *text =
+            mu_xasprintf("'signal' %d is not a valid signal", number);
         operator_call_refuse(c, 400, text);
     } else if (begin(a, c, part->container_id, MU_ACTION_KILL_CONTAINERS, id)) {
         if (nested_kill(agent_driver_nested(a->driver), id, number, &err) < 0) {

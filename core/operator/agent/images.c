@@ -63,12 +63,12 @@ void images_prune(void *arg, struct operator_call *c)
     struct removal *r = MU_NEW(struct removal);
     read_excluded(c, &excluded);
     r->c = c;
-    r->pending = 1; /* this function */
+    r->pending = 1; /* so that r lives until the loop below has ended */
     mu_list_init(&r->node);
     mu_list_append(&a->removals, &r->node);
     for (size_t i = 0; i < count; i++) {
         const struct mu_containerizer_ops *ops = list[i].ops;
-        /* As in Mesos, containerizers without this function have nothing to do. */
+        /* As in Mesos, containerizers without prune_images() have nothing to do. */
         if (MU_HAS(struct mu_containerizer_ops, ops, prune_images) &&
             ops->prune_images != NULL) {
             r->pending++;

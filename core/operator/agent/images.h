@@ -8,8 +8,8 @@
 struct operator_call;
 
 void images_prune(void *arg, struct operator_call *c);
-/* The agent stops: answer the calls that wait. The containerizers end their work later.
- */
+/* Call this when the agent stops. It refuses the calls that still wait. The
+ * containerizers finish their work later. */
 void images_stop(struct agent_calls *a);
 
 #endif

@@ -31,11 +31,11 @@ static int read_environment(const Mesos__V1__Environment *m,
         const Mesos__V1__Environment__Variable *v = m->variables[i];
         if (v->secret != NULL || v->value == NULL) {
             return refuse(err, "command.environment",
-                          "takes variables with a value only");
+                          "accepts only variables with a plain value, not secrets");
         }
         if (v->name[0] == '\0' || strchr(v->name, '=') != NULL) {
-            return mu_fail(err, MU_E_INVALID, "command.environment: '%s' is no name",
-                           v->name);
+            return mu_fail(err, MU_E_INVALID,
+                           "command.environment: '%s' is not a valid name", v->name);
         }
         mu_pairs_add(out, v->name, v->value);
     }
@@ -63,7 +63,7 @@ static int read_command(const Mesos__V1__CommandInfo *m,
         return read_environment(m->environment, &out->env, err);
     }
     mu_strings_add(&out->argv, m->value);
-    /* The first argument is the name that the program sees as its own. */
+    /* Skip arguments[0], which is only the name that the program sees as argv[0]. */
     for (size_t i = 1; i < m->n_arguments; i++) {
         mu_strings_add(&out->argv, m->arguments[i]);
     }
@@ -91,7 +91,7 @@ static int check_container(const Mesos__V1__ContainerInfo *m, struct mu_error *e
     }
     if (l != NULL && l->has_share_cgroups && !l->share_cgroups) {
         return refuse(err, "container.linux_info.share_cgroups",
-                      "always shares those of its parent");
+                      "always shares the cgroups of its parent");
     }
     return 0;
 }

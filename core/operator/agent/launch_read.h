@@ -1,5 +1,5 @@
 /* Reads what a nested container should run, and refuses what a nested container cannot
- * have. No I/O. */
+ * have. These functions do no I/O. */
 #ifndef MU_OPERATOR_AGENT_LAUNCH_READ_H
 #define MU_OPERATOR_AGENT_LAUNCH_READ_H
 
@@ -7,7 +7,7 @@
 
 #include "mesos/agent.pb-c.h"
 
-/* The parts that all calls for a launch have. */
+/* The parameters that all launch calls have in common. */
 struct launch_wish {
     const Mesos__V1__ContainerID *container_id;
     const Mesos__V1__CommandInfo *command;
@@ -22,11 +22,12 @@ struct launch {
     uint16_t rows, columns; /* 0: not given */
 };
 
-/* The call is of one of the three types that launch something. */
+/* The call must be LAUNCH_CONTAINER, LAUNCH_NESTED_CONTAINER or
+ * LAUNCH_NESTED_CONTAINER_SESSION. */
 struct launch_wish launch_wish_of(const Mesos__V1__Agent__Call *call);
-/* user is that of the root container; NULL: not known. MU_E_INVALID: something is missing
- * or malformed. MU_E_UNSUPPORTED: the call asks for something that a nested container
- * cannot have. The caller releases *out in any case. */
+/* `user` is the user of the root container, or NULL if it is not known. MU_E_INVALID:
+ * something is missing or malformed. MU_E_UNSUPPORTED: the call asks for something that a
+ * nested container cannot have. The caller releases *out in any case. */
 MU_NODISCARD int launch_read(const struct launch_wish *wish,
                              const char *user,
                              struct launch *out,

@@ -1,6 +1,6 @@
 /* See process_input.h.
  *
- * The answer comes when the request or the container has ended. While the program does
+ * The answer is sent when the request or the container has ended. While the program does
  * not read, its input waits in `unsent`, and the connection is paused. */
 #include "operator/agent/process_input.h"
 
@@ -40,7 +40,7 @@ struct process_input {
     bool has_end;     /* the client has ended the input of the program */
     bool has_no_room; /* nested_write() has refused; on_room() follows */
     struct mu_buf unsent;
-    size_t sent; /* how much of `unsent` the program has */
+    size_t sent; /* bytes of `unsent` that were passed on */
     int status;  /* of a refusal; 0: none */
     struct mu_error err;
 };
@@ -64,7 +64,8 @@ static void finish(struct process_input *p, int status, const char *text)
                      "Content-Length: %zu\r\n"
                      "Connection: close\r\n\r\n%s",
                      status, mu_http_status_text(status), strlen(text), text);
-    /* This is the only answer, so it fits. If the client has gone, nobody needs it. */
+    /* Ignore errors. The stream has space, because this is the only answer. If the client
+     * has disconnected, the answer is not needed. */
     (void)p->host->stream_write(p->stream, answer, strlen(answer));
     p->host->stream_close(p->stream);
     destroy(p);
@@ -81,7 +82,7 @@ static int refuse(struct process_input *p, int status, const char *text)
 
 /* ---- to the program ---- */
 
-/* Give the program as much as it takes. Returns true if nothing is left. */
+/* Give the program as much input as it accepts. Returns true if nothing is left. */
 static bool flush(struct process_input *p)
 {
     while (!p->has_no_room && p->sent < p->unsent.len) {
@@ -89,8 +90,8 @@ static bool flush(struct process_input *p)
         size_t len = left < MU_EXEC_UNREAD_MAX ? left : MU_EXEC_UNREAD_MAX;
         int rc = nested_write(&p->writer, p->unsent.data + p->sent, len);
         p->has_no_room = rc == -EAGAIN;
-        /* If the program has stopped reading, drop the rest. Its end is reported
-         * separately. */
+        /* If the program has stopped reading, drop the rest. on_container_ended() handles
+         * the end of the program. */
         p->sent += p->has_no_room ? 0 : len;
     }
     if (p->sent < p->unsent.len) {
@@ -209,7 +210,7 @@ static void on_data(void *arg, const char *data, size_t len)
         int rc = used < 0 ? refuse(p, 400, "The chunks of the body are malformed") : 0;
         if (rc == 0 && part_len > 0) {
             rc = recordio_decoder_feed(&p->records, part, part_len, on_record, p, &err);
-            /* on_record() has given its own reason. */
+            /* If p->status is set, on_record() has already stored its own error. */
             rc = rc < 0 && p->status == 0 ? refuse(p, 400, err.text) : rc;
         }
         if (rc < 0) {
@@ -286,7 +287,8 @@ void process_input_begin(void *arg,
     chunks_init(&p->body, length != NULL, bytes);
     recordio_decoder_init(&p->records, RECORD_MAX);
     mu_buf_init(&p->unsent, UNSENT_MAX);
-    /* RFC 9110, section 10.1.1: the client waits for this before it sends the body. */
+    /* RFC 9110, section 10.1.1: a client that sends Expect waits for "100 Continue"
+     * before it sends the body. */
     bool waits = header(req, "Expect") != NULL;
     p->stream = a->host->http_take(x, &stream_events, p);
     if (waits) {

@@ -1,5 +1,6 @@
-/* ATTACH_CONTAINER_INPUT: a client sends the input of a nested container in an endless
- * request, as records. So this takes over the connection. Loop thread only. */
+/* ATTACH_CONTAINER_INPUT: a client sends the input of a nested container as RecordIO
+ * records, in one request of unlimited length. This module takes over the connection from
+ * the HTTP server, so that it can read the body while it arrives. Loop thread only. */
 #ifndef MU_OPERATOR_AGENT_PROCESS_INPUT_H
 #define MU_OPERATOR_AGENT_PROCESS_INPUT_H
 

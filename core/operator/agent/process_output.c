@@ -93,7 +93,7 @@ static void send(struct process_output *o, Mesos__V1__Agent__ProcessIO *m)
     }
     mesos_message_destroy(&m->base);
     (void)recordio_encode(&record, mu_buf_str(&body), body.len);
-    /* If this fails, the client has gone, and on_gone() follows. */
+    /* If this fails, the client has disconnected, and on_gone() follows. */
     (void)o->host->http_stream_write(o->x, record.data, record.len);
     o->written += record.len;
     mu_buf_release(&body);

@@ -11,7 +11,7 @@ struct mesos_refusal;
 /* The form of the stream, from the headers Accept and Message-Accept. */
 struct process_form {
     bool is_protobuf;
-    /* The client has asked for the stream by its own type, application/recordio. */
+    /* The header Accept is application/recordio. */
     bool is_recordio;
 };
 /* Returns false and fills *out_refusal if the client accepts no stream. */
@@ -19,8 +19,9 @@ bool process_form_read(const struct mu_http_request *request,
                        struct process_form *out,
                        struct mesos_refusal *out_refusal);
 
-/* Begin the answer to the call, which ends here. If the container is a session, it ends
- * when the client goes. If the container cannot be read, the call is refused. */
+/* End the call, and begin to stream the output. If is_session is true, the container is
+ * ended when the client disconnects. If the container cannot be read, the call is
+ * refused. */
 void process_output_begin(struct nested *n,
                           const char *id,
                           bool is_session,

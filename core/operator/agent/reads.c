@@ -42,7 +42,8 @@ static void add_task(void *arg, const void *row)
     struct tasks *lists = arg;
     const struct mu_local_task_row *t = row;
     bool has_ended = mu_task_state_is_terminal((enum mu_task_state)t->state);
-    /* A task that has ended is terminated until its framework has acknowledged that. */
+    /* A task that has ended is listed as "terminated" until its framework has
+     * acknowledged the end. After that, it is "completed". */
     task_list *list = t->completed                  ? &lists->completed
                       : has_ended                   ? &lists->terminated
                       : t->state == MU_TASK_STAGING ? &lists->queued
@@ -75,7 +76,8 @@ void reads_tasks(void *arg, struct operator_call *c)
 
 /* ---- executors and frameworks ---- */
 
-/* Something that several tasks share. It is completed if all of them are. */
+/* An executor or a framework, as seen through its tasks. It is completed if all its tasks
+ * are completed. */
 struct shared {
     const struct mu_task_info *info; /* of the first task */
     char *name, *user;
@@ -120,7 +122,8 @@ static void release(struct shared_list *list)
     mu_map_release(&list->by_id);
 }
 
-/* In Mesos, a task without an executor of its own has one with the id of the task. */
+/* For a task without an executor, Mesos creates a command executor with the task's id.
+ * Report such an executor too. */
 static Mesos__V1__ExecutorInfo *create_command_executor(const struct mu_task_info *t)
 {
     static const struct mesos_resources_form form = {.has_reservations = true};
@@ -163,7 +166,8 @@ create_executors(const struct agent_calls *a, const struct operator_call *c)
     return m;
 }
 
-/* The agent does not keep more about a framework. */
+/* The FrameworkInfo has only the id, name, user and role, because the agent's task rows
+ * contain nothing else about a framework. */
 static Mesos__V1__FrameworkInfo *create_framework(const struct shared *s)
 {
     static const struct mu_pairs no_labels;

@@ -10,8 +10,8 @@ void reads_tasks(void *arg, struct operator_call *c);
 void reads_executors(void *arg, struct operator_call *c);
 void reads_frameworks(void *arg, struct operator_call *c);
 void reads_agent(void *arg, struct operator_call *c);
-/* Both lists are empty: operations are known to the master, and there are no resource
- * providers. */
+/* The next two calls answer with an empty list, because only the master keeps operations,
+ * and Muster has no resource providers. */
 void reads_operations(void *arg, struct operator_call *c);
 void reads_providers(void *arg, struct operator_call *c);
 

@@ -81,7 +81,7 @@ void change_init(struct change *c,
     *c = (struct change){.news = news};
     switch ((enum master_news_type)news->type) {
     case MASTER_AGENT_ADDED:
-        break; /* change_event() creates it */
+        break; /* change_event() creates the event for each viewer */
     case MASTER_AGENT_REMOVED:
         c->event = event_create(TYPE(AGENT_REMOVED));
         c->event->agent_removed = CREATE(event__agent_removed);

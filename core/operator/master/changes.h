@@ -1,4 +1,5 @@
-/* Turns news of the master's machine into events for subscribers. Loop thread only. */
+/* Converts the changes that the master's state machine reports (struct master_news) to
+ * events for the clients of SUBSCRIBE. Loop thread only. */
 #ifndef MU_OPERATOR_MASTER_CHANGES_H
 #define MU_OPERATOR_MASTER_CHANGES_H
 
@@ -8,7 +9,7 @@
 
 struct master_driver;
 
-/* One change, and what decides who may see it. */
+/* One change, with the data that is needed to check who may see it. */
 struct change {
     const struct master_news *news;  /* borrowed */
     Mesos__V1__Master__Event *event; /* see change_event() */
@@ -20,11 +21,12 @@ void change_init(struct change *c,
                  struct master_driver *driver,
                  const struct master_news *news);
 void change_release(struct change *c);
-/* The event for this person, who may not see all of it. It is valid until the next call.
- * NULL: the person may not see the change, or its subject is gone already. */
+/* Return the event for this viewer, without the parts that the viewer may not see. The
+ * event is valid until the next call. Returns NULL if the viewer may not see the change,
+ * or if the agent or framework no longer exists. */
 const Mesos__V1__Master__Event *change_event(struct change *c,
                                              const struct plug_viewer *v);
-/* Do all people who see the change get the same event? */
+/* True if all viewers who may see the change get the same event. */
 bool change_is_shared(const struct change *c);
 
 #endif

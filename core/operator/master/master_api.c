@@ -16,7 +16,7 @@ struct master_api {
     struct master_driver *driver;
     struct operator_api *api;
     struct subscribers *subscribers;
-    struct plug_pieces *long_answers; /* those that are being sent */
+    struct plug_pieces *long_answers; /* the answers that are being sent in pieces */
 };
 
 static bool gate(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
@@ -31,7 +31,8 @@ static bool leads(void *arg)
     return master_driver_may_act(m->driver);
 }
 
-/* The functions for single calls need only the driver. */
+/* These functions need only the driver. DEFINE_RUN creates a wrapper run_<name>() for
+ * each of them, for the table of calls. */
 #define WITH_DRIVER(X)                                                                   \
     X(master_read_agents)                                                                \
     X(master_read_frameworks)                                                            \
@@ -71,8 +72,9 @@ static void on_get_state(void *arg, struct operator_call *c)
     master_answer_state(m->driver, &m->long_answers, c);
 }
 
-/* MU_ACTION_OPEN: answers leave out what the caller may not see, and the master's machine
- * decides about orders. */
+/* Most calls have MU_ACTION_OPEN, so no permission is checked before they run. Their
+ * answers leave out what the caller may not see. For calls that change the cluster, the
+ * master's state machine checks the permission. */
 static const struct operator_entry entries[] = {
     {"SUBSCRIBE", MU_ACTION_OPEN, on_subscribe},
     {"GET_STATE", MU_ACTION_OPEN, on_get_state},

@@ -1,4 +1,4 @@
-/* The operator API of the leading master. A standby sends HTTP clients to the leader.
+/* The operator API of the leading master. A standby redirects HTTP clients to the leader.
  * Loop thread only. */
 #ifndef MU_OPERATOR_MASTER_MASTER_API_H
 #define MU_OPERATOR_MASTER_MASTER_API_H

@@ -67,7 +67,8 @@ static void add_agent(void *arg, const void *data)
 {
     struct agent_lists *lists = arg;
     const struct mu_agent_row *row = data;
-    /* Mesos has a separate list for agents that have not come back since the failover. */
+    /* Mesos has a separate list for agents that have not registered again since the
+     * master's failover. */
     if (row->registered_ms == 0) {
         MU_VEC_PUSH(&lists->recovered, (void *)mesos_agent_info_row_create(row));
     } else {
@@ -225,7 +226,7 @@ struct operation_list {
 
 static void on_visible(void *arg, const void *row)
 {
-    (void)arg; /* only the number of rows counts */
+    (void)arg; /* the caller needs only the number of rows */
     (void)row;
 }
 

@@ -1,5 +1,5 @@
-/* The calls of the operator API that tell about the cluster. Answers leave out what the
- * caller may not see. Loop thread only. */
+/* The calls of the operator API that report the state of the cluster. Answers leave out
+ * what the caller may not see. Loop thread only. */
 #ifndef MU_OPERATOR_MASTER_READS_H
 #define MU_OPERATOR_MASTER_READS_H
 
@@ -9,10 +9,11 @@
 
 struct master_driver;
 
-/* The master's views without the rows that this person may not see. The principal is
- * borrowed. Do not move the struct. */
+/* Queries the master on behalf of one principal, and hides the rows that the principal
+ * may not see. The principal's name is borrowed. Do not move the struct, because `see`
+ * points to `core`. */
 struct master_viewer {
-    struct mu_core core; /* has only the functions that read views */
+    struct mu_core core; /* has only the functions for queries */
     struct plug_viewer see;
 };
 void master_viewer_init(struct master_viewer *v,
@@ -34,7 +35,7 @@ Mesos__V1__Master__Response__GetState *master_state_create(const struct plug_vie
                                                            bool with_tasks);
 /* Create the message for a task. */
 Mesos__V1__Task *master_task_message(const struct mu_task_row *row);
-/* Add the message to the list where it belongs, which takes the ownership. */
+/* Add the task to the list that matches its state. The list takes ownership of `task`. */
 void master_task_add(Mesos__V1__Master__Response__GetTasks *lists,
                      const struct mu_task_row *row,
                      Mesos__V1__Task *task);

@@ -13,9 +13,8 @@
 
 #define CREATE(name) mesos_message_create(&mesos__v1__##name##__descriptor)
 
-/* The settings of operators. NULL: the leadership has just ended, and the call is
- * refused.
- */
+/* Return the settings that operators have made. If this master has just lost the
+ * leadership, refuse the call and return NULL. */
 static const struct master_settings *settings_of(const struct master_driver *driver,
                                                  struct operator_call *c)
 {
@@ -81,7 +80,8 @@ void master_read_schedule(struct master_driver *driver, struct operator_call *c)
     }
 }
 
-/* Add the answer of a framework to the machine that it was asked to leave. */
+/* A framework has answered an inverse offer, which asks it to leave a machine. Add this
+ * answer to the machine's entry. */
 static void add_status(void *arg, const struct master_inverse_status *from)
 {
     Mesos__V1__Maintenance__ClusterStatus *all = arg;

@@ -1,4 +1,4 @@
-/* The calls of the operator API that tell what operators have set: weights, quotas and
+/* The calls of the operator API that report what operators have set: weights, quotas and
  * maintenance. Loop thread only. */
 #ifndef MU_OPERATOR_MASTER_SETTINGS_H
 #define MU_OPERATOR_MASTER_SETTINGS_H

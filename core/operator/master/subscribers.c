@@ -25,7 +25,7 @@ struct subscribers {
     struct master_driver *driver;
     size_t max, count;
     struct mu_list list;
-    struct mu_timer *heartbeat; /* one for all */
+    struct mu_timer *heartbeat; /* one timer for all subscribers */
 };
 
 /* ---- the list ---- */

@@ -11,7 +11,7 @@
 struct master_driver;
 struct subscribers;
 
-/* max: --max_operator_event_stream_subscribers, at least 1 */
+/* max is the value of --max_operator_event_stream_subscribers. It must be at least 1. */
 struct subscribers *
 subscribers_create(const struct mu_host *host, struct master_driver *driver, size_t max);
 void subscribers_add(struct subscribers *s, struct operator_call *c);

@@ -1,12 +1,13 @@
 /* See task_answers.h.
  *
- * The response without any tasks is the frame. It is written first, as JSON or in the
- * binary form of protobuf, and the tasks are added:
+ * This file first encodes a response without any tasks, which it calls the frame. Then it
+ * adds the tasks. How it adds them depends on the format:
  *
- * - The text has an empty list for each kind of tasks. The tasks are written into the
- * first list. Tasks of the other kinds are collected, because their lists follow.
- * - In the binary form, messages that follow each other are one message, and their lists
- *   are joined. So each part is a response that has only some tasks. */
+ * - In JSON, the frame has an empty list for each kind of task. Live tasks are written
+ *   directly into the first list. Completed and unreachable tasks are collected in
+ *   buffers, because their lists come later.
+ * - In protobuf, a reader merges consecutive messages into one and joins their lists. So
+ *   the frame is followed by more responses ("parts"), each with only some tasks. */
 #include "operator/master/task_answers.h"
 
 #include <stdlib.h>
@@ -26,7 +27,7 @@
  * writing the same text in other answers. */
 #define PIECE_BYTES (32u * 1024)
 
-/* In the order of their lists in the frame. */
+/* The kinds of tasks, in the order of their lists in the frame. */
 enum kind { LIVE, COMPLETED, UNREACHABLE, KINDS };
 
 struct answer {
@@ -36,12 +37,12 @@ struct answer {
     bool wants_protobuf;
     bool is_state; /* GET_STATE, which contains the answer to GET_TASKS */
     struct mu_strings frameworks;
-    size_t next; /* the framework whose tasks follow */
+    size_t next; /* index of the next framework to read */
     struct plug_reader *tasks;
     Mesos__V1__Master__Response__GetTasks *part; /* protobuf: the tasks of this part */
     /* JSON */
     struct mu_buf frame;
-    size_t at; /* what is written of it */
+    size_t at; /* bytes of the frame that are already in the output */
     struct mu_buf lists[KINDS];
     bool has_any[KINDS];
 };
@@ -61,13 +62,14 @@ static void destroy(struct plug_pieces *p)
 
 /* ---- JSON ---- */
 
-/* Write the frame up to the beginning of the list with this name. NULL: the rest. */
+/* Write the frame up to the opening bracket of the list with this name. If list is NULL,
+ * write the rest of the frame. */
 static void write_frame(struct answer *a, const char *list)
 {
     const char *begin = mu_buf_str(&a->frame) + a->at;
     const char *end = begin + (a->frame.len - a->at);
     if (list != NULL) {
-        /* A text in the frame cannot look like this, because its quotes have escapes. */
+        /* The search cannot match inside a JSON string, where quotes are escaped. */
         mu_auto_free char *mark = mu_xasprintf("\"%s\":[", list);
         const char *found = strstr(begin, mark);
         end = found != NULL ? found + strlen(mark) : end;
@@ -174,7 +176,7 @@ static void note_framework(void *arg, const void *row)
     mu_strings_add(arg, ((const struct mu_framework_row *)row)->id);
 }
 
-/* Write what stands before the tasks. */
+/* Write the part of the answer that precedes the tasks. */
 static void begin(struct answer *a, ProtobufCMessage *frame)
 {
     if (a->wants_protobuf) {

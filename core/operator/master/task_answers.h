@@ -8,7 +8,7 @@
 
 struct master_driver;
 
-/* running: the list of the answers that are being sent. */
+/* `running` is the list of the answers that are being sent. */
 void master_answer_tasks(struct master_driver *driver,
                          struct plug_pieces **running,
                          struct operator_call *c);

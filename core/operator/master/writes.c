@@ -36,7 +36,8 @@ static void on_answer(void *arg, int status, const char *text)
         operator_call_refuse(c, http_status(status), text);
         return;
     }
-    /* As in Mesos: an operation goes to the agent, and may still fail there. */
+    /* As in Mesos, answer an operation with 202, because it is sent on to the agent and
+     * may still fail there. */
     const Mesos__V1__Master__Call *call = (const Mesos__V1__Master__Call *)c->message;
     bool is_operation =
         call->type == TYPE(RESERVE_RESOURCES) ||

@@ -1,5 +1,6 @@
-/* The calls of the operator API that change the cluster. Each becomes an order to the
- * master's machine, which also asks whether the caller may do this. Loop thread only. */
+/* The calls of the operator API that change the cluster. Each call becomes a command
+ * (struct mu_order) for the master's state machine, which also checks the caller's
+ * permission. Loop thread only. */
 #ifndef MU_OPERATOR_MASTER_WRITES_H
 #define MU_OPERATOR_MASTER_WRITES_H
 
