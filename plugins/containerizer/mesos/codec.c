@@ -6,7 +6,8 @@
 #include "cgroups/limits.h"
 #include "rootfs/rootfs.h"
 
-/* Write what a program in an image needs. */
+/* Write the directories of a program that runs in an image: the path of the sandbox
+ * inside the container, and the working directory. */
 static void
 put_place(const struct nat_rootfs *rootfs, const char *inside, struct nat_out *out)
 {
@@ -20,8 +21,9 @@ static uint32_t image_flags(const struct nat_launch *l)
 {
     const char *user = l->task->command.user;
     /* Operators may allow a principal to run tasks only as certain users. A setuid
-     * program in an image must not turn such a user into root. If the task names no user,
-     * the principal had to be allowed to run it as root. */
+     * program in an image must not turn such a user into root. A task that names no user
+     * needs no such protection, because its principal needed the permission to run it as
+     * root. */
     bool is_limited = user != NULL && user[0] != '\0' && l->user->uid != 0;
     return (uint32_t)NAT_IMAGE | (is_limited ? (uint32_t)NAT_NO_SETUID : 0u) |
            (l->task->container.privileged ? (uint32_t)NAT_UNMASKED : 0u);
@@ -73,15 +75,16 @@ static void put_variable(const char *name, const char *value, struct nat_out *ou
     mu_buf_putc(&entry, '=');
     mu_buf_puts(&entry, value);
     if (!mu_buf_ok(&entry)) {
-        /* A variable must not be cut, so the whole launch fails. */
+        /* A variable must not be truncated, so the whole launch fails. */
         out->failed = true;
     }
     nat_out_text(out, NAT_KEY_ENV, mu_buf_str(&entry));
     mu_buf_release(&entry);
 }
 
-/* Write the environment. Each name comes once, with its last value. more: NULL for a
- * container's command. */
+/* Write the environment. Each name appears once, with its last value. `more` has the
+ * extra variables of a program such as a health check. It is NULL for a container's
+ * command. */
 static void put_environment(const char *path,
                             const struct nat_rootfs *rootfs,
                             const struct mu_pairs *task_env,
@@ -167,7 +170,8 @@ static void put_volumes(const struct mu_volumes *volumes, struct nat_out *out)
     }
 }
 
-/* Write the limits of open files. Without them, the command keeps those of the agent. */
+/* Write the limits of open files. If the frame has no such limits, the command inherits
+ * the agent's limits. */
 static void put_descriptors(uint64_t soft, uint64_t hard, struct nat_out *out)
 {
     if (hard > 0) {
@@ -252,8 +256,9 @@ static bool is_known_type(uint8_t type)
     return memchr(known, type, sizeof(known)) != NULL;
 }
 
-/* Write "what: reason". The texts of errno begin with a capital, but ours do not, so
- * change the first letter. Words in capitals stay. */
+/* Write "what: reason". The messages of strerror() begin with a capital letter, but
+ * Muster's error texts do not. So convert the first letter to lower case, unless the
+ * whole first word is in capitals. */
 static void put_reason(struct nat_message *m, const char *what)
 {
     const char *reason = mu_strerror(m->code);
@@ -300,7 +305,8 @@ bool nat_codec_message(const struct nat_frame *frame, struct nat_message *out)
         }
     }
     if (what != NULL) {
-        /* The frame reports a problem. Make one text from what failed and why. */
+        /* The frame reports a problem. Combine the failed action and its errno value into
+         * one message. */
         compose_text(out, what, err);
     }
     return true;

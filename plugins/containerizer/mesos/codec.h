@@ -1,5 +1,6 @@
 /* Translates between the plugin's structs and the frames that it exchanges with a
- * supervisor (helper/wire.h). Pure. */
+ * supervisor (helper/wire.h). A supervisor is the process that watches one container.
+ * These functions do no I/O. */
 #ifndef NAT_CODEC_H
 #define NAT_CODEC_H
 
@@ -27,7 +28,7 @@ struct nat_launch {
     const struct nat_limit_flags *limits;
     const struct nat_confine *confine;
     uint32_t flags;                              /* enum nat_spec_flags */
-    uint64_t descriptors_soft, descriptors_hard; /* hard 0: keep the agent's limits */
+    uint64_t descriptors_soft, descriptors_hard; /* hard == 0: inherit the limits */
     uint64_t output_max;                         /* 0: no limit */
 };
 
@@ -47,22 +48,25 @@ struct nat_program {
 };
 
 /* Encode a program, but do not end the frame. The caller adds the user with
- * nat_codec_user and nat_confine_encode, because both may have to be looked up first.
- * home is the user's HOME, or NULL if the environment has one. */
+ * nat_codec_user() and the restrictions with nat_confine_encode(), because both may have
+ * to be looked up first. The argument `home` of nat_codec_user() is the user's home
+ * directory, or NULL if the environment already contains HOME. */
 bool nat_codec_program(const struct nat_program *p, struct nat_out *out);
 void nat_codec_user(const struct nat_user *user, const char *home, struct nat_out *out);
-/* signal_number 0 means destroy. */
+/* Encode a request to send a signal to the container's processes. If signal_number is 0,
+ * encode a request to destroy the container instead. */
 bool nat_codec_signal(int signal_number, struct nat_out *out);
 bool nat_codec_clean(const char *state_dir,
                      uint32_t flags,
                      uint64_t timeout_ms,
                      struct nat_out *out);
 
-/* A frame from a supervisor or a clean-up. The type decides which members are set. */
+/* A frame from a supervisor, or from another process of muster-container. The type
+ * decides which members are set. */
 struct nat_message {
     enum nat_frame_type type;
     int64_t pid;
-    /* Why something failed, as a negative errno. 0: nothing did. */
+    /* Why something failed, as a negative errno. 0: no failure. */
     int code;
     struct nat_status status;
     char text[384]; /* what failed, with the text of the errno */

@@ -44,8 +44,8 @@ static int check_volume(const struct mu_volume *v, struct mu_error *err)
     return 0;
 }
 
-/* Refuse what native containers do not support, and name it. If it were ignored, the task
- * would run without it. */
+/* Refuse settings that native containers do not support, and name the setting in the
+ * error. If such a setting were ignored, the task would silently run without it. */
 static int check_container(const struct nat_instance *n,
                            const struct mu_container_info *c,
                            struct mu_error *err)
@@ -172,7 +172,7 @@ static void containerizer_destroy(void *instance,
     *w = (struct nat_waiter){.cb = cb, .arg = arg};
     if (c == NULL) {
         /* The container is gone already, which is what the agent wants. Answer in the
-         * next turn of the loop, because a callback must not come inside this call. */
+         * next loop iteration, because a callback must not run inside this call. */
         plug_jobs_later(&n->jobs, on_unknown_destroyed, w);
         return;
     }
@@ -223,8 +223,8 @@ static struct nat_container *find_running(struct nat_instance *n,
 {
     struct nat_container *c = nat_container_find(n, id->s);
     /* When the connection has ended, the supervisor is gone and the container has ended.
-     * The machine may hear of that later, because programs beside the command end
-     * first. */
+     * The state machine may still say "running", because it is notified only after the
+     * container's other programs, such as health checks, have ended. */
     if (c == NULL || c->machine.state != NAT_IS_RUNNING || c->link == NULL) {
         (void)mu_fail(err, -ESRCH, "container '%s' does not run", id->s);
         return NULL;
@@ -244,7 +244,7 @@ static void on_limits_applied(void *arg)
     /* The container may have ended meanwhile. */
     struct nat_container *c = nat_container_find(q->n, q->id.s);
     if (q->code == 0 && c != NULL) {
-        /* Later answers about the usage show the new limit. */
+        /* Later usage reports show the new limit. */
         c->cpus_limit_milli = q->cpus_limit_milli;
     }
     q->status_cb(q->arg, q->code, q->code < 0 ? q->err.text : "");
@@ -282,7 +282,8 @@ static void read_usage(void *arg)
 static void on_usage_read(void *arg)
 {
     struct inquiry *q = arg;
-    /* A cgroup may only have a weight, so the limit comes from the task. */
+    /* The cgroup may have only a CPU weight and no quota. So report the limit from the
+     * task's resources. */
     q->usage.cpus_limit_milli = q->cpus_limit_milli;
     q->usage_cb(q->arg, q->code, q->code == 0 ? &q->usage : NULL);
     inquiry_free(q);

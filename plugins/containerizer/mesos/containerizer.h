@@ -1,6 +1,6 @@
-/* The calls of the agent: the methods of struct mu_containerizer_ops. They check their
- * arguments. Then the container's state machine goes on, or a worker thread if the call
- * may block. */
+/* The functions that the agent calls: the methods of struct mu_containerizer_ops. Each
+ * function checks its arguments. It then passes the request to the container's state
+ * machine (container/machine.h), or to a worker thread if the work may block. */
 #ifndef NAT_CONTAINERIZER_H
 #define NAT_CONTAINERIZER_H
 

@@ -1,9 +1,9 @@
 /* One instance of the plugin: the data that its files share.
  *
- * Everything runs on the loop thread, except the work functions of plug_jobs_work(). They
- * run on worker threads and touch only their own request and the nursery, which has a
- * lock.
- */
+ * Everything runs on the loop thread, except the work functions of plug_jobs_work().
+ * Those functions run on worker threads. They change only data that the loop thread
+ * leaves alone meanwhile, such as their own request. The member `nursery` is shared and
+ * has a lock. */
 #ifndef NAT_INSTANCE_H
 #define NAT_INSTANCE_H
 
@@ -60,25 +60,26 @@ struct nat_instance {
     struct nat_machine_config machine_config;
 
     struct nat_container *buckets[NAT_BUCKETS]; /* container/container.c */
-    struct nat_recovery *recovery;              /* NULL: none is under way */
+    struct nat_recovery *recovery;              /* NULL: no recovery is running */
     struct nat_images *images;
     struct nat_networks *networks; /* NULL: the plugin has not started */
-    struct nat_tool *tools;        /* programs that work for the store of images */
-    /* Programs that run beside a container's command. */
+    struct nat_tool *tools;        /* running programs of tool.h */
+    /* Programs that run beside a container's command, such as health checks and
+     * shells. */
     struct mu_exec *execs;
 
     /* connections and processes */
     struct nat_nursery nursery; /* starts supervisors */
     struct nat_link *links;
-    /* The read buffer of all links. It is in use between the alloc callback and the read
-     * callback. */
+    /* The read buffer of all links. It is in use only between libuv's alloc callback and
+     * the read callback. */
     char scratch[NAT_SCRATCH];
     uv_signal_t child_ended;
     /* Children that have ended or will end soon. See reap.c. */
     pid_t *unreaped;
     size_t unreaped_count, unreaped_cap;
 
-    struct plug_jobs jobs; /* open links, programs and handles count, too */
+    struct plug_jobs jobs; /* includes open links, programs and handles */
     bool is_started, is_stopping;
     mu_cb stopped_cb;
     void *stopped_arg;

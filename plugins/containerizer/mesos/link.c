@@ -62,8 +62,8 @@ static void on_closed(uv_handle_t *handle)
     link_free(handle->data);
 }
 
-/* Handle all complete frames in data. Returns how many bytes they had. -1: the data is no
- * frame, or the owner has closed the link. */
+/* Handle all complete frames in data. Returns their total size in bytes. Returns -1 if
+ * the data is not a valid frame, or if the owner has closed the link. */
 static long take_frames(struct nat_link *link, char *data, size_t len)
 {
     size_t used = 0;
@@ -133,7 +133,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     char *data = buf->base;
     size_t len = (size_t)n;
     if (link->rx_len > 0) {
-        /* The last read ended in the middle of a frame. Put its beginning in front. */
+        /* The last read ended in the middle of a frame. Put the saved beginning of that
+         * frame in front of the new bytes. */
         joined = plug_alloc(link->rx_len + len);
         memcpy(joined, link->rx, link->rx_len);
         memcpy(joined + link->rx_len, data, len);
@@ -144,7 +145,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (used >= 0) {
         keep(link, data + used, len - (size_t)used);
     } else {
-        /* This makes no callback if the owner has closed the link. */
+        /* end() calls no callback if the owner has closed the link. */
         end(link);
     }
     free(joined);

@@ -1,5 +1,6 @@
 /* A connection to a process of muster-container, which carries frames in both directions.
- * The link frees itself when its handle is closed. Loop thread. */
+ * The link frees itself when its handle is closed. Call these functions on the loop
+ * thread only. */
 #ifndef NAT_LINK_H
 #define NAT_LINK_H
 
@@ -20,8 +21,8 @@ void nat_link_listen(struct nat_link *link,
                      const struct nat_link_events *events,
                      void *arg);
 void nat_link_send(struct nat_link *link, const struct nat_out *out);
-/* Close our half of the connection: the other side reads an end of file. Its own frames
- * still arrive. */
+/* Shut down the sending direction, so that the peer reads an end of file. Frames from the
+ * peer still arrive. */
 void nat_link_hang_up(struct nat_link *link);
 /* Close the connection. No more events follow, and the link frees itself. Accepts
  * NULL. */

@@ -1,5 +1,5 @@
-# The supervisor, built as build/muster-container by the top-level meson.build. Depends on libc only and is static where it
-# can be: it is mapped once per running container, and what is private to each is then some 100 kB.
+# The supervisor, built as build/muster-container by the top-level meson.build. It depends only on libc. It is linked
+# statically if possible, because each running container has one such process. A static process needs only about 100 kB of private memory.
 muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/confine.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inside.c', 'helper/main.c', 'helper/network.c', 'helper/nursery.c',
     'helper/outputs.c', 'helper/procs.c', 'helper/root.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/supervise.c', 'helper/task.c', 'helper/tree.c', 'helper/volumes.c', 'helper/wire.c')
 muster_container_link_args = []
@@ -7,7 +7,7 @@ if not sanitizing and cc.links('int main(void) { return 0; }', args: '-static', 
     muster_container_link_args = ['-static']
 endif
 
-# Code that both sides need: frames, the state directory, /proc.
+# Code that both the plugin and muster-container need: frames, the state directory, /proc.
 native_shared_sources = files('helper/fault.c', 'helper/inside.c', 'helper/procs.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/tree.c', 'helper/wire.c')
 native_sources = native_shared_sources + files(
     'cgroups/cgroups.c',

@@ -12,8 +12,8 @@
 
 #include "helper/nursery.h"
 
-/* The nursery answers in less than a millisecond. A worker must not wait for ever if
- * somebody has stopped that process. */
+/* The nursery answers in less than a millisecond. The limit keeps a worker thread from
+ * waiting for ever if the nursery is suspended, for example by SIGSTOP. */
 #define ANSWER_S 30
 
 void nat_nursery_init(struct nat_nursery *y)
@@ -88,8 +88,9 @@ ask_for(struct nat_nursery *y, const struct nat_spawn *s, const int fds[NAT_NURS
     return n == (ssize_t)sizeof(answer) ? answer.pid : 0;
 }
 
-/* Returns false if the supervisor must be started without the nursery. Old kernels refuse
- * to make a sibling with namespaces of its own, but they make a child with them. */
+/* Returns false if the supervisor must be started without the nursery. The nursery
+ * creates a supervisor as its sibling (CLONE_PARENT), and old kernels refuse new
+ * namespaces for a sibling. They allow them for a child, which nat_spawn() creates. */
 static bool fork_one(struct nat_nursery *y, struct nat_spawn *s, int socket_fd)
 {
     const int fds[NAT_NURSERY_FDS] = {socket_fd, s->fds[0]};

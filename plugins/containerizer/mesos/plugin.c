@@ -1,5 +1,6 @@
 /* Containerizer `mesos`: native containers, as in Mesos' containerizer of the same name.
- * This file has the descriptor, the flags and the plugin's life. */
+ * This file has the plugin's descriptor, its flags, and the functions that create, start,
+ * stop and destroy it. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -98,9 +99,9 @@ find_helper(struct nat_instance *n, const char *launcher_dir, struct mu_error *e
                    HELPER, NAT_LIBEXECDIR);
 }
 
-/* Decide about namespaces, which need privileges. Whether the agent's privileges are
- * sufficient shows when the first supervisor starts. If not, the supervisor runs without
- * namespaces and a warning is logged. */
+/* Decide about namespaces, which need privileges. The agent learns only at the start of
+ * the first supervisor whether its privileges are sufficient. If they are not, the
+ * supervisor runs without namespaces, and the plugin logs a warning. */
 static int choose_isolation(struct nat_instance *n,
                             const struct mu_flags *values,
                             struct mu_error *err)
@@ -261,7 +262,7 @@ static void on_signal_closed(uv_handle_t *handle)
     plug_jobs_end(&n->jobs);
 }
 
-/* The agent must not wait for an answer for ever. */
+/* Answer the requests that are still open, so that the agent does not wait for ever. */
 static void on_jobs_over(void *arg)
 {
     struct nat_instance *n = arg;

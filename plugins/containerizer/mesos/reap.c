@@ -13,8 +13,8 @@ static bool try_reap(pid_t pid)
 void nat_reap(struct nat_instance *n, pid_t pid)
 {
     if (pid <= 1 || try_reap(pid)) {
-        /* The pid 0 means that it is not known. waitpid() would take it for "any child of
-         * this process group". */
+        /* A pid of 0 means "unknown". waitpid() would interpret 0 as "any child of this
+         * process group". */
         return;
     }
     n->unreaped =

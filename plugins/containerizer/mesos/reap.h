@@ -1,5 +1,5 @@
-/* Waits for child processes that have ended, so that they do not stay zombies. Loop
- * thread. */
+/* Waits for child processes that have ended, so that they do not stay zombies. Call these
+ * functions on the loop thread only. */
 #ifndef NAT_REAP_H
 #define NAT_REAP_H
 
@@ -8,7 +8,8 @@
 /* pid has ended or will end soon. If it is our child, reap it now, or when SIGCHLD
  * reports its end. */
 void nat_reap(struct nat_instance *n, pid_t pid);
-/* A child has ended, but SIGCHLD does not say which one. Try all. */
+/* Call this function after SIGCHLD. The signal does not identify every child that has
+ * ended, so try to reap each pid that nat_reap() has saved. */
 void nat_reap_all(struct nat_instance *n);
 
 #endif

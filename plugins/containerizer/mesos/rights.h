@@ -1,5 +1,6 @@
-/* The rights of one container: its user, and what the kernel allows it. Both need files
- * of the host, so a worker thread finds them, once for each container. */
+/* The rights of one container: its user, its capabilities and its filter of system calls.
+ * Finding them reads files of the host, so a worker thread does it, once for each
+ * container. */
 #ifndef NAT_RIGHTS_H
 #define NAT_RIGHTS_H
 
@@ -12,14 +13,17 @@ struct nat_rights {
     struct nat_user user;
     /* The user is known already, so nat_rights_find() does not look it up on the host. */
     bool has_user;
-    /* On the heap. NULL: the app has no wishes, so only the flags count. */
+    /* Allocated with malloc. NULL if the app asks for no special capabilities or filter,
+     * so that the agent's flags alone apply. */
     struct nat_confine *confine;
 };
 
-/* Return true if nat_rights_find() is needed. If not, zeroed rights are right. */
+/* Return true if nat_rights_find() is needed. Otherwise, a zeroed struct nat_rights
+ * describes the task. */
 bool nat_rights_are_special(const struct mu_task_info *task);
-/* *out is zeroed, or has only a user. flags: what the agent's flags say. Errors: the user
- * is unknown, or the app asks for more than the flags allow. Blocks. */
+/* Find the rights of a task. On entry, *out must be zeroed or contain only a user.
+ * `flags` has the restrictions that the agent's flags set. Fails if the user is unknown,
+ * or if the app asks for more than the flags allow. Blocks. */
 MU_NODISCARD int nat_rights_find(const struct nat_confine *flags,
                                  const struct mu_task_info *task,
                                  struct nat_rights *out,

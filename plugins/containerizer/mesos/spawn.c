@@ -18,7 +18,7 @@
 #define NAMESPACES ((unsigned long)(CLONE_NEWPID | CLONE_NEWNS))
 #define FDS (3 + NAT_SPAWN_FDS)
 /* The child uses the memory of its parent, whose thread is suspended meanwhile.
- * Sanitizers would take the child's accesses for the parent's, so they must not watch
+ * Sanitizers would mistake the child's accesses for the parent's, so they must not watch
  * this code. */
 #define NAT_IN_CHILD                                                                     \
     __attribute__((no_sanitize("address"), no_sanitize("thread"),                        \
@@ -35,7 +35,7 @@
 /* Data for the child. It is mapped with MAP_SHARED, so the parent sees the child's error
  * even if the child has a copy of the memory. */
 struct child {
-    /* The errno value of what failed before the helper was executed. 0: nothing did. */
+    /* The errno value of what failed before the helper was executed. 0: no failure. */
     int err;
     int fds[FDS];
     const char *helper;
@@ -45,13 +45,14 @@ struct child {
     char stack[48 << 10];
 };
 
-/* Place the descriptors and execute the helper. This makes only direct system calls,
- * because sanitizers and other libraries may replace the wrappers of libc. */
+/* Move the descriptors to their final numbers and execute the helper. This makes only
+ * direct system calls, because sanitizers and other libraries may replace the wrappers of
+ * libc. */
 NAT_IN_CHILD static int child_main(void *arg)
 {
     struct child *c = arg;
     long rc = 0;
-    for (int i = 0; i < FDS && rc >= 0; i++) { /* move those that are in the way */
+    for (int i = 0; i < FDS && rc >= 0; i++) { /* first free the target numbers */
         if (c->fds[i] >= 0 && c->fds[i] < FDS) {
             rc = syscall(SYS_fcntl, c->fds[i], F_DUPFD_CLOEXEC, FDS);
             c->fds[i] = (int)rc;
@@ -71,8 +72,8 @@ NAT_IN_CHILD static int child_main(void *arg)
 }
 
 /* Start the child with a copy of this process, as fork does. That is the only way to
- * create the child inside a v2 group. To move it there later may cost tens of
- * milliseconds. Returns -1 if the kernel cannot do this. */
+ * create the child inside a v2 cgroup. Moving the child into the cgroup later may cost
+ * tens of milliseconds. Returns -1 if the kernel cannot do this. */
 static pid_t clone_into(struct child *c, unsigned long flags, int group_fd)
 {
     struct clone_args args = {
@@ -110,8 +111,8 @@ static int open_group(const char *path)
     return fd;
 }
 
-/* Start the child in the group and in namespaces. If that fails, try without some of
- * them. */
+/* Start the child in the cgroup and in new namespaces. If that fails, try without the
+ * cgroup, and then without the namespaces. */
 static pid_t start_child(struct nat_spawn *s, struct child *c, int group_fd)
 {
     unsigned long flags = s->wants_namespaces ? NAMESPACES : 0;
@@ -131,7 +132,7 @@ static pid_t start_child(struct nat_spawn *s, struct child *c, int group_fd)
 }
 
 /* Start the child with all signals blocked, because none of the agent's handlers may run
- * in the child. The helper blocks them, too. */
+ * in the child. The helper also runs with blocked signals. */
 static pid_t start_masked(struct nat_spawn *s, struct child *c, int group_fd)
 {
     sigset_t all, before;
@@ -155,7 +156,8 @@ static int fill_argv(const struct nat_spawn *s, struct child *c)
     for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
         c->argv[i] = (char *)(uintptr_t)words[i]; /* execve only reads them */
     }
-    /* The helper gets no environment. The one of the task comes in a frame. */
+    /* The helper gets no environment. It receives the task's environment in a frame
+     * (helper/wire.h). */
     c->helper = s->helper;
     return open("/dev/null", O_RDWR | O_CLOEXEC);
 }

@@ -1,12 +1,12 @@
-/* Starts the helper, muster-container. Any thread. The call waits until the helper is
- * executed, which takes a fraction of a millisecond. So call it on a worker thread when
- * many are started.
+/* Starts the helper, muster-container. Any thread may call nat_spawn(). The call waits
+ * until the child has executed the helper, which takes a fraction of a millisecond. So
+ * use a worker thread to start many helpers.
  *
  * The child shares the agent's memory until it executes the helper, as with vfork.
- * Copying the page tables of a process with many libraries would cost more than all the
- * rest. The child is created inside its PID and mount namespaces, so the helper does not
- * have to fork again.
- */
+ * Copying the page tables of a process with many libraries would cost more than all other
+ * steps together. (A child that starts inside a v2 cgroup does get a copy, as with fork.)
+ * The child is created inside its PID and mount namespaces, so the helper does not have
+ * to fork again. */
 #ifndef NAT_SPAWN_H
 #define NAT_SPAWN_H
 
@@ -20,12 +20,14 @@
 
 struct nat_spawn {
     const char *helper, *mode, *id;
-    /* These become the helper's descriptors 3 and up. The caller keeps its own. */
+    /* These become the helper's descriptors 3 and up. The caller still owns the
+     * originals. */
     const int *fds;
     size_t fd_count; /* at most NAT_SPAWN_FDS */
-    /* Start the helper in this v2 group, which is made if it is missing. NULL: none. */
+    /* Start the helper in this v2 cgroup, which is created if it is missing. NULL: the
+     * helper stays in the agent's cgroup. */
     const char *leave_v2;
-    /* If they cannot be made, the helper starts without them. */
+    /* Create PID and mount namespaces. If that fails, the helper starts without them. */
     bool wants_namespaces;
     /* results */
     pid_t pid;

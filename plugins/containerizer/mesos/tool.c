@@ -18,8 +18,8 @@
 #include "tool_text.h"
 
 enum {
-    /* A killed program may hang in the kernel, for example on a dead file server. Nobody
-     * waits for it longer than this. */
+    /* A killed program may hang in the kernel, for example on a dead file server. The
+     * plugin waits for such a program at most this long. */
     STUCK_MS = 3000,
     OUTPUT_MAX = 64 * 1024,
     REASON_SIZE = 512,
@@ -33,7 +33,7 @@ struct nat_tool {
     char *program;
     struct nat_link *link;
     struct mu_timer *timer;
-    /* Files in memory. Without an input, the program writes everything to the first. */
+    /* Files in memory. Without an input, both stdout and stderr go to output_fd. */
     int output_fd, errors_fd;
     pid_t helper;
     int64_t pid; /* of the program; 0: it does not run yet */
@@ -43,7 +43,8 @@ struct nat_tool {
 
 /* ---- the end ---- */
 
-/* Read what the program has written. If it is very long, this is the end of it. */
+/* Read what the program has written. Of a long output, return only the last OUTPUT_MAX
+ * bytes. */
 static char *read_output(int fd)
 {
     char *text = plug_alloc(OUTPUT_MAX + 1);
@@ -69,7 +70,7 @@ static int judge(const struct nat_tool *t, const char *output, char reason[REASO
     }
     nat_tool_reason(output, reason, REASON_SIZE);
     if (reason[0] == '\0') {
-        /* Somebody has killed the program or its helper. */
+        /* For example, a signal has killed the program or its helper. */
         (void)snprintf(reason, REASON_SIZE, "'%s' has failed without a message",
                        t->program);
     }
@@ -150,7 +151,8 @@ static char *find_program(const char *path, const char *name)
     while (*path != '\0') {
         size_t len = strcspn(path, ":");
         char *file = plug_format("%.*s/%s", (int)len, path, name);
-        /* An empty entry is the working directory. No program of ours is there. */
+        /* An empty entry is the working directory. Skip it, because the plugin's tools
+         * are not installed there. */
         if (len > 0 && access(file, X_OK) == 0) {
             return file;
         }
@@ -184,7 +186,8 @@ static void put_environment(const struct nat_tool *t,
         }
     }
     put_env(out, "PATH", t->n->path);
-    /* skopeo would also look for credentials in the home directory. Ours has none. */
+    /* skopeo would also look for credentials in the home directory. ask->dir contains no
+     * credentials. */
     put_env(out, "HOME", ask->dir);
     put_env(out, "TMPDIR", ask->dir);
     for (size_t i = 0; ask->env != NULL && i < ask->env->count; i++) {
@@ -246,7 +249,7 @@ static int spawn(struct nat_tool *t,
         fds[0] < 0 || fds[1] < 0 || fds[2] < 0
             ? mu_fail(err, -errno, "start '%s': %s", ask->argv[0], mu_strerror(-errno))
             : nat_spawn(s, err);
-    s->fds = NULL; /* they end with this call */
+    s->fds = NULL; /* the array is local to this function */
     if (input >= 0) {
         close(input);
     }
@@ -271,8 +274,8 @@ static int start(struct nat_tool *t, const struct nat_tool_ask *ask, struct mu_e
     nat_link_listen(t->link, &events, t);
     rc = talk(t, ask);
     if (rc < 0) {
-        /* The helper was not told to run anything, so it ends, and on_link_ended()
-         * follows. */
+        /* The helper has received no request. It exits when it reads the end of file, and
+         * on_link_ended() follows. */
         nat_link_hang_up(t->link);
     }
     return 0;

@@ -1,10 +1,9 @@
 /* Runs a program on the host for the plugin: skopeo, umoci and rm for the store of
  * images, and the plugins of container networks.
  *
- * The program is a child of muster-container (helper/exec.c), which ends it and all that
- * it has started when the agent closes the connection, and also when the agent dies. Loop
- * thread.
- */
+ * The program is a child of muster-container (helper/exec.c). When the agent closes the
+ * connection or dies, muster-container kills the program and all its descendants. Call
+ * these functions on the loop thread only. */
 #ifndef NAT_TOOL_H
 #define NAT_TOOL_H
 
@@ -22,15 +21,16 @@ struct nat_tool_ask {
     const char *const *argv;
     const struct mu_pairs *env; /* more variables; NULL: none */
     /* The text for the program's stdin. NULL: none. A program with an input answers on
-     * stdout, also if it has failed. So the callback gets all of its stdout in both
-     * cases, and the last line of stderr only if stdout is empty. Without an input, both
-     * are one text. */
+     * stdout, even if it fails. So the callback gets all of stdout after a success and
+     * after a failure. Only if a failed program has left stdout empty does the callback
+     * get the last line of stderr. Without an input, stdout and stderr go to the same
+     * file. */
     const char *input;
 };
 
-/* The program has ended. status is 0 if it has succeeded. If not, text says why, in one
- * line: what the program has written last. If it has succeeded, text is all of its
- * output. */
+/* The program has ended. After a success, status is 0 and `text` is the program's output
+ * (at most the last 64 KiB). After a failure, `text` gives the reason in one line,
+ * usually the last line of the output. */
 typedef void (*nat_tool_cb)(void *arg, int status, const char *text);
 
 /* cb runs exactly once, never inside this call. */
@@ -38,12 +38,13 @@ struct nat_tool *nat_tool_start(struct nat_instance *n,
                                 const struct nat_tool_ask *ask,
                                 nat_tool_cb cb,
                                 void *arg);
-/* The agent stops: end all programs. New ones fail at once. */
+/* End all programs, because the agent stops. Later calls of nat_tool_start() fail at
+ * once. */
 void nat_tools_stop(struct nat_instance *n);
 /* End the program. cb follows soon, even if the program hangs in the kernel. */
 void nat_tool_kill(struct nat_tool *t);
 /* How many bytes the program has written so far, to files or elsewhere. Returns false if
- * the kernel does not tell. */
+ * the kernel does not report this number. */
 bool nat_tool_written(const struct nat_tool *t, uint64_t *out_bytes);
 
 #endif

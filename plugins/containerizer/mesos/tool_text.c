@@ -45,7 +45,7 @@ void nat_tool_reason(const char *output, char *out, size_t size)
         unsigned char c = (unsigned char)*line;
         out[used++] = (char)(c < ' ' || c == 0x7f ? ' ' : c);
     }
-    /* Do not end in the middle of a character of several bytes. */
+    /* Do not end in the middle of a multi-byte UTF-8 character. */
     if (line < end) {
         while (used > 0 && ((unsigned char)out[used - 1] & 0xc0) == 0x80) {
             used--;

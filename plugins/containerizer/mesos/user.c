@@ -50,7 +50,7 @@ int nat_user_find(const char *name, struct nat_user *out, struct mu_error *err)
     if (name == NULL || name[0] == '\0') {
         return 0;
     }
-    /* The texts of the entry are in this buffer. */
+    /* getpwnam_r() stores the strings of the entry in this buffer. */
     char *buf = malloc(PASSWD_MAX);
     if (buf == NULL) {
         return mu_fail(err, -ENOMEM, "user '%s'", name);
@@ -63,8 +63,8 @@ int nat_user_find(const char *name, struct nat_user *out, struct mu_error *err)
     } else if (found == NULL) {
         rc = mu_fail(err, MU_E_NOT_FOUND, "user '%s' does not exist on this host", name);
     } else if (found->pw_uid != geteuid()) {
-        /* Only a change of the user needs root's rights. A task may name the agent's own
-         * user without them. */
+        /* Only switching to another user needs root. So an agent that is not root can
+         * still run a task that names the agent's own user. */
         out->must_switch = true;
         out->uid = found->pw_uid;
         out->gid = found->pw_gid;

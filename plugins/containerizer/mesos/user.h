@@ -1,5 +1,6 @@
 /* Looks up the task's user. This happens on a worker thread, because a user database may
- * ask the network. It does not happen in the helper, which has no name service. */
+ * ask the network. The helper, muster-container, cannot do the lookup, because it is
+ * usually linked statically and then has no name service (NSS). */
 #ifndef NAT_USER_H
 #define NAT_USER_H
 
@@ -26,8 +27,8 @@ int nat_user_find(const char *name, struct nat_user *out, struct mu_error *err);
 /* Get the home directory of the agent's own user from the user database. "" if there is
  * none. Blocks. */
 void nat_user_own_home(char out[static NAT_HOME_MAX]);
-/* Return HOME for a program of this user, or "" if it is not known. own_home is that of
- * the agent's own user. */
+/* Return HOME for a program of this user, or "" if it is not known. own_home is the home
+ * directory of the agent's own user. */
 const char *nat_user_home(const struct nat_user *user, const char *own_home);
 
 #endif

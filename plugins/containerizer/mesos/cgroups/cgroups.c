@@ -37,8 +37,9 @@ static void miss(struct mu_buf *missing, const char *what, int rc)
     }
 }
 
-/* Make the group root below dir and all groups between, like mkdir -p. The result is in
- * path. visit (may be NULL) is called for each level before the next one is made. */
+/* Create the group `dir`/`root` and its missing parents, like mkdir -p, and write its
+ * path to `path`. If `visit` is not NULL, call it for each parent before the next level
+ * is created. */
 static int make_below(char *path,
                       size_t size,
                       const char *dir,
@@ -68,8 +69,8 @@ static int make_below(char *path,
     return 0;
 }
 
-/* Make the root group in one v1 hierarchy. On failure, out is "" and missing gets a
- * phrase. */
+/* Create the root group in one v1 hierarchy. On failure, set `out` to "" and add `what`
+ * to `missing`. */
 static void use_v1(const struct nat_cgroups_config *config,
                    const char *controller,
                    const char *what,
@@ -117,8 +118,9 @@ static void detect_v1(const struct nat_cgroups_config *config,
     }
 }
 
-/* Return true if the group has processes. The host's root group does not count. It is the
- * only one without the file cgroup.type. */
+/* Return true if the group has processes. Returns false for the top group of the host,
+ * which may have both processes and controllers. That group is the only one without the
+ * file cgroup.type. */
 static bool holds_processes(const char *level)
 {
     char path[NAT_CGROUP_PATH_MAX];
@@ -128,11 +130,11 @@ static bool holds_processes(const char *level)
            nat_read_file(AT_FDCWD, path, text, sizeof(text)) > 0;
 }
 
-/* Make the controllers available in the groups below this one. If one cannot be, it is
- * missing there, and detect_v2() notices that. The kernel refuses controllers for a group
- * with processes, such as the root group of a container in which the agent runs. But it
- * accepts the cpu controller alone, and then no process can enter the groups below. So
- * leave a group with processes as it is. */
+/* Enable the cpu and memory controllers for the child groups of `level`. Errors are
+ * ignored here, because detect_v2() checks afterwards which controllers are enabled.
+ * Leave a group that has processes unchanged, such as the top group of a container in
+ * which the agent runs. For such a group, the kernel refuses the memory controller but
+ * accepts the cpu controller. After that, no process could enter the child groups. */
 static void enable_v2(const char *level)
 {
     static const char *const controllers[] = {"+cpu", "+memory"};
@@ -217,9 +219,10 @@ static bool is_in_group(const char *tag)
     return false;
 }
 
-/* Service managers use these two hierarchies to find the processes of a service, which
- * they kill when the service stops. So supervisors must leave the agent's groups
- * there. */
+/* Service managers use two hierarchies to find the processes of a service: name=systemd
+ * with v1, and the v2 hierarchy. They kill these processes when the service stops. So
+ * supervisors must leave the agent's groups in both hierarchies. Create the groups below
+ * which the supervisors move instead. */
 static void find_leaves(const struct nat_cgroups_config *config, struct nat_layout *out)
 {
     const char *h = config->hierarchy;
@@ -278,8 +281,8 @@ static void remove_old_trials(const char *root)
         const char *at = e->d_name + sizeof(TRIAL) - 1;
         bool is_trial = strncmp(e->d_name, TRIAL, sizeof(TRIAL) - 1) == 0;
         uint64_t pid = is_trial ? nat_scan_u64(&at) : 0;
-        /* Spare the groups of agents that live. They may be in the middle of their own
-         * trial. */
+        /* Keep the groups of running agents. Those agents may be in the middle of their
+         * own trial. */
         if (pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH) {
             /* If this fails, the next start tries again. */
             (void)unlinkat(dirfd(dir), e->d_name, AT_REMOVEDIR);
@@ -330,7 +333,7 @@ void nat_cgroups_try(struct nat_layout *layout, struct mu_buf *missing)
         layout->has_cpu = layout->has_cpu && is_there;
         layout->has_memory = layout->has_memory && is_there;
         if (!is_there) {
-            layout->leave_v2[0] = '\0'; /* it is below the same root group */
+            layout->leave_v2[0] = '\0'; /* leave_v2 is the same root group */
         }
         return;
     }
@@ -366,8 +369,8 @@ void nat_cgroups_of(const struct nat_layout *layout,
     add_group(out, layout->memory, id, false, true);
 }
 
-/* Refuse a memory limit below the present use. v1 does that itself. v2 would kill
- * processes until the rest fits. */
+/* Refuse a memory limit below the current usage. With v1, the kernel refuses such a limit
+ * itself. With v2, the kernel would kill processes until the usage is below the limit. */
 static int check_fits(const char *path, const char *value, struct mu_error *err)
 {
     const char *name = strrchr(path, '/');
@@ -383,7 +386,7 @@ static int check_fits(const char *path, const char *value, struct mu_error *err)
     }
     const char *used = text;
     return nat_scan_u64(&used) > nat_scan_u64(&value)
-               ? mu_fail(err, -EBUSY, "memory limit: more is in use")
+               ? mu_fail(err, -EBUSY, "the new memory limit is below the current usage")
                : 0;
 }
 

@@ -1,4 +1,6 @@
-/* The host's cgroups: which of them exist, which this agent may use, and what they count.
+/* Finds out which cgroups ("groups") the host has and this agent may use, and writes
+ * their settings. A "root group" is the group --cgroups_root, which is the parent of the
+ * containers' groups.
  *
  * With v1, each controller has its own hierarchy, in a subdirectory of
  * --cgroups_hierarchy. With v2, that directory itself is the only hierarchy. Reading and
@@ -13,27 +15,28 @@
 
 #include "limits.h"
 
-#define NAT_CGROUP_PATH_MAX 512 /* longer paths are never made here */
+#define NAT_CGROUP_PATH_MAX 512 /* no path built here is longer */
 
 struct nat_cgroups_config {
     const char *hierarchy; /* "/sys/fs/cgroup" */
     const char *root;      /* "muster" */
 };
 
-/* Find the cgroups of this host and make the root groups. For each feature that is not
- * available, a phrase is appended to missing, separated by ", ". At start-up, loop
- * thread. */
+/* Find the cgroups of this host and create the root groups. Append a short description of
+ * each unavailable feature to `missing`, separated by ", ". Call this function on the
+ * loop thread at start-up. */
 void nat_cgroups_detect(const struct nat_cgroups_config *config,
                         struct nat_layout *out,
                         struct mu_buf *missing);
 
-/* Put a process into each kind of group, and drop the groups that refuse it from the
- * layout. Permissions and namespaces decide this in ways that only a trial shows. Blocks
- * for some milliseconds. At start-up, loop thread. */
+/* Try to put a process into each kind of group, and remove from the layout the groups
+ * that refuse the process. Only such a trial is reliable, because the result depends on
+ * permissions and namespaces. Blocks for some milliseconds. Call this function on the
+ * loop thread at start-up. */
 void nat_cgroups_try(struct nat_layout *layout, struct mu_buf *missing);
 
-/* The groups of one container, in the order in which they are made. has_memory marks the
- * group that limits the memory. */
+/* The groups of one container, in the order in which they are created. has_memory marks
+ * the group that limits the memory. */
 struct nat_group_list {
     struct {
         char path[NAT_CGROUP_PATH_MAX];
@@ -46,6 +49,6 @@ void nat_cgroups_of(const struct nat_layout *layout,
                     struct nat_group_list *out);
 
 /* Write the settings in order, and stop at the first failure. A memory limit below the
- * present use is refused. */
+ * current usage is refused. */
 int nat_cgroups_apply(const struct mu_pairs *settings, struct mu_error *err);
 #endif

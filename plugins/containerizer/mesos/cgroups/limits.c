@@ -17,8 +17,8 @@ static int64_t clamp(int64_t v, int64_t low, int64_t high)
     return v < low ? low : v > high ? high : v;
 }
 
-/* Return milli * per_unit / 1000. If that overflows, a very large number has the same
- * effect. */
+/* Return milli * per_unit / 1000. On overflow, return a very large number, which is as
+ * good as the exact value for a limit. */
 static int64_t scale(int64_t milli, int64_t per_unit)
 {
     int64_t v;
@@ -47,7 +47,7 @@ static void put_number(struct mu_pairs *out,
     put(out, parent, id, file, text);
 }
 
-/* quota_milli 0: there is no quota, and the task may use all idle processors. */
+/* If quota_milli is 0, there is no quota, and the task may use all idle processors. */
 static void put_cpu_v1(const struct nat_layout *l,
                        const char *id,
                        int64_t cpus_milli,
@@ -79,8 +79,9 @@ static void put_cpu_v2(const struct nat_layout *l,
     }
 }
 
-/* hard_bytes 0: there is no hard limit. memory comes before memory.memsw, because the
- * kernel does not allow a memsw limit below the memory limit. */
+/* If hard_bytes is 0, there is no hard limit. The memory limit is written before the
+ * memsw limit (memory plus swap), because the kernel does not allow a memsw limit below
+ * the memory limit. */
 static void put_memory(const struct nat_layout *l,
                        bool has_swap_limit,
                        const char *id,
@@ -88,8 +89,8 @@ static void put_memory(const struct nat_layout *l,
                        int64_t hard_bytes,
                        struct mu_pairs *out)
 {
-    /* When the host runs out of memory, the kernel first takes it from groups that use
-     * more than this. */
+    /* When the host runs out of memory, the kernel first reclaims memory from groups that
+     * exceed their soft limit. */
     put_number(out, l->is_v2 ? l->unified : l->memory, id,
                l->is_v2 ? "memory.low" : "memory.soft_limit_in_bytes", soft_bytes);
     if (hard_bytes == 0) {
@@ -143,8 +144,8 @@ void nat_limits_make(const struct nat_layout *layout,
     }
     int64_t soft = nat_limits_memory_bytes(resources);
     int64_t own = limits == NULL ? 0 : limits->mem_milli;
-    /* The hard limit is the task's own one. If the task has none, the requested memory is
-     * the limit. */
+    /* If the task specifies a memory limit, that value is the hard limit. Otherwise the
+     * requested memory is the hard limit. */
     int64_t hard = own == 0 ? soft : own == MU_UNLIMITED ? 0 : memory_bytes(own);
     if (soft > 0 && layout->has_memory) {
         put_memory(layout, flags->has_swap_limit, id, soft, hard, out_settings);

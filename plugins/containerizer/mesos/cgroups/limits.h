@@ -1,11 +1,12 @@
-/* Computes cgroup settings from a task's resources, in the same way as Mesos. Pure.
+/* Computes cgroup settings from a task's resources, in the same way as Mesos. Does no
+ * I/O.
  *
  * CPU weight: cpu.shares = max(1024 * cpus, 2) with v1, cpu.weight = max(100 * cpus, 1)
  * with v2. The CPU quota, if there is one, has periods of 100 ms and is max(100 ms *
  * cpus, 1 ms). Memory: the soft limit and the hard limit are both mem, but at least 32
- * MiB. With v2 they are memory.low and memory.max. If the task has limits of its own,
- * they replace the quota and the hard memory limit.
- */
+ * MiB. With v2, these limits are memory.low and memory.max. If the task specifies
+ * `limits` in addition to its resources, those values replace the quota and the hard
+ * memory limit. */
 #ifndef NAT_CGROUPS_LIMITS_H
 #define NAT_CGROUPS_LIMITS_H
 
@@ -13,29 +14,30 @@
 
 #define NAT_MEMORY_MIN_BYTES (INT64_C(32) << 20)
 
-/* Where the groups of this host are. An empty path: the group is missing, or the agent
+/* The paths of this host's cgroups. A path is empty if the group is missing, or the agent
  * may not use it. */
 struct nat_layout {
     bool is_v2;
     bool has_cpu, has_memory; /* these limits can be set */
     bool has_swap;            /* v1: memory.memsw exists */
     /* Parents of the containers' groups, such as "/sys/fs/cgroup/memory/muster". v2 uses
-     * only unified. With v1, cpu and cpuacct may be one hierarchy. Then cpuacct is
-     * empty. */
+     * only the member `unified`. With v1, cpu and cpuacct may be one hierarchy. Then
+     * cpuacct is empty. */
     char cpu[256], cpuacct[256], memory[256], unified[256];
-    /* A supervisor leaves the agent's own groups and moves below these, so that a service
-     * manager that kills the agent's group does not kill it. Empty: the agent is in no
-     * such group. */
+    /* A supervisor moves from the agent's groups to groups below these paths. So the
+     * supervisor survives when a service manager kills all processes in the agent's
+     * group. A path is empty if the agent is in no such group. */
     char leave_v1[256], leave_v2[256];
 };
 
 struct nat_limit_flags {
     bool has_quota;      /* cpus is a hard limit, too */
-    bool has_swap_limit; /* the memory limit counts swap, too */
+    bool has_swap_limit; /* the memory limit includes swap */
 };
 
-/* Make the list of settings for the groups of container id. A resource that is not given
- * gets no setting. limits: the task's own limits, or NULL. */
+/* Compute the settings for the groups of container `id`, as pairs of file path and value.
+ * A resource that is not given gets no setting. limits: the task's own limits, or
+ * NULL. */
 void nat_limits_make(const struct nat_layout *layout,
                      const struct nat_limit_flags *flags,
                      const char *id,

@@ -25,8 +25,9 @@ read_v1(const struct nat_layout *l, const char *id, struct mu_container_usage *o
     return plug_cgroup_usage_v1(cpu_dir, memory_dir, out);
 }
 
-/* Return how long the first thread of the process ran. The kernel's ticks are coarse (10
- * ms), so a short task would show no use at all. This file counts in nanoseconds. */
+/* Return how long the first thread of the process ran. The ticks in /proc/PID/stat are
+ * coarse (10 ms), so a short task would show no usage at all. /proc/PID/schedstat counts
+ * in nanoseconds. */
 static uint64_t read_run_us(pid_t pid)
 {
     char path[48];
@@ -44,9 +45,9 @@ static uint64_t tick_us(void)
     return 1000000u / (uint64_t)sysconf(_SC_CLK_TCK);
 }
 
-/* Add the time of the processes that have ended. Without it, the figures would become
- * smaller whenever a process ends, and a script that starts many programs would seem
- * idle. */
+/* Add the CPU time of the children of p that have ended. Without this time, the figures
+ * would become smaller whenever a process ends, and a script that starts many programs
+ * would seem idle. */
 static void add_ended(const struct nat_proc *p, struct mu_container_usage *out)
 {
     out->cpu_user_us += p->ended_user_ticks * tick_us();
@@ -95,8 +96,8 @@ static int read_proc(int64_t supervisor_pid, struct mu_container_usage *out)
 }
 
 /* The kernel updates the memory figures of a group every two seconds, or after many
- * changes. Until then, a small new container seems to use no memory. So read /proc
- * instead. */
+ * changes. Until the first update, a small new container seems to use no memory. So read
+ * /proc instead. */
 static void mend_memory(int64_t supervisor_pid, struct mu_container_usage *out)
 {
     struct mu_container_usage seen = {0};
@@ -123,7 +124,7 @@ int nat_usage_read(const struct nat_layout *layout,
         mend_memory(supervisor_pid, out);
         return 0;
     }
-    /* If the groups lack one of the figures, take all of them from /proc, so that they
-     * fit together. */
+    /* If the groups lack one of the figures, take all of them from /proc, so that the
+     * figures are consistent. */
     return read_proc(supervisor_pid, out);
 }

@@ -6,9 +6,9 @@
 
 #include "limits.h"
 
-/* Read the figures of a container from its groups. Without groups, add up what /proc says
- * about the processes below the supervisor. -ESRCH: there is neither.
- * Call it on a worker thread. */
+/* Read the usage of a container from its cgroups. Without cgroups, add up the values in
+ * /proc for all descendants of the container's supervisor. Returns -ESRCH if there are
+ * neither cgroups nor such processes. Call it on a worker thread. */
 int nat_usage_read(const struct nat_layout *layout,
                    const char *id,
                    int64_t supervisor_pid,

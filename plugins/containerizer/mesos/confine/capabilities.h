@@ -1,5 +1,5 @@
-/* The names of the kernel's capabilities. A set of them is a number with one bit for
- * each. Pure. */
+/* The names of the kernel's capabilities. A set of capabilities is a bit mask, with the
+ * kernel's number of a capability as the bit number. Does no I/O. */
 #ifndef NAT_CAPABILITIES_H
 #define NAT_CAPABILITIES_H
 
@@ -9,10 +9,11 @@
 
 #define NAT_ALL_CAPABILITIES UINT64_MAX
 
-/* Add the capability to *set. Mesos calls it NET_RAW, and Docker CAP_NET_RAW. Returns
- * false if the name is unknown. */
+/* Add the capability to *set. Accepts both Mesos' spelling (NET_RAW) and Docker's
+ * (CAP_NET_RAW). Returns false if the name is unknown. */
 bool nat_capability_add(const char *name, uint64_t *set);
-/* Write the names of the set, separated by ", ". A long text is cut. */
+/* Write the names of the set, separated by ", ". The result is truncated if it does not
+ * fit. */
 void nat_capabilities_format(uint64_t set, char *out, size_t cap);
 
 #endif

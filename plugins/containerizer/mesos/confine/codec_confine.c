@@ -62,7 +62,7 @@ void nat_profile_release(struct nat_profile *p)
     *p = (struct nat_profile){0};
 }
 
-/* Append the texts of a list. A missing one is empty. */
+/* Append the strings of the JSON array o[key] to `out`. A missing array is no error. */
 static int
 read_texts(const json_t *o, const char *key, struct mu_strings *out, struct mu_error *err)
 {
@@ -73,8 +73,7 @@ read_texts(const json_t *o, const char *key, struct mu_strings *out, struct mu_e
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *text = json_string_value(json_array_get(list, i));
         if (text == NULL) {
-            return mu_fail(err, MU_E_INVALID, "'%s' contains something else than texts",
-                           key);
+            return mu_fail(err, MU_E_INVALID, "'%s' must contain only strings", key);
         }
         mu_strings_add(out, text);
     }
@@ -95,7 +94,7 @@ static int read_condition(const json_t *rule,
     return rc;
 }
 
-/* errno values are small. Returns false if there is none. */
+/* Returns false unless o[key] is a valid errno value (1 to 4095). */
 static bool read_errno(const json_t *o, const char *key, uint16_t *out)
 {
     json_int_t value = json_integer_value(json_object_get(o, key));
@@ -129,7 +128,8 @@ read_args(const json_t *rule, struct nat_profile_rule *out, struct mu_error *err
     return 0;
 }
 
-/* The JSON is freed before the profile is used, so the operators become constants. */
+/* The JSON is freed before the profile is used, so replace each operator's pointer into
+ * the JSON with a pointer to a constant string. */
 static int keep_operators(struct nat_profile_rule *r, struct mu_error *err)
 {
     static const char *const known[] = {
@@ -173,7 +173,8 @@ static int read_rule(const json_t *o, struct nat_profile_rule *out, struct mu_er
     return rc == 0 ? read_condition(o, "excludes", &out->excludes, err) : rc;
 }
 
-/* SCMP_ARCH_X86_64 is the machine x86_64. */
+/* Return true if both names mean the same architecture, such as "SCMP_ARCH_X86_64" and
+ * "x86_64". */
 static bool is_machine(const char *arch, const char *machine)
 {
     if (arch == NULL || strncmp(arch, "SCMP_ARCH_", 10) != 0) {
@@ -221,7 +222,7 @@ static int read_profile(const json_t *root,
     int rc = read_arches(root, machine, out, err);
     out->rules = plug_alloc_array(count, sizeof(*out->rules));
     for (size_t i = 0; rc == 0 && i < count; i++) {
-        out->rule_count++; /* also a broken one is released */
+        out->rule_count++; /* so that an invalid rule is released, too */
         rc = read_rule(json_array_get(rules, i), &out->rules[i], err);
     }
     return rc;

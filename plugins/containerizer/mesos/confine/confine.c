@@ -161,8 +161,8 @@ int nat_confine_use_profile(struct nat_confine *c, const char *name, struct mu_e
     char *path = plug_format("%s/%s", c->profile_dir, name);
     int rc = make_filter(path, c, err);
     free(path);
-    /* Without root's rights, the kernel accepts a filter only from processes that can get
-     * no more rights. */
+    /* The kernel accepts a filter from an unprivileged process only if the process has
+     * set no_new_privs. */
     c->no_new_privs = c->no_new_privs || geteuid() != 0;
     return rc;
 }
@@ -173,7 +173,7 @@ static const char *text_flag(const struct mu_flags *values, const char *flag)
     return text != NULL && text[0] != '\0' ? text : NULL;
 }
 
-/* ---- life ---- */
+/* ---- opening, releasing and encoding ---- */
 
 int nat_confine_open(const struct mu_host *host,
                      const struct mu_flags *values,

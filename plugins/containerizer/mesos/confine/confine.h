@@ -1,5 +1,6 @@
-/* What the flags of this agent let native tasks ask of the kernel. Health checks and
- * shells in a container are confined in the same way. */
+/* The restrictions that the agent's flags put on native tasks: capabilities, a seccomp
+ * filter of system calls, and no_new_privs. Health checks and shells in a container are
+ * confined in the same way. */
 #ifndef NAT_CONFINE_H
 #define NAT_CONFINE_H
 
@@ -11,11 +12,12 @@
 
 struct nat_confine {
     bool has_effective, has_bounding;
-    uint64_t effective, bounding; /* sets of capabilities.h */
+    uint64_t effective, bounding; /* bit masks, see capabilities.h */
     /* Tasks get no more rights by running programs with a setuid bit. */
     bool no_new_privs;
     struct nat_filter filter;
-    /* Of the flags, or NULL. The texts belong to the flags. */
+    /* The values of --seccomp_config_dir and --seccomp_profile_name, or NULL. The flags
+     * own these strings. */
     const char *profile_dir, *profile_name;
 };
 
@@ -23,7 +25,7 @@ struct nat_confine {
 #define NAT_CONFINE_FLAGS \
     {"isolation", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "LIST", \
      "As in Mesos. With 'linux/nnp' in the list, native tasks get no more rights through programs " \
-     "like sudo. What else Muster has is always on."}, \
+     "like sudo. Muster's other isolators are always on."}, \
     {"effective_capabilities", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "JSON", \
      "The capabilities of native tasks, whichever user they have: '{\"capabilities\": [\"NET_RAW\"]}'. " \
      "Default: root has all, and other users have none."}, \
@@ -40,12 +42,13 @@ MU_NODISCARD int nat_confine_open(const struct mu_host *host,
                                   const struct mu_flags *values,
                                   struct nat_confine *out,
                                   struct mu_error *err);
-/* Make the filter of a profile in c->profile_dir, for the capabilities of c. name NULL:
- * no filter. Blocks. */
+/* Build c->filter from the profile `name` in c->profile_dir, for the capabilities of c.
+ * If `name` is NULL, do nothing. Blocks. */
 MU_NODISCARD int
 nat_confine_use_profile(struct nat_confine *c, const char *name, struct mu_error *err);
 void nat_confine_release(struct nat_confine *c);
-/* Add the fields to a NAT_SPEC or NAT_EXEC frame. c NULL: the task is not confined. */
+/* Add the fields to a NAT_SPEC or NAT_EXEC frame. If c is NULL, the task is not
+ * confined. */
 void nat_confine_encode(const struct nat_confine *c, struct nat_out *out);
 
 #endif

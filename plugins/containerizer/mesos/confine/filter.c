@@ -60,7 +60,7 @@ static enum scmp_compare find_compare(const char *op)
 
 /* ---- conditions of rules ---- */
 
-/* The host's machine in the words of Go, which Docker's profiles use. */
+/* Return Go's name for the host's architecture. Docker's profiles use these names. */
 static const char *go_arch(void)
 {
     static const struct {
@@ -90,7 +90,7 @@ static bool has_text(const struct mu_strings *list, const char *text)
     return false;
 }
 
-/* An unknown capability is one that no task has. */
+/* Returns false if the name of the capability is unknown. */
 static bool has_capability(uint64_t capabilities, const char *name)
 {
     uint64_t one = 0;
@@ -110,7 +110,8 @@ static bool is_kernel_at_least(const char *version)
     return have[0] != want[0] ? have[0] > want[0] : have[1] >= want[1];
 }
 
-/* As in Docker: a rule counts if all of `includes` and nothing of `excludes` holds. */
+/* As in Docker: a rule applies if all conditions in `includes` hold and no condition in
+ * `excludes` holds. */
 static bool rule_counts(const struct nat_profile_rule *r, uint64_t capabilities)
 {
     const struct nat_profile_condition *in = &r->includes, *ex = &r->excludes;
@@ -143,8 +144,9 @@ static struct scmp_arg_cmp compare_of(const struct nat_profile_arg *a)
                                  .datum_b = a->value_two};
 }
 
-/* libseccomp compares each argument only once in a rule. As Docker does, make a rule of
- * each comparison if a profile compares one argument twice. */
+/* libseccomp compares each argument only once in a rule. So if a rule of the profile
+ * compares one argument twice, add_syscall() adds a separate rule for each comparison, as
+ * Docker does. */
 static bool compares_twice(const struct nat_profile_rule *r)
 {
     unsigned seen = 0;

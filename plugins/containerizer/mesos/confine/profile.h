@@ -1,5 +1,5 @@
-/* A seccomp profile in the form that Docker and Mesos use. The names stay texts here,
- * and filter.c gives them a meaning. */
+/* A seccomp profile in the form that Docker and Mesos use. Names, such as those of
+ * actions and system calls, are kept as strings here. filter.c interprets them. */
 #ifndef NAT_PROFILE_H
 #define NAT_PROFILE_H
 
@@ -18,7 +18,7 @@ struct nat_profile_arg {
     uint64_t value, value_two;
 };
 
-/* When a rule counts. An empty condition always holds. */
+/* A condition that decides whether a rule applies. An empty condition has no effect. */
 struct nat_profile_condition {
     struct mu_strings capabilities, arches; /* arches as Go calls them: amd64 */
     char *min_kernel;                       /* such as "4.8"; NULL: any */

@@ -26,7 +26,7 @@ bool nat_confine_is_asked(const struct mu_container_info *c)
     return false;
 }
 
-/* Read a list such as "NET_RAW,KILL". Returns 1 if the app has one, 0 if not. */
+/* Read a list such as "NET_RAW,KILL". Returns 1 if the app has such a list, 0 if not. */
 static int read_asked(const struct mu_container_info *c,
                       const char *key,
                       uint64_t *out,
@@ -50,7 +50,7 @@ static int read_asked(const struct mu_container_info *c,
     return rc;
 }
 
-/* Refuse what is not in the allowed set. */
+/* Refuse capabilities that are not in the allowed set. */
 static int
 check_asked(uint64_t asked, uint64_t allowed, const char *limit, struct mu_error *err)
 {
@@ -68,9 +68,9 @@ struct asked {
     uint64_t effective, bounding;
 };
 
-/* An app may always ask for less than its user has. To have more, it needs
- * --bounding_capabilities. Otherwise an app that may not run as root could make itself as
- * powerful as root. */
+/* An app may always ask for fewer capabilities than its user has. It gets additional
+ * capabilities only if --bounding_capabilities contains them. Otherwise an app that may
+ * not run as root could make itself as powerful as root. */
 static int check_all(const struct asked *a,
                      const struct nat_confine *flags,
                      bool is_root,
@@ -93,7 +93,7 @@ static int check_all(const struct asked *a,
                : rc;
 }
 
-/* Put the app's capabilities in the place of those of the flags. */
+/* Replace the capabilities from the flags in *io with the app's capabilities. */
 static int choose_capabilities(const struct mu_container_info *c,
                                bool is_root,
                                struct nat_confine *io,
@@ -134,7 +134,7 @@ int nat_confine_for_task(const struct nat_confine *flags,
     const char *profile = mu_pairs_get(&c->parameters, PLUG_SECCOMP_PROFILE);
     bool is_unconfined = mu_pairs_get(&c->parameters, PLUG_SECCOMP_UNCONFINED) != NULL;
     *out = *flags;
-    out->filter = (struct nat_filter){0}; /* that one belongs to flags */
+    out->filter = (struct nat_filter){0}; /* `flags` owns the copied filter */
     int rc = choose_capabilities(c, is_root, out, err);
     if (rc < 0 || is_unconfined) {
         return rc;

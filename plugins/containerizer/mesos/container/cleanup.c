@@ -32,7 +32,7 @@ static void report_cleaned(void *arg)
 {
     struct nat_container *c = arg;
     if (c->cleaned.code < 0 || c->n->is_stopping) {
-        report(c); /* its processes may still use the network */
+        report(c); /* keep the network: processes may still use it */
     } else {
         nat_container_disconnect(c, report);
     }

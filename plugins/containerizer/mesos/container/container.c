@@ -98,7 +98,7 @@ void nat_containers_use_label(struct nat_instance *n, const char *agent_label)
         n->root = plug_format("%s/containers", agent_label);
         n->is_ephemeral = true;
     }
-    /* Somebody may have emptied the work_dir. If this mkdir fails, the launch reports
-     * it. */
+    /* An operator may have emptied the work_dir, so create the directory again. If
+     * mkdir() fails, the launch fails later and reports the error. */
     (void)mkdir(n->root, 0700);
 }

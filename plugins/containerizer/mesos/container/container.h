@@ -1,9 +1,8 @@
 /* One container: its data, and the table of all containers of the instance.
  *
  * driver.c drives the state machine of each container, supervisor.c talks to its
- * supervisor, cleanup.c removes what is left, and report.c answers the agent. Loop
- * thread.
- */
+ * supervisor, cleanup.c removes the container's remains, and report.c answers the agent.
+ * Call these functions on the loop thread only. */
 #ifndef NAT_CONTAINER_H
 #define NAT_CONTAINER_H
 
@@ -30,23 +29,25 @@ struct nat_container {
     void (*handle)(struct nat_container *c, const struct nat_event *ev);
     struct nat_machine machine;
     struct mu_container_id id;
-    struct mu_task_info *task; /* NULL: this is an orphan */
+    struct mu_task_info *task; /* NULL: an orphan (recovery.h) */
     char *sandbox, *label, *state_dir;
     struct mu_pairs env;
     int64_t cpus_limit_milli;
     struct nat_rights rights;
-    /* The settings from its image. NULL: it has no image, or the image is not here yet.
-     */
+    /* The settings from the container's image. NULL if there is no image, or if the image
+     * is not ready yet. */
     struct nat_rootfs *rootfs;
-    /* False if the container was taken over and its rights were not looked up yet. */
+    /* False until the rights have been looked up. After a restart of the agent, that
+     * happens only when a health check or shell needs them. */
     bool knows_rights;
-    /* The supervisor is gone, but programs beside the command still run. */
+    /* The supervisor is gone, but other programs of the container, such as health checks,
+     * still run. */
     bool is_ending;
 
-    struct nat_image_wait *image_wait; /* while the store brings the image */
+    struct nat_image_wait *image_wait; /* set while waiting for the image */
     struct nat_network *network;       /* NULL: it uses the host's network */
-    /* These are called when its network is there, and when it is removed. NULL: nobody
-     * waits for that. */
+    /* `connected` is called when the container has joined its network, and `disconnected`
+     * when the network is removed. Each is NULL while no code waits for that step. */
     void (*connected)(struct nat_container *c);
     void (*disconnected)(struct nat_container *c);
     struct nat_start *start;  /* while a worker starts the supervisor */
@@ -66,23 +67,26 @@ struct nat_container {
     struct nat_waiter *waiters; /* the callers of destroy */
 };
 
-/* Find a container until its state is GONE. NULL: there is none. */
+/* Return the container with this id, or NULL. Containers in the state NAT_IS_GONE are
+ * ignored. */
 struct nat_container *nat_container_find(struct nat_instance *n, const char *id);
-/* Add a container. spec NULL: this is an orphan, and only its id is known. */
+/* Add a container. `spec` is NULL for an orphan: a container that exists on disk but not
+ * in the agent's journal. */
 struct nat_container *nat_container_create(struct nat_instance *n,
                                            const struct mu_container_id *id,
                                            const struct mu_container_spec *spec);
-/* Remove it from the table and free its memory. */
+/* Remove the container from the table and free its memory. */
 void nat_container_free(struct nat_container *c);
-/* The rights were looked up for a program in a container that was taken over. Keep a copy
- * for the next program. */
+/* Save a copy of the container's rights for later health checks and shells. The first
+ * such program after a restart of the agent has to look the rights up. */
 void nat_container_keep_rights(struct nat_instance *n,
                                const struct mu_container_id *id,
                                const struct nat_rights *rights);
-/* visit may free its container. */
+/* Call `visit` for each container. The callback may free the container that it gets. */
 void nat_containers_visit(struct nat_instance *n, void (*visit)(struct nat_container *c));
-/* Choose the place of the state directories: below the agent's work_dir, or below its
- * label if it has no work_dir. */
+/* Choose and create the parent of the state directories. It is below the agent's
+ * work_dir. If the agent has no work_dir, `agent_label` is used as the directory
+ * instead. */
 void nat_containers_use_label(struct nat_instance *n, const char *agent_label);
 
 #endif

@@ -65,11 +65,12 @@ static void start_find_rights(struct nat_container *c)
     r->c = c;
     r->task = mu_task_info_ref(c->task);
     if (c->rootfs != NULL || nat_rights_are_special(c->task)) {
-        /* The user database may ask the network, so a worker thread asks it. */
+        /* A lookup in the user database may wait for the network, so a worker thread does
+         * it. */
         plug_jobs_work(&c->n->jobs, find_rights, on_rights, r);
     } else {
-        /* The event still comes in the next turn of the loop, because the machine is in
-         * the middle of a step. */
+        /* Nothing has to be looked up. Still, deliver the event in the next loop
+         * iteration, because the machine is in the middle of a step. */
         plug_jobs_later(&c->n->jobs, on_rights, r);
     }
 }
@@ -99,7 +100,8 @@ static void forget(struct nat_container *c)
     bool is_orphan = c->machine.is_orphan;
     nat_images_release(n->images, &c->id);
     if (c->network != NULL) {
-        /* Nothing was started in it, or its processes cannot be killed. */
+        /* The container still has its network only if no process was started in it, or if
+         * its processes cannot be killed. */
         (void)nat_network_leave(c->network, NULL, NULL);
     }
     /* A worker may still be starting the supervisor. */
@@ -193,8 +195,9 @@ struct nat_container *nat_driver_add(struct nat_instance *n,
 
 static void stop_one(struct nat_container *c)
 {
-    /* The containers outlive the agent, so only close the connections. If there is no
-     * work_dir, a supervisor ends its container then. */
+    /* The containers outlive the agent, so only close the connections. The exception is
+     * an agent without a work_dir: its supervisors end their containers when the
+     * connection closes. */
     stop_timer(c);
     nat_link_close(c->link);
     nat_link_close(c->cleaner);

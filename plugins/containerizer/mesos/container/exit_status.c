@@ -29,8 +29,8 @@ static const char *signal_name(int number)
 void nat_exit_text(const struct nat_status *s, char *out, size_t size)
 {
     if (s->oom) {
-        /* This comes first, because the status alone does not tell the reason: the kernel
-         * ends a process that needs too much memory with SIGKILL. */
+        /* Check this case first, because the exit status does not show the reason. The
+         * kernel uses a plain SIGKILL to end a process that needs too much memory. */
         snprintf(out, size,
                  "Memory limit exceeded: requested: %lluMB maximum used: %lluMB",
                  (unsigned long long)(s->mem_limit_bytes >> 20),

@@ -1,4 +1,4 @@
-/* Describes how a command ended. Pure. */
+/* Describes how a command ended. Does no I/O. */
 #ifndef NAT_CONTAINER_EXIT_STATUS_H
 #define NAT_CONTAINER_EXIT_STATUS_H
 

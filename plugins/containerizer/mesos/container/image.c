@@ -46,7 +46,7 @@ void nat_image_cancel(struct nat_container *c)
 {
     nat_images_cancel(c->image_wait);
     c->image_wait = NULL;
-    /* The machine is in the middle of a step, so the event comes in the next turn of the
-     * loop. The container exists until then. */
+    /* The machine is in the middle of a step, so deliver the event in the next loop
+     * iteration. The container exists until then. */
     plug_jobs_later(&c->n->jobs, on_cancelled, c);
 }

@@ -1,6 +1,7 @@
 /* A supervisor holds its state directory open. /proc/PID/fd shows the path of that
- * directory, and whether it was deleted. This finds the supervisors of older versions,
- * too. The supervisors of other agents have other paths, so they are safe. */
+ * directory, and whether it was deleted. This method also finds supervisors that an older
+ * version of Muster started. Supervisors of other agents are not affected, because their
+ * directories have other paths. */
 #include "lost.h"
 
 #include <dirent.h>

@@ -1,6 +1,6 @@
 /* Ends containers whose state directory was deleted while they ran. This happens when
- * somebody deletes the whole work_dir, for example because the agent does not start. The
- * agent cannot reach the supervisors of such containers any more, so they would keep
+ * an operator deletes the whole work_dir, for example because the agent does not start.
+ * The agent cannot reach the supervisors of such containers any more, so they would keep
  * their memory, files and ports for ever. */
 #ifndef NAT_CONTAINER_LOST_H
 #define NAT_CONTAINER_LOST_H

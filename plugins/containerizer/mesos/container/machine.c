@@ -29,7 +29,7 @@ static const struct {
     /* clang-format on */
 };
 
-/* Change the state. A move that the table does not allow is a bug in this file. */
+/* Change the state. A transition that the table does not allow is a bug in this file. */
 static void move_to(struct nat_machine *m, enum nat_state next)
 {
     if ((states[m->state].next & (1u << next)) == 0) {
@@ -102,8 +102,9 @@ static void stop(struct nat_machine *m, struct nat_effects *out)
     put(out, NAT_FX_TIMER)->delay_ms = m->config->stop_ms;
 }
 
-/* The end is known. Give it to the agent: as the answer to recover if the agent waits for
- * that, else as an event. */
+/* Report the container's exit status to the agent. If the agent still waits for the
+ * answer to recover(), the status is that answer. Otherwise the status is sent as an
+ * event. */
 static void report_exit(struct nat_machine *m, struct nat_effects *out)
 {
     if (m->owes_recovered) {
@@ -115,7 +116,7 @@ static void report_exit(struct nat_machine *m, struct nat_effects *out)
     m->owes_exit = false;
 }
 
-/* The command runs. The agent waits for this as the answer to launch or to recover. */
+/* The command runs. Report that to the agent as the answer to launch() or recover(). */
 static void report_started(struct nat_machine *m, struct nat_effects *out)
 {
     if (m->owes_launched) {
@@ -133,8 +134,8 @@ static void report_not_launched(struct nat_machine *m, struct nat_effects *out)
 {
     if (m->owes_launched) {
         struct nat_effect *fx = put(out, NAT_FX_LAUNCHED);
-        /* If the agent has destroyed the container, that is the reason, whatever else has
-         * failed. */
+        /* If the agent has destroyed the container, report that as the reason, even if
+         * something else has failed, too. */
         fx->code = m->is_destroying ? -ECANCELED : m->fail_code;
         fx->text = m->is_destroying ? "destroyed before it was started" : m->fail_text;
     }
@@ -146,8 +147,8 @@ static void report_not_launched(struct nat_machine *m, struct nat_effects *out)
 static void gone(struct nat_machine *m, struct nat_effects *out)
 {
     move_to(m, NAT_IS_GONE);
-    /* The agent hears of a failed launch after the removal, because nothing of the
-     * container may be left then. */
+    /* A failed launch is reported only now, after the removal. The agent relies on a
+     * failed launch leaving nothing behind. */
     report_not_launched(m, out);
     if (m->owes_recovered) {
         put(out, NAT_FX_RECOVERED); /* without an exit: it never started */
@@ -161,8 +162,8 @@ static void gone(struct nat_machine *m, struct nat_effects *out)
 
 static bool has_run(const struct nat_machine *m, const struct nat_status *s)
 {
-    /* The agent or the supervisor may have died before it could write down the start. So
-     * one of these signs is enough. */
+    /* The agent or the supervisor may have died before it could record the start. So one
+     * of these signs is enough. */
     return m->was_launched || s->started || s->has_status;
 }
 
@@ -171,7 +172,8 @@ on_recover(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
 {
     m->owes_recovered = true;
     m->was_launched = ev->was_launched;
-    /* Nobody knows yet what the container has left behind. */
+    /* It is not known yet what the container has left behind, so assume that a full
+     * clean-up is needed. */
     m->has_leftover = true;
     switch (ev->found) {
     case NAT_FOUND_ALIVE:
@@ -184,8 +186,8 @@ on_recover(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
         break;
     case NAT_FOUND_NOTHING:
         if (m->was_launched) {
-            /* The journal says that it was launched, but its directory is gone. So nobody
-             * can tell how it ended. */
+            /* The journal says that it was launched, but its directory is gone. So its
+             * exit status is lost. */
             const struct nat_status lost = {0};
             keep_exit(m, &lost);
             report_exit(m, out);
@@ -218,7 +220,7 @@ static void on_destroy(struct nat_machine *m, struct nat_effects *out)
     m->was_killed = true;
     switch (m->state) {
     case NAT_IS_IMAGE:
-        /* on_image() ends it. Cancel only once. */
+        /* on_image() ends the launch. Cancel only once. */
         if (is_first) {
             put(out, NAT_FX_CANCEL_IMAGE);
         }
@@ -233,7 +235,7 @@ static void on_destroy(struct nat_machine *m, struct nat_effects *out)
         remove_all(m, out);
         break;
     case NAT_IS_NEW:
-    case NAT_IS_USER:      /* on_user() ends it */
+    case NAT_IS_USER:      /* on_user() ends the launch */
     case NAT_IS_STOPPING:  /* it is ending already */
     case NAT_IS_EXAMINING: /* examined() removes it */
     case NAT_IS_REMOVING:
@@ -243,8 +245,8 @@ static void on_destroy(struct nat_machine *m, struct nat_effects *out)
     }
 }
 
-/* Return true if the launch goes on. If not, nothing was made for the container yet, so
- * there is nothing to clean up. */
+/* Return true if the launch continues. Otherwise forget the container. No clean-up is
+ * needed, because nothing was created for the container yet. */
 static bool
 goes_on(struct nat_machine *m, const struct nat_event *ev, struct nat_effects *out)
 {
@@ -299,7 +301,8 @@ static void on_started(struct nat_machine *m, struct nat_effects *out)
     case NAT_IS_NEW:
     case NAT_IS_IMAGE:
     case NAT_IS_USER:
-    /* The answer came after the adoption's time limit. */
+    /* In the state RUNNING, the supervisor's answer has arrived after adopt_ms, and
+     * on_timer() has already reported the start. */
     case NAT_IS_RUNNING:
     case NAT_IS_STOPPING:
     case NAT_IS_EXAMINING:
@@ -434,8 +437,9 @@ on_cleaned(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
     if (m->state != NAT_IS_REMOVING) {
         return;
     }
-    /* The supervisor was killed by force, so it sent no status. But it may have written
-     * one to its file, which the clean-up has read. */
+    /* If the agent still waits for the exit status, the clean-up has killed the
+     * supervisor before it could send the status. But the supervisor may have written the
+     * status to its file, which the clean-up has read. */
     if (m->owes_exit || (m->owes_recovered && has_run(m, ev->status))) {
         keep_exit(m, ev->status);
         report_exit(m, out);
@@ -445,8 +449,8 @@ on_cleaned(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
         gone(m, out);
         return;
     }
-    /* The agent waits for an answer to destroy. Tell it what is left, so that it can ask
-     * again. */
+    /* The agent waits for an answer to destroy. Report the error, so that the agent can
+     * repeat the request. */
     move_to(m, NAT_IS_STUCK);
     report_not_launched(m, out);
     m->has_leftover = true;
@@ -459,8 +463,8 @@ on_cleaned(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
 static void on_timer(struct nat_machine *m, struct nat_effects *out)
 {
     if (m->state == NAT_IS_ADOPTING) {
-        /* The supervisor lives but does not answer. Somebody may have stopped it
-         * (SIGSTOP). So the container counts as running. */
+        /* The supervisor lives but does not answer. It may be suspended by SIGSTOP. Treat
+         * the container as running. */
         move_to(m, NAT_IS_RUNNING);
         report_started(m, out);
     } else if (m->state == NAT_IS_STOPPING) {
@@ -525,7 +529,8 @@ void nat_machine_step(struct nat_machine *m,
 
 bool nat_machine_can_signal(const struct nat_machine *m)
 {
-    /* Before the start, the signal is kept. See nat_supervisor_signal(). */
+    /* Before the supervisor runs, the signal is saved and sent later. See
+     * nat_supervisor_signal(). */
     return m->state == NAT_IS_STARTING || m->state == NAT_IS_ADOPTING ||
            m->state == NAT_IS_RUNNING;
 }

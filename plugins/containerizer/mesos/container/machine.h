@@ -1,12 +1,11 @@
 /* The life of one native container as a pure state machine: events in, effects out.
  *
  * The machine decides when to start, connect, signal, clean up and forget, and when to
- * tell the agent. It knows no clock, no processes and no files. driver.c turns callbacks
- * into events, and effects into calls. Effects point into the machine, so driver.c
- * carries them out before the next step. The owes_* members say which callbacks the agent
- * still waits for: the answers to launch, recover and destroy, and the end of the
- * container. The machine gives each of them exactly once.
- */
+ * notify the agent. It does not access clocks, processes or files. driver.c turns
+ * callbacks into events, and effects into calls. Effects point into the machine, so
+ * driver.c carries them out before the next step. The owes_* members say which callbacks
+ * the agent still waits for: the answers to launch, recover and destroy, and the end of
+ * the container. The machine triggers each of these callbacks exactly once. */
 #ifndef NAT_CONTAINER_MACHINE_H
 #define NAT_CONTAINER_MACHINE_H
 
@@ -14,42 +13,49 @@
 
 #include "helper/state_dir.h"
 
-/* The table of moves is in machine.c. */
+/* The table of allowed transitions is in machine.c. */
 enum nat_state {
     NAT_IS_NEW,
-    /* The store brings the image. This may take long, and destroy cancels it. */
+    /* Waiting for the image store. This may take long, and a destroy request cancels the
+     * wait. */
     NAT_IS_IMAGE,
     NAT_IS_USER, /* looking up the task's user */
-    /* The supervisor prepares. The command is not executed yet. */
+    /* The supervisor, which is the process that watches the container, sets the container
+     * up. The command is not executed yet. */
     NAT_IS_STARTING,
     /* After a restart of the agent: connected, and waiting for the supervisor's first
      * frame. */
     NAT_IS_ADOPTING,
     NAT_IS_RUNNING,
-    /* The agent wants the end. All processes get SIGKILL, and the machine waits for their
-     * end. */
+    /* The agent has asked to destroy the container. All processes get SIGKILL, and the
+     * machine waits until they have exited. */
     NAT_IS_STOPPING,
     /* The supervisor is gone. A clean-up finds out how the container ended. */
     NAT_IS_EXAMINING,
-    /* The agent knows of the end. The machine waits for destroy. */
+    /* The container has ended, and the agent was notified. The machine waits for the
+     * destroy request. */
     NAT_IS_EXITED,
     NAT_IS_REMOVING, /* cleaning up and removing the state directory */
-    /* The removal failed, and the agent knows that. It may ask for it again. */
+    /* The removal failed, and the agent was notified. The agent may repeat its destroy
+     * request. */
     NAT_IS_STUCK,
-    /* Nothing is left, and the agent has all its callbacks. */
+    /* Nothing is left, and the agent has received all its callbacks. */
     NAT_IS_GONE,
     NAT_IS_COUNT,
 };
 
+/* A list of names behind an event or an effect shows which members of struct nat_event or
+ * struct nat_effect it sets. */
 enum nat_event_type {
     NAT_EV_LAUNCH,  /* has_image */
     NAT_EV_RECOVER, /* found, was_launched */
-    /* The agent does not know this state directory. Sets `found`. */
+    /* The container has a state directory but is not in the agent's journal. Sets
+     * `found`. */
     NAT_EV_ORPHAN,
-    NAT_EV_DESTROY, /* may come several times */
+    NAT_EV_DESTROY, /* may arrive several times */
     /* The agent sent a signal, so it expects the end of the container. */
     NAT_EV_SIGNALLED,
-    /* The image is there, or it cannot be used. Sets code and text. */
+    /* The image is ready, or the request for it has failed. Sets code and text. */
     NAT_EV_IMAGE,
     NAT_EV_USER_KNOWN, /* code, text */
     NAT_EV_STARTED,
@@ -64,7 +70,7 @@ enum nat_event_type {
 
 enum nat_found {
     NAT_FOUND_NOTHING, /* there is no state directory */
-    NAT_FOUND_DEAD,    /* there is one, but its supervisor is gone */
+    NAT_FOUND_DEAD,    /* the directory exists, but the supervisor is gone */
     /* The supervisor lives, and we are connected to it. */
     NAT_FOUND_ALIVE,
 };
@@ -80,13 +86,13 @@ struct nat_event {
 
 enum nat_effect_type {
     NAT_FX_GET_IMAGE,
-    NAT_FX_CANCEL_IMAGE, /* NAT_EV_IMAGE follows all the same */
+    NAT_FX_CANCEL_IMAGE, /* NAT_EV_IMAGE still follows */
     NAT_FX_FIND_USER,
     NAT_FX_SPAWN,
     NAT_FX_STOP, /* ask the supervisor to kill all processes */
-    /* Start a clean-up. NAT_EV_CLEANED follows. is_forced: even if the supervisor lives.
-     * is_removing: remove the state directory, too. is_simple: only the state directory
-     * is left to remove. */
+    /* Start a clean-up. NAT_EV_CLEANED follows. is_forced: clean up even if the
+     * supervisor is alive. is_removing: remove the state directory, too. is_simple: only
+     * the state directory is left to remove. */
     NAT_FX_CLEAN,
     /* Send NAT_EV_TIMER after delay_ms. This replaces an earlier timer. */
     NAT_FX_TIMER,
@@ -123,7 +129,7 @@ struct nat_machine_config {
     uint64_t stop_ms;
 };
 
-/* Only the machine writes it. Others may read it. */
+/* Only machine.c changes this struct. Other files may read it. */
 struct nat_machine {
     enum nat_state state;
     const struct nat_machine_config *config;
@@ -145,10 +151,12 @@ void nat_machine_init(struct nat_machine *m, const struct nat_machine_config *co
 void nat_machine_step(struct nat_machine *m,
                       const struct nat_event *ev,
                       struct nat_effects *out);
-/* Return true if there is a command, or will be one, that can get a signal. */
+/* Return true if the command can receive a signal, either now or as soon as it has
+ * started. */
 bool nat_machine_can_signal(const struct nat_machine *m);
 const char *nat_state_name(enum nat_state s);
-/* Check the machine's invariants. MU_E_INVALID: err names the broken one. */
+/* Check the machine's invariants. If one is violated, returns MU_E_INVALID and describes
+ * it in `err`. */
 int nat_machine_check(const struct nat_machine *m, struct mu_error *err);
 
 #endif

@@ -18,8 +18,8 @@ static bool has_network(const struct mu_container_info *info)
     return info->network != 0 && info->network != MU_NETWORK_HOST;
 }
 
-/* All tasks of a group share the network of their executor, unless they name their own,
- * as in Mesos. */
+/* As in Mesos, a task in a task group shares the network of its executor, unless the task
+ * names a network of its own. */
 static bool is_shared(const struct mu_task_info *task)
 {
     return !has_network(&task->container) && task->executor != NULL &&
@@ -57,8 +57,10 @@ int nat_container_check_network(const struct nat_instance *n,
                      "and not with --launcher=posix");
 }
 
-/* The sandbox of a task in a group is <executor>/tasks/<task>, and the last name of
- * <executor> is unique on this agent. */
+/* Return the key that identifies the container's network. Containers with the same key
+ * share a network. The key is the container's id, except for a task in a task group. The
+ * sandbox of such a task is <executor>/tasks/<task>, and the key is the last component of
+ * <executor>, which is unique on this agent. */
 static void key_of(const struct nat_container *c, struct mu_container_id *out)
 {
     static const char tasks[] = "/tasks";
@@ -173,8 +175,8 @@ bool nat_container_stop_connecting(struct nat_container *c)
     c->connected = NULL;
     c->disconnected = fail_stopped;
     if (!nat_network_cancel(c->n->networks, c, on_disconnected, f)) {
-        /* Others use the network. The machine is in the middle of a step, so the event
-         * comes in the next turn of the loop. */
+        /* Other containers use the network, so it stays. The machine is in the middle of
+         * a step, so deliver the event in the next loop iteration. */
         plug_jobs_later(&c->n->jobs, on_disconnected, f);
     }
     return true;

@@ -40,8 +40,9 @@ static void add_found(struct scan *s, const char *name)
     }
 }
 
-/* A container with an image left a file about it, from which its other programs get their
- * user and environment. Nobody else uses the container before the search is over. */
+/* Load the file "image" from the container's state directory. Health checks and shells
+ * get their user and environment from that file. The worker thread may change the
+ * container, because no other code uses it until the scan is over. */
 static void take_image(struct nat_container *c)
 {
     if (nat_rootfs_is_needed(c->task)) {
@@ -132,7 +133,7 @@ static void begin_all(const struct scan *s)
             begin_orphan(n, &s->found[i]);
         }
     }
-    nat_report_recovery_step(n); /* all have begun */
+    nat_report_recovery_step(n); /* remove the extra count of nat_recover() */
 }
 
 static void on_scanned(void *arg)

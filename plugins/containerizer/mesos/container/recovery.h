@@ -6,15 +6,14 @@
  * - A directory is not known: destroy this orphan. It is in our work_dir, so it is ours.
  * - A directory was deleted: end the container (lost.h).
  *
- * Loop thread.
- */
+ * Call these functions on the loop thread only. */
 #ifndef NAT_CONTAINER_RECOVERY_H
 #define NAT_CONTAINER_RECOVERY_H
 
 #include "instance.h"
 
-/* See recover() in struct mu_containerizer_ops. cb also waits for the orphans. The
- * destroy time-out limits how long each of them takes. */
+/* See recover() in struct mu_containerizer_ops. cb runs only after the orphans have been
+ * destroyed, too. --cgroups_destroy_timeout limits the time for each orphan. */
 int nat_recover(struct nat_instance *n,
                 const struct mu_container_known *known,
                 size_t count,

@@ -20,7 +20,8 @@ void nat_report_launched(struct nat_container *c, int code, const char *text)
     const struct mu_container_status status = status_of(c);
     mu_launched_cb cb = c->launched_cb;
     c->launched_cb = NULL;
-    /* When the agent stops, most containers owe no answer. */
+    /* nat_report_stopped() calls this function for all containers, and most of them have
+     * no launch in progress. */
     if (cb != NULL) {
         cb(c->launched_arg, code, text, code == 0 ? &status : NULL);
     }

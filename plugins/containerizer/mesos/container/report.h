@@ -1,5 +1,6 @@
-/* Tells the agent about a container: the answers that the agent waits for, and the end.
- * Loop thread. */
+/* Calls the agent's callbacks: the answers to launch, recover and destroy, and the
+ * notification that a container has ended. Call these functions on the loop thread
+ * only. */
 #ifndef NAT_CONTAINER_REPORT_H
 #define NAT_CONTAINER_REPORT_H
 
@@ -19,16 +20,17 @@ struct nat_recovery {
     mu_recovered_cb on_each;
     mu_status_cb cb;
     void *arg;
-    /* The number of containers without an answer, plus 1 until all of them have begun. */
+    /* The number of containers that have not been reported yet. It is 1 higher until the
+     * recovery of every container has begun. */
     size_t pending;
     int code; /* of the search for state directories */
 };
 
-/* Count down n->recovery->pending. The last one answers the agent and frees
+/* Decrement n->recovery->pending. When it reaches 0, answer the agent and free
  * n->recovery. */
 void nat_report_recovery_step(struct nat_instance *n);
-/* Tell the agent what became of one container that it knows. how NULL: it runs, or it
- * never started. */
+/* Report the state of one container from the agent's journal. `how` is NULL if the
+ * container runs or has never started. */
 void nat_report_recovered(const struct nat_container *c,
                           bool is_running,
                           const struct mu_container_exit *how);

@@ -25,8 +25,8 @@ static void start(void *arg)
     struct nat_start *st = arg;
     int listen_fd = nat_state_listen(st->state_dir);
     if (listen_fd < 0) {
-        /* The directory belongs to an older container with the same id. It needs a full
-         * clean-up. */
+        /* With -EEXIST, the directory belongs to an older container with the same id.
+         * That container needs a full clean-up. */
         st->has_leftover = listen_fd == -EEXIST;
         st->code = mu_fail(&st->err, listen_fd, "make '%s': %s", st->state_dir,
                            mu_strerror(listen_fd));
@@ -34,7 +34,8 @@ static void start(void *arg)
     }
     st->spawn.fds = &listen_fd;
     st->spawn.fd_count = 1;
-    /* A later agent reads this file, so it must exist before the container does. */
+    /* A later agent reads this file, so the file must be written before the container
+     * starts. */
     int rc = st->image.len > 0 ? nat_state_write_image(st->state_dir, &st->image) : 0;
     st->code = rc < 0 ? mu_fail(&st->err, rc, "write '%s/image': %s", st->state_dir,
                                 mu_strerror(rc))
@@ -50,8 +51,8 @@ static void let_go(struct nat_start *st)
         close(st->spawn.fd);
         nat_reap(st->n, st->spawn.pid);
     }
-    /* When the plugin stops, the next recovery removes the directory. It also does so if
-     * the removal fails here. */
+    /* When the plugin stops, the next recovery removes the directory. The next recovery
+     * also removes it if the removal fails here. */
     if (st->code == 0 && !st->n->is_stopping) {
         (void)nat_state_remove(st->state_dir);
     }

@@ -1,10 +1,10 @@
 /* Starts the supervisor process of a container.
  *
- * A worker thread makes the state directory and starts the process, because both may wait
- * for the disk. The supervisor does nothing until it is told what to run, and it ends
- * when its connection ends. So a launch that is cancelled meanwhile only has to close the
- * connection. Loop thread.
- */
+ * A worker thread creates the state directory and starts the process, because both may
+ * wait for the disk. The supervisor does nothing until it receives the launch request,
+ * and it exits if its connection ends before that. So a launch that is cancelled
+ * meanwhile only has to close the connection. Call these functions on the loop thread
+ * only. */
 #ifndef NAT_CONTAINER_START_H
 #define NAT_CONTAINER_START_H
 

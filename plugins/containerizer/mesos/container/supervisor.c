@@ -19,7 +19,7 @@
 #include "start.h"
 #include "user.h"
 
-/* ---- its messages ---- */
+/* ---- the supervisor's messages ---- */
 
 /* Log that the container runs without some kind of isolation. */
 static void warn(struct nat_container *c, int code, const char *text)
@@ -35,8 +35,8 @@ static void warn(struct nat_container *c, int code, const char *text)
 }
 
 /* Keep the supervisor's last message until its connection ends. Only then is the
- * supervisor gone, and no process of the container is left. The agent must not hear of
- * the end before that. */
+ * supervisor gone, and no process of the container is left. The agent must not be
+ * notified of the container's end earlier. */
 static void keep_last_word(struct nat_container *c, const struct nat_message *m)
 {
     free(c->last_word);
@@ -108,9 +108,9 @@ static void on_execs_ended(struct nat_instance *n, const struct mu_container_id 
     }
 }
 
-/* The supervisor's connection has ended. When the agent hears that a container has ended,
- * no process of it may be left, and its ports must be free for the next one. So the
- * programs beside the command end first, and then the network is removed. */
+/* The supervisor's connection has ended. Before the agent is notified of the end, all
+ * processes of the container must be gone, and its ports must be free for the next
+ * container. So first end its health checks and shells, and then remove its network. */
 static void on_ended(void *arg)
 {
     struct nat_container *c = arg;
@@ -167,18 +167,19 @@ bool nat_supervisor_signal(struct nat_container *c, int signal_number)
     if (!nat_machine_can_signal(&c->machine) || (c->link == NULL && !is_early)) {
         return false;
     }
-    /* Note the signal before it is sent, because the container may end at once. */
+    /* Record the signal in the state machine before it is sent, because the container may
+     * end at once. */
     c->handle(c, &(struct nat_event){.type = NAT_EV_SIGNALLED});
     if (is_early && c->early_signal != SIGKILL) {
-        /* The supervisor does not run yet. talk() sends the signal later. No other
-         * signal replaces a SIGKILL. */
+        /* The supervisor does not run yet. talk() sends the signal later. A saved SIGKILL
+         * is never replaced by a later signal. */
         c->early_signal = signal_number;
     }
     send_signal(c, signal_number);
     return true;
 }
 
-/* ---- its start ---- */
+/* ---- starting the supervisor ---- */
 
 static bool
 encode(const struct nat_container *c, const struct nat_spawn *s, struct nat_out *out)
@@ -209,7 +210,8 @@ encode(const struct nat_container *c, const struct nat_spawn *s, struct nat_out 
     return nat_codec_spec(&launch, out);
 }
 
-/* Tell the supervisor what to run. If nothing is to run, return the reason. */
+/* Send the launch request to the supervisor. Fails if the container was destroyed
+ * meanwhile, or if the request is too large. */
 static int
 send_spec(struct nat_container *c, const struct nat_spawn *s, struct mu_error *err)
 {
@@ -228,8 +230,9 @@ send_spec(struct nat_container *c, const struct nat_spawn *s, struct mu_error *e
     return rc;
 }
 
-/* If the launch fails here, the agent hears of it only after the supervisor has ended,
- * because then nothing is left. */
+/* Send the launch request and a saved signal to the new supervisor. If the launch fails
+ * here, the agent is notified only after the supervisor has exited, so that no process is
+ * left. */
 static void talk(struct nat_container *c, struct nat_link *link, struct nat_start *st)
 {
     const struct nat_spawn *s = &st->spawn;

@@ -1,5 +1,6 @@
-/* settle() is the one place that decides whether a program is over. Every callback ends
- * by calling it, or leaves another callback that will. */
+/* The "helper" of a program is its process `muster-container exec`, and the "owner" is
+ * the caller of nat_exec_begin(). Only settle() decides whether a program is over. Each
+ * callback either calls settle(), or leaves a later callback pending that calls it. */
 #include "exec.h"
 
 #include <errno.h>
@@ -20,7 +21,7 @@
 #include "spawn.h"
 
 /* A killed process may hang in the kernel, for example on a dead file server. The owner
- * does not wait for it longer than this. */
+ * waits for such a process at most this long. */
 #define STUCK_MS 3000u
 
 struct mu_exec {
@@ -106,10 +107,10 @@ static void on_pipes_closed(void *arg)
 static const struct nat_pipes_events pipes_events = {on_output, on_writable,
                                                      on_pipes_closed};
 
-/* ---- its end ---- */
+/* ---- the end of a program ---- */
 
 /* Each program has one timer. It measures the time limit first, and later the wait for a
- * killed program. cb NULL: stop it. */
+ * killed program. If cb is NULL, stop the timer. */
 static void set_timer(struct mu_exec *x, uint64_t delay_ms, mu_cb cb)
 {
     const struct mu_host *h = x->n->host;
@@ -135,8 +136,8 @@ static void on_stuck(void *arg)
     settle(x);
 }
 
-/* Return true if the program was told to end, for any reason. After that, pauses do not
- * count. */
+/* Return true if the program is being ended by force, for any reason. From then on,
+ * requests to pause are ignored. */
 static bool is_forced(const struct mu_exec *x)
 {
     return x->end.was_killed || x->end.has_timed_out || x->end.has_container_ended ||
@@ -144,8 +145,9 @@ static bool is_forced(const struct mu_exec *x)
 }
 
 /* End the program by closing the helper's connection. If the program has a terminal, the
- * helper lets it save its work before it kills it. While a worker still starts the
- * helper, there is nothing to kill. talk() does it later. */
+ * helper gives the program time to save its work before killing it. While a worker is
+ * still starting the helper, there is nothing to kill. In that case, talk() calls this
+ * function again later. */
 static void end_by_force(struct mu_exec *x)
 {
     nat_pipes_pause(&x->pipes, false);
@@ -154,7 +156,8 @@ static void end_by_force(struct mu_exec *x)
         x->end.was_hung_up = nat_pipes_hang_up(&x->pipes);
     }
     if (x->is_gone) {
-        /* The program is over. Only the pause has held back the end. */
+        /* The program is over. Only the owner's pause has delayed the report of its
+         * end. */
         set_timer(x, 0, on_settle);
         return;
     }
@@ -174,7 +177,7 @@ static void on_timeout(void *arg)
     end_by_force(x);
 }
 
-/* Report the end when the helper is gone and all output was handed on. */
+/* Report the end when the helper is gone and all output was passed to the owner. */
 static void settle(struct mu_exec *x)
 {
     if (!x->is_gone || x->is_paused) {
@@ -245,7 +248,7 @@ static void start(void *arg)
     }
 }
 
-/* Connect to the helper and say what to run. */
+/* Connect to the helper and send it the command. */
 static int talk(struct mu_exec *x)
 {
     static const struct nat_link_events events = {on_message, on_link_ended};
@@ -257,7 +260,8 @@ static int talk(struct mu_exec *x)
     }
     nat_link_listen(x->link, &events, x);
     if (is_forced(x)) {
-        /* The helper was not told to run anything, so it ends. */
+        /* The helper has received no command, so it exits when the connection is shut
+         * down. */
         end_by_force(x);
         return 0;
     }
@@ -276,8 +280,8 @@ static void on_started(void *arg)
 {
     struct mu_exec *x = arg;
     x->is_starting = false;
-    /* The helper has copies of these descriptors. As long as ours are open, the program's
-     * output has no end. */
+    /* The helper has copies of these descriptors. Close ours, or the pipes would never
+     * report an end of file. */
     for (int i = 0; i < 3; i++) {
         close(x->program_fds[i]);
     }
@@ -350,8 +354,9 @@ int nat_exec_begin(const struct nat_container *c,
     x->id = c->id;
     x->events = events;
     x->arg = arg;
-    /* The container's environment or the caller may set HOME. Otherwise it is the home
-     * directory of the user, who may not be looked up yet. */
+    /* The container's environment or the caller may set HOME. Otherwise talk() sets HOME
+     * to the user's home directory later, because the user may still have to be looked
+     * up. */
     x->has_home = mu_pairs_get(&c->env, "HOME") != NULL ||
                   (c->rootfs != NULL && mu_pairs_get(&c->rootfs->env, "HOME") != NULL) ||
                   (spec->env != NULL && mu_pairs_get(spec->env, "HOME") != NULL);

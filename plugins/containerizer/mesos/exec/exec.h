@@ -1,12 +1,12 @@
 /* Runs other programs in a running container: health checks and shells.
  *
- * The container's supervisor takes no part, because it may be from an older version. Each
- * program has a process of its own that watches it (`muster-container exec`,
- * helper/exec.c). A worker thread starts this process, and then the loop tells it what to
- * run. The program's streams are pipes to the agent, or a terminal (pipes.c). When its
- * connection ends, `muster-container exec` kills everything, so the program also ends
- * when the agent dies. When it ends itself, nothing of the program is left. Loop thread.
- */
+ * The container's supervisor is not involved, because an older version of Muster may have
+ * started it. Instead, a separate helper process watches each program (`muster-container
+ * exec`, helper/exec.c). A worker thread starts the helper, and then the loop thread
+ * sends it the command. The program's streams are pipes to the agent, or a terminal
+ * (pipes.c). When the connection to the agent ends, the helper kills the program and its
+ * descendants. So the program also ends when the agent dies. The helper exits only when
+ * no process of the program is left. Call these functions on the loop thread only. */
 #ifndef NAT_EXEC_H
 #define NAT_EXEC_H
 
@@ -27,13 +27,13 @@ void nat_exec_resize(struct mu_exec *x, uint16_t rows, uint16_t columns);
 typedef void (*nat_execs_ended_cb)(struct nat_instance *n,
                                    const struct mu_container_id *id);
 /* The container has ended, so end its programs. cb runs when the last of them has ended,
- * unless the agent stops. Returns false if the container has none. Then cb does not
- * run. */
+ * unless the agent stops. If the container has no such programs, returns false and does
+ * not call cb. */
 bool nat_execs_end(struct nat_instance *n,
                    const struct mu_container_id *id,
                    nat_execs_ended_cb cb);
-/* The agent stops, so end all programs. Their owners get the callback before the plugin
- * has stopped. */
+/* The agent stops, so end all programs. The owner of each program gets its `ended`
+ * callback before the plugin has stopped. */
 void nat_execs_stop(struct nat_instance *n);
 
 #endif

@@ -13,8 +13,8 @@ static bool was_forced(const struct nat_exec_end *end)
            end->has_agent_stopped;
 }
 
-/* Return true if the program ended by itself. It may have done so at the moment when it
- * was to be killed. Then its own status counts. */
+/* Return true if the program ended by itself. That can also happen just before the plugin
+ * kills it. In that case, the program's own exit status is reported. */
 static bool is_own_end(const struct nat_exec_end *end)
 {
     const struct nat_message *m = end->word;
@@ -29,7 +29,8 @@ static bool is_own_end(const struct nat_exec_end *end)
     return m->type == NAT_EXITED && !(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
-/* Say why the program was killed. The reasons are in the order of their weight. */
+/* Describe why the program was killed. If several reasons apply, the first one below
+ * wins. */
 static void describe_force(const struct nat_exec_end *end, char *text, size_t size)
 {
     if (end->has_timed_out) {

@@ -7,7 +7,7 @@
 
 #include "terminal.h"
 
-/* Read at most this much in one turn of the loop, so that a program with much output does
+/* Read at most this much in one loop iteration, so that a program with much output does
  * not block the agent. */
 #define TURN_BYTES (64u << 10)
 /* Read at most this much after the program's end. A pipe holds less, unless a process
@@ -110,7 +110,7 @@ static void on_writable(uv_poll_t *poll, int status, int events)
         status == 0 && write_some(p, mu_buf_str(&p->unread), p->unread.len, &n);
     mu_buf_consume(&p->unread, n);
     if (!is_read) {
-        /* The program has closed its stdin, so nobody reads the rest. */
+        /* The program has closed its stdin, so discard the unread input. */
         mu_buf_clear(&p->unread);
     }
     if (!is_read || (p->unread.len == 0 && p->is_input_over)) {
@@ -129,8 +129,8 @@ static void on_writable(uv_poll_t *poll, int status, int events)
 static int end_input(struct nat_pipes *p)
 {
     p->is_input_over = true;
-    /* The program must first get the bytes that still wait. on_writable() closes the pipe
-     * after them. */
+    /* The program must first receive the buffered bytes. on_writable() closes the pipe
+     * after it has written them. */
     if (p->unread.len == 0) {
         close_one(p, 0);
     }
@@ -153,7 +153,7 @@ int nat_pipes_write(struct nat_pipes *p, const void *data, size_t len)
         return -EAGAIN;
     }
     size_t n = 0;
-    /* Older bytes that still wait must be sent first. */
+    /* Bytes that are already buffered must be sent first. */
     if (p->unread.len == 0 && !write_some(p, data, len, &n)) {
         close_one(p, 0);
         return -EPIPE;
@@ -167,7 +167,7 @@ int nat_pipes_write(struct nat_pipes *p, const void *data, size_t len)
 
 /* ---- open and close ---- */
 
-/* fds[0] is for reading, fds[1] for writing. -1 is not open. */
+/* fds[0] is for reading, fds[1] for writing. A value of -1 means "not open". */
 static void close_pair(int fds[2])
 {
     for (int i = 0; i < 2; i++) {
@@ -177,8 +177,9 @@ static void close_pair(int fds[2])
     }
 }
 
-/* All three streams are the same terminal. The agent needs two descriptors, because libuv
- * watches each for one purpose. */
+/* All three streams are the same terminal. The agent needs two descriptors, because it
+ * uses one libuv poll handle for writing and another for reading, and each handle needs
+ * its own descriptor. */
 static int make_terminal(const struct mu_exec_spec *spec, int pairs[3][2])
 {
     int rc = nat_terminal_open(spec->rows, spec->columns, &pairs[0][1], &pairs[0][0]);
@@ -231,7 +232,7 @@ int nat_pipes_open(struct nat_pipes *p,
         out_program_fds[i] = pairs[i][program_end];
         p->v[i].fd = pairs[i][1 - program_end];
         if (p->v[i].fd >= 0) {
-            (void)uv_poll_init(loop, &p->v[i].poll, p->v[i].fd); /* a new pipe: it can */
+            (void)uv_poll_init(loop, &p->v[i].poll, p->v[i].fd); /* cannot fail here */
             p->v[i].poll.data = p;
             p->handles++;
         }

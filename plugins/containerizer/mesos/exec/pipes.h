@@ -2,10 +2,10 @@
  * because a program cannot open /dev/stdout if that is a socket. A program with a
  * terminal uses the terminal for all three.
  *
- * Output is read only when it can be handed on, and is never buffered here. So a program
- * blocks in its own write while its owner pauses. For stdin, at most MU_EXEC_UNREAD_MAX
- * bytes are kept. Loop thread. The process must ignore SIGPIPE.
- */
+ * Output is read only when it can be passed to the owner, and is never buffered here. So
+ * a program blocks in its own write while the owner has paused the output. For stdin, at
+ * most MU_EXEC_UNREAD_MAX bytes are kept. Call these functions on the loop thread only.
+ * The process must ignore SIGPIPE. */
 #ifndef NAT_EXEC_PIPES_H
 #define NAT_EXEC_PIPES_H
 
@@ -35,7 +35,7 @@ struct nat_pipes {
     void *arg;
 };
 
-/* Make the pipes or the terminal in *p, which must be zeroed. out_program_fds are the
+/* Create the pipes or the terminal in *p, which must be zeroed. out_program_fds are the
  * program's ends. The caller closes them when the program has them. On failure,
  * everything is closed. */
 int nat_pipes_open(struct nat_pipes *p,
@@ -50,9 +50,11 @@ void nat_pipes_pause(struct nat_pipes *p, bool is_paused);
 /* See exec_resize. Pipes have no size. */
 void nat_pipes_resize(struct nat_pipes *p, uint16_t rows, uint16_t columns);
 /* Hang up the terminal, as when its user disconnects. The program gets SIGHUP, and there
- * is no more output. Pipes stay as they are, and the result is false. */
+ * is no more output. If the program has pipes instead of a terminal, do nothing and
+ * return false. */
 bool nat_pipes_hang_up(struct nat_pipes *p);
-/* The program has ended. Hand on what is left in the pipes, unless the owner pauses. */
+/* The program has ended. Pass the remaining output to the owner, unless the owner has
+ * paused the output. */
 void nat_pipes_drain(struct nat_pipes *p);
 /* Returns false if all pipes were closed already. Then closed() does not follow. */
 bool nat_pipes_close(struct nat_pipes *p);

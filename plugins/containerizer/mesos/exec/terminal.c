@@ -7,8 +7,9 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* Open the program's end without its name, because the name can mean another terminal if
- * /dev/pts was mounted again. Kernels before 4.13 need the name. */
+/* Open the program's end with an ioctl, and not by its path, because the path can refer
+ * to another terminal if /dev/pts was mounted again. Kernels before 4.13 need the
+ * path. */
 static int open_program_end(int agent_fd)
 {
     const int flags = O_RDWR | O_NOCTTY | O_CLOEXEC;
@@ -20,8 +21,8 @@ static int open_program_end(int agent_fd)
     return fd;
 }
 
-/* Programs that read whole lines leave it to the kernel to erase a character. Tell it
- * that one character can have several bytes. */
+/* When a program reads whole lines, the kernel handles the backspace key. With IUTF8, the
+ * kernel erases all bytes of a multi-byte character. */
 static void set_utf8(int fd)
 {
     struct termios t;
@@ -56,5 +57,5 @@ int nat_terminal_open(uint16_t rows,
 void nat_terminal_resize(int agent_fd, uint16_t rows, uint16_t columns)
 {
     const struct winsize size = {.ws_row = rows, .ws_col = columns};
-    (void)ioctl(agent_fd, TIOCSWINSZ, &size); /* it fails only for other descriptors */
+    (void)ioctl(agent_fd, TIOCSWINSZ, &size); /* cannot fail for a terminal */
 }

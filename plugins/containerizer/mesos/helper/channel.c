@@ -33,8 +33,9 @@ static bool is_trusted(int fd)
            (who.uid == 0 || who.uid == geteuid());
 }
 
-/* Accept a plugin. If all places are taken, drop the oldest client. It must belong to an
- * agent that hangs. */
+/* Accept a plugin. If all slots are in use, drop the client in the first slot, which is
+ * usually the oldest. Only one agent needs a connection, so the old clients must belong
+ * to agents that hang. */
 struct nat_client *nat_channel_accept(struct nat_channel *c)
 {
     /* The supervisor has one thread, so no client may block it. */
@@ -84,7 +85,7 @@ bool nat_client_command(struct nat_client *client, uint8_t *out_type, int *out_s
         return false;
     }
     if (used <= 0) {
-        /* This is no frame, or it is too large for a command. */
+        /* The data is not a valid frame, or the frame is too large for a command. */
         drop(client);
         return false;
     }
@@ -103,12 +104,13 @@ bool nat_client_command(struct nat_client *client, uint8_t *out_type, int *out_s
     return true;
 }
 
-/* Send a frame without waiting. If the client does not take it whole, drop the client. */
+/* Send a frame without waiting. If the socket does not accept the whole frame, drop the
+ * client. */
 void nat_client_send(struct nat_client *client, struct nat_out *o)
 {
     if (client->fd < 0 || !nat_out_end(o)) {
-        /* There is no memory for the frame. When this process ends, the plugin reads an
-         * end of file. */
+        /* The client is gone, or there is no memory for the frame. In the second case,
+         * the plugin still reads an end of file when this process ends. */
         return;
     }
     ssize_t n = send(client->fd, o->data, o->len, MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -151,8 +153,8 @@ static int receive_all(int fd, char *data, size_t len)
 
 int nat_frame_receive(int fd, char **buf, struct nat_frame *out)
 {
-    /* Read the head first. Its length says how many bytes follow, and no byte of the next
-     * frame may be taken. */
+    /* Read the header first, because it contains the frame's length. This function must
+     * not consume any byte of the next frame. */
     char head[NAT_FRAME_HEAD];
     int rc = receive_all(fd, head, sizeof(head));
     if (rc < 0) {

@@ -1,6 +1,7 @@
-/* The supervisor's connections. The first is to the plugin that started it. Plugins of
- * later agents connect through the control socket. The supervisor must never block, so it
- * drops a client that does not read. */
+/* The supervisor's connections. The first connection leads to the plugin that started the
+ * supervisor. After a restart of the agent, the new plugin connects through the control
+ * socket (state_dir.h). The supervisor must never block, so it drops a client that does
+ * not read its messages. */
 #ifndef NAT_HELPER_CHANNEL_H
 #define NAT_HELPER_CHANNEL_H
 
@@ -11,7 +12,7 @@
 #define NAT_CLIENT_RX 64 /* KILL and DESTROY are smaller */
 
 struct nat_client {
-    int fd; /* -1: this place is free */
+    int fd; /* -1: this slot is free */
     size_t len;
     char rx[NAT_CLIENT_RX];
 };
@@ -38,7 +39,7 @@ size_t nat_channel_count(const struct nat_channel *c);
 
 /* Read one frame of any size into *buf, which the caller frees. This blocks, so it is
  * only for the first frame. Returns 0, or a negative errno after an end of file or if the
- * data is no frame. */
+ * data is not a valid frame. */
 int nat_frame_receive(int fd, char **buf, struct nat_frame *out);
 int nat_frame_send(int fd, struct nat_out *o);
 void nat_out_fault(struct nat_out *o,

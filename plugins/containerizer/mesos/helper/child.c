@@ -46,10 +46,10 @@ static int limit_files(const struct nat_spec *spec, struct nat_fault *fault)
     return 0;
 }
 
-/* This function makes the system calls itself. setresuid() of glibc also changes the
- * other threads of the process. After nat_fork_into(), which is not fork(), glibc still
- * counts the threads of our parent, such as the thread of a sanitizer. It could wait for
- * them for ever. */
+/* Use raw system calls, because glibc's setresuid() also changes all other threads of the
+ * process. nat_fork_into() bypasses glibc's fork(), so glibc still believes that the
+ * parent's threads exist, such as the thread of a sanitizer. glibc could wait for those
+ * threads for ever. */
 static int become_user(const struct nat_spec *spec, struct nat_fault *fault)
 {
     if (!spec->has_user) {
@@ -68,7 +68,7 @@ int nat_child_prepare(const struct nat_spec *spec, bool is_in_v2, struct nat_fau
     sigset_t none;
     sigemptyset(&none);
     (void)pthread_sigmask(SIG_SETMASK, &none, NULL); /* main() has reset the rest */
-    /* This comes first, because it needs root's rights. */
+    /* Enter the cgroups before switching the user, because that needs root's rights. */
     int rc = nat_groups_enter(spec, is_in_v2, fault);
     if (rc == 0) {
         /* From here on, all paths are those of the container. */

@@ -1,5 +1,5 @@
 /* The steps of a child process between fork and exec. Used for a container's command
- * (task.c) and for the programs beside it (exec.c). */
+ * (task.c) and for other programs in the container, such as health checks (exec.c). */
 #ifndef NAT_HELPER_CHILD_H
 #define NAT_HELPER_CHILD_H
 
@@ -11,17 +11,17 @@
 int nat_child_prepare(const struct nat_spec *spec,
                       bool is_in_v2,
                       struct nat_fault *fault);
-/* The sandbox as a child sees it after that. */
+/* Return the path of the sandbox as the child sees it after nat_child_prepare(). */
 const char *nat_child_sandbox(const struct nat_spec *spec);
 /* Enter the directory where the program starts. */
 int nat_child_go(const struct nat_spec *spec, struct nat_fault *fault);
-/* Let the kernel kill this child when its parent ends. Call it after the switch of the
- * user, which would undo it. */
+/* Let the kernel kill this child when its parent ends. Call this function after switching
+ * the user, because the switch clears this setting. */
 int nat_child_die_with(pid_t parent, struct nat_fault *fault);
-/* Confine the child (confine.h), and execute the program. Its name is looked up in the
- * PATH of its own environment. */
+/* Confine the child (confine.h), and execute the program. The program is searched for in
+ * the PATH of spec->envp. */
 _Noreturn void nat_child_exec(const struct nat_spec *spec, int fault_fd);
-/* Tell the parent what failed, and end. The fault is sent as one message. */
+/* Report the failure to the parent, and exit. The fault is sent as one message. */
 _Noreturn void nat_child_fail(int fault_fd, const struct nat_fault *fault);
 
 #endif

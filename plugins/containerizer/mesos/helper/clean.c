@@ -2,10 +2,9 @@
  * (processes in uninterruptible sleep, groups that stay busy). The agent's loop must not
  * wait.
  *
- * Only the control socket decides whether the supervisor lives. Pids from the record are
- * used only if the host has not been rebooted and the process has the recorded start
- * time.
- */
+ * Only the control socket decides whether the supervisor lives. Pids from the file
+ * "record" (state_dir.h) are used only if the host has not been rebooted and the process
+ * has the recorded start time. */
 #include "clean.h"
 
 #include <errno.h>
@@ -38,7 +37,7 @@ struct clean {
     struct nat_status status;
     struct nat_fault fault;
     bool is_same_boot;
-    /* The last pass met a process that may belong to the container. */
+    /* The last pass could not decide whether some process belongs to the container. */
     bool is_unsure;
 };
 
@@ -61,11 +60,12 @@ static pid_t recorded_pid(const struct clean *c)
     return is_it ? pid : 0;
 }
 
-/* Return true if the process belongs to a container without namespaces and cgroups. Then
- * it is in the supervisor's session and started after the supervisor, or its environment
- * names the container's sandbox. A process that is between two programs (execve) has no
- * environment. A process that has ended since /proc was read may have left a child. If a
- * pass meets one of these, another pass is needed. */
+/* Return true if the process belongs to the container, which has no PID namespace. Such a
+ * process has started after the supervisor. In addition, it is in the supervisor's
+ * session, or its environment names the container's sandbox. Two cases cannot be decided.
+ * A process in the middle of execve() has no environment, and a process that has ended
+ * since the scan of /proc may have left a child. In both cases, set is_unsure to ask for
+ * another pass. */
 static bool is_left_behind(struct clean *c, const struct nat_proc *p)
 {
     char entry[4096];
@@ -102,7 +102,8 @@ static size_t kill_left_behind(struct clean *c)
     return seen;
 }
 
-/* Kill and remove what can be found. Returns true if nothing was left. */
+/* Kill the container's processes and remove its cgroups. Returns true if nothing was
+ * left. */
 static bool clean_pass(struct clean *c)
 {
     const struct nat_spec *r = &c->record;
@@ -122,8 +123,8 @@ static bool clean_pass(struct clean *c)
     return nat_groups_remove(r->cgroups, r->cgroup_count) && seen == 0;
 }
 
-/* A pass may take long on a host with many processes. So limits are times, not numbers of
- * passes. */
+/* A pass may take long on a host with many processes. So the limits of the clean-up are
+ * durations, and not numbers of passes. */
 static uint64_t now_ms(void)
 {
     struct timespec t;
@@ -131,9 +132,9 @@ static uint64_t now_ms(void)
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-/* Wait until the supervisor ends, and return true if it does not. The agent took it for
- * dead, but it may only have been too busy to answer, and may be ending now. When it is
- * gone, it has written how the container ended. */
+/* Wait up to ENDING_MS for the supervisor to exit. Returns true if it is still alive. The
+ * agent considered the supervisor dead, but the supervisor may only have been too busy to
+ * answer, and may be exiting now. Waiting lets it write the container's exit status. */
 static bool supervisor_stays(const struct clean *c)
 {
     uint64_t begin_ms = now_ms();
@@ -159,7 +160,7 @@ static int clean_up(struct clean *c)
     /* The time of the last pass that found something of the container. */
     uint64_t seen_ms = begin_ms;
     unsigned clean = 0; /* passes in a row that found nothing */
-    /* The number of passes in a row that found nothing and were sure. */
+    /* The number of passes in a row that found nothing and did not set is_unsure. */
     unsigned sure = 0;
     for (;;) {
         bool is_clean = clean_pass(c);

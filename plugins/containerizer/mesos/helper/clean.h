@@ -1,4 +1,5 @@
-/* `muster-container clean`: cleans up a container whose supervisor is gone. */
+/* `muster-container clean`: cleans up a container whose supervisor is gone. With the flag
+ * NAT_FORCE, it also kills a supervisor that is still alive. */
 #ifndef NAT_HELPER_CLEAN_H
 #define NAT_HELPER_CLEAN_H
 

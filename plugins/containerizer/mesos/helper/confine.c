@@ -1,5 +1,5 @@
-/* This file makes the system calls itself, for the same reason as child.c: after
- * nat_fork_into(), libc may believe that other threads exist. */
+/* This file uses raw system calls. nat_fork_into() bypasses libc's fork(), so libc may
+ * believe that the parent's other threads still exist. */
 #include "confine.h"
 
 #include <errno.h>
@@ -71,14 +71,14 @@ static int bound(uint64_t set, struct nat_fault *fault)
     return 0;
 }
 
-/* A program of another user than root keeps only the ambient capabilities. With
- * SECBIT_NOROOT, the same holds for root, which would otherwise get the whole bounding
- * set. */
+/* After execve(), a process of a user other than root keeps only its ambient
+ * capabilities. With SECBIT_NOROOT, the same holds for root, which would otherwise get
+ * the whole bounding set. */
 static int
 become_effective(const struct nat_spec *s, uint64_t permitted, struct nat_fault *fault)
 {
     if (!s->has_effective) {
-        /* Give up what nat_confine_begin() has kept. */
+        /* Drop the capabilities that nat_confine_begin() has kept. */
         return s->has_user && s->uid != 0 && set_all(0, 0) < 0
                    ? nat_fault_set(fault, errno, "give up the capabilities")
                    : 0;
@@ -113,7 +113,7 @@ static int install_filter(const struct nat_spec *s, struct nat_fault *fault)
                : 0;
 }
 
-/* ---- all ---- */
+/* ---- all restrictions together ---- */
 
 int nat_confine_finish(const struct nat_spec *spec, struct nat_fault *fault)
 {
@@ -121,14 +121,15 @@ int nat_confine_finish(const struct nat_spec *spec, struct nat_fault *fault)
     if (!is_confined(spec)) {
         return 0;
     }
-    /* Use what nat_confine_begin() has kept. */
+    /* Make the capabilities that nat_confine_begin() has kept effective again. */
     if (get_permitted(&permitted) < 0 || set_all(permitted, 0) < 0) {
         return nat_fault_set(fault, errno, "use the capabilities");
     }
     int rc = spec->has_bounding ? bound(spec->bounding, fault) : 0;
-    /* The kernel accepts a filter from a process with CAP_SYS_ADMIN, or from one that can
-     * get no new privileges. In the first case, the filter comes before the capabilities
-     * go, so it must allow the calls that follow. */
+    /* The kernel accepts a filter only from a process that has CAP_SYS_ADMIN or has set
+     * no_new_privs. Without no_new_privs, the filter must therefore be installed before
+     * the capabilities are dropped. The profile must then allow the system calls of
+     * become_effective(). */
     if (rc == 0 && !spec->no_new_privs) {
         rc = install_filter(spec, fault);
     }

@@ -12,7 +12,7 @@
 #include "procs.h"
 #include "state_dir.h"
 
-/* The mount namespace must come last, because its /proc may be another one. */
+/* The mount namespace must come last, because it may have a different /proc. */
 static const struct {
     const char *name;
     int type;
@@ -22,8 +22,8 @@ static const struct {
 };
 enum { NAMESPACES = sizeof(namespaces) / sizeof(namespaces[0]) };
 
-/* A pid alone is no proof, because the kernel gives it to another process later. So
- * compare the boot and the start time, too. */
+/* A pid alone is no proof, because the kernel reuses pids. So compare the boot id and the
+ * start time, too. */
 static bool is_alive(const struct nat_spec *record)
 {
     struct nat_proc p;
@@ -88,8 +88,8 @@ static int open_other(pid_t pid, const char *name, int *out_err)
 
 static int open_all(const struct nat_spec *record, int *fds, struct nat_fault *fault)
 {
-    /* Without root's rights, the agent may not open namespaces. But its containers have
-     * none then, so the error does not matter. */
+    /* Without root's rights, the agent may not open namespaces. But the containers of
+     * such an agent have no namespaces, so the error does not matter. */
     bool is_needed = (record->flags & NAT_NAMESPACES) != 0;
     int rc = 0;
     for (size_t i = 0; i < NAMESPACES; i++) {
@@ -110,8 +110,8 @@ int nat_enter_join(const struct nat_spec *record,
     int fds[NAMESPACES];
     bool must_fork = false;
     int rc = open_all(record, fds, fault);
-    /* If the process is still the same after all namespaces were opened, all of them are
-     * its own. */
+    /* Check the process again after opening the namespaces. If its pid was not reused
+     * meanwhile, all descriptors belong to this container. */
     if (!is_alive(record)) {
         rc = not_running(fault);
     }

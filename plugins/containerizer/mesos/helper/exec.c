@@ -7,15 +7,15 @@
  *            namespace. It is in none of the container's cgroups.
  *   program  is in the container's namespaces and cgroups.
  *
- * If the container has no PID namespace, outer and inner are the same process. The same
- * holds for a program on the host, such as the one that pulls an image. The agent's
- * connection ends when the last of them has ended. Outer and inner block all signals, as
- * a supervisor does, because a signal to the whole container is not meant for them.
+ * If the container has no PID namespace, outer and inner are the same process. They are
+ * also one process for a program on the host, such as skopeo, which pulls images. The
+ * agent's connection ends when both outer and inner have exited. Outer and inner block
+ * all signals, as a supervisor does, because a signal to the whole container is not meant
+ * for them.
  *
  * If the program's streams are a terminal, the program leads its session. The agent hangs
- * the terminal up when its user has gone, and the kernel does so when the agent dies. The
- * program and what it has started then get GRACE_S to end by themselves.
- */
+ * the terminal up when the user disconnects, and the kernel does so when the agent dies.
+ * The program and its descendants then get GRACE_S seconds to end by themselves. */
 #include "exec.h"
 
 #include <errno.h>
@@ -51,11 +51,13 @@ struct exec {
     struct nat_spec record; /* the container's */
     struct nat_fault fault;
     int plugin_fd, signal_fd;
-    /* Reports whether the program is executed. It is -1 after that. */
+    /* A socket on which the child reports whether its exec succeeded. -1 after the
+     * report. */
     int start_fd;
     const int *stdio;
     bool has_terminal;
-    /* Readable when the time after a hang-up is over. -1: there was none. */
+    /* A timer that becomes readable when the grace period after a hang-up is over. -1: no
+     * grace period is running. */
     int grace_fd;
     pid_t program;
     bool has_failed; /* the program could not be executed */
@@ -67,8 +69,8 @@ struct exec {
 
 /* ---- the child ---- */
 
-/* Give the program's pipes or its terminal to its user. They belong to the agent's user,
- * and the program must be able to open them again as /dev/stdout. */
+/* Make the task's user the owner of the program's pipes or terminal. The agent's user has
+ * created them, and the program must be able to open them again as /dev/stdout. */
 static int take_stdio(const struct exec *x, struct nat_fault *fault)
 {
     for (int i = 0; i < 3; i++) {
@@ -145,7 +147,8 @@ static void close_stdio(const struct exec *x)
     }
 }
 
-/* The agent watches the work of a program on the host, and needs its pid for that. */
+/* The agent needs the pid of a program on the host in order to measure the program's
+ * progress. */
 static void report_started(const struct exec *x)
 {
     struct nat_out o = {0};
@@ -155,8 +158,8 @@ static void report_started(const struct exec *x)
     nat_out_release(&o);
 }
 
-/* The program's process reports why it failed. An end of file means that the program is
- * executed. */
+/* The program's process reports why it failed. An end of file means that the exec has
+ * succeeded. */
 static void on_start(struct exec *x)
 {
     ssize_t n = recv(x->start_fd, &x->fault, sizeof(x->fault), 0);
@@ -174,7 +177,7 @@ static void on_start(struct exec *x)
 static void on_child(struct exec *x)
 {
     struct signalfd_siginfo info;
-    (void)!read(x->signal_fd, &info, sizeof(info)); /* one SIGCHLD can mean many ends */
+    (void)!read(x->signal_fd, &info, sizeof(info)); /* may stand for many children */
     int status;
     pid_t pid;
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
@@ -199,7 +202,8 @@ static void end_all(void)
     }
 }
 
-/* Let the program end by itself for some time. Returns false if there is no timer. */
+/* Start the grace period, in which the program can exit by itself. Returns false if the
+ * timer cannot be created. */
 static bool begin_grace(struct exec *x)
 {
     const struct itimerspec delay = {.it_value = {.tv_sec = GRACE_S}};
@@ -238,7 +242,8 @@ static void wait_for_end(struct exec *x)
             continue; /* EINTR, after SIGSTOP and SIGCONT */
         }
         if (p[0].revents != 0) {
-            /* This comes first, because the reason of a failure is needed at the end. */
+            /* Handle this event first, because the final report needs the reason of a
+             * failed exec. */
             on_start(x);
         }
         if (p[1].revents != 0) {
@@ -254,7 +259,7 @@ static void wait_for_end(struct exec *x)
 }
 
 /* After a hang-up, the shell ends before the editor that it has started. Wait for the
- * others, too, but not longer than the grace period. */
+ * remaining processes, too, but not longer than the grace period. */
 static void wait_for_others(struct exec *x)
 {
     while (x->grace_fd >= 0 && waitpid(-1, NULL, WNOHANG) >= 0) {
@@ -372,7 +377,7 @@ int nat_exec(int plugin_fd, const int stdio[3])
     char *record_buf = NULL;
     struct nat_frame ask;
     if (nat_frame_receive(plugin_fd, &ask_buf, &ask) < 0 || ask.type != NAT_EXEC) {
-        /* The agent hung up before it said what to run. */
+        /* The agent hung up before it sent the command. */
         return 1;
     }
     int rc = serve(&x, &ask, &record_buf);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A text that does not fit is cut and ends with "...". */
+/* A message that does not fit is truncated and ends with "...". */
 int nat_fault_set(struct nat_fault *fault, int err, const char *fmt, ...)
 {
     fault->err = err;

@@ -1,6 +1,6 @@
-/* Says what went wrong in the helper: an errno value and what was being done. The plugin
- * makes a sentence of it ("what: errno's text"), so the helper needs no table of
- * texts. */
+/* Describes a failure in the helper, muster-container: an errno value and the action that
+ * failed. The plugin combines both into one message ("action: description of errno"), so
+ * the helper needs no table of error messages. */
 #ifndef NAT_HELPER_FAULT_H
 #define NAT_HELPER_FAULT_H
 

@@ -17,14 +17,14 @@
 #include "fault.h"
 #include "procs.h"
 
-/* A task may make groups below its own. Deeper levels than this are not removed. */
+/* A task may create groups below its own. Deeper levels than this are not removed. */
 #define DEPTH_MAX 16
-/* v1 shows "no limit" as the largest number of whole pages, in bytes. This value is below
- * that. */
+/* v1 shows "no limit" as the largest number of whole pages, in bytes. That number is
+ * above NO_LIMIT, so all values from NO_LIMIT up mean "no limit". */
 #define NO_LIMIT (UINT64_C(1) << 60)
 
-/* Make a group. Its parent, the root group, may have been removed since the plugin made
- * it. Then make that, too. */
+/* Create a group. Its parent (--cgroups_root) may have been removed since the plugin
+ * created it. In that case, create the parent, too. */
 static int make_group(char *path)
 {
     if (mkdir(path, 0755) == 0) {
@@ -69,9 +69,9 @@ int nat_groups_make(const struct nat_spec *spec, struct nat_fault *fault)
     return rc;
 }
 
-/* Move this process into a group. With v1, it writes to `tasks`, not to `cgroup.procs`.
- * Then a process with a single thread does not need the lock that stops all forks of the
- * host. To take that lock may cost tens of milliseconds. */
+/* Move this process into a group. With v1, write to `tasks`, which moves only the calling
+ * thread. Writing to `cgroup.procs` would take a kernel lock that stops all forks on the
+ * host, and taking that lock may cost tens of milliseconds. */
 static int enter(const char *path, bool is_v2)
 {
     char file[PATH_MAX];
@@ -135,7 +135,8 @@ pid_t nat_fork_into(int group_fd, bool *out_is_inside)
         .cgroup = (uint64_t)group_fd,
     };
     /* Set this before the fork, because the child gets a copy. Kernels before 5.7 cannot
-     * create a process in a group. There, the child enters the group by itself. */
+     * create a process in a group. On such kernels, the child enters the group by
+     * itself. */
     *out_is_inside = true;
     long pid = group_fd >= 0 ? syscall(SYS_clone3, &args, sizeof(args)) : -1;
     if (pid < 0) {
@@ -188,8 +189,8 @@ static int oom_open_v1(const char *dir)
     return event;
 }
 
-/* Take the event, so that poll reports the next one. v2's file must be read once before
- * it reports any change. */
+/* Consume the event, so that poll reports the next one. v2's file must be read once
+ * before it reports any change. */
 static void drain(int fd)
 {
     char text[512];
@@ -258,8 +259,8 @@ uint64_t nat_oom_kills(const struct nat_spec *spec)
                            "oom_kill");
 }
 
-/* v1 reports only an OOM. v2's file also changes for other reasons, so check the number
- * of kills. */
+/* With v1, every event is an OOM. v2's file also changes for other reasons, so check the
+ * number of kills. */
 bool nat_oom_happened(const struct nat_spec *spec, int oom_fd)
 {
     drain(oom_fd);
@@ -354,7 +355,7 @@ size_t nat_groups_signal(const struct nat_cgroup *v, size_t count, int signal_nu
             (v[i].flags & NAT_CGROUP_V2) != 0 && signal_number == SIGKILL;
         if (can_kill_at_once &&
             nat_join(path, sizeof(path), v[i].path, "cgroup.kill") == 0) {
-            (void)nat_write_file(path, "1"); /* fails before Linux 5.14: walk() does it */
+            (void)nat_write_file(path, "1"); /* before Linux 5.14, only walk() works */
         }
         seen += walk(v[i].path, DEPTH_MAX, signal_members, signal_number);
     }

@@ -1,30 +1,32 @@
-/* The cgroups of one container, v1 and v2. This file makes, enters, empties and removes
- * them, and watches for OOM. The plugin decides which groups and which values
- * (../cgroups). Here they are only paths and texts. */
+/* The cgroups of one container, v1 and v2. This file creates, enters, empties and removes
+ * them, and watches for OOM. The plugin chooses the groups and their settings
+ * (../cgroups). This module treats them only as paths and strings. */
 #ifndef NAT_HELPER_GROUPS_H
 #define NAT_HELPER_GROUPS_H
 
 #include "spec.h"
 
-/* Make all groups, then write the settings. On failure, all are removed again. A group
- * that exists already is an error, because it may belong to somebody else. */
+/* Create all groups, then write the settings. On failure, the new groups are removed
+ * again. A group that exists already is an error, because it may belong to another
+ * container. */
 int nat_groups_make(const struct nat_spec *spec, struct nat_fault *fault);
-/* Move the calling process into all groups. It must have a single thread. is_in_v2: it is
- * in its v2 group already. */
+/* Move the calling process into all groups. The process must have a single thread. If
+ * is_in_v2 is true, the process is in its v2 group already. */
 int nat_groups_enter(const struct nat_spec *spec, bool is_in_v2, struct nat_fault *fault);
 /* Move the supervisor out of the agent's own groups, so that a service manager that kills
  * the agent's group does not kill tasks. is_v2 selects the groups of v2 or of v1. */
 int nat_groups_leave(const struct nat_spec *spec, bool is_v2, struct nat_fault *fault);
-/* Open the directory of the v2 group among these. -1: there is none. */
-int nat_groups_open_v2(const struct nat_cgroup *v, size_t count);
-/* Fork a child directly into the v2 group of group_fd (-1: none). This is free, while a
- * later move may cost tens of milliseconds. It needs Linux 5.7. *out_is_inside tells both
- * the child and the parent whether it worked. If not, the child is in the parent's
+/* Open the directory of the v2 group in the array v. Returns -1 if there is no such
  * group. */
+int nat_groups_open_v2(const struct nat_cgroup *v, size_t count);
+/* Fork a child directly into the v2 group of group_fd (-1: none). That costs no extra
+ * time, while moving the child later may cost tens of milliseconds. It needs Linux 5.7.
+ * In both the child and the parent, *out_is_inside is true if the child is in that group.
+ * Otherwise the child is in the parent's group. */
 pid_t nat_fork_into(int group_fd, bool *out_is_inside);
 
-/* Open a descriptor that reports OOM. Poll it for nat_oom_poll_events(). -1: there is no
- * memory group, or it is not possible. */
+/* Open a descriptor that reports OOM. Poll it for nat_oom_poll_events(). Returns -1 if
+ * there is no memory group, or if the descriptor cannot be opened. */
 int nat_oom_open(const struct nat_spec *spec);
 short nat_oom_poll_events(const struct nat_spec *spec);
 /* Call it when poll has reported oom_fd. Returns true if there was an OOM. */

@@ -51,7 +51,7 @@ static void go_up(struct walk *w)
     *(slash != NULL ? slash : w->done) = '\0';
 }
 
-/* Take the first name of todo. Returns an errno value. */
+/* Resolve the first component of `todo`. Returns an errno value. */
 static int step(struct walk *w, int root_fd)
 {
     size_t len = strcspn(w->todo, "/");
@@ -76,7 +76,7 @@ static int step(struct walk *w, int root_fd)
             return follow(w, len);
         }
         if (errno != EINVAL) {
-            return errno; /* EINVAL: this is no link */
+            return errno; /* EINVAL only means "not a link" */
         }
     }
     len += w->todo[len] == '/';
@@ -84,8 +84,8 @@ static int step(struct walk *w, int root_fd)
     return 0;
 }
 
-/* Resolve the path name by name. This would be wrong if somebody changed the files
- * meanwhile. But no process of the container runs yet. */
+/* Resolve the path component by component. This would be unsafe if another process
+ * changed the files meanwhile. But no process of the container runs yet. */
 int nat_inside_walk(int root_fd, const char *path)
 {
     size_t len = strlen(path);
@@ -110,21 +110,21 @@ int nat_inside_walk(int root_fd, const char *path)
     return fd;
 }
 
-/* ---- all ---- */
+/* ---- opening and creating ---- */
 
 int nat_inside_open(int root_fd, const char *path)
 {
     const struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT};
     long fd = syscall(SYS_openat2, root_fd, path, &how, sizeof(how));
-    /* EPERM: the agent runs in a container whose seccomp profile is older than this
-     * call. */
+    /* EPERM: the agent runs in a container whose seccomp profile is older than openat2()
+     * and forbids it. */
     if (fd < 0 && (errno == ENOSYS || errno == EPERM)) {
         return nat_inside_walk(root_fd, path);
     }
     return (int)fd;
 }
 
-/* Make one missing entry, and open it. */
+/* Create one missing entry, and open it. */
 static int make_entry(int parent, const char *name, bool is_dir)
 {
     if (is_dir) {
@@ -139,8 +139,9 @@ static int make_entry(int parent, const char *name, bool is_dir)
             return -1;
         }
     }
-    /* If this is a link whose target is missing, the caller would mount over the link's
-     * own entry. So refuse it. */
+    /* The entry may be a link whose target is missing. Do not follow it, because it could
+     * lead out of the container. If a directory is wanted, the call fails for such a
+     * link. Otherwise it opens the link itself. */
     return openat(parent, name,
                   O_PATH | O_NOFOLLOW | O_CLOEXEC | (is_dir ? O_DIRECTORY : 0));
 }

@@ -1,9 +1,10 @@
-/* Opens and makes files below a container's root directory, from outside of it.
+/* Opens and creates files below a container's root directory, for a process that is
+ * outside the container.
  *
- * The image's author decides about the links in there. A link such as "/etc -> /" must
- * not lead out of the container, so every path is resolved as a process in the container
- * would see it. Call these functions only while no process of the container runs.
- */
+ * The image's author controls the symbolic links in that directory. A link such as "/etc
+ * -> /" must not lead out of the container, so every path is resolved as a process in the
+ * container would see it. Call these functions only while no process of the container
+ * runs. */
 #ifndef NAT_HELPER_INSIDE_H
 #define NAT_HELPER_INSIDE_H
 
@@ -12,13 +13,14 @@
 /* Open the path with O_PATH. root_fd is the container's root directory. Returns a
  * descriptor, or -1 with errno. */
 int nat_inside_open(int root_fd, const char *path);
-/* The same for kernels before 5.6, which cannot resolve a path in this way. */
+/* The fallback of nat_inside_open() for kernels before 5.6, which do not have
+ * openat2(). */
 int nat_inside_walk(int root_fd, const char *path);
-/* Open the path, too, but make what is missing: directories, and at the end a directory
- * or an empty file. */
+/* Like nat_inside_open(), but create the missing parts of the path. The last part becomes
+ * a directory if is_dir is true, and an empty file otherwise. */
 int nat_inside_make(int root_fd, const char *path, bool is_dir);
-/* Replace a file of this directory by a new one, which is open for writing. The old one
- * may be a link. */
+/* Create the file `name` in `dir`, and return a descriptor for writing. An existing file
+ * or link of that name is removed first. */
 int nat_inside_create(int root_fd, const char *dir, const char *name);
 
 #endif

@@ -1,6 +1,6 @@
 /* muster-container: the helper of the native containerizer. The agent starts it, with a
- * connection on descriptor 0. Users never do. The descriptors from 3 on are the control
- * socket for `run`, and the program's streams for `exec`. */
+ * connection on descriptor 0. Users never start it. The descriptors from 3 on are the
+ * control socket for `run`, and the program's streams for `exec`. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -30,9 +30,9 @@ static void close_inherited(unsigned from)
     }
 }
 
-/* A new program keeps the signals that its parent ignored. The container's command must
- * start with the usual ones. This program needs no handlers, because it blocks all
- * signals. */
+/* Signals that the parent ignored stay ignored after an exec. Reset them, because the
+ * container's command must start with the default actions. This program needs no
+ * handlers, because it blocks all signals. */
 static void reset_signals(void)
 {
     const struct sigaction dfl = {.sa_handler = SIG_DFL};

@@ -15,7 +15,8 @@ union control {
     char bytes[CMSG_SPACE(NAT_NURSERY_FDS * sizeof(int))];
 };
 
-/* Returns false when the agent has gone, and after anything else than a request. */
+/* Receive one request. Returns false if the agent has closed the connection or has sent
+ * anything other than a request. */
 static bool take_ask(int agent, struct nat_nursery_ask *ask, int fds[NAT_NURSERY_FDS])
 {
     struct iovec data = {.iov_base = ask, .iov_len = sizeof(*ask)};
@@ -55,7 +56,8 @@ void nat_nursery(int agent, int listen, char *argv_mode, char *argv_id)
     while (take_ask(agent, &ask, fds)) {
         pid_t pid = start(&ask);
         if (pid == 0) {
-            /* The first descriptor is smaller than the second, so neither is lost. */
+            /* Keep this order. fds[0] may have the number `listen`, which the second call
+             * overwrites. */
             (void)dup2(fds[0], agent);
             (void)dup2(fds[1], listen);
             memcpy(argv_mode, "run", 3);
@@ -65,8 +67,8 @@ void nat_nursery(int agent, int listen, char *argv_mode, char *argv_id)
             return;
         }
         const struct nat_nursery_answer answer = {.pid = pid < 0 ? -errno : pid};
-        /* Only the supervisor may hold these. Otherwise the agent would not notice its
-         * end. */
+        /* Only the supervisor may hold these descriptors. Otherwise the agent would not
+         * notice when the supervisor exits. */
         close(fds[0]);
         close(fds[1]);
         if (send(agent, &answer, sizeof(answer), MSG_NOSIGNAL) != sizeof(answer)) {

@@ -1,10 +1,12 @@
-/* The nursery: a process of the agent that starts supervisors by a fork. A new program
- * would have to be loaded for each container, which costs twice as much processor time.
+/* The nursery is a child process of the agent that starts supervisors by forking itself.
+ * Without it, the agent would execute muster-container anew for each container, which
+ * costs twice as much processor time.
  *
  * The agent sends a request with two descriptors: the supervisor's connection to the
  * agent, and its control socket. The new process is a child of the agent, and not of the
  * nursery. The agent can start supervisors without a nursery, too, and does so if
- * anything fails. So a helper of another version may refuse to run as a nursery. */
+ * anything fails. So it does no harm if a muster-container of another version does not
+ * support this mode. */
 #ifndef NAT_NURSERY_H
 #define NAT_NURSERY_H
 

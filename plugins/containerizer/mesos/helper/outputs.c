@@ -9,7 +9,7 @@
 #define FLOOD_MS 100
 #define BUSY_MS 1000
 #define IDLE_MS 2000
-#define FLOOD_PART 16 /* "much" is this part of the limit between two checks */
+#define FLOOD_PART 16 /* "much": over 1/16 of the limit since the last check */
 
 void nat_outputs_init(struct nat_outputs *o, uint64_t max)
 {

@@ -1,10 +1,10 @@
 /* Limits the size of a container's stdout and stderr.
  *
  * The command writes to the files itself. From time to time the supervisor turns the
- * oldest part of a file into a hole. So no output is copied or lost, no additional
- * process is needed, and offsets stay valid for programs that follow the file. Between
- * two checks, a file can exceed its limit by as much as the disk can take in that time.
- */
+ * oldest part of a file into a hole, which frees its disk space. So no output is copied,
+ * no new output is lost, no additional process is needed, and offsets stay valid for
+ * programs that follow the file. Between two checks, a file can exceed its limit by as
+ * much as the command can write in that time. */
 #ifndef NAT_HELPER_OUTPUTS_H
 #define NAT_HELPER_OUTPUTS_H
 
@@ -25,8 +25,8 @@ struct nat_outputs {
 void nat_outputs_init(struct nat_outputs *o, uint64_t max);
 /* Take over the descriptors. -1: there is none. */
 void nat_outputs_take(struct nat_outputs *o, const int fds[NAT_OUTPUTS]);
-/* Cut the files that are too long. Returns the milliseconds until the next check, or -1
- * for never. */
+/* Remove the oldest output from files that exceed the limit. Returns the milliseconds
+ * until the next check, or -1 for never. */
 int nat_outputs_check(struct nat_outputs *o);
 
 #endif

@@ -121,8 +121,8 @@ int nat_proc_read(pid_t pid, struct nat_proc *out)
     out->system_ticks = field[11];
     out->ended_user_ticks = field[12];
     out->ended_system_ticks = field[13];
-    /* Only pid and start time together identify a process, because the kernel uses pids
-     * again. */
+    /* Only pid and start time together identify a process, because the kernel reuses
+     * pids. */
     out->start = field[18];
     out->rss_pages = field[20];
     return 0;
@@ -183,7 +183,7 @@ static int
 add_children_of_thread(const char *task_dir, const char *tid, struct nat_procs *out)
 {
     char path[320];
-    /* There is room for about 600 pids. A later pass finds the others. */
+    /* The buffer holds about 600 pids. A later pass finds the others. */
     char text[4096];
     snprintf(path, sizeof(path), "%s/%s/children", task_dir, tid);
     long len = nat_read_file(AT_FDCWD, path, text, sizeof(text));
@@ -267,7 +267,7 @@ int nat_procs_below(pid_t root, struct nat_procs *out)
     /* The list grows while this loop runs, so the loop also reaches the children of
      * children. */
     for (size_t i = 0; rc != -ENOMEM && i < out->count; i++) {
-        rc = add_children(out->v[i].pid, out); /* other errors: it has just ended */
+        rc = add_children(out->v[i].pid, out); /* other errors: the process ended */
     }
     if (rc == -ENOMEM) {
         nat_procs_release(out);
@@ -295,9 +295,10 @@ static size_t signal_new(pid_t root, int signal_number, struct nat_procs *signal
     return signalled->count - before;
 }
 
-/* A process may fork after /proc was read and before it gets the signal. So SIGKILL
- * searches again until there is no new process. Other signals do not. A program may start
- * another one to clean up after a SIGTERM, and that one must not get the signal. */
+/* A process may fork after /proc was read and before it gets the signal. So for SIGKILL,
+ * repeat the search until it finds no new process. For other signals, search only once.
+ * After a SIGTERM, a program may start a child to clean up, and that child must not get
+ * the signal. */
 void nat_procs_signal_below(pid_t root, int signal_number)
 {
     struct nat_procs signalled = {0};
@@ -317,13 +318,13 @@ static int find_in_environ(pid_t pid, const char *entry)
         return -ENOMEM;
     }
     long len = nat_read_file(AT_FDCWD, path, text, ENVIRON_MAX);
-    /* The variables stand one after the other, and each ends with a 0 byte. */
+    /* The variables follow each other, and each ends with a 0 byte. */
     bool found = false;
     for (long at = 0; at < len && !found; at += (long)strlen(text + at) + 1) {
         found = strcmp(text + at, entry) == 0;
     }
     free(text);
-    /* A process that is between two programs has an empty environment. */
+    /* A process that is in the middle of execve() has an empty environment. */
     return len > 0 ? found : len < 0 ? (int)len : -EAGAIN;
 }
 
@@ -340,7 +341,8 @@ int nat_proc_has_env(pid_t pid, const char *entry)
 {
     int rc = find_in_environ(pid, entry);
     if (rc == -EAGAIN && has_arguments(pid)) {
-        /* The process has loaded its new program meanwhile, so look again. */
+        /* The process has loaded its new program meanwhile, so read the environment
+         * again. */
         return find_in_environ(pid, entry) > 0;
     }
     return rc;

@@ -12,7 +12,7 @@ struct nat_proc {
     pid_t pid, parent, session;
     char state; /* 'Z' is a zombie */
     uint64_t user_ticks, system_ticks, start, rss_pages;
-    /* The time of the children that have ended, and of all below them. */
+    /* The CPU time of the children that have ended, including their descendants. */
     uint64_t ended_user_ticks, ended_system_ticks;
 };
 
@@ -33,8 +33,9 @@ int nat_procs_below(pid_t root, struct nat_procs *out);
  * that are forked meanwhile. */
 void nat_procs_signal_below(pid_t root, int signal_number);
 /* Return 1 if the process was started with this entry ("NAME=value") in its environment,
- * and 0 if not. -EAGAIN: it is between two programs, or it is a thread of the kernel.
- * Other negative values say why it cannot be read, for example because it has ended. */
+ * and 0 if not. Returns -EAGAIN if the process is in the middle of execve() or is a
+ * kernel thread. Other negative values mean that the environment cannot be read, for
+ * example because the process has ended. */
 int nat_proc_has_env(pid_t pid, const char *entry);
 
 /* Write dir/name into out. If it does not fit, out is "" and the result is

@@ -39,9 +39,9 @@ static int overlay_fault(const struct nat_spec *spec, int err, struct nat_fault 
                : nat_fault_set(fault, err, "mount the image '%s'", spec->lower);
 }
 
-/* The layer ends with the container, so a crash of the host makes it worthless.
- * "volatile" tells the kernel not to sync it. Kernels before 5.10 do not know that word.
- */
+/* After a crash of the host, the container is gone and its writable layer is of no use.
+ * So the option "volatile" tells the kernel not to sync the layer. Kernels before 5.10
+ * refuse that option, so try again without it. */
 static int mount_overlay(const struct nat_spec *spec, int lower, struct nat_fault *fault)
 {
     static const char *const ends[] = {",volatile", ""};
@@ -50,8 +50,9 @@ static int mount_overlay(const struct nat_spec *spec, int lower, struct nat_faul
         MS_NODEV | ((spec->flags & NAT_NO_SETUID) != 0 ? (unsigned long)MS_NOSUID : 0ul);
     int err = 0;
     for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
-        /* A path could contain a comma or a colon, which have a meaning here. So use
-         * paths below the working directory, and a descriptor. */
+        /* A path could contain a comma or a colon, which are separators in mount options.
+         * So use paths relative to the working directory, and name the image by a
+         * descriptor. */
         char options[128];
         snprintf(options, sizeof(options),
                  "lowerdir=/proc/self/fd/%d,upperdir=upper,workdir=work%s", lower,
@@ -92,7 +93,7 @@ static int make_overlay(const struct nat_spec *spec, struct nat_fault *fault)
     return rc < 0 ? rc : root;
 }
 
-/* ---- mounts in it ---- */
+/* ---- mounts in the root directory ---- */
 
 struct entry {
     const char *path, *source, *type;
@@ -135,7 +136,7 @@ static int make_mounts(int root, struct nat_fault *fault)
     return 0;
 }
 
-/* Make a path read-only. It is no error if this kernel does not have it. */
+/* Make a path read-only. It is no error if the path does not exist on this kernel. */
 static int protect(int root, const char *path)
 {
     char self[48];
@@ -239,8 +240,8 @@ static int copy(int from, int to)
     return (int)n;
 }
 
-/* Copy a file to the container's /etc. A host without this file works without it, and so
- * does the container. */
+/* Copy a file to the container's /etc. A missing source file is no error: if the host
+ * works without the file, the container does, too. */
 static int copy_name(int root, int dir, const char *name)
 {
     int from = openat(dir, name, O_RDONLY | O_CLOEXEC);
@@ -256,8 +257,9 @@ static int copy_name(int root, int dir, const char *name)
     return rc;
 }
 
-/* If the container uses the host's network, it needs the host's names. It gets copies,
- * which it may change. */
+/* Copy the files for name resolution into the container: from the container's network
+ * directory, or from the host's /etc if the container uses the host's network. The
+ * container may change its copies. */
 static int copy_names(const struct nat_spec *spec, int root, struct nat_fault *fault)
 {
     static const char *const names[] = NAT_NETWORK_FILES;
@@ -278,8 +280,9 @@ static int copy_names(const struct nat_spec *spec, int root, struct nat_fault *f
 
 /* ---- the sandbox ---- */
 
-/* The agent gave the sandbox to the user whom it found on the host. The image may have
- * another user of this name, or one that the host does not know. */
+/* Make the task's user the owner of the sandbox. The agent has set the owner from the
+ * host's user database. But in the image, this user may have another uid, or the user may
+ * exist only in the image. */
 static int give_sandbox(const struct nat_spec *spec, struct nat_fault *fault)
 {
     static const char *const names[] = {".", "stdout", "stderr"};
@@ -311,7 +314,7 @@ static int place_sandbox(const struct nat_spec *spec, int root, struct nat_fault
     return rc < 0 ? place_fault(spec->inside, -rc, fault) : give_sandbox(spec, fault);
 }
 
-/* ---- all ---- */
+/* ---- creating and entering the root directory ---- */
 
 int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault)
 {
@@ -356,8 +359,9 @@ int nat_root_enter(const struct nat_spec *spec, struct nat_fault *fault)
         return nat_fault_set(fault, rc < 0 ? -rc : errno, "enter '%s/root'",
                              spec->state_dir);
     }
-    /* pivot_root(2) describes this: with the same directory for both, the old root lies
-     * above the new one, and the unmount uncovers the new one. */
+    /* This method is from pivot_root(2). If both arguments are the same directory, the
+     * old root is mounted on top of the new root. Unmounting the old root then uncovers
+     * the new root. */
     if (syscall(SYS_pivot_root, ".", ".") < 0 || umount2(".", MNT_DETACH) < 0 ||
         chdir("/") < 0) {
         return nat_fault_set(fault, errno, "leave the host's root directory");
@@ -371,8 +375,8 @@ int nat_root_check(const struct nat_spec *spec, struct nat_fault *fault)
     if ((spec->flags & NAT_IMAGE) == 0) {
         return 0;
     }
-    /* The kernel begins the path with "(unreachable)" if the directory is outside. The
-     * function of libc may hide that. */
+    /* The kernel begins the path with "(unreachable)" if the directory is outside. libc's
+     * getcwd() may hide that prefix, so use the raw system call. */
     if (syscall(SYS_getcwd, path, sizeof(path)) < 0) {
         return nat_fault_set(fault, errno, "look up the working directory");
     }

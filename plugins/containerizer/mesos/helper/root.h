@@ -1,28 +1,28 @@
 /* The root directory of a container with an image.
  *
- * It is an overlay file system: the image below, which all its containers share, and the
- * container's own layer above. The layer is in the state directory, so it goes with the
- * container. The supervisor makes all mounts in its own mount namespace, below
- * <state_dir>/root. The host never sees them, and the kernel removes them when the last
- * process has ended. The supervisor itself stays in the host's root directory, because it
- * needs the cgroups. Each program of the container gets a copy of the mounts, in which
- * only the container's root directory is left.
- */
+ * The directory is an overlay file system. The lower layer is the image, which all
+ * containers of that image share. The upper layer holds the container's own changes. It
+ * is in the state directory, so it is removed with the container. The supervisor makes
+ * all mounts in its own mount namespace, below <state_dir>/root. The host never sees
+ * them, and the kernel removes them when the last process has ended. The supervisor
+ * itself stays in the host's root directory, because it needs the cgroups. Each program
+ * of the container gets a copy of the mounts, in which only the container's root
+ * directory is left. */
 #ifndef NAT_HELPER_ROOT_H
 #define NAT_HELPER_ROOT_H
 
 #include "spec.h"
 
-/* Make the root directory with everything in it but the volumes. Call it in a new mount
- * namespace. Returns a descriptor of the directory, or a negative code with *fault filled
- * in. */
+/* Create the root directory and all its mounts, except the volumes. Call it in a new
+ * mount namespace. Returns a descriptor of the directory, or a negative code with *fault
+ * filled in. */
 int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault);
 /* Move the calling process into the root directory of its container. This needs root's
  * rights and a single thread. It does nothing for containers without an image. */
 int nat_root_enter(const struct nat_spec *spec, struct nat_fault *fault);
-/* Check that the working directory lies in the root directory. A link in the container
- * may lead through /proc/self/fd to a directory of the host that this process still has
- * open until it executes the program. */
+/* Check that the working directory is inside the container's root directory. Until this
+ * process executes the program, it still has directories of the host open. A link in the
+ * container could lead to one of them through /proc/self/fd. */
 int nat_root_check(const struct nat_spec *spec, struct nat_fault *fault);
 
 #endif

@@ -20,13 +20,13 @@
 #define SHM "/dev/shm"
 #define LOCK_WAIT_MS 10000
 #define LOCK_PAUSE_MS 20
-/* These are in the headers of Linux 5.2, but not in those of every libc. */
+/* These flags are in the headers of Linux 5.2, but not in those of every libc. */
 #define CLONE_TREE 1u
 #define FROM_FD 0x4u
 #define TO_FD 0x40u
 #define EMPTY_PATH 0x1000u
 
-/* The sandbox of such a task is <group>/tasks/<task>. Returns the length of
+/* The sandbox of a task in a task group is <group>/tasks/<task>. Returns the length of
  * <group>/tasks/, or 0 for all other tasks. */
 static size_t group_len(const char *sandbox)
 {
@@ -46,7 +46,8 @@ static bool is_sibling(const struct nat_spec *spec, const struct nat_spec *other
            memcmp(other->sandbox, spec->sandbox, len) == 0;
 }
 
-/* A task without an image can open the directory, too, and keep its lock for ever. */
+/* Wait for the lock only for a limited time. A task without an image can also open the
+ * directory, and could hold the lock for ever. */
 static int lock_in_time(int fd)
 {
     int rc = flock(fd, LOCK_EX | LOCK_NB);
@@ -74,7 +75,8 @@ int nat_siblings_lock(const struct nat_spec *spec)
     return fd;
 }
 
-/* In the mount namespace of the other container: copy its mount. */
+/* Clone the /dev/shm mount of another container. The caller must be in that container's
+ * mount namespace. */
 static int copy_mount(const char *state_dir)
 {
     int dir = open(state_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -95,8 +97,9 @@ static int copy_mount(const char *state_dir)
     return (int)tree;
 }
 
-/* Returns a descriptor of the mount, or -1 if the container has none for us. *out_rc is
- * negative if this process could not return to its own mounts. */
+/* Returns a descriptor of the mount, or -1 if the mount cannot be taken from the other
+ * container. *out_rc is negative if this process could not return to its own mount
+ * namespace. */
 static int take_from(const struct nat_spec *other, const char *state_dir, int *out_rc)
 {
     char path[64];
@@ -117,7 +120,8 @@ static int take_from(const struct nat_spec *other, const char *state_dir, int *o
     return tree;
 }
 
-/* Look at one container of this agent. Returns as take_from(). */
+/* Take the mount from the container in state_dir, if that container runs and is in our
+ * group. The results are those of take_from(). */
 static int try_one(const struct nat_spec *spec, const char *state_dir, int *out_rc)
 {
     char *buf = NULL;

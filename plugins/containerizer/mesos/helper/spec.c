@@ -8,8 +8,8 @@ struct counts {
     size_t args, envs, groups, settings, volumes;
 };
 
-/* Count what needs an array. This also checks the whole frame, so the next pass over it
- * cannot meet a damaged field. */
+/* Count the fields that are stored in arrays. This also checks the whole frame, so the
+ * next pass over it cannot meet a damaged field. */
 static int count_fields(const struct nat_frame *frame, struct counts *n)
 {
     struct nat_field f;
@@ -77,7 +77,7 @@ static bool take_pair(struct nat_spec *s, const struct nat_field *f)
     return true;
 }
 
-/* Return the text member for a key, or NULL if the key has none. */
+/* Return the string member for a key, or NULL if the key has none. */
 static char **text_member(struct nat_spec *s, uint8_t key)
 {
     switch (key) {

@@ -1,9 +1,8 @@
 /* The decoded form of a NAT_SPEC frame, which says what a supervisor runs.
  *
- * All texts point into the frame's memory, which must live as long as the struct. The
+ * All strings point into the frame's memory, which must live as long as the struct. The
  * arrays are in one block, which nat_spec_release frees. NAT_EXEC, NAT_CLEAN and
- * NAT_RECORD frames have the same keys and are decoded here, too.
- */
+ * NAT_RECORD frames have the same keys and are decoded here, too. */
 #ifndef NAT_HELPER_SPEC_H
 #define NAT_HELPER_SPEC_H
 

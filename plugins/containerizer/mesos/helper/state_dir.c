@@ -145,10 +145,10 @@ int nat_state_connect(const char *dir)
 
 int nat_state_remove(const char *dir)
 {
-    /* Muster makes no other files here. If there are others, rmdir() fails and the
-     * directory stays. */
+    /* Muster creates only these files, the file "image", and the trees below. If there
+     * are others, rmdir() fails and the directory stays. */
     static const char *const names[] = {"control", "record", "status", "status.new"};
-    /* Only containers with an image have these. See root.h. */
+    /* Only containers with an image have these directories. See root.h. */
     static const char *const trees[] = {"root", "work", "upper"};
     int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
@@ -214,10 +214,11 @@ static int put_status(int dir_fd, const struct nat_out *o)
     return rc;
 }
 
-/* Write the record in place, with a single write. Each launch writes it twice, and a new
- * file each time would cost more than all the rest. This is safe: the process may be
- * killed between two writes, but not within one. After a crash of the host, there is
- * nothing to clean up. */
+/* Overwrite the file in place, with a single write and without fsync(). Each launch
+ * writes the record twice, and creating a new file each time would cost more than all
+ * other steps. This is safe, because SIGKILL cannot interrupt such a small write halfway.
+ * A crash of the host may lose the record, but it also ends the processes and cgroups
+ * that the record lists. */
 static int put_file(int dir_fd, const char *name, const struct nat_out *o)
 {
     int fd = openat(dir_fd, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -248,7 +249,7 @@ int nat_state_write_record(int dir_fd,
                            pid_t pid,
                            uint64_t start)
 {
-    /* After a reboot, the recorded pid belongs to another process. So note the boot,
+    /* After a reboot, the recorded pid belongs to another process. So record the boot id,
      * too. */
     char boot[NAT_BOOT_ID_SIZE];
     nat_boot_id(boot);
@@ -308,7 +309,8 @@ int nat_state_read(int dir_fd, const char *name, char **buf, struct nat_frame *o
     return 0;
 }
 
-/* The id changes with each boot of the host. "": it cannot be read. */
+/* The id changes with each boot of the host. The result is "" if the id cannot be
+ * read. */
 void nat_boot_id(char out[static NAT_BOOT_ID_SIZE])
 {
     long n =

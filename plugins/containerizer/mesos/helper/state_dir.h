@@ -2,16 +2,15 @@
  *
  *   control  A unix socket. The living supervisor holds it open, so a refused connection
  *            proves that there is no supervisor. A pid is never taken as proof.
- *   record   What is made for the container, and by which process. The supervisor writes
- *            it before it makes anything, and again before it forks the command.
+ *   record   The container's cgroups and flags, and the supervisor's pid. The supervisor
+ *            writes it before it creates anything, and again before it forks the command.
  *   status   How the container ended. The supervisor writes it at the end.
  *
  * A container with an image also has the file `image` (../rootfs/rootfs.h), and the
  * directories `root`, `upper` and `work` (root.h).
  *
- * The plugin makes the directory and the socket before it starts the supervisor. Both the
- * plugin and the helper use this file.
- */
+ * The plugin creates the directory and the socket before it starts the supervisor. Both
+ * the plugin and the helper use this file. */
 #ifndef NAT_HELPER_STATE_DIR_H
 #define NAT_HELPER_STATE_DIR_H
 
@@ -23,6 +22,9 @@ struct nat_status {
     /* The command ran, and its exit status is known. */
     bool has_status;
     int wait_status;
+    /* oom: the container ran out of memory. asked: the agent has sent a signal or a
+     * destroy request. leftover: cgroups or processes may be left. started: the command
+     * may have run. */
     bool oom, asked, leftover, started;
     uint64_t mem_limit_bytes, mem_max_bytes;
 };
@@ -33,13 +35,14 @@ void nat_status_encode(struct nat_out *out,
 /* Returns false if the frame is damaged. */
 bool nat_status_decode(const struct nat_frame *frame, struct nat_status *out);
 
-/* Make the directory, whose parent must exist, and a listening control socket. Returns
+/* Create the directory, whose parent must exist, and a listening control socket. Returns
  * the socket. On failure, returns a negative errno and leaves nothing behind. -EEXIST:
  * the directory exists. */
 int nat_state_listen(const char *dir);
-/* Connect to the living supervisor. -ECONNREFUSED, -ENOENT: there is none. */
+/* Connect to the living supervisor. Returns -ECONNREFUSED or -ENOENT if no supervisor is
+ * alive. */
 int nat_state_connect(const char *dir);
-/* Remove the directory and its files. It is no error if there is none. */
+/* Remove the directory and its files. A missing directory is no error. */
 int nat_state_remove(const char *dir);
 
 /* Write the file "image". */
@@ -49,8 +52,8 @@ int nat_state_write_record(int dir_fd,
                            pid_t pid,
                            uint64_t start);
 int nat_state_write_status(int dir_fd, const struct nat_status *s);
-/* Read the file "record" or "status" into *buf, which the caller frees, and take its
- * frame. -ENOENT: there is no such file. -EBADMSG: it is damaged. */
+/* Read the file "record" or "status" into *buf, which the caller frees, and parse the
+ * frame in it. -ENOENT: there is no such file. -EBADMSG: it is damaged. */
 int nat_state_read(int dir_fd, const char *name, char **buf, struct nat_frame *out);
 void nat_boot_id(char out[static NAT_BOOT_ID_SIZE]);
 

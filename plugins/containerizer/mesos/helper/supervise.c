@@ -1,18 +1,18 @@
 /* The life of a supervisor:
  *
- *   1. Read from the plugin what to run.
- *   2. Make the cgroups and start the command.
+ *   1. Receive the launch request (NAT_SPEC) from the plugin.
+ *   2. Create the cgroups and start the command.
  *   3. Wait for the command's end, an OOM, or commands of a plugin. Meanwhile, limit the
  *      size of the output (outputs.h).
  *   4. Kill the processes that are left, write the status, report it to the connected
  *      plugins, and end.
  *
- * If possible, the supervisor is the first process of new namespaces. Then only SIGKILL
- * from the host can end it, and the kernel kills all processes of the namespace with it.
- * It is outside of the container's memory group, so an OOM in the container never kills
- * it. It has one thread, and blocks all signals, so that signals to the agent's group or
- * session do not reach it.
- */
+ * If possible, the supervisor is the first process of new PID and mount namespaces. In
+ * that case, only a SIGKILL from the host can end the supervisor, and the kernel then
+ * kills all other processes of the namespace. The supervisor is outside the container's
+ * memory cgroup, so an OOM in the container never kills it. It has one thread and blocks
+ * all signals, so that signals to the agent's process group or session do not affect
+ * it. */
 #include "supervise.h"
 
 #include <errno.h>
@@ -52,7 +52,8 @@ struct supervisor {
     struct nat_fault fault;
     struct nat_outputs outputs;
     int state_fd, signal_fd, oom_fd;
-    /* Reports whether the command is executed. It is -1 after that. */
+    /* A socket on which the child reports whether its exec succeeded. -1 after the
+     * report. */
     int start_fd;
     pid_t self; /* our pid on the host */
     pid_t task;
@@ -60,9 +61,10 @@ struct supervisor {
     bool has_failed; /* the command could not be executed */
     bool has_ended;  /* the command's own process has been reaped */
     bool is_empty;   /* no process is left */
-    /* There was a stop signal: until NAT_DESTROY, wait for the last process. */
+    /* A stop signal was sent. So wait until the last process has exited, or until
+     * NAT_DESTROY arrives. See is_over(). */
     bool has_time;
-    /* A signal that came before the command was executed. 0: none. */
+    /* A signal that arrived before the command was executed. 0: none. */
     int pending_signal;
 };
 
@@ -311,7 +313,8 @@ static _Noreturn void wait_for_events(struct supervisor *s)
             continue; /* EINTR, after SIGSTOP and SIGCONT */
         }
         if (p[POLL_START].revents != 0) {
-            /* This comes first, because the reason of a failure is needed at the end. */
+            /* Handle this event first, because the final report needs the reason of a
+             * failed exec. */
             on_start(s);
         }
         if (p[POLL_CHILD].revents != 0) {
@@ -326,7 +329,7 @@ static _Noreturn void wait_for_events(struct supervisor *s)
             }
         }
         if (p[POLL_LISTEN].revents != 0) {
-            /* This comes last, because it may move the clients in the array. */
+            /* Accept last, because accepting may move the clients in the array. */
             on_accept(s);
         }
     }
@@ -353,7 +356,7 @@ static int learn_own_pid(struct supervisor *s, uint64_t *out_start)
     return 0;
 }
 
-/* Make the root directory of a container with an image, and all that it contains. */
+/* Create the root directory of a container with an image, and all that it contains. */
 static int make_root(struct supervisor *s)
 {
     const char *workdir = s->spec.workdir;
@@ -389,7 +392,8 @@ static int make_mounts(struct supervisor *s)
         rc = nat_mounts_private(&s->fault);
     }
     if (rc == 0) {
-        /* The volumes come after these files, so a task can replace them. */
+        /* Mount the network's files in /etc before the volumes, so that a volume can
+         * replace these files. */
         rc = nat_network_cover(&s->spec, &s->fault);
     }
     if (rc == 0) {
@@ -413,8 +417,8 @@ static int open_signals(struct supervisor *s)
     return s->signal_fd < 0 ? nat_fault_set(&s->fault, errno, "signalfd") : 0;
 }
 
-/* Make everything that the command needs. Write the record before the fork. So a later
- * clean-up knows of everything that has run. */
+/* Create everything that the command needs. The record is written before the fork, so
+ * that a later clean-up can tell that the command may have run. */
 static int set_up(struct supervisor *s)
 {
     uint64_t start_ticks = 0;
@@ -436,7 +440,8 @@ static int set_up(struct supervisor *s)
 
 static int start(struct supervisor *s)
 {
-    /* The next container of the group finds this one by its record. */
+    /* The next container of the task group finds this container by its record
+     * (siblings.h). So hold the lock until set_up() has written the record. */
     int lock = nat_siblings_lock(&s->spec);
     int rc = set_up(s);
     if (lock >= 0) {
@@ -484,7 +489,8 @@ _Noreturn void nat_supervise(int plugin_fd, int listen_fd)
     char *buf = NULL;
     struct nat_frame frame;
     if (nat_frame_receive(plugin_fd, &buf, &frame) < 0 || frame.type != NAT_SPEC) {
-        /* The agent died before it said what to run. Nothing has been made yet. */
+        /* The agent died or cancelled the launch before it sent the command. The
+         * supervisor has created nothing yet. */
         _exit(1);
     }
     if (nat_spec_decode(&frame, &s.spec, &s.fault) < 0 || prepare(&s) < 0) {

@@ -20,8 +20,8 @@ union outputs_control {
     char bytes[CMSG_SPACE(NAT_OUTPUTS * sizeof(int))];
 };
 
-/* Open an output file. O_NONBLOCK is only for the open: if somebody has put a fifo there,
- * it must not block us. */
+/* Open an output file. O_NONBLOCK keeps open() from blocking if the file was replaced by
+ * a FIFO. */
 static int
 open_file(const char *name, int flags, struct stat *st, struct nat_fault *fault)
 {

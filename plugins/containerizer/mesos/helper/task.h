@@ -7,13 +7,14 @@
 
 #include <sys/types.h>
 
-/* Fork the command. Returns its pid, or a negative code with *fault filled in. *out_fd
- * becomes readable: with an end of file when the command is executed or was killed before
- * that, else with data for nat_task_fault. */
+/* Fork the command. Returns its pid, or a negative code with *fault filled in. *out_fd is
+ * a socket on which the child reports its start. Read it with nat_task_fault(). The
+ * socket reaches its end of file when the child has executed the command or has died. */
 pid_t nat_task_fork(const struct nat_spec *spec, int *out_fd, struct nat_fault *fault);
-/* Read from the descriptor of nat_task_fork. 0: the command is executed. Negative: *fault
- * says why not. 1: call this again when fd is readable. The child sends its output files
- * first, and they go into outputs. */
+/* Read from the descriptor of nat_task_fork. Returns 0 if the command was executed.
+ * Returns a negative value if the start has failed, with the reason in *fault. Returns 1
+ * if the caller must call again when fd is readable. The child first sends the
+ * descriptors of its output files, which this function stores in `outputs`. */
 int nat_task_fault(int fd, struct nat_outputs *outputs, struct nat_fault *fault);
 
 #endif

@@ -1,7 +1,7 @@
-/* A container may have made directories so deep that their paths are longer than the
- * kernel accepts, and that a recursion would need too many descriptors. So this code goes
- * only one level down. It moves a directory with content to the top, and empties it
- * later. */
+/* A container may have nested directories very deeply. Their paths can then be longer
+ * than the kernel accepts, and a recursion would need too many descriptors. So this code
+ * descends only one level. When it finds a non-empty directory there, it moves that
+ * directory to the top of the tree, and empties it later. */
 #include "tree.h"
 
 #include <dirent.h>
@@ -45,8 +45,8 @@ static long visit(struct tree *t, int parent, const char *name, on_entry each)
     return count;
 }
 
-/* Remove a file or an empty directory. Returns false if it is a directory with content,
- * or with *out_err set after another error. */
+/* Remove a file or an empty directory. Returns false on failure. *out_err is then 0 for a
+ * non-empty directory, and the errno value for any other failure. */
 static bool remove_simple(int dir, const char *name, int *out_err)
 {
     *out_err = 0;

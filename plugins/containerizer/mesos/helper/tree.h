@@ -4,7 +4,7 @@
 #define NAT_HELPER_TREE_H
 
 /* Returns 0 or a negative errno. It is no error if there is no such directory. Links are
- * removed, never followed. Nobody else may change the tree meanwhile. */
+ * removed, never followed. No other process or thread may change the tree meanwhile. */
 int nat_tree_remove(int parent_fd, const char *name);
 
 #endif

@@ -13,8 +13,8 @@
 #include "fault.h"
 #include "inside.h"
 
-/* Hide our mounts from the host. But mounts that the operator makes later are still
- * visible in the container. */
+/* Hide our mounts from the host. But mounts that the operator adds on the host later are
+ * still visible in the container. */
 int nat_mounts_private(struct nat_fault *fault)
 {
     if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) {
@@ -41,8 +41,8 @@ static int volume_fault(struct nat_fault *fault,
     return nat_fault_set(fault, err, "volume '%s': %s", v->container, what);
 }
 
-/* Open the directory parent/name. Make it for the task's user if it is missing. Never
- * follow a link. */
+/* Open the directory parent/name. If it is missing, create it with the task's user as its
+ * owner. Never follow a link. */
 static int step_into(const struct nat_spec *spec, int parent, const char *name)
 {
     bool is_new = mkdirat(parent, name, 0755) == 0;
@@ -64,9 +64,9 @@ static int give_up(int fd, int err)
     return -1;
 }
 
-/* Follow a relative path below the sandbox up to its last name, and make missing
- * directories. Returns a descriptor of the last name's parent, and copies the name into
- * last. A path without a name is an error. */
+/* Follow a relative path below the sandbox up to its last component, and create missing
+ * directories. Returns a descriptor of that component's parent, and copies the component
+ * into `last`. An empty path is an error. */
 static int walk_to(const struct nat_spec *spec,
                    const char *sandbox,
                    const char *path,
@@ -101,9 +101,11 @@ static int walk_to(const struct nat_spec *spec,
     return at >= 0 && last[0] == '\0' ? give_up(at, EINVAL) : at;
 }
 
-/* The tasks of a group share the directories of their executor. Its sandbox is two levels
- * above that of the task: <executor>/tasks/<task>. Returns the part of path below it, and
- * sets dir to the executor's sandbox. For other paths, dir is the task's sandbox. */
+/* The tasks of a task group share directories in their executor's sandbox. A task's
+ * sandbox is <executor>/tasks/<task>, so the paths of such directories begin with
+ * "../../". For such a path, set `dir` to the executor's sandbox and return the rest of
+ * the path. For other paths, set `dir` to the task's sandbox and return the whole
+ * path. */
 static const char *
 find_owner(const char *sandbox, const char *path, char *dir, size_t size)
 {
@@ -116,14 +118,14 @@ find_owner(const char *sandbox, const char *path, char *dir, size_t size)
     }
     size_t len = (size_t)(name - dir);
     if (len < strlen(tasks) || memcmp(name - strlen(tasks), tasks, strlen(tasks)) != 0) {
-        return path; /* no task of a group: walk_to() refuses the path */
+        return path; /* not in a task group, so walk_to() refuses the path */
     }
     dir[len - strlen(tasks)] = '\0';
     return path + strlen(shared);
 }
 
 /* Open the host path. If it is relative, it is a directory below the sandbox, which is
- * made if it is missing. */
+ * created if it is missing. */
 static int open_source(const struct nat_spec *spec, const struct nat_volume *v)
 {
     if (v->host[0] == '/') {
@@ -143,7 +145,8 @@ static int open_source(const struct nat_spec *spec, const struct nat_volume *v)
     return fd;
 }
 
-/* A volume on the root directory would hide the whole image. */
+/* Open or create a mount point in the image. Refuse the root directory, because a volume
+ * there would hide the whole image. */
 static int open_inside(int root_fd, const struct nat_volume *v, bool is_dir)
 {
     struct stat root, st;
@@ -155,8 +158,8 @@ static int open_inside(int root_fd, const struct nat_volume *v, bool is_dir)
     return fd;
 }
 
-/* Open the mount point. If it is below the sandbox or in an image, make it: a directory
- * for a directory, a file for a file. */
+/* Open the mount point. If it is below the sandbox or in an image, create it. It becomes
+ * a directory if the source is a directory, and a file otherwise. */
 static int open_target(const struct nat_spec *spec,
                        int root_fd,
                        const struct nat_volume *v,
@@ -295,7 +298,7 @@ int nat_volumes_make(const struct nat_spec *spec, int root_fd, struct nat_fault 
         const struct nat_volume *v = &spec->volumes[i];
         bool is_inside = (spec->flags & NAT_IMAGE) != 0 && v->container[0] == '/';
         if (is_inside != (root_fd >= 0)) {
-            continue; /* the other call makes it */
+            continue; /* the other call creates this volume */
         }
         int rc = (spec->flags & NAT_NAMESPACES) != 0
                      ? bind_volume(spec, root_fd, v, fault)

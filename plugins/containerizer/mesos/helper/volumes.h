@@ -1,24 +1,27 @@
 /* The file system as the task sees it: the mounts of its own namespace, and its
  * volumes.
  *
- * If a volume's container path is relative, it becomes a directory or file in the
- * sandbox, and the host path is bound to it. Without a mount namespace, it becomes a
- * symbolic link instead. If the container path is absolute, it must exist on the host,
- * and the bind covers it. In a container with an image, an absolute path is one of the
- * container, and it is made if it is missing. The sandbox belongs to the task's user, so
- * the code refuses symbolic links at every step below it. */
+ * If a volume's container path is relative, the mount point is a directory or file in the
+ * sandbox, and the host path is bind-mounted on it. Without a mount namespace, the volume
+ * is a symbolic link instead. If the container path is absolute and the container has no
+ * image, the path must exist on the host, and the bind mount covers it. With an image, an
+ * absolute path refers to the container's root directory, and is created if it is
+ * missing. The task's user can change the sandbox, so the code refuses symbolic links at
+ * every step below the sandbox. */
 #ifndef NAT_HELPER_VOLUMES_H
 #define NAT_HELPER_VOLUMES_H
 
 #include "spec.h"
 
-/* Call both in a new mount namespace. The first keeps the host's mounts, but hides new
- * mounts from the host. The second mounts the /proc of the PID namespace. */
+/* Call both functions in a new mount namespace. nat_mounts_private() keeps the host's
+ * mounts visible, but hides the container's new mounts from the host. nat_mounts_proc()
+ * mounts the /proc of the PID namespace. */
 int nat_mounts_private(struct nat_fault *fault);
 int nat_mounts_proc(struct nat_fault *fault);
-/* Make the volumes of a container. If it has an image, call this twice: before
- * nat_root_make() with root_fd -1, and after it with the container's root directory. The
- * first call makes the volumes in the sandbox, the second one all others. */
+/* Create the volumes of a container. If the container has an image, call this function
+ * twice. The call before nat_root_make(), with root_fd -1, creates the volumes in the
+ * sandbox. The call after nat_root_make(), with the container's root directory, creates
+ * all other volumes. */
 int nat_volumes_make(const struct nat_spec *spec, int root_fd, struct nat_fault *fault);
 
 #endif

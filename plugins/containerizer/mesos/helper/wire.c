@@ -21,10 +21,11 @@ static uint32_t get_u32(const char *at)
     return v;
 }
 
-/* Return room for len more bytes. On failure, return NULL and set o->failed. */
+/* Append len bytes to the frame, and return a pointer to them. On failure, return NULL
+ * and set o->failed. */
 static char *grow(struct nat_out *o, size_t len)
 {
-    /* The check of len alone keeps the sum from wrapping around. */
+    /* Checking len by itself first keeps the sum from wrapping around. */
     if (o->failed || len > NAT_FRAME_MAX || o->len + len > NAT_FRAME_MAX) {
         o->failed = true;
         return NULL;
@@ -108,7 +109,7 @@ void nat_out_pair(struct nat_out *o,
 {
     size_t flag_len = flags != NULL ? 1 : 0;
     size_t first_len = strlen(first);
-    /* A NUL separates the two texts. */
+    /* A NUL separates the two strings. */
     size_t second_len = second != NULL ? strlen(second) + 1 : 0;
     char *at = grow_field(o, key, flag_len + first_len + second_len);
     if (at == NULL) {
@@ -195,7 +196,7 @@ char *nat_field_second(const struct nat_field *f, size_t skip)
         return NULL;
     }
     size_t first = skip + strlen(f->data + skip);
-    /* A NUL ends the first text. If it is the one behind the whole field, there is no
-     * second text. */
+    /* A NUL ends the first string. If that NUL is the terminator of the whole field,
+     * there is no second string. */
     return first < f->len ? f->data + first + 1 : NULL;
 }

@@ -1,14 +1,15 @@
 /* The messages between the plugin and the helper `muster-container`, and the format of
  * the supervisor's files.
  *
- * A frame is a 4-byte little-endian length (of what follows), one byte type, and fields.
- * A field is one byte key, a 4-byte little-endian length, the bytes, and one NUL, so that
- * a text can be used in place. The files `record` and `status` hold one frame each.
+ * A frame consists of a 4-byte little-endian length of the rest, a type byte, and fields.
+ * A field consists of a key byte, a 4-byte little-endian length, the data, and a NUL. The
+ * NUL lets receivers use a string in place. In the comments below, a word in capitals
+ * such as PID means the field with the key NAT_KEY_PID. The files `record` and `status`
+ * hold one frame each.
  *
  * A supervisor outlives upgrades of the agent. So receivers skip frames and keys that
  * they do not know, and numbers in this file are never reused and never change their
- * meaning. Depends on libc only, because both sides link it.
- */
+ * meaning. This module depends only on libc, because both sides link it. */
 #ifndef NAT_HELPER_WIRE_H
 #define NAT_HELPER_WIRE_H
 
@@ -27,10 +28,11 @@ enum nat_frame_type {
     NAT_DESTROY = 'D', /* kill all processes and end */
     NAT_CLEAN = 'c',   /* to `muster-container clean`: STATE_DIR, FLAGS, TIMEOUT_MS */
     /* To `muster-container exec`: STATE_DIR and what to run there. The answer is
-     * NAT_FAILED or NAT_EXITED. With NAT_ON_HOST, NAT_STARTED comes before it. */
+     * NAT_FAILED or NAT_EXITED. With NAT_ON_HOST, NAT_STARTED is sent before the
+     * answer. */
     NAT_EXEC = 'E',
     /* from the helper */
-    NAT_WARNING = 'W', /* TEXT: what is not available; the container runs without it */
+    NAT_WARNING = 'W', /* TEXT: a feature that the container runs without */
     NAT_STARTED = 'R', /* PID: the command is executed */
     /* TEXT, ERRNO: the command was not executed. Only the state directory is left, unless
      * STATUS_LEFTOVER is 1. */
@@ -72,9 +74,9 @@ enum nat_key {
     NAT_KEY_NO_NEW_PRIVS,
     NAT_KEY_FILTER, /* an array of struct sock_filter */
     /* These three are for NAT_IMAGE. */
-    NAT_KEY_LOWER,   /* the directory with the image's files, which nobody changes */
+    NAT_KEY_LOWER,   /* the read-only directory with the image's files */
     NAT_KEY_INSIDE,  /* where the container sees its sandbox */
-    NAT_KEY_WORKDIR, /* where the program starts; without it: in the sandbox */
+    NAT_KEY_WORKDIR, /* where the program starts; default: the sandbox */
     /* The directory of the container's network (../network/directory.h). Without it, the
      * container uses the host's network. */
     NAT_KEY_NETWORK,
@@ -95,17 +97,17 @@ enum nat_key {
 
 enum nat_spec_flags {
     NAT_NAMESPACES = 1u << 0, /* the container has its own PID and mount namespaces */
-    NAT_EPHEMERAL = 1u << 1,  /* it ends when the plugin's connection ends */
+    NAT_EPHEMERAL = 1u << 1,  /* the container ends with the plugin's connection */
     NAT_REMOVE = 1u << 2,     /* for NAT_CLEAN: remove the state directory, too */
     NAT_FORCE = 1u << 3,      /* for NAT_CLEAN: even if the supervisor lives */
     NAT_FORKED = 1u << 4,     /* in NAT_RECORD: the command may have run */
-    NAT_IN_V2 = 1u << 5,      /* the supervisor is already in its v2 group of LEAVE */
+    NAT_IN_V2 = 1u << 5,      /* the supervisor is already in the v2 LEAVE group */
     NAT_IMAGE = 1u << 6,      /* the container has a root directory of its own (root.h) */
-    NAT_UNMASKED = 1u << 7,   /* it sees all of /proc and /sys */
+    NAT_UNMASKED = 1u << 7,   /* no files in /proc and /sys are hidden */
     /* For NAT_EXEC: run the program on the host, in no container. STATE_DIR is missing.
      */
     NAT_ON_HOST = 1u << 8,
-    /* With NAT_IMAGE: setuid programs of the image get no other rights. */
+    /* With NAT_IMAGE: setuid programs of the image gain no rights. */
     NAT_NO_SETUID = 1u << 9,
 };
 
@@ -127,8 +129,8 @@ void nat_out_begin(struct nat_out *o, enum nat_frame_type type); /* drops the ol
 void nat_out_bytes(struct nat_out *o, enum nat_key key, const void *data, size_t len);
 void nat_out_text(struct nat_out *o, enum nat_key key, const char *text);
 void nat_out_u64(struct nat_out *o, enum nat_key key, uint64_t value);
-/* Append a field of an optional flag byte and one or two texts. second NULL: only one
- * text. */
+/* Append a field that consists of a flag byte and two strings. `flags` and `second` may
+ * be NULL, and are then left out. */
 void nat_out_pair(struct nat_out *o,
                   enum nat_key key,
                   const uint8_t *flags,
@@ -144,7 +146,7 @@ struct nat_frame {
 };
 
 /* Take one frame from the front of data. Returns its size, 0 if more bytes are needed, or
- * -1 if this is no frame. *out points into data. */
+ * -1 if the data is not a valid frame. *out points into data. */
 long nat_frame_take(char *data, size_t len, struct nat_frame *out);
 
 struct nat_field {
@@ -157,8 +159,8 @@ struct nat_field {
  * the end, or -1 if the frame is damaged. */
 int nat_field_next(const struct nat_frame *f, size_t *at, struct nat_field *out);
 uint64_t nat_field_u64(const struct nat_field *f); /* 0 if its size is wrong */
-/* Return the second text of a pair, or NULL. skip: 1 if a flag byte comes first, else
- * 0. */
+/* Return the second string of a pair, or NULL. Set `skip` to 1 if the field begins with a
+ * flag byte, and to 0 otherwise. */
 char *nat_field_second(const struct nat_field *f, size_t skip);
 
 #endif

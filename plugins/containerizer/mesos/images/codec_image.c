@@ -36,7 +36,8 @@ bool nat_digest_find(const char *text, char out[static NAT_DIGEST_SIZE])
     return false;
 }
 
-/* The digest becomes part of a path, so it must have exactly its form. */
+/* The digest becomes part of a path, so accept only "sha256:" and 64 hexadecimal
+ * digits. */
 static int take_digest(const json_t *object,
                        const char *what,
                        char out[static NAT_DIGEST_SIZE],
@@ -77,7 +78,7 @@ int nat_decode_manifest(const char *text,
 
 /* ---- the configuration ---- */
 
-/* Read a list of texts. A missing member and null are empty lists. */
+/* Read a list of strings. A missing member and null are empty lists. */
 static int take_strings(const json_t *config,
                         const char *name,
                         struct mu_strings *out,
@@ -115,7 +116,7 @@ static int take_env(const json_t *config, struct mu_pairs *out, struct mu_error 
     return rc;
 }
 
-/* Returns NULL if the text is missing or empty. */
+/* Returns NULL if the string is missing or empty. */
 static char *take_text(const json_t *config, const char *name)
 {
     const char *text = json_string_value(json_object_get(config, name));

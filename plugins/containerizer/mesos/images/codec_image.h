@@ -1,5 +1,6 @@
 /* Reads the JSON of an image in the OCI format: which files it has, and how its
- * containers start. The texts come from a registry that nobody trusts. Pure. */
+ * containers start. The JSON comes from a registry, so it is untrusted input. Does no
+ * I/O. */
 #ifndef NAT_IMAGES_CODEC_IMAGE_H
 #define NAT_IMAGES_CODEC_IMAGE_H
 
@@ -12,8 +13,9 @@
 /* Find the first "sha256:..." in a text. Returns false if there is none. */
 bool nat_digest_find(const char *text, char out[static NAT_DIGEST_SIZE]);
 
-/* Get the digest of the manifest from index.json, and that of the configuration from the
- * manifest. Errors: MU_E_INVALID. */
+/* nat_decode_index() gets the digest of the manifest from index.json.
+ * nat_decode_manifest() gets the digest of the configuration from the manifest. Both
+ * return MU_E_INVALID on failure. */
 MU_NODISCARD int nat_decode_index(const char *text,
                                   size_t len,
                                   char out[static NAT_DIGEST_SIZE],

@@ -17,7 +17,8 @@ struct nat_collector {
     bool is_busy; /* a round is under way */
     /* The disk was short of space at the last measurement. */
     bool was_short;
-    /* The log already says that the disk is short and that no image can go. */
+    /* The warning that the disk is almost full and no image can be removed was logged
+     * already. */
     bool is_told;
     struct plug_disk disk;
     int disk_status;
@@ -26,7 +27,7 @@ struct nat_collector {
 
 /* ---- which images stay ---- */
 
-/* Compare complete names, because people write "busybox". */
+/* Compare complete names, because users write short names such as "busybox". */
 static bool is_same(const struct nat_collector *c, const char *written, const char *name)
 {
     struct nat_image_name parsed;
@@ -81,7 +82,8 @@ static void on_removed(void *arg, int status, const char *text)
     }
     host->log(host, MU_INFO, "image removed to free disk space", "image=%s disk=%s",
               c->removing, c->s->shelf.dir);
-    /* Measure again after each image, so that no more of them go than needed. */
+    /* Measure again after each image, so that no more images are removed than
+     * necessary. */
     measure(c);
 }
 
@@ -97,7 +99,7 @@ static void remove_one(struct nat_collector *c)
         return;
     }
     if (!c->is_told && nat_store_may_remove(c->s)) {
-        /* Say this once, not at every measurement. */
+        /* Log this once, not at every measurement. */
         host->log(host, MU_WARN,
                   "disk with the images of native containers is almost full, and all "
                   "images are in use",
@@ -135,7 +137,7 @@ static void measure(struct nat_collector *c)
     plug_jobs_work(&c->s->n->jobs, on_look, on_looked, c);
 }
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
 void nat_collector_watch(struct nat_collector *c)
 {
@@ -208,7 +210,7 @@ static void prune_end(struct prune *p, int status, const char *text)
 
 static void on_pruned(void *arg, int status, const char *text);
 
-/* Remove the next image, until there is none left that nobody uses. */
+/* Remove the next image, until no unused image is left. */
 static void prune_next(void *arg)
 {
     struct prune *p = arg;

@@ -1,7 +1,8 @@
-/* Removes images that no container uses when the disk with the store fills, the one that
- * was used longest ago first. The rules are those for Docker's images
- * (docker/images/image_gc.h): sandboxes of ended tasks go first, so an image goes only if
- * the disk was also short of space at the measurement before. Loop thread. */
+/* Removes unused images when the disk with the store is almost full, starting with the
+ * least recently used image. The rules are the same as for Docker's images
+ * (docker/images/image_gc.h). The agent should remove the sandboxes of ended tasks first.
+ * So the collector removes an image only if the disk was short of space at two
+ * measurements in a row. Call these functions on the loop thread only. */
 #ifndef NAT_IMAGES_COLLECTOR_H
 #define NAT_IMAGES_COLLECTOR_H
 
@@ -18,7 +19,7 @@ MU_NODISCARD int nat_collector_create(struct nat_store *s,
                                       struct nat_collector **out,
                                       struct mu_error *err);
 void nat_collector_destroy(struct nat_collector *c); /* accepts NULL */
-/* Begin to watch the disk, if the store has images. It may be called again. */
+/* Begin to watch the disk, if the store has images. Repeated calls do no harm. */
 void nat_collector_watch(struct nat_collector *c);
 void nat_collector_stop(struct nat_collector *c);
 

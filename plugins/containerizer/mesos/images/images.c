@@ -1,8 +1,9 @@
-/* The containers that wait for their images. A wait goes through these phases:
+/* The containers that wait for their images. A "wait" is the request of one container
+ * (struct nat_image_wait). It goes through these phases:
  *
- *   search  Find the credentials for the registry. Left out if the image is here.
+ *   search  Find the credentials for the registry. Skipped if the store has the image.
  *   pull    All waits for the same image with the same credentials share one pull.
- *   use     Note on the disk that the container uses the image.
+ *   use     Record on disk that the container uses the image.
  */
 #include "images.h"
 
@@ -56,7 +57,8 @@ struct nat_image_wait {
 
     struct plug_credentials_search *search; /* phase search */
     struct shared_pull *pull;               /* phase pull */
-    /* The files of the image were deleted, and it was pulled again. */
+    /* This is the second attempt, because the image's files were deleted from the
+     * store. */
     bool is_second;
     /* Why the wait fails, for fail_later(). */
     int code;
@@ -154,7 +156,7 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
     struct nat_images *s = p->s;
     struct nat_image_wait *waits = p->waits;
     /* A callback may ask for the same image again. That must begin a new pull, so take
-     * this one off the list first. */
+     * the finished pull off the list first. */
     shared_free(p);
     for (struct nat_image_wait *w = waits; w != NULL; w = w->next) {
         w->pull = NULL;
@@ -166,7 +168,8 @@ static void on_pulled(void *arg, int status, const char *text, const char *diges
         if (status == 0) {
             begin_use(w, digest);
         } else {
-            /* A callback may cancel another of these waits. So none runs in this loop. */
+            /* A callback may cancel another of these waits. So defer the callbacks until
+             * after this loop. */
             fail_later(w, status, text);
         }
     }
@@ -300,7 +303,7 @@ void nat_images_cancel(struct nat_image_wait *w)
             shared_free(p);
         }
     }
-    /* In all other phases, a callback is on its way that frees the wait. */
+    /* In all other phases, a pending callback frees the wait. */
 }
 
 int nat_images_progress(const struct nat_image_wait *w,
@@ -341,10 +344,11 @@ void nat_images_prune(struct nat_images *s,
     nat_collector_prune(s->collector, excluded, cb, arg);
 }
 
-/* ---- life ---- */
+/* ---- starting and stopping ---- */
 
-/* Muster supports no other provider. The agent can still run, because it refuses tasks
- * with such an image when they start. */
+/* Muster supports only the provider DOCKER. Other providers cause only a warning, because
+ * the agent can still run. It refuses tasks with images of such a provider at their
+ * launch. */
 static void check_providers(const struct mu_host *host, const char *providers)
 {
     if (providers != NULL && strcasecmp(providers, "docker") != 0) {
@@ -397,7 +401,7 @@ void nat_images_start(struct nat_images *s)
         s->dir = plug_format("%s/images", work_dir);
     }
     /* Containers that survived the restart may use images, so open a store that exists.
-     * Without it, the agent still runs its tasks without an image. */
+     * If the store cannot be opened, the agent can still run tasks that have no image. */
     if (s->dir != NULL && access(s->dir, F_OK) == 0 && need_store(s, &err) < 0) {
         host->log(host, MU_WARN, "no images for native containers", "error=%s", err.text);
     }

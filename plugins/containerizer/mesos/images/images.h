@@ -1,10 +1,10 @@
-/* The store of images: brings the image of a container to this host and unpacks it.
+/* The store of images: downloads the image of a container to this host and unpacks it.
  *
  * Each image is unpacked once and shared by all its containers. Launches of the same
  * image with the same credentials share one pull. The store knows which containers use an
  * image, also after a restart of the agent, and keeps their images. It frees nothing that
- * the caller owns, and copies all texts that it gets. Loop thread.
- */
+ * the caller owns, and copies all strings that it gets. Call these functions on the loop
+ * thread only. */
 #ifndef NAT_IMAGES_IMAGES_H
 #define NAT_IMAGES_IMAGES_H
 
@@ -41,17 +41,18 @@ struct nat_instance;
 /* An image that is unpacked on this host. Valid during the callback. */
 struct nat_image {
     /* The absolute path of the image's files: the lower directory of an overlay. Never
-     * write to it. The files come from a registry that nobody trusts: they may be device
+     * write to it. The files come from a registry and are untrusted: they may be device
      * nodes and setuid programs, and symbolic links may point anywhere. */
     const char *rootfs;
     const struct mu_strings *entrypoint, *cmd; /* never NULL */
     const struct mu_pairs *env;                /* never NULL */
-    /* NULL: none. user is "name", "uid", "uid:gid" or "name:group", with names of the
-     * image's own /etc/passwd and /etc/group. */
+    /* Both are NULL if the image does not set them. `user` is "name", "uid", "uid:gid" or
+     * "name:group", with names of the image's own /etc/passwd and /etc/group. */
     const char *workdir, *user;
 };
 
-/* status is 0, or negative with a text for the task's message. Then image is NULL. */
+/* On success, status is 0. On failure, status is negative, `text` is the message for the
+ * task's status, and `image` is NULL. */
 typedef void (*nat_image_cb)(void *arg,
                              int status,
                              const char *text,
@@ -59,49 +60,50 @@ typedef void (*nat_image_cb)(void *arg,
 
 struct nat_image_ask {
     const char *name; /* as in Docker: "busybox", "reg.example:5000/a/b:tag" */
-    bool force;       /* ask the registry even if the image is here */
-    /* The task's sandbox, which may have credentials. NULL: none. */
+    bool force;       /* ask the registry even if the store has the image */
+    /* The task's sandbox, which may contain credentials for the registry. NULL: none. */
     const char *sandbox;
     const struct mu_container_id *container;
 };
 
 /* Get an image for a container. cb runs once, never inside this call. If its status is 0,
- * the container uses the image from then on, until nat_images_release(). The wait is
- * invalid as soon as cb runs. */
+ * the container uses the image from then on, until nat_images_release(). The returned
+ * handle is invalid as soon as cb runs. */
 struct nat_image_wait *nat_images_get(struct nat_images *s,
                                       const struct nat_image_ask *ask,
                                       nat_image_cb cb,
                                       void *arg);
-/* After this, cb does not run, and the container does not use the image. A pull ends when
- * nobody waits for it any more. Accepts NULL. */
+/* After this, cb does not run, and the container does not use the image. A pull is
+ * cancelled when no container waits for it any more. Accepts NULL. */
 void nat_images_cancel(struct nat_image_wait *w);
-/* See progress() in struct mu_containerizer_ops. -ESRCH: nothing is under way that takes
- * long. */
+/* See progress() in struct mu_containerizer_ops. Returns -ESRCH if no pull is running for
+ * this request. */
 int nat_images_progress(const struct nat_image_wait *w,
                         uint64_t *out_mark,
                         struct mu_buf *text);
 
-/* After a restart of the agent: this container still uses its image. Containers without
- * an image are accepted. */
+/* After a restart of the agent, record that this container still uses its image.
+ * Containers without an image are accepted. */
 void nat_images_keep(struct nat_images *s, const struct mu_container_id *container);
 /* The recovery is over. Containers that were not passed to nat_images_keep() are gone, so
- * their images are free. Until this call, no image is removed. */
+ * their images may be removed. Until this call, no image is removed. */
 void nat_images_recovered(struct nat_images *s);
 /* The container is gone. Accepts containers without an image. */
 void nat_images_release(struct nat_images *s, const struct mu_container_id *container);
 
 /* For Mesos' call PRUNE_IMAGES: remove all images that no container uses, except those
- * with these names. The ones in --image_gc_config stay, too. excluded may be NULL. cb
- * runs once, never inside this call. */
+ * with these names. The images that --image_gc_config excludes stay, too. excluded may be
+ * NULL. cb runs once, never inside this call. */
 typedef void (*nat_images_pruned_cb)(void *arg, int status, const char *text);
 void nat_images_prune(struct nat_images *s,
                       const struct mu_strings *excluded,
                       nat_images_pruned_cb cb,
                       void *arg);
 
-/* The plugin calls these: create() when it is created, start() when the work_dir exists,
- * and stop() when it stops. Waits that are not cancelled then fail. All work is over when
- * the instance's jobs are. destroy() comes after that, and accepts NULL. */
+/* The plugin calls nat_images_create() when it is created, nat_images_start() when the
+ * work_dir exists, and nat_images_stop() when it stops. After the stop, pending requests
+ * fail. Call nat_images_destroy() only after all jobs of the instance (instance.h) have
+ * finished. It accepts NULL. */
 MU_NODISCARD int
 nat_images_create(struct nat_instance *n, struct nat_images **out, struct mu_error *err);
 void nat_images_start(struct nat_images *s);

@@ -128,13 +128,14 @@ static bool is_digest(const char *digest)
            strspn(digits, DECIMAL "abcdef") == DIGEST_DIGITS;
 }
 
-/* The parts of a name. They point into a copy of it. */
+/* The parts of a name. The pointers refer to a copy of the name. */
 struct parts {
     char *path;
     const char *tag, *digest; /* NULL: none */
 };
 
-/* Cut the name after its registry into parts. Returns what is wrong, or NULL. */
+/* Split the part of the name that follows the registry. Returns a description of the
+ * error, or NULL on success. */
 static const char *cut(char *rest, struct parts *out)
 {
     char *at = strchr(rest, '@');

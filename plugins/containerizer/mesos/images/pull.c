@@ -24,8 +24,9 @@ enum {
     ARGS_MAX = 16,
 };
 
-/* This much of the disk stays free, so that one image cannot stop everything else that
- * writes there: a part of the disk, but not more than the second value. */
+/* A pull fails when the free space on the disk falls below a reserve, so that one image
+ * cannot fill the disk for all other writers. The reserve is RESERVE_SHARE of the disk's
+ * size, but at most RESERVE_BYTES_MAX. */
 #define RESERVE_SHARE 0.05
 #define RESERVE_BYTES_MAX (1024.0 * 1024 * 1024)
 
@@ -39,12 +40,12 @@ struct nat_pull {
     void *arg;
 
     enum step step;
-    struct nat_tool *tool; /* NULL: the step is no program */
+    struct nat_tool *tool; /* NULL: this step runs no program */
     char *dir;             /* in work/ */
     char *source;          /* the image's name by its digest; NULL: not known yet */
     char digest[NAT_DIGEST_SIZE];
     bool is_pinned; /* the store has the image already */
-    /* Why the program of this step was ended. "": it was not. */
+    /* Why give_up() has killed the program of this step. Empty if it has not. */
     char verdict[256];
 
     /* for the worker thread */
@@ -104,7 +105,8 @@ static void finish(struct nat_pull *p, int code, const char *text)
                   p->origin[0] == '\0' ? "none" : p->origin);
     }
     if (p->dir != NULL) {
-        /* If the agent dies before this is done, the next start does it. */
+        /* If the agent dies before the directory is removed, the next agent removes
+         * it. */
         nat_store_discard(p->s, p->dir);
     }
     if (p->cb != NULL && code == 0) {
@@ -145,7 +147,7 @@ static int write_login(const struct nat_pull *p, struct mu_error *err)
     char *path = plug_format("%s/auth.json", p->dir);
     const char *text = p->login == NULL ? none : p->login;
     size_t len = strlen(text);
-    errno = 0; /* a short write sets none */
+    errno = 0; /* a short write does not set errno */
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool is_written = fd >= 0 && write(fd, text, len) == (ssize_t)len;
     int why = errno != 0 ? -errno : -EIO;
@@ -157,8 +159,8 @@ static int write_login(const struct nat_pull *p, struct mu_error *err)
     return rc;
 }
 
-/* skopeo takes a colon in the path of an archive for the end of the path. So it gets a
- * link to the file. */
+/* The archive's name contains a colon, and skopeo would treat that colon as the end of
+ * the path. So give skopeo a symbolic link with a simple name. */
 static int link_archive(const struct nat_pull *p, struct mu_error *err)
 {
     char *file = plug_format("%s/%s.tar", p->folder, p->name.given);
@@ -210,8 +212,10 @@ static int read_blob(const struct nat_pull *p,
     return rc;
 }
 
-/* Find the image's configuration and put it beside the place for its files. The digest of
- * the configuration covers those of all layers, and skopeo has checked them. */
+/* Find the image's configuration and link it into image/, where its files will be
+ * unpacked. The digest of the configuration identifies the whole image, because the
+ * configuration contains the digests of all layers. skopeo has already checked the
+ * downloaded files. */
 static int read_layout(struct nat_pull *p, struct mu_error *err)
 {
     char digest[NAT_DIGEST_SIZE];
@@ -288,7 +292,9 @@ static void put(struct args *a, const char *arg)
 static void put_skopeo(struct args *a)
 {
     put(a, "skopeo");
-    /* The operator's rules count. Without this file, skopeo refuses everything. */
+    /* If the operator has a policy for image signatures, skopeo applies it. Without the
+     * policy file, skopeo would refuse every image, so turn the check off in that
+     * case. */
     if (access("/etc/containers/policy.json", F_OK) < 0) {
         put(a, "--insecure-policy");
     }
@@ -355,7 +361,8 @@ static void ask_registry(struct nat_pull *p)
 static void copy(struct nat_pull *p)
 {
     struct args a = {0};
-    /* With the digest, the tag cannot move to another image between the two requests. */
+    /* Copy by digest, because the tag may have moved to another image since
+     * ask_registry(). */
     char *image = p->folder != NULL ? plug_strdup("docker-archive:archive.tar")
                                     : plug_format("docker://%s", p->source);
     put_skopeo(&a);
@@ -377,7 +384,7 @@ static void unpack(struct nat_pull *p)
     put(&a, "raw");
     put(&a, "unpack");
     if (geteuid() != 0) {
-        /* Only root can make files of other users. */
+        /* Only root can create files that belong to other users. */
         put(&a, "--rootless");
     }
     put(&a, "--image=layout:latest");
@@ -389,8 +396,8 @@ static void unpack(struct nat_pull *p)
 
 static void on_saved(void *arg, int status, const char *text)
 {
-    /* The image is in the store now. So this is a success even if nobody waits for it any
-     * more. */
+    /* Do not use go_on() here. Once the image is in the store, the pull has succeeded,
+     * even if it was cancelled meanwhile. */
     finish(arg, status, text);
 }
 
@@ -472,7 +479,8 @@ static void on_measured(void *arg)
     maybe_free(p);
 }
 
-/* Notice what the program has written since the last look. */
+/* Update the progress with the bytes that the program has written since the last
+ * check. */
 static void look(struct nat_pull *p, uint64_t now_ms)
 {
     uint64_t written = 0;
@@ -480,8 +488,9 @@ static void look(struct nat_pull *p, uint64_t now_ms)
     if (is_known && written == p->written) {
         return;
     }
-    /* The steps without a program are short, or they wait for the disk. So they count as
-     * progress, and so does a program about which the kernel does not tell. */
+    /* The steps without a program are short, or they wait for the disk. So they always
+     * count as progress. A program also counts as making progress if the kernel does not
+     * report how much it has written. */
     p->mark += is_known ? written - p->written : 1;
     p->written = is_known ? written : p->written;
     p->moved_ms = now_ms;

@@ -1,18 +1,19 @@
-/* Brings one image into the store. The steps, each in a directory of its own in work/:
+/* Pulls one image into the store. Each pull has its own directory in the store's work/
+ * (shelf.h), and runs these steps:
  *
  *   prepare  Write the credentials into a file that only the agent's user can read.
- *   ask      Ask the registry for the digest. If the store has that image, only name it.
+ *   ask      Ask the registry for the digest. If the store has that image, go to "save".
  *   copy     skopeo copies the image from the registry, or from a file of `docker save`.
  *   read     Find out which image this is. The store may have it under another name.
- *   unpack   umoci unpacks it.
- *   save     Write it to the disk, and move it into the store.
+ *   unpack   umoci unpacks the image.
+ *   sync     Flush the unpacked files to the disk.
+ *   save     Move the image into the store if it is new, and record its names.
  *
- * Because of the second step, the registry decides about every pull, but sends the files
- * only once.
+ * Because of the step "ask", the registry checks the credentials for every pull, but
+ * sends the files of an image only once.
  *
- * A pull without progress for 10 minutes fails. So does one that leaves too little free
- * space on the disk. Loop thread.
- */
+ * A pull fails if it makes no progress for 10 minutes, or if the disk has too little free
+ * space left. Call these functions on the loop thread only. */
 #ifndef NAT_IMAGES_PULL_H
 #define NAT_IMAGES_PULL_H
 
@@ -29,12 +30,12 @@ struct nat_pull_ask {
     const char *origin;
 };
 
-/* The pull is over, and frees itself after this. status is 0, or negative with a text for
- * the task's message. digest is that of the image, which stays pinned until the callback
- * returns. */
+/* Called when the pull is over. The pull frees itself afterwards. On failure, status is
+ * negative and `text` is the message for the task's status. On success, status is 0 and
+ * `digest` identifies the image. The image is not removed before the callback returns. */
 typedef void (*nat_pull_cb)(void *arg, int status, const char *text, const char *digest);
 
-/* All texts are copied. cb runs once, never inside this call. */
+/* All strings are copied. cb runs once, never inside this call. */
 struct nat_pull *nat_pull_start(struct nat_store *s,
                                 const struct nat_pull_ask *ask,
                                 nat_pull_cb cb,

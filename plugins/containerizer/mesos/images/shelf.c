@@ -13,7 +13,8 @@
 
 #include "common/alloc.h"
 
-/* A configuration has some kilobytes, with the image's history. */
+/* A configuration has only some kilobytes, even though it includes the image's
+ * history. */
 #define FILE_SIZE_MAX (4u << 20)
 /* Links point from names/ and uses/ to "../images/DIGEST". */
 #define LINK_PREFIX "../images/"
@@ -44,8 +45,8 @@ static char *path_of_name(const struct nat_shelf *shelf, const char *name)
 
 /* ---- opening ---- */
 
-/* Make a directory and those above it. Only the agent's user may look into the store,
- * because images have setuid programs. */
+/* Create a directory and its parents. Only the agent's user may access the store, because
+ * images have setuid programs. */
 static int make_all(const char *path, struct mu_error *err)
 {
     char *copy = plug_strdup(path);
@@ -115,7 +116,7 @@ on_image(const struct nat_shelf *shelf, const char *path, const char *name, void
     struct stat st;
     (void)shelf;
     if (strlen(name) == NAT_DIGEST_SIZE - 1 && stat(path, &st) == 0) {
-        /* The time of the directory is the time of its last use. */
+        /* The directory's modification time is the time of the image's last use. */
         nat_stock_add(arg, name, (int64_t)st.st_mtim.tv_sec * 1000);
     }
 }
@@ -168,7 +169,8 @@ on_leftover(const struct nat_shelf *shelf, const char *path, const char *name, v
 {
     (void)shelf;
     (void)name;
-    /* point() may have left a link. It uses the same name again, so remove it at once. */
+    /* point() may have left a link. Remove that link at once, and not in the background,
+     * because point() uses the same name again. */
     if (unlink(path) < 0) {
         mu_strings_add(arg, path);
     }
@@ -225,7 +227,7 @@ void nat_shelf_close(struct nat_shelf *shelf)
     *shelf = (struct nat_shelf){0};
 }
 
-/* ---- images come and go ---- */
+/* ---- adding and removing images ---- */
 
 int nat_shelf_make_work(const struct nat_shelf *shelf,
                         char **out_dir,
@@ -266,7 +268,8 @@ int nat_shelf_add(const struct nat_shelf *shelf,
     char *path = path_of(shelf, "images", digest);
     char *folder = path_of(shelf, "images", "");
     int rc = 0;
-    /* Another pull may have brought the same image. Both are complete. */
+    /* Another pull may have added the same image. That copy is complete, too, so keep
+     * it. */
     if (rename(dir, path) < 0 && errno != EEXIST && errno != ENOTEMPTY) {
         rc = fail("make", path, err);
     }
@@ -278,7 +281,7 @@ int nat_shelf_add(const struct nat_shelf *shelf,
     return rc;
 }
 
-/* Make a link to an image, or replace it in one step. */
+/* Create a link to an image, or replace an existing link atomically. */
 static int point(const struct nat_shelf *shelf,
                  const char *path,
                  const char *digest,
@@ -336,7 +339,7 @@ int nat_shelf_take(const struct nat_shelf *shelf,
         return rc;
     }
     char *path = path_of(shelf, "images", digest);
-    /* The new directory is empty, so the image takes its place. */
+    /* The new directory is empty, so rename() replaces it with the image. */
     if (rename(path, dir) < 0) {
         rc = fail("remove", path, err);
         (void)rmdir(dir); /* at worst, it is a leftover */
@@ -354,7 +357,7 @@ int nat_shelf_take(const struct nat_shelf *shelf,
 static void touch(const struct nat_shelf *shelf, const char *digest)
 {
     char *path = path_of(shelf, "images", digest);
-    /* The time only decides which image goes first. */
+    /* The time only decides which image is removed first, so ignore errors. */
     (void)utimensat(AT_FDCWD, path, NULL, 0);
     free(path);
 }

@@ -4,11 +4,12 @@
  *   images/DIGEST/       an image: its files in rootfs/, its configuration in config.json
  *   names/NAME           a link to the image that has this name, with '+' for '/'
  *   uses/CONTAINER       a link to the image that this container uses
- *   work/ANY/            an image that is under construction, or one that is removed
+ *   work/ANY/            an image that is under construction, or that is being removed
  *
- * An image is built in work/, synced, and renamed into images/. It leaves by a rename
- * into work/, too. So images/ has only complete images, whenever the agent dies. All
- * that is in work/ at the start is a leftover.
+ * An image is built in work/, synced, and renamed into images/. To remove an image, the
+ * store first renames it back into work/. So images/ contains only complete images, no
+ * matter when the agent dies. Anything that is in work/ when the agent starts is a
+ * leftover.
  *
  * All functions block. Call them on a worker thread, except nat_shelf_open().
  */
@@ -22,9 +23,9 @@ struct nat_shelf { /* zeroed: closed */
     int lock_fd;   /* only valid if dir is not NULL */
 };
 
-/* Make the directories that are missing, lock the store, and list its content. The caller
- * removes the leftovers, which are absolute paths. Errors: -EWOULDBLOCK (another agent
- * uses the store), errno codes. */
+/* Create the directories that are missing, lock the store, and list its content. The
+ * caller removes the leftovers, which are absolute paths. Errors: -EWOULDBLOCK (another
+ * agent uses the store), errno codes. */
 MU_NODISCARD int nat_shelf_open(const char *dir,
                                 struct nat_shelf *out,
                                 struct nat_stock *stock,
@@ -32,12 +33,13 @@ MU_NODISCARD int nat_shelf_open(const char *dir,
                                 struct mu_error *err);
 void nat_shelf_close(struct nat_shelf *shelf);
 
-/* Make an empty directory in work/. The caller frees the path. */
+/* Create an empty directory in work/. The caller frees the path. */
 MU_NODISCARD int
 nat_shelf_make_work(const struct nat_shelf *shelf, char **out_dir, struct mu_error *err);
 /* Write everything to the disk. */
 MU_NODISCARD int nat_shelf_sync(const struct nat_shelf *shelf, struct mu_error *err);
-/* Move an image to its place. It is no error if it is there already. */
+/* Move an image from `dir` into images/. It is no error if images/ already has the
+ * image. */
 MU_NODISCARD int nat_shelf_add(const struct nat_shelf *shelf,
                                const char *dir,
                                const char *digest,
@@ -46,8 +48,8 @@ MU_NODISCARD int nat_shelf_name(const struct nat_shelf *shelf,
                                 const char *name,
                                 const char *digest,
                                 struct mu_error *err);
-/* Note that a container uses an image, and read the image's configuration. Errors:
- * -ENOENT (somebody has deleted the image). */
+/* Record that a container uses an image, and read the image's configuration. Returns
+ * -ENOENT if the image's files were deleted. */
 MU_NODISCARD int nat_shelf_use(const struct nat_shelf *shelf,
                                const char *container,
                                const char *digest,

@@ -57,7 +57,7 @@ void nat_stock_touch(struct nat_stock *s, const char *digest, int64_t used_ms)
 
 void nat_stock_drop(struct nat_stock *s, const char *digest)
 {
-    /* The caller's text may be in the list, and moves with it. */
+    /* Copy the digest, because it may point into an array that this function changes. */
     char gone[NAT_DIGEST_SIZE];
     set_digest(gone, digest);
     size_t kept = 0;
@@ -139,7 +139,7 @@ void nat_stock_unuse(struct nat_stock *s, const char *container)
     }
 }
 
-/* ---- the choice ---- */
+/* ---- choosing an image to remove ---- */
 
 static bool is_in_use(const struct nat_stock *s, const struct nat_stock_image *image)
 {

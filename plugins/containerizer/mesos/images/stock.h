@@ -1,7 +1,7 @@
-/* The list of the images on this host, their names, and the containers that use them.
- * Pure.
+/* The list of the images on this host, their names, and the containers that use them. The
+ * list is only in memory.
  *
- * store.h keeps this list and the directories of shelf.h in step. */
+ * store.h keeps this list and the directories of shelf.h consistent. */
 #ifndef NAT_IMAGES_STOCK_H
 #define NAT_IMAGES_STOCK_H
 
@@ -11,9 +11,9 @@
 
 struct nat_stock_image {
     char digest[NAT_DIGEST_SIZE]; /* of its configuration */
-    /* The time (wall clock) when a container last began or ceased to use it. */
+    /* The time (wall clock) when a container last started or stopped using the image. */
     int64_t used_ms;
-    size_t pins; /* pulls that need it */
+    size_t pins; /* number of pulls that need the image */
 };
 
 struct nat_stock_name {
@@ -43,13 +43,13 @@ void nat_stock_release(struct nat_stock *s);
 /* Add an image, or change its time if it is in the list. */
 void nat_stock_add(struct nat_stock *s, const char *digest, int64_t used_ms);
 struct nat_stock_image *nat_stock_get(const struct nat_stock *s, const char *digest);
-/* A container begins or ceases to use the image. Nothing happens if it is not in the
+/* Update the time of the image's last use. Nothing happens if the image is not in the
  * list. */
 void nat_stock_touch(struct nat_stock *s, const char *digest, int64_t used_ms);
 /* Remove an image and its names. */
 void nat_stock_drop(struct nat_stock *s, const char *digest);
 
-/* Give a name to an image. It may have belonged to another one. */
+/* Give a name to an image. If another image has this name, that image loses the name. */
 void nat_stock_name(struct nat_stock *s, const char *name, const char *digest);
 /* The image with this name, or NULL. */
 struct nat_stock_image *nat_stock_find(const struct nat_stock *s, const char *name);
@@ -61,8 +61,8 @@ void nat_stock_use(struct nat_stock *s,
 struct nat_stock_use *nat_stock_use_of(const struct nat_stock *s, const char *container);
 void nat_stock_unuse(struct nat_stock *s, const char *container);
 
-/* The image that was used longest ago, among those that no container and no pull uses and
- * that are not excluded. NULL: there is none. */
+/* Return the least recently used image that may be removed, or NULL. An image must stay
+ * if a container or a pull uses it, or if one of its names is excluded. */
 struct nat_stock_image *nat_stock_oldest(const struct nat_stock *s,
                                          bool (*is_excluded)(void *arg, const char *name),
                                          void *arg);

@@ -21,12 +21,12 @@ struct nat_turn {
     int code;
     struct mu_error err;
 
-    nat_store_cb cb; /* NULL: nobody waits */
+    nat_store_cb cb; /* NULL: no callback */
     nat_store_used_cb used_cb;
     void *arg;
 };
 
-/* ---- turns ---- */
+/* ---- the queue of changes ("turns") ---- */
 
 static struct nat_turn *
 turn_create(struct nat_store *s, const char *digest, mu_cb work, mu_cb done)
@@ -86,7 +86,7 @@ static void turn_begin(struct nat_turn *t)
     }
 }
 
-/* ---- life ---- */
+/* ---- opening and closing ---- */
 
 int nat_store_open(struct nat_store *s,
                    struct nat_instance *n,
@@ -121,7 +121,7 @@ void nat_store_close(struct nat_store *s)
     nat_stock_release(&s->stock);
 }
 
-/* ---- images come ---- */
+/* ---- adding images ---- */
 
 static void add(void *arg)
 {
@@ -178,7 +178,8 @@ bool nat_store_pin(struct nat_store *s, const char *digest)
 void nat_store_unpin(struct nat_store *s, const char *digest)
 {
     struct nat_stock_image *image = nat_stock_get(&s->stock, digest);
-    /* The store may have forgotten it, because somebody deleted its files. */
+    /* The store may have dropped the image from its list, because the image's files were
+     * deleted. */
     if (image != NULL && image->pins > 0) {
         image->pins--;
     }
@@ -221,7 +222,7 @@ void nat_store_use(struct nat_store *s,
     t->container = *container;
     t->used_cb = cb;
     t->arg = arg;
-    /* Note the use at once, so that nothing removes the image. */
+    /* Record the use at once, so that nothing removes the image. */
     nat_stock_use(&s->stock, container, digest, true);
     nat_stock_touch(&s->stock, t->digest, s->n->host->wall_ms(s->n->host));
     turn_begin(t);
@@ -235,7 +236,7 @@ static void unuse(void *arg)
 
 static void on_unused(void *arg)
 {
-    (void)arg; /* nobody waits for it */
+    (void)arg; /* no caller waits for this change */
 }
 
 void nat_store_unuse(struct nat_store *s, const struct mu_container_id *container)
@@ -262,7 +263,7 @@ void nat_store_keep(struct nat_store *s, const struct mu_container_id *container
 void nat_store_recovered(struct nat_store *s)
 {
     s->is_recovered = true;
-    /* Go backwards, because the last element takes the place of one that goes. */
+    /* Go backwards, because a removal moves the last element into the freed slot. */
     for (size_t i = s->stock.use_count; i-- > 0;) {
         if (!s->stock.uses[i].is_kept) {
             const struct mu_container_id gone = s->stock.uses[i].container;
@@ -271,12 +272,12 @@ void nat_store_recovered(struct nat_store *s)
     }
 }
 
-/* ---- images go ---- */
+/* ---- removing images ---- */
 
 bool nat_store_may_remove(const struct nat_store *s)
 {
-    /* An image that is added may be one that the store has already. Removing that one at
-     * the same time would leave a name without an image. */
+    /* The store may already have the image that is being added. Removing the existing
+     * copy at the same time would leave a name without an image. */
     return s->is_recovered && s->adding == 0;
 }
 
@@ -294,8 +295,8 @@ static void on_discarded(void *arg, int status, const char *text)
     turn_free(t);
 }
 
-/* Remove a directory in work/ with rm, which copes with every tree. t does not wait in
- * the queue of turns. It only holds the callback's data. */
+/* Remove a directory in work/ with rm, which copes with every tree. t is not put into the
+ * queue of turns. It only holds the callback's data. */
 static void discard(struct nat_turn *t)
 {
     const char *const argv[] = {"rm", "-rf", "--one-file-system", "--", t->dir, NULL};

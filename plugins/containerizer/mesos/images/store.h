@@ -1,9 +1,10 @@
-/* The images on this host: keeps the list (stock.h) and the directories (shelf.h) in
- * step.
+/* The images on this host: keeps the list in memory (stock.h) and the directories on disk
+ * (shelf.h) consistent.
  *
- * The list changes at once, on the loop thread. The directories follow on a worker
- * thread, one change after the other, in the same order. Loop thread.
- */
+ * The list changes at once, on the loop thread. A worker thread then applies the changes
+ * to the directories, one at a time and in the same order. Each such change is called a
+ * "turn". A new image is the exception: it enters the list only after its directory is in
+ * place. Call these functions on the loop thread only. */
 #ifndef NAT_IMAGES_STORE_H
 #define NAT_IMAGES_STORE_H
 
@@ -17,10 +18,11 @@ struct nat_store { /* zeroed: closed */
     struct nat_instance *n;
     struct nat_shelf shelf;
     struct nat_stock stock; /* callers only read it */
-    /* Changes of the directories that wait for their turn. */
+    /* The queue of changes to the directories. The first change is running. */
     struct nat_turn *first_turn, *last_turn;
-    size_t adding; /* images that are on their way into the list */
-    /* It is known which containers have survived the restart of the agent. */
+    size_t adding; /* number of unfinished calls of nat_store_add() */
+    /* The recovery is over, so the store knows which containers have survived the restart
+     * of the agent. */
     bool is_recovered;
 };
 
@@ -45,12 +47,12 @@ void nat_store_add(struct nat_store *s,
                    const struct nat_store_new *image,
                    nat_store_cb cb,
                    void *arg);
-/* While an image is pinned, it stays. Returns false if the store does not have it. */
+/* A pinned image is not removed. Returns false if the store does not have the image. */
 bool nat_store_pin(struct nat_store *s, const char *digest);
 void nat_store_unpin(struct nat_store *s, const char *digest);
 
 /* Let a container use an image that is in the list. config is NULL after an error, and
- * valid during the callback. If somebody has deleted the image's files, status is
+ * valid during the callback. If the image's files were deleted from the disk, status is
  * -ENOENT, and the store forgets the image. */
 typedef void (*nat_store_used_cb)(void *arg,
                                   int status,
@@ -66,9 +68,10 @@ void nat_store_unuse(struct nat_store *s, const struct mu_container_id *containe
 void nat_store_keep(struct nat_store *s, const struct mu_container_id *container);
 void nat_store_recovered(struct nat_store *s);
 
-/* May images be removed now? Not before the recovery, and not while one is added. */
+/* Return true if images may be removed now. They may not be removed before the recovery
+ * is over, or while an image is being added. */
 bool nat_store_may_remove(const struct nat_store *s);
-/* Remove an image that nobody uses. cb runs when its files are gone. */
+/* Remove an unused image. cb runs when its files are gone. */
 void nat_store_remove(struct nat_store *s,
                       const char *digest,
                       nat_store_cb cb,

@@ -49,7 +49,7 @@ static json_t *mesos_args(const char *name, const struct mu_port_mappings *ports
                      list);
 }
 
-/* Make what a plugin reads, without the result of the plugin before it. */
+/* Build the input of a plugin, except for the result of the previous plugin. */
 static json_t *plugin_input(const json_t *file,
                             const json_t *plugin,
                             const char *name,
@@ -249,7 +249,7 @@ bool nat_record_reason(const char *output, struct mu_error *out)
 
 /* ---- the result ---- */
 
-/* Copy an address without its prefix. Returns false if there is none. */
+/* Copy an address without its prefix length. Returns false if there is none. */
 static bool take_address(const char *text, char out[NAT_ADDRESS_SIZE])
 {
     size_t len = strcspn(text, "/");
@@ -266,14 +266,14 @@ void nat_record_address(const struct nat_record *r, char out[NAT_ADDRESS_SIZE])
     const json_t *result = json_object_get(r->root, "result");
     const json_t *list = json_object_get(result, "ips");
     out[0] = '\0';
-    /* Before CNI 0.3.0, there was one address of each kind. */
+    /* Before CNI 0.3.0, there was one IPv4 and one IPv6 address. */
     if (take_address(text_of(json_object_get(result, "ip4"), "ip"), out) ||
         take_address(text_of(json_object_get(result, "ip6"), "ip"), out)) {
         return;
     }
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *address = text_of(json_array_get(list, i), "address");
-        /* Muster reports one address. Most clients need IPv4. */
+        /* Muster reports one address. Prefer IPv4, because most clients need it. */
         if (out[0] == '\0' ||
             (strchr(out, ':') != NULL && strchr(address, ':') == NULL)) {
             (void)take_address(address, out);

@@ -1,10 +1,10 @@
-/* The record of one network of a container: which plugins make it, with which
+/* The record of one network of a container: which CNI plugins create it, with which
  * configuration, and what they have answered.
  *
- * A plugin removes the network with the same configuration that has made it, but the
- * operator may change the file meanwhile. So the record is stored beside the network, and
- * everything that a plugin reads comes from it. Pure.
- */
+ * A plugin must remove the network with the same configuration with which it has created
+ * the network. But the operator may change the configuration file meanwhile. So the
+ * record is stored in the network's directory, and all input of the plugins comes from
+ * the record. These functions do no I/O. */
 #ifndef NAT_NETWORK_CODEC_RECORD_H
 #define NAT_NETWORK_CODEC_RECORD_H
 
@@ -12,29 +12,30 @@
 #include <muster/error.h>
 #include <muster/task.h>
 
-/* An address as text, without its prefix. */
+/* An address as text, without its prefix length. */
 #define NAT_ADDRESS_SIZE 46
 
 struct nat_record;
 
 /* Read a configuration file of CNI, with one plugin or a list of them. Returns 1 and a
  * record if the file describes the network `name`, and 0 if it describes another one.
- * Negative: it is damaged. file is its path, for messages. */
+ * Returns a negative code if the file is invalid. `file` is its path, for error
+ * messages. */
 int nat_record_make(const char *text,
                     const char *file,
                     const char *name,
                     const struct mu_port_mappings *ports,
                     struct nat_record **out,
                     struct mu_error *err);
-/* Decode a stored record, and encode it. The caller frees the text. NULL: it is
- * damaged. */
+/* nat_record_decode() returns NULL if the stored record is damaged. The caller frees the
+ * result of nat_record_encode(). */
 struct nat_record *nat_record_decode(const char *text);
 char *nat_record_encode(const struct nat_record *r);
 void nat_record_free(struct nat_record *r);
 
 const char *nat_record_network(const struct nat_record *r);
 const char *nat_record_file(const struct nat_record *r);
-/* The plugins in the order in which they add to the network. */
+/* The plugins in the order in which they run when the network is created. */
 size_t nat_record_count(const struct nat_record *r);
 const char *nat_record_type(const struct nat_record *r, size_t plugin);
 /* Where to look for the plugins. */
@@ -43,11 +44,11 @@ const char *nat_record_path(const struct nat_record *r);
 
 /* Write the text for the plugin's stdin. The caller frees it. */
 char *nat_record_input(const struct nat_record *r, size_t plugin, bool is_removing);
-/* Take what a plugin has answered after it has added to the network. The next plugin gets
- * it, and so do all plugins that remove the network. */
+/* Store a plugin's answer to the command ADD. The next plugin gets this result as
+ * "prevResult". When the network is removed, all plugins get the last result. */
 int nat_record_take(struct nat_record *r, const char *output, struct mu_error *err);
-/* Find the reason in what a plugin has written when it failed. Returns false if the text
- * is no error message of CNI. */
+/* Extract the reason from the output of a failed plugin. Returns false if the output is
+ * not a CNI error message. */
 bool nat_record_reason(const char *output, struct mu_error *out);
 
 /* The container's address, or "" if there is none, or none yet. */

@@ -25,7 +25,7 @@ static bool is_config(const char *name)
     return is_one;
 }
 
-/* Look into one file. Returns as nat_record_make(). */
+/* Read one file. The results are those of nat_record_make(). */
 static int read_config(const char *dir,
                        const char *file,
                        const char *name,
@@ -75,7 +75,7 @@ check_plugins(const struct nat_record *r, const char *path, struct mu_error *err
     return 0;
 }
 
-/* Look into all files. Returns as nat_record_make(). */
+/* Search all files. The results are those of nat_record_make(). */
 static int search(const char *dir,
                   const struct mu_strings *files,
                   const char *name,
@@ -92,7 +92,8 @@ static int search(const char *dir,
         if (rc > 0) {
             return rc;
         }
-        /* Another file may describe the network. */
+        /* Continue after a damaged file, because another file may describe the
+         * network. */
         damage_rc = rc < 0 ? rc : damage_rc;
     }
     return damage_rc == 0

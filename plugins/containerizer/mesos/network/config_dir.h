@@ -5,8 +5,9 @@
 
 #include "codec_record.h"
 
-/* dir has the files, and path the directories with the plugins, separated by colons. If
- * several files describe the network, the first in alphabetical order counts. */
+/* `dir` is the directory with the configuration files. `path` lists the directories of
+ * the plugins, separated by colons. If several files describe the network, the first in
+ * alphabetical order is used. */
 int nat_config_find(const char *dir,
                     const char *path,
                     const char *name,

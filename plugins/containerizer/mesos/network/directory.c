@@ -80,8 +80,9 @@ int nat_net_dir_make(const char *dir, const struct nat_record *r, struct mu_erro
 
 /* ---- names ---- */
 
-/* The container cannot reach a name server on the host's loopback interface. systemd
- * keeps the real servers in another file. */
+/* The container cannot reach a name server on the host's loopback interface. So if the
+ * host uses systemd-resolved (127.0.0.53), read the file in which systemd lists the real
+ * servers. */
 static void put_host_resolvers(struct mu_buf *out)
 {
     static const char *const paths[] = {"/etc/resolv.conf",
@@ -132,7 +133,8 @@ int nat_net_dir_finish(const char *dir,
 {
     int fd = open_dir(dir);
     int rc = fd < 0 ? fd : put_names(fd, r, hostname);
-    /* The record comes last, because it tells the next agent that all is done. */
+    /* Write the record last. So if the stored record has the plugins' result, the files
+     * for /etc exist, too. */
     rc = rc < 0 ? rc : put_record(fd, r);
     if (fd >= 0) {
         close(fd);

@@ -41,8 +41,8 @@ static int make_and_mount(const char *path, int own)
         rc = -errno;
     }
     /* This thread does other work for the agent later, which must not run in the
-     * container's network. The return cannot fail, because the thread had the right to
-     * leave. */
+     * container's network. Switching back cannot fail, because it needs the same rights
+     * as the unshare() above. */
     if (setns(own, CLONE_NEWNET) < 0) {
         abort();
     }
@@ -75,6 +75,6 @@ int nat_namespace_remove(const char *path)
         return -errno;
     }
     /* This also removes the mounts on the file in the mount namespaces of other
-     * containers. They would keep the network alive. */
+     * containers. Those mounts would keep the network alive. */
     return unlink(path) < 0 && errno != ENOENT ? -errno : 0;
 }

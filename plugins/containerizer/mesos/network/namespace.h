@@ -1,8 +1,8 @@
-/* Makes network namespaces that live until somebody removes them.
+/* Creates network namespaces that exist until nat_namespace_remove() is called.
  *
- * A namespace without a process ends, and then the plugins cannot find out any more what
- * to remove on the host. So a mount keeps it. Worker threads call these functions.
- */
+ * Normally, the kernel removes a namespace when its last process exits. The CNI plugins
+ * could then no longer find out what to remove on the host. So a bind mount keeps the
+ * namespace alive. Worker threads call these functions. */
 #ifndef NAT_NETWORK_NAMESPACE_H
 #define NAT_NETWORK_NAMESPACE_H
 
@@ -10,7 +10,7 @@
 
 #include <muster/error.h>
 
-/* Make a namespace in which only `lo` is up, and mount it on a new file. */
+/* Create a namespace in which only `lo` is up, and mount it on a new file. */
 int nat_namespace_make(const char *path, struct mu_error *err);
 /* False after a reboot of the host, which leaves only the file. */
 bool nat_namespace_is_there(const char *path);

@@ -19,9 +19,9 @@
 enum { RETRY_MS = 60000, NETWORKS_MAX = 100000 };
 
 enum state {
-    IS_PREPARING, /* a worker reads the configuration and makes the directory */
-    IS_ADDING,    /* the plugins make the network, one after the other */
-    IS_FINISHING, /* a worker writes the names and the record */
+    IS_PREPARING, /* a worker reads the configuration and creates the directory */
+    IS_ADDING,    /* the plugins create the network, one after the other */
+    IS_FINISHING, /* a worker writes the files for /etc and the record */
     IS_UP,
     IS_DELETING, /* the plugins remove the network, in the opposite order */
     IS_REMOVING, /* a worker removes the directory */
@@ -58,11 +58,11 @@ struct nat_network {
     char address[NAT_ADDRESS_SIZE];
     size_t members;
     struct waiter *joins, *leaves;
-    size_t plugin; /* the one that runs */
+    size_t plugin; /* index of the running plugin */
     struct nat_plugin_call *call;
     struct mu_timer *timer;
-    /* Why the network could not be made, and why it could not be removed. Only the first
-     * reasons are kept. */
+    /* `code` and `err` say why the network could not be created. left_code and left_err
+     * say why it could not be removed. Only the first failure of each kind is kept. */
     int code, left_code;
     struct mu_error err, left_err;
     /* The result of the job or plugin that has ended. */
@@ -96,7 +96,7 @@ static void network_free(struct nat_network *w)
     free(w->dir);
     free(w->name);
     free(w->hostname);
-    /* When the agent stops, nobody answers these callers. */
+    /* When the agent stops, these callers get no answer. */
     while (w->joins != NULL) {
         struct waiter *next = w->joins->next;
         free(w->joins);
@@ -189,8 +189,8 @@ static void run_plugin(struct nat_network *w)
 static void answer_joins(struct nat_network *w, int code, const char *text)
 {
     struct waiter *at = w->joins;
-    /* Count all new members first. Otherwise, one that leaves in its callback would be
-     * the last one. */
+    /* Count all new members first. Otherwise, a member that leaves inside its callback
+     * would seem to be the last member, and the network would be removed. */
     for (const struct waiter *j = at; code == 0 && j != NULL; j = j->next) {
         w->members++;
     }
@@ -228,8 +228,8 @@ static void begin_delete(struct nat_network *w)
 {
     move_to(w, IS_DELETING);
     w->left_code = 0;
-    /* All plugins remove what they have made, even those that may not have run. CNI
-     * demands that this does no harm. */
+    /* Run DEL for all plugins, even for those whose ADD may not have run. The CNI
+     * specification requires that this does no harm. */
     w->plugin = nat_record_count(w->record) - 1;
     run_plugin(w);
 }
@@ -335,7 +335,7 @@ static void on_removed(struct nat_network *w)
     nat_record_free(w->record);
     w->record = NULL;
     if (w->code == 0 && w->joins != NULL) {
-        /* These callers came while the network was being removed. */
+        /* These callers joined while the network was being removed. */
         move_to(w, IS_PREPARING);
         begin_job(w, prepare);
         answer_leaves(w);
@@ -352,8 +352,8 @@ static void keep_failure(struct nat_network *w)
 {
     bool is_ending = w->state == IS_DELETING || w->state == IS_REMOVING;
     int *code = is_ending ? &w->left_code : &w->code;
-    /* If nobody waits for the network any more, its plugin may have been killed. This is
-     * no reason to refuse the next caller. */
+    /* If no container wants the network any more, nat_network_cancel() may have killed
+     * the plugin. Ignore that failure, so that it is not reported to the next caller. */
     bool matters = is_ending || is_wanted(w);
     if (w->job_code < 0 && *code == 0 && matters) {
         *code = w->job_code;
@@ -413,7 +413,7 @@ void nat_network_join(struct nat_networks *s,
     }
     *j = (struct waiter){.next = w->joins, .joined_cb = cb, .arg = arg};
     w->joins = j;
-    if (w->name == NULL) { /* it is new, or from the last agent */
+    if (w->name == NULL) { /* new, or loaded after a restart */
         w->name = plug_strdup(ask->name);
         w->hostname = plug_strdup(ask->hostname != NULL ? ask->hostname : ask->key);
         mu_port_mappings_copy(&w->ports, ask->ports);

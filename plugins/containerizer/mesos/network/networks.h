@@ -1,11 +1,12 @@
-/* The networks that native containers of this agent have of their own.
+/* Manages the separate networks of native containers, for containers that do not use the
+ * host's network.
  *
- * A network is a namespace and what CNI plugins have made for it on the host. It belongs
- * to one container, or to all containers of a group of tasks. It is made when the first
- * of them joins, and removed when the last one has left. Its directory (directory.h)
- * survives the agent, so the next agent takes the network over, or removes it if all
- * containers have ended meanwhile. Loop thread.
- */
+ * A network is a namespace and what CNI plugins have set up for it on the host. It
+ * belongs to one container, or to all containers of a task group. These containers are
+ * its "members". The network is created when the first member joins, and removed when the
+ * last member has left. Its directory (directory.h) survives the agent, so the next agent
+ * takes the network over, or removes it if all containers have ended meanwhile. Call
+ * these functions on the loop thread only. */
 #ifndef NAT_NETWORK_NETWORKS_H
 #define NAT_NETWORK_NETWORKS_H
 
@@ -23,7 +24,7 @@
 /* clang-format on */
 
 struct nat_networks;
-/* A network, as a member of it sees it. */
+/* A member's handle for its network. */
 struct nat_network;
 
 struct nat_network_ask {
@@ -35,34 +36,35 @@ struct nat_network_ask {
     const char *hostname; /* NULL: the key */
 };
 
-/* The network is there, and the container is a member. Otherwise network is NULL, and
- * text says why. Then nothing of it is left, unless a plugin has failed to remove it. */
+/* On success, the network exists and the container is a member. On failure, `network` is
+ * NULL and `text` gives the reason. Nothing of the network is left in that case, unless a
+ * plugin has failed to remove it. */
 typedef void (*nat_joined_cb)(void *arg,
                               int status,
                               const char *text,
                               struct nat_network *network);
 
-/* The agent needs a work_dir. Without one, there is no next agent that could remove the
- * networks, and callers must not join any. */
+/* The agent needs a work_dir. Without a work_dir, a later agent could not find and remove
+ * the networks, so callers must not join any network. */
 struct nat_networks *nat_networks_create(struct nat_instance *n);
 /* The agent stops. No callback follows. The networks stay. */
 void nat_networks_stop(struct nat_networks *s);
 void nat_networks_destroy(struct nat_networks *s);
 
-/* cb runs once, never inside this call, unless nat_network_cancel() comes first. */
+/* cb runs once, never inside this call, unless nat_network_cancel() is called first. */
 void nat_network_join(struct nat_networks *s,
                       const struct nat_network_ask *ask,
                       nat_joined_cb cb,
                       void *arg);
-/* The caller that waits with join_arg does not want the network any more. Returns as
- * nat_network_leave(). */
+/* Cancel the call of nat_network_join() whose `arg` was join_arg. The return value and cb
+ * are as in nat_network_leave(). */
 bool nat_network_cancel(struct nat_networks *s,
                         const void *join_arg,
                         mu_cb cb,
                         void *arg);
-/* One container has ended. Returns false if others still use the network. Otherwise, cb
- * follows when the network is removed, or when that has failed, which is tried again
- * later. cb never runs inside this call, and may be NULL. */
+/* One container has ended. Returns false if other containers still use the network.
+ * Otherwise, cb is called when the removal of the network has succeeded or failed. A
+ * failed removal is retried later. cb never runs inside this call, and may be NULL. */
 bool nat_network_leave(struct nat_network *w, mu_cb cb, void *arg);
 /* The container's address, or "". */
 const char *nat_network_address(const struct nat_network *w);
@@ -73,8 +75,8 @@ const char *nat_network_dir(const struct nat_network *w);
 /* On a worker thread, before anything else uses s: find the networks of the last agent.
  */
 void nat_networks_load(struct nat_networks *s);
-/* A container that is taken over becomes a member again. NULL: its network is not
- * there. */
+/* Make a recovered container a member again. Returns NULL if its network does not
+ * exist. */
 struct nat_network *nat_network_rejoin(struct nat_networks *s, const char *key);
 /* Remove the networks that have no members. */
 void nat_networks_sweep(struct nat_networks *s);

@@ -82,7 +82,8 @@ struct nat_plugin_call *nat_plugin_call(struct nat_instance *n,
     struct mu_pairs env = {0};
     mu_pairs_set(&env, "CNI_COMMAND", order->is_removing ? "DEL" : "ADD");
     mu_pairs_set(&env, "CNI_CONTAINERID", order->id);
-    /* After a reboot of the host there is no namespace. CNI allows an empty text then. */
+    /* After a reboot of the host there is no namespace. In that case, CNI allows an empty
+     * string. */
     mu_pairs_set(&env, "CNI_NETNS", nat_namespace_is_there(ns) ? ns : "");
     mu_pairs_set(&env, "CNI_IFNAME", "eth0");
     mu_pairs_set(&env, "CNI_PATH", nat_record_path(r));

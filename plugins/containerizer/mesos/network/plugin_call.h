@@ -1,5 +1,5 @@
-/* Calls one CNI plugin: ADD or DEL, as the specification of CNI describes it. Loop
- * thread. */
+/* Calls one CNI plugin: ADD or DEL, as the specification of CNI describes it. Call these
+ * functions on the loop thread only. */
 #ifndef NAT_NETWORK_PLUGIN_CALL_H
 #define NAT_NETWORK_PLUGIN_CALL_H
 
@@ -10,7 +10,7 @@ struct nat_plugin_call;
 
 /* A request for one network. Everything in it lives longer than the call. */
 struct nat_plugin_order {
-    struct nat_record *record; /* takes the result of an ADD */
+    struct nat_record *record; /* receives the result of an ADD */
     const char *id;            /* of the container, for the plugin */
     const char *dir;           /* of the network */
     bool is_removing;

@@ -9,8 +9,8 @@ static void add_all(struct mu_strings *to, const struct mu_strings *from, size_t
     }
 }
 
-/* The task names no program. Its arguments replace those of the image's Cmd, but not
- * those of the Entrypoint. */
+/* The task names no program. The task's arguments replace the arguments in the image's
+ * Cmd, but not the arguments in the Entrypoint. */
 static int use_image(const struct mu_command *task,
                      const struct mu_strings *entrypoint,
                      const struct mu_strings *cmd,
@@ -57,7 +57,7 @@ int nat_command_make(const struct mu_command *task,
     } else if (has_value && task->args.count == 0) {
         mu_strings_add(&argv, task->value);
     } else if (has_value) {
-        /* As without an image, args[0] is argv[0]. */
+        /* As for a task without an image, args[0] is argv[0]. */
         mu_strings_copy(&argv, &task->args);
     } else {
         int rc = use_image(task, entrypoint, cmd, &program, &argv, err);

@@ -1,4 +1,5 @@
-/* Makes the command of a container from that of its task and that of its image. Pure. */
+/* Combines the task's command with the image's Entrypoint and Cmd into the command of the
+ * container. Does no I/O. */
 #ifndef NAT_ROOTFS_COMMAND_H
 #define NAT_ROOTFS_COMMAND_H
 

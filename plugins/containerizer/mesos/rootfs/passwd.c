@@ -20,7 +20,8 @@
 #define ID_MAX 2147483647u
 #define ID_DIGITS 10u
 
-/* Open a file of the image. NULL: there is none, or it is no plain file of usual size. */
+/* Open a file of the image. Returns NULL if the file is missing, is not a regular file,
+ * or is too large. */
 static FILE *open_file(const char *rootfs, const char *path)
 {
     int root = open(rootfs, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -29,7 +30,8 @@ static FILE *open_file(const char *rootfs, const char *path)
     FILE *f = NULL;
     if (place >= 0 && fstat(place, &st) == 0 && S_ISREG(st.st_mode) &&
         st.st_size <= FILE_MAX_BYTES) {
-        /* The file was found without reading it. Open the same file again to read it. */
+        /* An O_PATH descriptor cannot be read. So open the same file again through
+         * /proc. */
         char self[48];
         snprintf(self, sizeof(self), "/proc/self/fd/%d", place);
         f = fopen(self, "re");
@@ -61,7 +63,7 @@ struct lookup {
     char name[256];            /* the user's name; "": not in /etc/passwd */
 };
 
-/* Find the user by name, or by id if the name is one. Damaged lines do not count. */
+/* Find the user by name, or by uid if `name` is a number. Damaged lines are ignored. */
 static bool find_user(struct lookup *l, const char *name, struct nat_user *out)
 {
     FILE *f = open_file(l->rootfs, "/etc/passwd");
@@ -82,7 +84,7 @@ static bool find_user(struct lookup *l, const char *name, struct nat_user *out)
             snprintf(out->home, sizeof(out->home), "%s", e->pw_dir);
         }
     } else if (is_id) {
-        /* An id needs no entry. */
+        /* A numeric uid is valid even without an entry in /etc/passwd. */
         out->uid = id;
         out->gid = 0;
     }
@@ -102,8 +104,8 @@ static bool has_member(const struct group *g, const char *name)
     return false;
 }
 
-/* If a group is named, it is the only one. Otherwise the user gets all groups that name
- * it as a member. */
+/* If `name` is not NULL, the user gets only that group. Otherwise the user gets its
+ * primary group and all groups that list the user as a member. */
 static bool find_groups(struct lookup *l, const char *name, struct nat_user *out)
 {
     FILE *f = open_file(l->rootfs, "/etc/group");

@@ -5,13 +5,14 @@
 
 #include "user.h"
 
-/* A user that the task names is one of the host, as in Mesos. Its uid decides about the
- * host's files in the sandbox and in volumes, and operators allow users by name. So an
- * image must not choose another uid for the name.
+/* If the task names a user, the name is looked up on the host, as in Mesos. The uid
+ * decides which host files the task can access in the sandbox and in volumes, and
+ * operators allow users by name. So an image must not map the name to another uid.
  *
- * If the task names none, the image does, and its own /etc/passwd and /etc/group count.
- * image_user is "name", "uid", "uid:gid" or "name:group". NULL: root. rootfs is the
- * directory with the image's files. No link leads out of it. */
+ * If the task names no user, image_user is looked up in the image's own /etc/passwd and
+ * /etc/group. image_user is "name", "uid", "uid:gid", "name:group", or NULL for root.
+ * rootfs is the directory with the image's files. Symbolic links are resolved inside that
+ * directory. */
 MU_NODISCARD int nat_passwd_find(const char *rootfs,
                                  const char *task_user,
                                  const char *image_user,

@@ -1,9 +1,9 @@
 /* The settings that one container gets from its image.
  *
- * The plugin makes them when the store has brought the image, and needs them until the
- * container's end: programs beside the command get the same environment, working
- * directory and user. The name may mean another image by then, so a file in the
- * container's state directory keeps the settings for a later agent. */
+ * The plugin computes these settings when the image is ready. It needs them until the
+ * container ends, because health checks and shells get the same environment, working
+ * directory and user. Meanwhile, the image's name may refer to another image. So a file
+ * in the container's state directory keeps the settings across restarts of the agent. */
 #ifndef NAT_ROOTFS_ROOTFS_H
 #define NAT_ROOTFS_ROOTFS_H
 
@@ -37,8 +37,8 @@ void nat_rootfs_free(struct nat_rootfs *r); /* accepts NULL */
 bool nat_rootfs_encode(const struct nat_rootfs *r,
                        const struct nat_user *user,
                        struct nat_out *out);
-/* Read it from the state directory. Returns NULL if there is no such file, or if it is
- * damaged. Blocks. */
+/* Read the encoded settings from the file "image" in the state directory. Returns NULL if
+ * there is no such file, or if it is damaged. Blocks. */
 struct nat_rootfs *nat_rootfs_load(const char *state_dir, struct nat_user *out_user);
 
 #endif
