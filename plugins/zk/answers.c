@@ -3,8 +3,9 @@
 
 #include "common/alloc.h"
 
-/* After an internal error of a server, nobody knows whether it has done what was asked.
- * Callers treat that like a lost connection. */
+/* After an internal error of a server, it is unknown whether the server has carried out
+ * the request. So report the error as a lost connection, whose outcome is unknown,
+ * too. */
 static int hide_internal_errors(int rc)
 {
     switch (rc) {
@@ -36,10 +37,10 @@ static void get_stat(struct zkp_reader *r, struct zks_stat *out)
     (void)zkp_get_long(r); /* the last change of the children */
 }
 
-/* Read the results of a multi request, one for each operation. If one has failed, none
- * was done. Then the operations before it have the error 0, and those after it have
- * ZRUNTIMEINCONSISTENCY. Return the error of the one that has failed. out_stat gets the
- * result of the last set. */
+/* Read the results of a multi request, one for each operation. If an operation has
+ * failed, none was applied. In that case the operations before it have the error 0, and
+ * the operations after it have ZRUNTIMEINCONSISTENCY. Return the error of the failed
+ * operation. out_stat gets the result of the last SET operation. */
 static int get_results(struct zkp_reader *r, struct zks_stat *out_stat)
 {
     int rc = ZOK;
@@ -66,7 +67,7 @@ static int get_results(struct zkp_reader *r, struct zks_stat *out_stat)
     }
 }
 
-/* The caller frees the array. Its texts remain in the frame. */
+/* The caller frees the array. Its strings remain in the frame. */
 static const char **get_names(struct zkp_reader *r, size_t *out_count)
 {
     int32_t count = zkp_get_int(r);

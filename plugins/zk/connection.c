@@ -56,7 +56,8 @@ static void on_failing(void *arg)
 static void fail_later(struct zkc *c, int error)
 {
     if (c->failing == NULL) {
-        /* The event must not come inside the owner's call, so a timer reports it. */
+        /* The event must not be emitted inside the owner's call, so a timer reports
+         * it. */
         c->error = error;
         c->failing = c->host->timer_start(c->host, 0, on_failing, c);
     }
@@ -111,7 +112,7 @@ static uint32_t length_at(const char *at)
     return (uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 | (uint32_t)b[2] << 8 | b[3];
 }
 
-/* Pass all complete frames to the owner, who may close the connection inside the
+/* Pass all complete frames to the owner, which may close the connection inside the
  * event. */
 static void deliver(struct zkc *c)
 {
@@ -147,7 +148,7 @@ static void on_memory(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
     (void)suggested;
     struct zkc *c = handle->data;
     char *at = mu_buf_reserve(&c->in, READ_BYTES);
-    /* If there is no room, the length is 0. libuv then reports ENOBUFS to on_read(). */
+    /* If there is no space, the length is 0. libuv then reports ENOBUFS to on_read(). */
     *out = (uv_buf_t){.base = at, .len = at != NULL ? READ_BYTES : 0};
 }
 

@@ -12,7 +12,7 @@ bool zks_is_unknown(int rc)
     case ZOPERATIONTIMEOUT:
     case ZSESSIONEXPIRED:
     /* The client has moved to another server while the request was on its way to the old
-     * one. */
+     * server. */
     case ZSESSIONMOVED:
     case ZINVALIDSTATE:
     case ZCLOSING:

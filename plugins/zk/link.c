@@ -23,17 +23,21 @@
 #define LEAVE_MS 1500u
 #define SECOND_LOOK_MS 10u /* see on_watch() */
 
-/* The link leaves a server that is silent for half of the session timeout, and sends a
- * ping after a quarter without a request. ZooKeeper's own client waits for two thirds.
- * That is too long here: a leader's lease ends after three quarters, and renewing it at
- * another server takes time. */
+/* The link leaves a server that is silent for half of the session timeout. ZooKeeper's
+ * own client waits for two thirds. That is too long here, because a leader's lease ends
+ * after three quarters of the timeout, and renewing the lease at another server takes
+ * time. The link sends a ping when it has sent nothing for a quarter of the timeout. Each
+ * *_PARTS constant is a divisor of the timeout. */
 #define SILENCE_PARTS 2u
 #define PING_PARTS 4u
-/* A master must act sooner if the host of its server is lost. So its link sends more
- * pings. If there is no answer for DOUBT_MS, it opens a second connection. Even on a busy
- * host, the kernel accepts that connection at once. If it is not accepted within
- * PROBE_MS, the link leaves the server. Agents must not do this: when a server pauses,
- * hundreds of them would fill its queue of new connections, and then leave it. */
+/* A master must notice sooner that the host of its ZooKeeper server is down. So the link
+ * of a master is "eager": it sends pings more often. If a request has no answer for
+ * DOUBT_MS, the link opens a second connection to the same server, the probe. The kernel
+ * of a live host accepts the probe at once, even if the host is busy. If the probe is not
+ * accepted within PROBE_MS, the link switches to another server. Agents must not probe.
+ * While a server pauses, the probes of hundreds of agents would fill its queue of new
+ * connections. Further probes would time out, and the agents would leave a server that is
+ * alive. */
 #define EAGER_PING_PARTS 6u
 #define DOUBT_MS 300u
 #define PROBE_MS 400u
@@ -47,7 +51,7 @@ struct zkl {
     struct zks_servers *servers; /* NULL: closed */
     struct zkc *connection;      /* NULL: none */
     bool is_up, is_resting;
-    bool is_eager;          /* of a master */
+    bool is_eager;          /* the client is a master */
     struct mu_timer *pause; /* before the next attempt */
     /* Limits the attempt, or detects a silent server. */
     struct mu_timer *watch;
@@ -55,11 +59,11 @@ struct zkl {
     int64_t last_change;
     uint64_t up_ms, heard_ms, sent_ms, names_ms;
     struct sockaddr_storage address; /* of the server */
-    /* When the oldest request was sent that the server has not answered. 0: none. */
+    /* When the link sent the first request since the server's last frame. 0: none. */
     uint64_t asked_ms;
     struct zkc *probe;            /* the second connection. NULL: none */
-    struct mu_timer *probe_timer; /* limits it */
-    bool is_probe_doubted;        /* it is late: see on_probe_late() */
+    struct mu_timer *probe_timer; /* the time limit of the probe */
+    bool is_probe_doubted;        /* the probe is late: see on_probe_late() */
     bool is_probed;               /* the host of the server answers */
     bool is_doubted;              /* the server seems silent: see on_watch() */
     size_t connections;
@@ -115,7 +119,7 @@ static void close_connection(struct closing *f)
 
 static void on_closing_frame(void *arg, char *frame, size_t len)
 {
-    /* Nobody waits for these answers. */
+    /* No caller waits for these answers. */
     (void)arg;
     (void)frame;
     (void)len;
@@ -162,8 +166,8 @@ static void end_probe(struct zkl *l)
     }
 }
 
-/* Give up the connection and its timer. ends_session: also close the session at the
- * server. */
+/* Give up the connection and its timer. If ends_session is true, also close the session
+ * at the server. */
 static void disconnect(struct zkl *l, bool ends_session)
 {
     l->host->timer_cancel(l->host, l->watch);
@@ -279,7 +283,7 @@ static void on_connected(void *arg)
 {
     struct zkl *l = arg;
     /* With the id and the password of the last session, the server resumes it. With
-     * zeros, it opens a new one. */
+     * zeros, it opens a new session. */
     struct zkp_session hello = l->session;
     hello.timeout_ms = (int32_t)l->wanted_ms;
     struct mu_buf frame;
@@ -327,8 +331,8 @@ static void on_welcome(struct zkl *l, char *frame, size_t len)
     l->is_doubted = l->is_probed = false;
     l->asked_ms = 0;
     if (l->url->auth != NULL) {
-        /* The server handles requests in order. So the credentials count for all that
-         * follows. */
+        /* The server handles requests in order. So the credentials apply to all later
+         * requests. */
         send_credentials(l);
     }
     keep_alive(l);
@@ -388,7 +392,7 @@ static bool needs_probe(const struct zkl *l)
 }
 
 /* Leave the server if it was silent for too long. Send a ping if the link was idle,
- * because the server must answer it. */
+ * because a live server always answers a ping. */
 static void on_watch(void *arg)
 {
     struct zkl *l = arg;
@@ -452,7 +456,7 @@ static void on_frame(void *arg, char *frame, size_t len)
         lost(l);
     } else if (number == ZKP_NUMBER_AUTH) {
         /* The server answers the credentials whether or not it accepts them. An error
-         * here means that it does not. */
+         * here means that the server has refused them. */
         if (rc != ZOK) {
             refused(l, ZAUTHFAILED);
         }
@@ -535,8 +539,9 @@ struct zkl *zkl_open(const struct mu_host *host,
     return l;
 }
 
-/* A new session starts with last_change 0. If the ensemble was installed again, its
- * numbers are lower, and it would refuse a client that has seen a higher one. */
+/* A new session starts with last_change 0. If the ZooKeeper servers were reinstalled,
+ * their change numbers (zxid) start low again, and they would refuse a client that has
+ * seen a higher number. */
 void zkl_begin(struct zkl *l, uint64_t delay_ms)
 {
     disconnect(l, true);

@@ -5,7 +5,7 @@
  *   seeking -> connecting -> greeting -> up -> (lost) -> seeking ...
  *
  * The link sends the URL's credentials first on every connection. All functions and
- * events run on the loop thread, and no event comes inside a call, except from
+ * events run on the loop thread, and no event is emitted inside a call, except inside
  * zkl_distrust(). */
 #ifndef ZK_LINK_H
 #define ZK_LINK_H
@@ -23,8 +23,8 @@ struct zkl_events {
     /* An answer or the event of a watch, without the length field. The callee may change
      * the memory. */
     void (*frame)(void *arg, char *frame, size_t len);
-    /* The connection is lost. This event follows each `up`, unless `refused` comes or the
-     * owner calls zkl_begin() or zkl_close(). */
+    /* The connection is lost. This event follows each `up`, unless `refused` is emitted
+     * or the owner calls zkl_begin() or zkl_close(). */
     void (*down)(void *arg);
     /* The server has refused the session (ZSESSIONEXPIRED) or the credentials
      * (ZAUTHFAILED). The link does nothing until zkl_begin(). */
@@ -48,7 +48,8 @@ void zkl_send(struct zkl *l, const struct mu_buf *frame); /* only while it is up
 /* Mark this client as a master. The link then leaves a server sooner if the server's host
  * is lost. */
 void zkl_be_eager(struct zkl *l);
-/* The server has sent invalid data. Go to the next one. `down` comes inside this call. */
+/* The server has sent invalid data. Switch to the next server. This call emits `down`
+ * before it returns. */
 void zkl_distrust(struct zkl *l);
 /* Close the session at the server, if the server answers soon. closed_cb is called when
  * everything is released. */

@@ -16,7 +16,7 @@ put_permission(struct mu_buf *out, int32_t what, const char *scheme, const char 
 }
 
 /* CreateRequest. If the URL has credentials, only clients with the same credentials may
- * change the node. Everybody may read it. */
+ * change the node. Every client may read the node. */
 static void put_create(const struct zks *s,
                        struct mu_buf *out,
                        const char *path,
@@ -70,7 +70,8 @@ static void read_node(struct zks *s,
     struct zks_pending *p = zks_request_begin(s, code, cb, arg);
     zkp_put_text(&p->frame, path);
     zkp_put_bool(&p->frame, watch);
-    /* The watch counts when the server has answered. See zks_watch_add(). */
+    /* The session records the watch only when the server has answered. See
+     * zks_watch_add(). */
     p->watch = watch ? plug_strdup(path) : NULL;
     zks_request_submit(s, p);
 }
@@ -99,8 +100,8 @@ void zks_sync(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
     zks_request_submit(s, p);
 }
 
-/* MultiHeader. It stands before each operation of a multi request, and after the last
- * one. */
+/* MultiHeader. It precedes each operation of a multi request. One more header follows the
+ * last operation. */
 static void put_part(struct mu_buf *out, int32_t code, bool is_end)
 {
     zkp_put_int(out, code);

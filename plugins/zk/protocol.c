@@ -105,8 +105,8 @@ int64_t zkp_get_long(struct zkp_reader *r)
     return (int64_t)get(r, 8);
 }
 
-/* Move the data one byte to the front, so that there is room for a 0 byte after it. It
- * overwrites the last byte of the length field, which has been read already. */
+/* Move the data one byte to the front, so that there is room for a 0 byte after it. The
+ * move overwrites the last byte of the length field, which has been read already. */
 const char *zkp_get_data(struct zkp_reader *r, size_t *out_len)
 {
     int32_t length = zkp_get_int(r);

@@ -1,9 +1,9 @@
 /* Encodes and decodes ZooKeeper's protocol, as far as a session needs it.
  *
- * A frame begins with its length (4 bytes, not counted). Numbers are big-endian. Texts
- * and data begin with their length, and -1 means that there is none. The errors, flags
- * and events have the same names as in ZooKeeper's own clients. Pure. Any thread may call
- * these functions. */
+ * A frame begins with its length (4 bytes, not counted). Numbers are big-endian. Strings
+ * and data begin with their length. The length -1 means that the value is absent. The
+ * errors, flags and events have the same names as in ZooKeeper's own clients. The code
+ * does no I/O. Any thread may call these functions. */
 #ifndef ZK_PROTOCOL_H
 #define ZK_PROTOCOL_H
 

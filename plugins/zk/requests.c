@@ -92,8 +92,8 @@ static void on_refusal(void *arg)
 {
     struct zks *s = arg;
     s->refusal = NULL;
-    /* The callbacks may make new requests. Those are answered on the next turn, so stop
-     * at the request that is the last one now. */
+    /* The callbacks may make new requests. The next call of this function answers the new
+     * requests, so stop at the request that is last in the list now. */
     struct zks_pending *last = NULL;
     for (struct zks_pending *p = s->refused; p != NULL; p = p->next) {
         last = p;
@@ -120,7 +120,7 @@ void zks_answer_all(struct zks *s, int rc)
         answer_first(&s->pending, &s->pending_end, &a);
     }
     if (s->is_closing) {
-        /* The timer for the refused requests would come after the session is freed. */
+        /* The timer for the refused requests would fire after the session is freed. */
         s->host->timer_cancel(s->host, s->refusal);
         s->refusal = NULL;
         answer_refused(s, rc);
@@ -131,7 +131,8 @@ static bool receive_change(struct zks *s, struct zkp_reader *r)
 {
     size_t len;
     int32_t type = zkp_get_int(r);
-    /* The state of the session. It must be connected, because it has sent this event. */
+    /* The state of the session. Ignore it: the session must be connected, because this
+     * event has arrived. */
     (void)zkp_get_int(r);
     const char *path = zkp_get_data(r, &len);
     if (!r->is_bad && zks_watch_remove_fired(s, type, path) && s->was_ready) {
@@ -162,7 +163,7 @@ bool zks_receive(struct zks *s, char *frame, size_t len)
     zks_answer_decode(&r, p->code, &a);
     if (!r.is_bad) {
         if (p->watch != NULL) {
-            /* Note the watch first, because answer_first() frees the request. */
+            /* Record the watch first, because answer_first() frees the request. */
             zks_watch_add(s, p->code, a.rc, p->watch);
         }
         answer_first(&s->pending, &s->pending_end, &a);

@@ -19,8 +19,8 @@ struct zks_pending {
 /* Begin a request. The caller appends its fields to the frame, and then submits it. */
 struct zks_pending *
 zks_request_begin(struct zks *s, int32_t code, zks_answer_cb cb, void *arg);
-/* Send the request. While the connection is lost, it waits for the next one. While there
- * is no session, it is answered with ZINVALIDSTATE. */
+/* Send the request. While the connection is lost, the request waits for the next
+ * connection. While there is no session, the request is answered with ZINVALIDSTATE. */
 void zks_request_submit(struct zks *s, struct zks_pending *p);
 
 /* The link is up: send the requests that were made while it was down. */

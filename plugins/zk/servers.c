@@ -5,8 +5,8 @@
 
 #include "common/alloc.h"
 
-/* If all servers are away, they are tried several times per second. The names need not be
- * looked up each time. */
+/* If all servers are unreachable, they are tried several times per second. The names need
+ * not be looked up each time. */
 #define LOOK_UP_EVERY_MS 1000u
 
 struct server {
@@ -56,8 +56,9 @@ static void add_to_round(struct zks_servers *s, const struct sockaddr_storage *a
     s->round[at] = *address;
 }
 
-/* The server that was tried last comes last. It may be frozen. Then an attempt would use
- * up much of the time in which the session can be resumed. */
+/* Put the most recently tried server at the end of the round, because it may be frozen.
+ * An attempt at a frozen server would use up much of the time in which the session can be
+ * resumed. */
 void zks_servers_begin_round(struct zks_servers *s)
 {
     struct sockaddr_storage last = {0}; /* zeroed, it equals no address */
@@ -214,7 +215,7 @@ static int port_number(const char *port) /* the URL's parser has checked it */
     return number;
 }
 
-/* at: "name:port". The name may contain colons, so the last one is before the port. */
+/* at: "name:port". The name may contain colons, so the port follows the last colon. */
 static void init_server(struct server *v, const char *at, size_t len)
 {
     size_t name_len = len;
@@ -263,8 +264,8 @@ void zks_servers_close(struct zks_servers *s, mu_cb closed_cb, void *arg)
     s->closed_arg = arg;
     for (size_t i = 0; i < s->count; i++) {
         if (s->servers[i].is_asked) {
-            /* A look-up that is running cannot be cancelled. Then on_looked_up() frees
-             * the memory when it ends. */
+            /* A look-up that is running cannot be cancelled. In that case on_looked_up()
+             * frees the memory when the look-up ends. */
             (void)uv_cancel((uv_req_t *)&s->servers[i].request);
         }
     }

@@ -2,8 +2,8 @@
  *
  * Host names are looked up in the background. If a name server does not answer, the known
  * addresses remain. Each round goes through all addresses in a random order, so that the
- * clients spread over the servers. But the address that was tried last comes last. Loop
- * thread. */
+ * clients spread over the servers. As an exception, the most recently tried address is
+ * put at the end of the next round. All functions run on the loop thread. */
 #ifndef ZK_SERVERS_H
 #define ZK_SERVERS_H
 
@@ -18,7 +18,7 @@ struct zks_servers *zks_servers_open(const struct mu_host *host,
                                      const char *hosts,
                                      mu_cb found_cb,
                                      void *arg);
-/* Look up the host names, except those whose last look-up has begun less than a second
+/* Look up the host names, except a name whose last look-up began less than a second
  * ago. */
 void zks_servers_look_up(struct zks_servers *s);
 /* Return true while a look-up is running. */

@@ -9,10 +9,10 @@
 
 #define RETRY_MIN_MS 1000u
 #define RETRY_MAX_MS 60000u
-/* Even with a short session timeout, the first warning that no server answers comes after
- * this time. */
+/* The shortest wait before the warning that no server answers. It applies if the session
+ * timeout is shorter. */
 #define CONNECT_MIN_MS 5000u
-/* How often a client that only reads looks for the base path. */
+/* How often a client that only reads checks whether the base path exists. */
 #define PATH_POLL_MS 500u
 
 #define TO(state) (1u << ZKS_##state)
@@ -67,19 +67,19 @@ static void begin_connecting(struct zks *s, uint64_t delay_ms)
     set_timer(s, delay_ms + limit_ms, on_connect_timeout);
 }
 
-/* Give the session up, and open another one after the delay. */
+/* Give the session up, and open a new session after the delay. */
 static void give_up(struct zks *s, int rc, const char *why, uint64_t delay_ms)
 {
     bool was_ready = s->was_ready;
-    /* An answer to a request of the old session must not change the new one. */
+    /* An answer to a request of the old session must not change the new session. */
     s->preparation++;
     s->was_ready = false;
     s->prepared = 0;
     zks_watch_forget_all(s);
     begin_connecting(s, delay_ms);
     zkl_begin(s->link, delay_ms);
-    /* The callbacks may make requests. The state is CONNECTING already, so these are
-     * refused and do not reach the new session. */
+    /* The callbacks may make requests. The state is CONNECTING already, so these requests
+     * are refused and do not reach the new session. */
     zks_answer_all(s, rc);
     /* A callback above may have closed the session. Then its owner gets no more events.
      */
@@ -136,7 +136,7 @@ static void step_done(struct step *st, int rc)
         set_timer(s, next_retry_ms(s), on_retry);
     } else {
         if (rc == ZNONODE) {
-            /* Somebody has removed the parent meanwhile. Begin again at the top. */
+            /* Another client has removed the parent meanwhile. Begin again at the top. */
             s->prepared = 0;
         }
         uint64_t delay = next_retry_ms(s);
@@ -166,7 +166,7 @@ static void on_looked(void *arg, const struct zks_answer *a)
         return;
     }
     if (a->rc == ZNONODE && !s->makes_path) {
-        /* This client only reads, so another one has to create the path. */
+        /* This client only reads, so another client has to create the path. */
         set_timer(s, PATH_POLL_MS, on_retry);
         free(st);
         return;
@@ -252,8 +252,8 @@ static void on_down(void *arg)
         s->preparation++;
         begin_connecting(s, 0);
     }
-    /* Nobody knows whether the servers carried out these requests. Requests that were not
-     * sent yet wait for the next connection. */
+    /* It is unknown whether the servers carried out the requests that were sent. Requests
+     * that were not sent yet wait for the next connection. */
     zks_answer_sent(s, ZCONNECTIONLOSS);
 }
 
@@ -345,7 +345,7 @@ void zks_make_path(struct zks *s)
     s->makes_path = true;
     zkl_be_eager(s->link);
     if (s->state == ZKS_PREPARING) {
-        /* Do not wait for the next look at the path. */
+        /* Do not wait for the next poll of the path. */
         prepare(s);
     }
 }

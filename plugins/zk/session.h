@@ -3,7 +3,7 @@
  * All functions and callbacks run on the loop thread. When a session ends, all open
  * operations on it are answered at once. If no server can be reached for the session
  * timeout, this client gives the session up by itself. It does not wait until a server
- * confirms that it has expired.
+ * confirms that the session has expired.
  *
  * The states:
  *
@@ -23,13 +23,14 @@
 struct zks;
 
 struct zks_events {
-    /* Operations work. If fresh is true, the session is new: the watches of the last one
-     * are gone, and its ephemeral nodes are gone or will be soon. If fresh is false, the
-     * session was resumed, and its watches are still set. */
+    /* Operations work. If fresh is true, the session is new: the watches of the last
+     * session are gone, and its ephemeral nodes are gone or will be soon. If fresh is
+     * false, the session was resumed, and its watches are still set. */
     void (*ready)(void *arg, bool fresh);
     /* The connection is lost. The session may still live. */
     void (*suspended)(void *arg);
-    /* The session has ended. This comes only after ready with fresh true. */
+    /* The session has ended. This event is emitted only if `ready` was emitted for this
+     * session. */
     void (*expired)(void *arg, const char *why);
     /* A watch has fired: ZOO_CREATED_EVENT, ZOO_CHILD_EVENT, ... */
     void (*changed)(void *arg, int type, const char *path);
@@ -61,9 +62,10 @@ struct zks *zks_open(const struct mu_host *host,
                      const struct zks_events *events,
                      void *arg);
 /* Create the base path if it is missing. Without this call the session waits until
- * another client creates it. The client that creates the path owns it, by its
- * credentials. So clients that only read must not call this. A client that calls this
- * counts as a master, so it checks more closely whether its server is alive. */
+ * another client creates it. The credentials of the client that creates the path decide
+ * who may change the path. So clients that only read must not call this. The session
+ * treats a client that calls this function as a master, and checks more closely whether
+ * its server is alive. */
 void zks_make_path(struct zks *s);
 /* Close the session here and at the server. Inside this call, all open operations are
  * answered with ZCLOSING. No function may be called on the session afterwards. closed_cb
@@ -100,7 +102,7 @@ void zks_children(
 void zks_sync(struct zks *s, const char *path, zks_answer_cb cb, void *arg);
 
 enum zks_op_kind { ZKS_OP_CREATE = 1, ZKS_OP_DELETE, ZKS_OP_SET, ZKS_OP_CHECK };
-/* All texts and data are borrowed for the call. */
+/* All strings and data are borrowed for the call. */
 struct zks_op {
     int kind;
     const char *path;
@@ -108,8 +110,8 @@ struct zks_op {
     size_t len;
     int version; /* -1: any; not for create */
 };
-/* Apply all operations or none. If one fails, rc is its error. The whole request must be
- * smaller than ZooKeeper's packet limit, which is 1 MiB less 1 byte. */
+/* Apply all operations or none. If an operation fails, rc is its error. The whole request
+ * must be smaller than ZooKeeper's packet limit, which is 1 MiB less 1 byte. */
 void zks_multi(
     struct zks *s, const struct zks_op *ops, size_t count, zks_answer_cb cb, void *arg);
 

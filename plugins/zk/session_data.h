@@ -26,7 +26,8 @@ struct zks {
     uint64_t retry_ms;
     /* This many bytes of the base path are known to exist. */
     size_t prepared;
-    /* The number of the current preparation. An answer to an earlier one is ignored. */
+    /* The number of the current preparation. A preparation checks or creates the base
+     * path. An answer to an earlier preparation is ignored. */
     uint64_t preparation;
     /* Begins the next try or gives up, depending on the state. */
     struct mu_timer *timer;
@@ -36,8 +37,8 @@ struct zks {
     void *closed_arg;
 
     /* requests.c */
-    /* The requests without an answer, in the order in which they were made. Those that
-     * were sent come first. */
+    /* The requests without an answer, in the order in which they were made. The sent
+     * requests are at the front of the list. */
     struct zks_pending *pending, **pending_end;
     struct zks_pending *refused, **refused_end; /* requests made without a session */
     struct mu_timer *refusal;

@@ -55,7 +55,8 @@ static bool split_server(const char *at, size_t len, struct server *out)
     return rest == end || *rest == ':';
 }
 
-/* Return true if this may be a host name or an address. Nobody looks it up here. */
+/* Return true if this may be a host name or an address. This function does not resolve
+ * the name. */
 static bool is_name(const char *s, size_t len)
 {
     for (size_t i = 0; i < len; i++) {
@@ -172,10 +173,10 @@ int zks_url_parse(const char *text, struct zks_url *out, struct mu_error *err)
     }
     const char *at = text + strlen(SCHEME);
     const char *end = text + text_len;
-    /* The first slash ends the list of servers. So a password cannot contain one. */
+    /* The first slash ends the list of servers. So a password cannot contain a slash. */
     const char *path = memchr(at, '/', (size_t)(end - at));
     size_t len = (size_t)((path != NULL ? path : end) - at);
-    /* The last '@', because a password may contain one. */
+    /* Find the last '@', because the password may contain an '@', too. */
     const char *sign = NULL;
     for (size_t i = 0; i < len; i++) {
         sign = at[i] == '@' ? at + i : sign;

@@ -1,13 +1,13 @@
 /* Parses ZooKeeper URLs as Mesos writes them:
- * zk://[USER:PASSWORD@]HOST:PORT,HOST:PORT,.../PATH. Pure. Any thread may call these
- * functions. */
+ * zk://[USER:PASSWORD@]HOST:PORT,HOST:PORT,.../PATH. The code does no I/O. Any thread may
+ * call these functions. */
 #ifndef ZK_URL_H
 #define ZK_URL_H
 
 #include <muster/error.h>
 
 struct zks_url {
-    /* Such as "h1:2181,h2:2181". The last colon of each is before the port. */
+    /* Such as "h1:2181,h2:2181". In each server, the port follows the last colon. */
     char *hosts;
     /* Such as "/mesos". It begins with '/' and does not end with it. */
     char *path;

@@ -24,8 +24,8 @@ static struct zks_watch **find(struct zks *s, int kind, const char *path)
 void zks_watch_add(struct zks *s, int32_t code, int rc, const char *path)
 {
     if (rc != ZOK && (code != ZKP_EXISTS || rc != ZNONODE)) {
-        /* The server has not set the watch. For a missing node, it sets one only if the
-         * request was EXISTS. */
+        /* The server has not set the watch. For a missing node, it sets a watch only if
+         * the request was EXISTS. */
         return;
     }
     int kind = code == ZKP_CHILDREN ? CHILDREN : rc == ZNONODE ? EXISTENCE : DATA;
@@ -67,8 +67,9 @@ bool zks_watch_remove_fired(struct zks *s, int32_t change, const char *path)
     return was_asked;
 }
 
-/* The request contains the newest change that this client knows. The server at once fires
- * the watches for all later changes, so none is missed. */
+/* The request contains the number of the newest change that this client has seen. The
+ * server at once fires the watches for all later changes, so the client misses no
+ * change. */
 void zks_watch_again(struct zks *s)
 {
     if (s->watches == NULL) {

@@ -1,17 +1,17 @@
 /* The election for a single process, used by `muster local`, tests and the simulator. The
- * process is the only candidate. It is elected on the next turn of the loop after it
- * contends. Several instances do not see each other.
+ * process is the only candidate. It is elected in the next iteration of the event loop
+ * after it calls contend(). Several instances of this plugin do not see each other.
  *
  * The methods only store what the core wants, and start a timer. on_turn() alone emits
  * events, in this order: lost, leader(none), the callbacks of withdraw, elected,
- * leader(self), the members. The plugin uses no timers but the host's, so it also runs
+ * leader(self), the members. The plugin uses only the timers of the host, so it also runs
  * with virtual time.
  *
  * The epoch must grow with every leadership, also after a restart, but this plugin stores
  * nothing on a disk. So the epoch is the wall clock in milliseconds. If the clock has not
- * advanced since the last epoch, the epoch is one more than that. If the clock is set
- * back between two runs of the process, the epoch is too low. A durable registry then
- * refuses the new leader as fenced until the clock has caught up. */
+ * advanced since the last epoch, the new epoch is the last epoch plus one. If the clock
+ * is set back between two runs of the process, the epoch is too low. A durable registry
+ * then refuses the new leader as fenced until the clock has caught up. */
 #include <muster/kind/election.h>
 #include <muster/plugin.h>
 
@@ -31,7 +31,7 @@ struct eim {
     const struct mu_host *host;
     const struct mu_election_events *events;
     void *arg;
-    struct mu_member self; /* owns its texts */
+    struct mu_member self; /* owns its strings */
     enum eim_stand stand;
     uint64_t epoch; /* of the last leadership */
     /* The leadership has ended, and the event `lost` was not sent yet. */
@@ -42,7 +42,7 @@ struct eim {
     void *members_arg;
     bool owes_members; /* the members have changed, and members_cb was not called yet */
     struct eim_withdrawal *withdrawals, **withdrawals_end;
-    struct mu_timer *turn; /* calls on_turn(); NULL: it is not needed */
+    struct mu_timer *turn; /* calls on_turn(); NULL: no call is pending */
     bool is_stopping;
     mu_cb stopped_cb;
     void *stopped_arg;
@@ -74,8 +74,8 @@ static void tell_members(struct eim *e)
     }
 }
 
-/* The core may call any method inside an event. Such a call takes effect on the next
- * turn. */
+/* The core may call any method inside an event. Such a call takes effect in the next call
+ * of on_turn(). */
 static void on_turn(void *arg)
 {
     struct eim *e = arg;
@@ -186,7 +186,7 @@ static int eim_create(const struct mu_host *host,
                       void **out_instance,
                       struct mu_error *err)
 {
-    (void)values; /* it has no flags */
+    (void)values; /* this plugin has no flags */
     (void)err;
     struct eim *e = plug_alloc(sizeof(*e));
     e->host = host;

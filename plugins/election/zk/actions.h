@@ -1,12 +1,13 @@
-/* Emits the actions of a step. */
+/* Functions that emit the actions of a step of the election's machine (machine.h). */
 #ifndef ZKE_ACTIONS_H
 #define ZKE_ACTIONS_H
 
 #include "machine_data.h"
 
-/* name may be NULL. The caller fills in the other members of the result. */
+/* Append an action and return it. name may be NULL. The caller fills in the other members
+ * of the result. */
 struct zke_action *zke_act(struct zke_machine *m, int type, const char *name);
-/* Log a text about a znode. error may be NULL. */
+/* Emit a log message about a znode. error may be NULL. */
 void zke_note(struct zke_machine *m,
               int level,
               const char *text,

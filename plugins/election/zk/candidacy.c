@@ -15,8 +15,8 @@
 
 #define TO(state) (1u << ZKE_##state)
 
-/* The states that may follow each state. machine.h describes them. Each can end with the
- * session, so NONE always follows. */
+/* The states that may follow each state. machine.h describes them. The session can end in
+ * any state, so NONE may follow every state. */
 static const unsigned next_states[] = {
     [ZKE_NONE] = TO(NONE) | TO(CREATING),
     [ZKE_CREATING] = TO(NONE) | TO(UNKNOWN) | TO(IN) | TO(LEAVING),
@@ -44,12 +44,13 @@ void zke_candidacy_forget(struct zke_machine *m)
     m->leaving_asked = false;
     m->lease_ms = 0;
     m->has_own = false;
-    /* The path may have been deleted and created again. Then ZooKeeper starts again at
-     * number 0, and masters that are alive may get the names in this list. */
+    /* The path may have been deleted and created again. In that case ZooKeeper starts
+     * again at number 0, and live masters may get the names that m->leftovers lists. */
     zke_leftovers_release(&m->leftovers);
 }
 
-/* This master's znode does not exist any more. The last list is out of date, too. */
+/* This master's znode does not exist any more. The last list of candidates is out of
+ * date, too. */
 static void own_is_gone(struct zke_machine *m)
 {
     zke_candidacy_forget(m);
@@ -63,7 +64,7 @@ static void refused(struct zke_machine *m, const struct zke_event *ev, const cha
     zke_note(m, MU_ERROR, text, m->own, ev->outcome == ZKE_REFUSED ? ev->text : NULL);
 }
 
-/* The znode in ev is this master's own one. Become a candidate with it. */
+/* The znode in ev belongs to this master. Become a candidate with it. */
 static void take(struct zke_machine *m, const struct zke_event *ev)
 {
     (void)snprintf(m->own, sizeof(m->own), "%s", ev->name);
@@ -93,8 +94,8 @@ void zke_on_created(struct zke_machine *m, const struct zke_event *ev)
         zke_name_parse(ev->name, &label, &number)) {
         take(m, ev);
     } else if (ev->outcome == ZKE_OK) {
-        /* ZooKeeper writes negative numbers after 2^31 znodes. No master can compare them
-         * with the others. */
+        /* ZooKeeper writes negative numbers after 2^31 znodes. The masters cannot order
+         * such a number among the other numbers. */
         zke_act(m, ZKE_DO_REMOVE, ev->name);
         zke_candidacy_forget(m);
         refused(m, ev,
@@ -104,8 +105,8 @@ void zke_on_created(struct zke_machine *m, const struct zke_event *ev)
         zke_candidacy_enter(m, ZKE_UNKNOWN);
         m->next_list_ms = ev->now_ms + ZKE_PAUSE_MS;
     } else if (ev->outcome == ZKE_GONE) {
-        /* The parent path is missing. The next list notices that and replaces the
-         * session, which creates the path. */
+        /* The parent path is missing. The next ZKE_DO_LIST fails too, so the machine
+         * replaces the session. The new session creates the path. */
         zke_candidacy_forget(m);
         m->retry_at_ms = ev->now_ms + ZKE_PAUSE_MS;
         m->list_again = true;
@@ -130,7 +131,7 @@ void zke_on_left(struct zke_machine *m, const struct zke_event *ev)
     }
 }
 
-/* LOOK has answered for this master's own znode. */
+/* Handle the answer to ZKE_DO_LOOK for this master's own znode. */
 static void on_own(struct zke_machine *m, const struct zke_event *ev)
 {
     m->czxid_asked = false;
@@ -231,7 +232,7 @@ void zke_settle_leadership(struct zke_machine *m, uint64_t now_ms)
     }
     m->lost_why = NULL;
     if (!m->elected && m->candidacy == ZKE_IN) {
-        /* The next leadership needs a new znode for its epoch. */
+        /* The epoch comes from the znode, so the next leadership needs a new znode. */
         zke_candidacy_enter(m, ZKE_LEAVING);
     }
 }

@@ -5,9 +5,9 @@
 
 #include "machine_data.h"
 
-/* Aborts if this state may not follow the present one. */
+/* Change the state. Aborts if `next` may not follow the present state. */
 void zke_candidacy_enter(struct zke_machine *m, enum zke_candidacy next);
-/* This master has no znode. */
+/* Record that this master has no znode. */
 void zke_candidacy_forget(struct zke_machine *m);
 
 /* The events of machine.h. */

@@ -108,9 +108,10 @@ void zke_on_listed(struct zke_machine *m, const struct zke_event *ev)
     }
 }
 
-/* Return true if the znode belongs to this session, but is not the one that this master
- * stands with. A CREATE whose answer was lost has made it after all. It must be deleted:
- * it has the smallest number, and no other master can lead while it exists. */
+/* Return true if the znode belongs to this session, but is not the znode of this master's
+ * current candidacy. A CREATE whose answer was lost has created it. The znode must be
+ * deleted, because it has the smallest number, and no other master can lead while it
+ * exists. */
 static bool is_duplicate(const struct zke_machine *m, const struct zke_event *ev)
 {
     return ev->outcome == ZKE_OK && m->session != 0 && ev->owner == m->session &&
@@ -166,8 +167,9 @@ void zke_on_data(struct zke_machine *m, const struct zke_event *ev)
         if (ev->outcome == ZKE_REFUSED) {
             zke_note(m, MU_ERROR, "the leader's znode cannot be read", ev->name,
                      ev->text);
-            /* A client without the right to read a znode may still ask for its owner. A
-             * znode without an owner does not count. */
+            /* A client without the right to read a znode may still ask for its owner. The
+             * machine needs the owner, because it ignores a znode that belongs to no
+             * session. */
             zke_act(m, ZKE_DO_WHOSE, ev->name);
         }
     } else { /* the znode was deleted after the list, or the answer was lost */
@@ -211,7 +213,8 @@ void zke_settle_list(struct zke_machine *m, uint64_t now_ms)
     }
 }
 
-/* Tell the core who leads, unless it knows that already. leader NULL: nobody. */
+/* Report the leader to the core if it differs from the last reported leader. If leader is
+ * NULL, no master leads. */
 static void tell(struct zke_machine *m, const struct mu_member *leader)
 {
     bool same = leader == NULL ? m->told.id == NULL
@@ -254,7 +257,7 @@ void zke_settle_leader(struct zke_machine *m, uint64_t now_ms)
     }
     if (m->smallest[0] == '\0' || strcmp(m->smallest, m->own) == 0 ||
         strcmp(m->smallest, m->duplicate) == 0) {
-        tell(m, NULL); /* this master is the next leader, but it is not elected yet */
+        tell(m, NULL); /* no candidate, or this master is first but not elected yet */
         return;
     }
     if (zke_waits_for_data(m) && now_ms >= m->data_retry_at_ms) {

@@ -1,4 +1,5 @@
-/* All candidates: listing them, and finding out which master leads. */
+/* The part of the election's machine (machine.h) that lists the znodes of all candidates
+ * and finds out which master leads. */
 #ifndef ZKE_CANDIDATES_H
 #define ZKE_CANDIDATES_H
 
@@ -17,7 +18,7 @@ bool zke_waits_for_data(const struct zke_machine *m);
 /* List the candidates if the last list may be out of date. */
 void zke_settle_list(struct zke_machine *m, uint64_t now_ms);
 /* Find out which master has the smallest number, and tell the core. The last leader
- * remains valid until a new list shows another one, or until the session ends. */
+ * remains valid until a new list shows another leader, or until the session ends. */
 void zke_settle_leader(struct zke_machine *m, uint64_t now_ms);
 
 #endif

@@ -20,7 +20,7 @@
 static uint32_t ip_number(const char *ip)
 {
     unsigned char b[4] = {0};
-    /* Not an IPv4 address: the result is 0, as in Mesos. */
+    /* If ip is not an IPv4 address, the result is 0, as in Mesos. */
     (void)inet_pton(AF_INET, ip, b);
     return (uint32_t)b[0] | (uint32_t)b[1] << 8 | (uint32_t)b[2] << 16 |
            (uint32_t)b[3] << 24;
@@ -85,8 +85,8 @@ static int from_json(const json_t *root, struct mu_member *m, struct mu_error *e
     const char *ip = text_of(address, "ip");
     const char *version = text_of(root, "version");
     const json_t *number = json_object_get(root, "ip");
-    /* Older masters of Mesos write no `address`. Then the members of the object itself
-     * count. */
+    /* Older masters of Mesos write no `address`. In that case, use the fields of the
+     * top-level object. */
     if (hostname == NULL) {
         hostname = text_of(root, "hostname");
     }
@@ -207,7 +207,7 @@ int zke_member_decode(enum zke_label label,
 bool zke_member_is_mesos(enum zke_label label, const char *data, size_t len)
 {
     json_t *root = label == ZKE_LABEL_JSON ? json_loadb(data, len, 0, NULL) : NULL;
-    /* Muster writes the key even if it has no such port. */
+    /* Muster writes the key app_port even if the master has no such port. */
     bool is_mesos = json_object_get(root, "app_port") == NULL;
     json_decref(root);
     return is_mesos;

@@ -19,7 +19,7 @@ struct withdrawal {
     void *arg;
 };
 
-/* A call of the core that waits for the next turn of the loop. */
+/* A call from the core that waits for the next iteration of the event loop. */
 struct call {
     struct call *next;
     int type;              /* of the event */
@@ -108,7 +108,8 @@ decode(struct zke *e, const char *name, const struct zks_answer *a, struct mu_me
         e->host->log(e->host, MU_WARN, "a master is an old version of Mesos", "znode=%s",
                      name);
     }
-    /* A scheduler that only follows the masters of Mesos does no harm. */
+    /* Warn only if this process is a candidate. A scheduler may follow the masters of
+     * Mesos without harm. */
     if (zke_stands(e->machine) && zke_member_is_mesos(label, a->data, a->len)) {
         e->host->log(e->host, MU_WARN,
                      "a master of Mesos stands in the same election, so agents may "
@@ -130,7 +131,7 @@ static void on_answer(void *arg, const struct zks_answer *a)
         .type = q->type,
         .outcome = outcome_of(a->rc),
         .text = zks_error_text(a->rc),
-        /* Only the answer to CREATE tells the name, because ZooKeeper has chosen the
+        /* Only the answer to CREATE contains the name, because ZooKeeper has chosen the
          * number. */
         .name = q->type == ZKE_EV_CREATED ? name_in(a->path) : q->name,
         .names = a->children,
@@ -271,8 +272,8 @@ static void apply(struct zke *e, const struct zke_action *a)
     }
 }
 
-/* The actions are applied in order. So the core hears that the leadership is lost before
- * the znode is deleted and another master can be elected. */
+/* The actions are applied in order. So the core is notified that the leadership is lost
+ * before the znode is deleted and another master can be elected. */
 static void step(struct zke *e, struct zke_event *ev)
 {
     ev->now_ms = e->host->now_ms(e->host);
@@ -441,7 +442,7 @@ static int zke_contend(void *instance, const struct mu_member *self, struct mu_e
         return mu_fail(err, -ECANCELED, "election zk: stopping");
     }
     bool stands = zke_stands(e->machine);
-    /* The machine does not know the calls that wait for the next turn, but they count. */
+    /* The machine has not seen the queued calls yet, so take them into account here. */
     for (const struct call *c = e->calls; c != NULL; c = c->next) {
         stands = c->type == ZKE_EV_CONTEND || (stands && c->type != ZKE_EV_WITHDRAW);
     }
@@ -558,7 +559,7 @@ zke_driver_create(const struct mu_host *host, struct zks_url url, uint64_t timeo
     e->url = url;
     e->timeout_ms = timeout_ms;
     e->calls_end = &e->calls;
-    /* The core tells the id of this master when it calls contend. */
+    /* The core passes the id of this master when it calls contend. */
     e->machine = zke_machine_create("");
     mu_buf_init(&e->info, INFO_MAX_BYTES);
     return e;

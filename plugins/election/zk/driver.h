@@ -1,9 +1,10 @@
 /* Connects the state machine of the election (machine.h) with the core and with a
  * ZooKeeper session (plugins/zk).
  *
- * A call of the core is queued, and the machine gets it on the next turn of the loop. So
- * the core never gets an event inside its own call, and it may call this plugin inside an
- * event. depose and lease_ms are not queued. All functions run on the loop thread. */
+ * The driver queues each call from the core, and passes it to the machine in the next
+ * iteration of the event loop. So the core never gets an event inside its own call, and
+ * it may call this plugin inside an event. depose, depose_marked, change_mark and
+ * lease_ms are not queued. All functions run on the loop thread. */
 #ifndef ZKE_DRIVER_H
 #define ZKE_DRIVER_H
 
@@ -13,7 +14,7 @@
 
 struct zke;
 
-/* The calls of the core. Their instance is a struct zke. */
+/* The functions that the core calls. Their argument `instance` is a struct zke. */
 extern const struct mu_election_ops zke_ops;
 
 /* Takes the ownership of url. */

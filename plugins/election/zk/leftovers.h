@@ -1,6 +1,6 @@
 /* A list of znodes that look like candidates but belong to no session. They appear when
- * somebody copies or restores a ZooKeeper tree. Their masters are gone, and ZooKeeper
- * never removes them by itself. Pure. */
+ * an operator copies or restores a ZooKeeper tree. Their masters are gone, and ZooKeeper
+ * never removes these znodes by itself. The functions do no I/O. */
 #ifndef ZKE_LEFTOVERS_H
 #define ZKE_LEFTOVERS_H
 

@@ -1,6 +1,6 @@
-/* See machine.h. Each event first updates what the machine knows. Then the settle
- * functions compare that with what should be, and emit the actions for the difference. So
- * a lost, late or duplicate answer causes at most one more question. */
+/* See machine.h. Each event first updates the machine's data. Then the zke_settle_*()
+ * functions compare that data with the desired state, and emit actions that remove the
+ * difference. So a lost, late or duplicate answer causes at most one more question. */
 #include "machine.h"
 
 #include "actions.h"
@@ -50,7 +50,8 @@ static void on_expired(struct zke_machine *m, const struct zke_event *ev)
 
 static void settle_session(struct zke_machine *m)
 {
-    /* A lost connection needs no new session: it may still resume the present one. */
+    /* Do not replace the session while the connection is lost. The client may still
+     * resume the present session. */
     if (m->restart_why != NULL && m->ready) {
         m->listing = false;
         m->ready = false;
@@ -62,8 +63,9 @@ static void settle_session(struct zke_machine *m)
 void zke_step(struct zke_machine *m, const struct zke_event *ev)
 {
     m->count = 0;
-    /* Look at the lease before the event, which may extend it. Another master may have
-     * been elected in the meantime, so this leadership is over all the same. */
+    /* Check the lease before handling the event, because the event may extend the lease.
+     * If the lease has ended, another master may have been elected in the meantime. So
+     * this leadership ends even if the event extends the lease. */
     m->lapsed = m->elected && ev->now_ms >= m->lease_ms;
     switch ((enum zke_event_type)ev->type) {
     case ZKE_EV_READY:
@@ -122,7 +124,7 @@ void zke_step(struct zke_machine *m, const struct zke_event *ev)
     case ZKE_EV_TICK:
         break;
     }
-    /* The consequences follow, always in this order. So the core hears of a lost
+    /* The consequences follow, always in this order. So the core is notified of a lost
      * leadership before the znode is deleted. */
     zke_settle_leadership(m, ev->now_ms);
     zke_settle_candidacy(m, ev->now_ms);

@@ -17,12 +17,12 @@
  * which deletes it. So the next leadership has another znode and a higher epoch.
  *
  * A znode that belongs to no session is not a candidate, whatever its name is. This
- * machine ignores it. A contender also deletes it, because other masters and agents may
- * wait for it.
+ * machine ignores it. If this master stands for election, it also deletes the znode,
+ * because other masters and agents may wait until the znode is gone.
  *
  * This master leads only if all of this is true: its candidacy is IN, it knows the czxid
- * of its znode, that znode has the smallest number in a list of this session, and the
- * lease is valid.
+ * of its znode (the id of the ZooKeeper transaction that created the znode), that znode
+ * has the smallest number in a list that this session has read, and the lease is valid.
  *
  * The lease: the master with the smallest number asks ZooKeeper eight times per session
  * timeout whether its znode still exists. The question is sent as a write, because only a
@@ -31,10 +31,10 @@
  * answer extends the lease to (time of the question + three quarters of the timeout).
  *
  * The last quarter is a margin, because the servers may learn late that this master is
- * alive. A follower reports its clients to the leading server every half tick, which is
- * at most a tenth of a sensible timeout. It may have heard from this master an eighth of
- * the timeout before that.
- */
+ * alive. A follower reports its clients to the leading ZooKeeper server every half tick
+ * (ZooKeeper's tickTime), which is at most a tenth of a sensible timeout. The follower
+ * may have received this master's last request an eighth of the timeout before that
+ * report. */
 #ifndef ZKE_MACHINE_H
 #define ZKE_MACHINE_H
 
@@ -145,7 +145,7 @@ uint64_t zke_deadline_ms(const struct zke_machine *m);  /* UINT64_MAX: none */
 uint64_t zke_lease_ms(const struct zke_machine *m);     /* 0: does not lead */
 const char *zke_own_znode(const struct zke_machine *m); /* NULL: does not lead */
 bool zke_stands(const struct zke_machine *m);
-/* If member is the leader that the core was told last, return the leader's znode.
+/* If member is the leader that was last reported to the core, return the leader's znode.
  * Otherwise return NULL. */
 const char *zke_znode_of(const struct zke_machine *m, const struct mu_member *member);
 

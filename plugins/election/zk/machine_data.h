@@ -1,6 +1,5 @@
 /* The data of the election's state machine. A comment above each group of members names
- * the file that changes it. Also the functions that every part of the machine needs to
- * emit actions. */
+ * the file that changes it. machine.h describes the machine. */
 #ifndef ZKE_MACHINE_DATA_H
 #define ZKE_MACHINE_DATA_H
 
@@ -28,7 +27,7 @@ struct zke_machine {
     /* candidacy.c */
     enum zke_candidacy candidacy;
     /* The core has withdrawn and contended again while the znode was being created. The
-     * znode describes the earlier candidacy, so it must be deleted. */
+     * znode belongs to the earlier candidacy, so it must be deleted. */
     bool is_stale;
     char own[ZKE_NAME_MAX];
     int64_t czxid;    /* 0: not known yet */
@@ -41,7 +40,7 @@ struct zke_machine {
     bool elected, lapsed;
 
     /* candidates.c */
-    /* listed: smallest is from a list of this session. */
+    /* listed: `smallest` comes from a list that this session has read. */
     bool listing, list_again, listed;
     uint64_t list_asked_ms, next_list_ms, list_retry_ms;
     /* The candidate with the smallest number. "": there is none. */
@@ -54,14 +53,15 @@ struct zke_machine {
     /* Another znode of this session: see is_duplicate(). "": none. */
     char duplicate[ZKE_NAME_MAX];
     struct zke_leftovers leftovers;
-    /* The leader that the core was told last. If its id is NULL, nobody leads. */
+    /* The leader that was last reported to the core. If its id is NULL, no master
+     * leads. */
     struct mu_member told;
 
     /* members.c */
     struct zke_members members;
 
     /* Consequences that a later part of the step deals with. */
-    /* Why the session must be replaced. NULL: it need not be. */
+    /* Why the session must be replaced. NULL: the session stays. */
     const char *restart_why;
     const char *lost_why; /* why this master does not lead any more */
 

@@ -14,7 +14,7 @@ static void on_changed(void *arg, const struct zks_answer *a)
 {
     struct change c = *(struct change *)arg;
     free(arg);
-    /* If the answer was lost, nobody knows which version the znode has. */
+    /* If the answer was lost, the version of the znode is unknown, and cb gets 0. */
     c.cb(c.arg, a->rc == ZOK && a->stat.version > 0 ? (uint64_t)a->stat.version : 0);
 }
 

@@ -8,7 +8,7 @@
 
 #include "zk/session.h"
 
-/* Any mark will do. */
+/* As the mark for zke_mark_delete(): delete the znode whatever its mark is. */
 #define ZKE_ANY_MARK 0
 
 /* Write data to the znode at path, and call cb with its new mark. */

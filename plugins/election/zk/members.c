@@ -7,7 +7,8 @@
 #include "common/member.h"
 #include "machine_data.h"
 
-/* A step can also emit other actions, and ZKE_ACTIONS_MAX limits them all. */
+/* The limit for unanswered reads. It is low because a step also emits other actions, and
+ * all actions together must fit into ZKE_ACTIONS_MAX. */
 #define READS_MAX 8u
 
 /* ---- events ---- */
@@ -28,7 +29,8 @@ static struct zke_seat *find(const struct zke_members *x, const char *name)
     return NULL;
 }
 
-/* Insert a znode by its number. If there are too many, the highest number drops out. */
+/* Insert a znode into the array, which is sorted by number. If the array is full, drop
+ * the znode with the highest number. */
 static void add_seat(struct zke_seat *seats, size_t *count, const char *name, int32_t no)
 {
     size_t at = *count;
@@ -111,7 +113,7 @@ static bool is_own(const struct zke_machine *m, const struct zke_seat *seat)
     return strcmp(seat->name, m->own) == 0;
 }
 
-/* Return true if the answers for all znodes have come. */
+/* Request the data of the unread znodes. Return true if all answers have arrived. */
 static bool read_all(struct zke_machine *m)
 {
     struct zke_members *x = &m->members;
@@ -161,7 +163,7 @@ void zke_settle_members(struct zke_machine *m)
     for (size_t i = 0; i < count; i++) {
         x->told[i] = &seats[i]->member;
         if (is_own(m, seats[i])) {
-            x->self = m->self; /* borrows the texts until the next step */
+            x->self = m->self; /* borrows the strings until the next step */
             x->self.znode = m->own;
             x->told[i] = &x->self;
         }

@@ -1,8 +1,9 @@
-/* The list of all masters for the core. Pure.
+/* The list of all masters for the core. It is part of the election's state machine
+ * (machine.h).
  *
- * It exists only if the core watches the members, so an agent never asks for more than
- * the leader. Each master's znode is read once, because its data never changes. The data
- * of the leader comes with the answer that candidates.c needs anyway. */
+ * The list exists only if the core watches the members. An agent does not watch them, so
+ * it reads only the leader's znode. Each master's znode is read once, because its data
+ * never changes. The leader's data comes from the read that candidates.c sends anyway. */
 #ifndef ZKE_MEMBERS_H
 #define ZKE_MEMBERS_H
 
@@ -13,7 +14,8 @@
 struct zke_machine;
 struct zke_event;
 
-/* The masters with higher numbers are left out. A usual cluster has three or five. */
+/* If there are more masters, the masters with the highest znode numbers are left out. A
+ * usual cluster has three or five masters. */
 #define ZKE_MEMBERS_MAX 64u
 
 enum zke_reading {
@@ -33,9 +35,9 @@ struct zke_seat {
 
 struct zke_members { /* a zeroed struct is an empty list that nobody watches */
     bool is_watched, was_told;
-    struct zke_seat *seats; /* by number; NULL: no list has come yet */
+    struct zke_seat *seats; /* by number; NULL: no list has arrived yet */
     size_t count;
-    /* The list that the core was told last. */
+    /* The list that was last reported to the core. */
     struct mu_member self;
     const struct mu_member *told[ZKE_MEMBERS_MAX];
     char told_names[ZKE_MEMBERS_MAX][ZKE_NAME_MAX];

@@ -25,7 +25,7 @@ static int zke_create(const struct mu_host *host,
 
 static int zke_start(void *instance, struct mu_error *err)
 {
-    (void)err; /* cannot fail: the session waits for servers that are away */
+    (void)err; /* cannot fail: the session waits for unreachable servers */
     zke_driver_start(instance);
     return 0;
 }

@@ -2,12 +2,13 @@
  * destroyed.
  *
  * Each store name has one sorted map, which remains when its stores are closed. Several
- * stores may be open under one name. The last one that called recover is the writer, and
- * the others are fenced.
+ * stores may be open under one name. The store that called recover last is the writer.
+ * The other stores are fenced, which means that their commits fail.
  *
- * A request is accepted or refused when it is made. It takes effect on the next turn of
- * the loop, where its callback is called, too. The requests keep their order. The plugin
- * uses no timers but the host's, so it also runs with virtual time. */
+ * The plugin accepts or refuses a request at once. The request takes effect in the next
+ * iteration of the event loop, and its callback runs in that iteration. The requests keep
+ * their order. The plugin uses only the timers of the host, so it also runs with virtual
+ * time. */
 #include <muster/kind/registry.h>
 #include <muster/plugin.h>
 
@@ -63,7 +64,7 @@ struct rim {
     struct rim_map *maps;
     struct mu_registry_store *stores;
     struct rim_request *requests, **requests_end;
-    struct mu_timer *turn; /* calls on_turn(); NULL: it is not needed */
+    struct mu_timer *turn; /* calls on_turn(); NULL: no call is pending */
     bool is_stopping;
     mu_cb stopped_cb;
     void *stopped_arg;
@@ -186,7 +187,8 @@ static void finish_close(struct rim_request *r)
     }
 }
 
-/* Answer the requests. New requests that the callbacks make wait for the next turn. */
+/* Answer the requests. New requests that the callbacks make wait for the next call of
+ * on_turn(). */
 static void on_turn(void *arg)
 {
     struct rim *rim = arg;
@@ -210,7 +212,8 @@ static void on_turn(void *arg)
         free(r);
         r = next;
     }
-    /* If a callback has made another request, its turn is still to come. */
+    /* If a callback has made another request, rim->turn is set, and the stop waits until
+     * that request is answered. */
     if (rim->is_stopping && rim->stores == NULL && rim->turn == NULL) {
         rim->is_stopping = false;
         rim->stopped_cb(rim->stopped_arg);
@@ -261,7 +264,8 @@ static int rim_recover(struct mu_registry_store *s,
     r->done = cb;
     r->arg = arg;
     struct rim_map *m = s->map;
-    /* A later leader has taken this store. The callback says so on the next turn. */
+    /* A later leader has taken this store. on_turn() reports the error to the
+     * callback. */
     if (epoch < m->epoch) {
         r->status = MU_E_FENCED;
         return 0;
@@ -361,7 +365,8 @@ static void rim_stop(void *instance, mu_cb stopped_cb, void *arg)
             rim_close(s, NULL, NULL);
         }
     }
-    /* Start a turn even if no store has made a request, so that stopped_cb is called. */
+    /* Schedule on_turn() even if no store has made a request, so that stopped_cb is
+     * called. */
     arm(rim);
 }
 

@@ -55,7 +55,7 @@ static void on_rewritten(void *arg, int status)
     on_durable(d, is_needed ? status : 0);
 }
 
-/* why: the machine's own error text. NULL: the journal has failed. */
+/* why is the machine's own error text, or NULL if the journal has failed. */
 static void note_failure(struct rlog_driver *d, int status, const char *why)
 {
     /* Later errors are consequences of the first one, so keep the first text. */
@@ -75,7 +75,7 @@ static void note_failure(struct rlog_driver *d, int status, const char *why)
     }
 }
 
-/* The journal has refused an entry. step() tells the machine after the current step.
+/* The journal has refused an entry. step() notifies the machine after the current step.
  * Until then, this file drops all entries that follow: they must not become durable
  * without the refused one. */
 static void fail_journal(struct rlog_driver *d, int status)
@@ -105,8 +105,8 @@ static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
     struct rewrite *r = plug_alloc(sizeof(*r));
     *r = (struct rewrite){d, fx->is_needed};
     paxos_snapshot(d->machine, &s);
-    /* Entries that are stored from now on come after the snapshot (host.h). So none is
-     * lost. */
+    /* Entries that are stored from now on follow the snapshot in the new journal
+     * (host.h). So no entry is lost. */
     int rc = d->host->journal_rewrite(d->journal, s.records, s.count, on_rewritten, r);
     rlog_snapshot_release(&s);
     if (rc < 0) {
@@ -221,7 +221,7 @@ static int step_once(struct rlog_driver *d, const struct paxos_event *ev)
     return v.failed;
 }
 
-/* Pass one event to the machine. No callback of a store comes inside this call. */
+/* Pass one event to the machine. No callback of a store runs inside this call. */
 static void step(struct rlog_driver *d, struct paxos_event *ev)
 {
     if (d->is_closing) {
@@ -229,7 +229,8 @@ static void step(struct rlog_driver *d, struct paxos_event *ev)
     }
     ev->now_ms = d->host->now_ms(d->host);
     if (step_once(d, ev) == 0 && d->status < 0) {
-        /* the journal has refused an entry: the machine fails all that waits for it */
+        /* The journal has refused an entry. Notify the machine, so that it fails all
+         * requests that wait for the journal. */
         const struct paxos_event failed = {
             .type = PAXOS_EV_DURABLE, .now_ms = ev->now_ms, .status = d->status};
         (void)step_once(d, &failed); /* d->status has this failure already */
@@ -260,8 +261,8 @@ void rlog_driver_append(struct rlog_driver *d, const struct mu_buf *batch, uint6
 
 /* ---- links ---- */
 
-/* The links call these two while they walk their lists, so the driver must not be closed
- * here. */
+/* The links call on_up() and on_down() while they walk their lists, so the driver must
+ * not be closed inside these calls. */
 static void on_up(void *arg, uint64_t id, const char *address)
 {
     struct paxos_event ev = {.type = PAXOS_EV_PEER_UP, .peer = id, .address = address};
@@ -319,8 +320,8 @@ static void create_machine(struct rlog_driver *d, uint32_t quorum)
 {
     const char *address =
         d->host->master_address == NULL ? NULL : d->host->master_address(d->host);
-    /* The id 0 means "no replica" in messages. If the journal has an id, it replaces this
-     * one. */
+    /* The id 0 means "no replica" in messages. If the journal contains an id, the replay
+     * replaces this random id with it. */
     uint64_t id = d->host->random(d->host);
     const struct paxos_config cfg = {.id = id == 0 ? 1 : id,
                                      .address = address == NULL ? "" : address,
@@ -361,7 +362,7 @@ int rlog_driver_open(struct rlog_driver *d,
         return mu_wrap(err, r.status, "registry replicated_log: '%s'", d->path);
     }
     /* The links tell other masters this replica's id, which may come from the journal. So
-     * they begin after the replay. */
+     * the links are created after the replay. */
     if (cfg->is_replicated) {
         create_links(d);
     }
@@ -370,7 +371,7 @@ int rlog_driver_open(struct rlog_driver *d,
     step(d, &ev);
     d->is_opening = false;
     rlog_health_publish(d);
-    if (d->status < 0) { /* it is readable, but this master cannot use it */
+    if (d->status < 0) { /* the log is readable, but this master cannot use it */
         return mu_fail(err, d->status, "%s", d->error.text);
     }
     return 0;

@@ -1,6 +1,6 @@
 /* Drives the state machine of one log (paxos/): it writes the journal, sends and receives
- * messages, keeps the time, and feeds the machine events. log.c owns the driver and gives
- * it the requests of the stores.
+ * messages, keeps the time, and passes events to the machine. log.c owns the driver and
+ * gives it the requests of the stores.
  *
  * All functions run on the loop thread. */
 #ifndef RLOG_DRIVER_H
@@ -11,17 +11,18 @@
 #include "masters/links.h"
 #include "paxos/paxos.h"
 
-/* finished, fenced and failed may come inside a call of the owner. They only note what
- * has happened. */
+/* The driver may call finished, fenced and failed while the owner is inside a call to the
+ * driver. So these three callbacks must only record what has happened. */
 struct rlog_driver_events {
     /* The result of rlog_driver_lead() or rlog_driver_append(). text may be NULL. */
     void (*finished)(void *arg, uint64_t token, int status, const char *text);
     /* Another coordinator leads the log. */
     void (*fenced)(void *arg);
-    /* The journal takes no more entries. */
+    /* The journal accepts no more entries. */
     void (*failed)(void *arg);
-    /* Something has happened that the owner did not ask for. If may_close is false, the
-     * owner must not close the driver inside this call. */
+    /* The machine has handled a message, a timer, a finished write or a change of the
+     * peers. If may_close is false, the owner must not close the driver inside this
+     * call. */
     void (*stepped)(void *arg, bool may_close);
 };
 
@@ -31,7 +32,7 @@ struct rlog_driver {
     char *path;
     struct mu_journal *journal;
     struct paxos *machine;
-    struct rlog_links *links; /* NULL: alone */
+    struct rlog_links *links; /* NULL: the log is not replicated */
     struct mu_timer *deadline;
     uint64_t deadline_ms;
     bool is_opening, is_closing;
@@ -52,8 +53,8 @@ struct rlog_driver_config {
     void *arg; /* for events and closed_cb */
 };
 
-/* Open or create the journal, and replay it. d is zeroed. After a failure with d->journal
- * set, the caller closes the driver. */
+/* Open or create the journal, and replay it. d must be zeroed. If this function fails and
+ * d->journal is not NULL, the caller must close the driver. */
 MU_NODISCARD int rlog_driver_open(struct rlog_driver *d,
                                   const struct rlog_driver_config *cfg,
                                   struct mu_error *err);

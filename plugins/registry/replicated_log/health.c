@@ -94,7 +94,7 @@ void rlog_health_publish(const struct rlog_driver *d)
 
 void rlog_health_retract(const struct rlog_driver *d)
 {
-    /* A gauge keeps its last value. Without this, a closed log would still look
+    /* A gauge keeps its last value. Without this reset, a closed log would still look
      * healthy. */
     gauge(d, "recovered", 0);
     gauge(d, "leading", 0);

@@ -1,5 +1,5 @@
 /* Reports the health of a log in /metrics/snapshot, /registry and /state, and in the
- * messages of the core. Loop thread. */
+ * messages of the core. All functions run on the loop thread. */
 #ifndef RLOG_HEALTH_H
 #define RLOG_HEALTH_H
 
@@ -7,8 +7,8 @@
 
 #include "driver.h"
 
-/* Set the gauges of the log. Those of the log "master" have the same names as in Mesos:
- * registrar/log/... The others are called registry/NAME/log/... */
+/* Set the gauges of the log. The gauges of the log "master" have the same names as in
+ * Mesos: registrar/log/... The gauges of other logs are called registry/NAME/log/... */
 void rlog_health_publish(const struct rlog_driver *d);
 /* The log is being closed. Reset the gauges that say that this replica votes or leads. */
 void rlog_health_retract(const struct rlog_driver *d);

@@ -8,8 +8,9 @@
 #include "common/alloc.h"
 #include "map/codec.h"
 
-/* The leader gives up when so many checks in a row find it cut off from a quorum. Within
- * this time a dead master's ZooKeeper session ends, so that it is not listed any more. */
+/* The leader gives up when this number of consecutive checks find it cut off from a
+ * quorum. The checks take long enough for the ZooKeeper session of a dead master to end,
+ * so a dead master is not listed any more. */
 #define CUT_OFF_ROUNDS 4u
 
 struct mu_registry_store {
@@ -46,8 +47,8 @@ static void on_finished(void *arg, uint64_t token, int status, const char *text)
 static void on_fenced(void *arg)
 {
     struct rlog_log *log = arg;
-    /* Only note this. The event may come inside a call of the core, and the core must not
-     * get a callback there. drain() tells the store. */
+    /* Only record the event here. It may arrive inside a call from the core, and the core
+     * must not get a callback there. drain() notifies the store. */
     if (log->writer != NULL && log->writer->is_recovered) {
         log->writer->owes_fenced = true;
     }
@@ -79,8 +80,8 @@ static const struct rlog_driver_events driver_events = {on_finished, on_fenced, 
 static void on_closed(void *arg)
 {
     struct rlog_log *log = arg;
-    /* Copy what is needed first, because the log is freed before the callbacks. They may
-     * open it again. */
+    /* Copy what is needed first, because the log is freed before the callbacks. The
+     * callbacks may open the log again. */
     mu_cb closed_cb = log->closed_cb;
     void *closed_arg = log->closed_arg;
     void (*end_cb)(void *owner) = log->end_cb;
@@ -155,7 +156,7 @@ static void answer_recover(struct rlog_log *log, struct rlog_request *r)
     struct mu_registry_store *s = r->store;
     bool is_last = s->recovery == r->token;
     if (r->status == 0 && (log->writer != s || !is_last)) {
-        r->status = MU_E_FENCED; /* a later recover has come meanwhile */
+        r->status = MU_E_FENCED; /* a later recover was called meanwhile */
     }
     if (r->status == 0) {
         struct paxos_view v;
@@ -227,8 +228,9 @@ static void answer(struct rlog_log *log, struct rlog_request *r)
     rlog_request_free(r);
 }
 
-/* This master cannot write, but another one may. So fence the writer: this master must
- * not keep the leadership while it waits for disk space or for the other masters. */
+/* This master cannot write, but another master may be able to. So fence the writer: this
+ * master must not keep the leadership while it waits for disk space or for the other
+ * masters. */
 static void give_up_writing(struct rlog_log *log)
 {
     if (log->writer != NULL && log->is_replicated) {
@@ -238,7 +240,7 @@ static void give_up_writing(struct rlog_log *log)
 }
 
 /* Answer the requests that are ready. Requests that the callbacks make wait for a later
- * turn of the loop. */
+ * iteration of the loop. */
 static void drain(struct rlog_log *log)
 {
     if (log->is_answering) {
@@ -262,8 +264,8 @@ static void drain(struct rlog_log *log)
         }
         r = is_last ? NULL : log->requests.first;
     }
-    /* Earlier commits may still succeed, and a new LEAD would end them. So a recovery
-     * that waits for them starts only when it is the first request. */
+    /* Earlier commits may still succeed, and a new PAXOS_EV_LEAD would end them. So a
+     * recovery that waits for them starts only when it is the first request. */
     if (log->requests.first != NULL &&
         log->requests.first->kind == RLOG_REQUEST_RECOVER &&
         !log->requests.first->is_started) {
@@ -298,7 +300,8 @@ void rlog_log_check_quorum(struct rlog_log *log, size_t listed)
 {
     struct paxos_view v;
     paxos_view(log->driver.machine, &v);
-    /* Before the log has begun, it has no members, and each replica may become one. */
+    /* Before the log has begun, it has no members, and any replica may become a
+     * member. */
     size_t reachable = v.members->count > 0 ? v.reachable_members : v.reachable;
     bool is_cut_off = log->writer != NULL && reachable < v.quorum && listed >= v.quorum;
     log->cut_off_rounds = is_cut_off ? log->cut_off_rounds + 1 : 0;
@@ -364,8 +367,8 @@ int rlog_store_recover(struct mu_registry_store *s,
     s->epoch = epoch;
     s->is_recovered = false;
     s->owes_fenced = false;
-    /* While this replica leads, earlier commits may still succeed. A new LEAD would end
-     * them with an unknown outcome. */
+    /* While this replica leads, earlier commits may still succeed. A new PAXOS_EV_LEAD
+     * would end them with an unknown outcome. */
     if (!v.leads || log->requests.first == r) {
         start_recovery(log, r);
     } else {

@@ -2,12 +2,12 @@
  *
  * With --quorum=1 a log is open while a store is open on it. A replicated log is open as
  * long as the plugin runs, because a standby votes, too. If the journal fails, the log is
- * closed with its last store. Then it may be opened again.
+ * closed with its last store. After that, the log may be opened again.
  *
  * Requests are answered in order. A recovery starts when all earlier requests are
- * answered. If this replica does not lead, it starts at once, and an older recovery ends
- * as fenced. All functions run on the loop thread. Each callback is called exactly once,
- * and never inside the call. */
+ * answered. But if this replica does not lead, a recovery starts at once, and an older
+ * recovery fails with MU_E_FENCED. All functions run on the loop thread. Each callback is
+ * called exactly once, and never inside the call that made the request. */
 #ifndef RLOG_LOG_H
 #define RLOG_LOG_H
 
@@ -20,15 +20,15 @@
 struct rlog_log {
     struct rlog_log *next; /* the owner's list */
     char *name;
-    uint32_t quorum; /* of the flag */
+    uint32_t quorum; /* the value of --quorum */
     bool is_replicated;
     struct rlog_driver driver;
     struct mu_registry_store *stores;
     struct mu_registry_store *writer;
     struct rlog_requests requests;
-    /* Answers the ready requests on the next turn of the loop. */
+    /* Answers the ready requests in the next iteration of the event loop. */
     struct mu_timer *turn;
-    /* Checks in a row that found the writer without a quorum. */
+    /* The number of consecutive checks that found the writer without a quorum. */
     uint32_t cut_off_rounds;
     bool is_answering;
     /* The callback of the last store's close. It may be NULL. */
@@ -42,14 +42,14 @@ struct rlog_log {
 /* Open or create the journal, and replay it. The caller sets name, quorum, is_replicated,
  * gone_cb, end_cb and owner. The rest of log is zeroed. The log takes the ownership of
  * name. If this fails and log->driver.is_closing is true, the log destroys itself and
- * calls gone_cb. If it is false, the caller destroys the log. */
+ * calls gone_cb. If is_closing is false, the caller destroys the log. */
 MU_NODISCARD int
 rlog_log_open(struct rlog_log *log, const struct mu_host *host, struct mu_error *err);
 void rlog_log_destroy(struct rlog_log *log);
 /* Call this every few seconds. listed is the number of masters that keep the log,
- * according to ZooKeeper or --log_peers. If the writer cannot reach a quorum in four
- * calls in a row, although enough masters are listed, it is fenced. The other masters may
- * reach each other, and then one of them can lead. */
+ * according to ZooKeeper or --log_peers. This function fences the writer (the store that
+ * may commit) if enough masters are listed, but four calls in a row find no reachable
+ * quorum. The other masters may still reach each other, so one of them can take over. */
 void rlog_log_check_quorum(struct rlog_log *log, size_t listed);
 
 /* The methods of the registry. See kind/registry.h. */

@@ -67,7 +67,8 @@ int rlog_paths_check_name(const char *name, struct mu_error *err)
     if (len == 0 || len > NAME_MAX_BYTES || good != len) {
         return mu_fail(
             err, MU_E_INVALID,
-            "registry replicated_log: a store's name has 1 to %u of a-z 0-9 _ -",
+            "registry replicated_log: a store's name must have 1 to %u characters of "
+            "a-z 0-9 _ -",
             NAME_MAX_BYTES);
     }
     return 0;

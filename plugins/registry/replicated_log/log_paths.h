@@ -13,8 +13,8 @@ MU_NODISCARD int rlog_paths_names(const char *work_dir,
                                   void (*cb)(void *arg, const char *name),
                                   void *arg,
                                   struct mu_error *err);
-/* Return the path of a log. If the name is empty, return that of the directory. The
- * caller frees it. */
+/* Return the path of a log. If the name is empty, return the path of the directory. The
+ * caller frees the result. */
 char *rlog_paths_path(const char *work_dir, const char *name);
 
 #endif

@@ -1,5 +1,5 @@
-rlog_pure = files('map/codec.c', 'map/map.c', 'map/store_state.c') # tests link these alone
-rlog_survey = files('log_tool/dump.c', 'log_tool/survey.c') # with the two others
+rlog_pure = files('map/codec.c', 'map/map.c', 'map/store_state.c') # tests link these files without the rest of the plugin
+rlog_survey = files('log_tool/dump.c', 'log_tool/survey.c') # needs rlog_pure and rlog_paxos
 rlog_paxos = files('paxos/catchup.c', 'paxos/effects.c', 'paxos/explain.c', 'paxos/health.c', 'paxos/learner.c', 'paxos/paxos.c', 'paxos/random.c', 'paxos/ring.c', 'paxos/types.c',
     'paxos/coordinator/coordinator.c', 'paxos/coordinator/members.c', 'paxos/coordinator/proposals.c', 'paxos/coordinator/rival_logs.c',
     'paxos/messages/peer_status.c', 'paxos/messages/peers.c', 'paxos/messages/send.c', 'paxos/messages/wire.c', 'paxos/replica/chosen.c',

@@ -31,8 +31,9 @@ struct name {
     /* The log could not be opened, and this was logged at told_ms. */
     bool is_out;
     uint64_t told_ms;
-    /* The log could not be written. Until the next on_reopen() it is not opened for other
-     * masters. Otherwise it would be read again and again while the disk is full. */
+    /* The log could not be written. Until the next on_reopen() the log is not opened when
+     * other masters request it. Otherwise the log would be read again and again while the
+     * disk is full. */
     bool is_resting;
 };
 
@@ -61,15 +62,15 @@ static const struct mu_flag rlog_flags[] = {
      .type = MU_FLAG_INT,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "1",
-     .help =
-         "How many replicas must store a change before it counts; Q of 2Q-1 masters. To "
-         "have more masters, start all again with the new number, then the new ones."},
+     .help = "How many replicas must store a change before it is committed: Q of 2Q-1 "
+             "masters. To add masters, restart the existing masters with the new quorum, "
+             "then start the new masters."},
     {.name = "log_peers",
      .type = MU_FLAG_LIST,
      .bits = MU_FLAG_GLOBAL_NAME,
      .value_name = "HOST:PORT,...",
-     .help = "The masters that keep the log, this one may be among them. Without it they "
-             "find each other through --zk."},
+     .help = "The masters that keep the log. The list may include this master. Without "
+             "this flag, the masters find each other through --zk."},
     {.name = "zk",
      .type = MU_FLAG_STRING,
      .bits = MU_FLAG_GLOBAL_NAME | MU_FLAG_SECRET,
@@ -79,7 +80,7 @@ static const struct mu_flag rlog_flags[] = {
      .type = MU_FLAG_DURATION,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "10secs",
-     .help = "When ZooKeeper gives up a session it has not heard of."},
+     .help = "ZooKeeper gives up a master that is silent for this time."},
     {0},
 };
 
@@ -121,7 +122,8 @@ static void maybe_stopped(void *owner)
     struct rlog *p = owner;
     if (p->is_stopping && p->logs == NULL && p->membership == NULL &&
         p->stop_turn == NULL) {
-        /* This may run inside rlog_stop(), and stopped_cb must not come there. */
+        /* This may run inside rlog_stop(), and stopped_cb must not be called inside that
+         * function. */
         p->stop_turn = p->host->timer_start(p->host, 0, on_stop_turn, p);
     }
 }
@@ -189,8 +191,8 @@ static int find_or_open(struct rlog *p,
     }
     struct rlog_log *log = make_log(p, name);
     int rc = rlog_log_open(log, p->host, err);
-    /* If the journal was open, the log is still closing. Then it stays in the list until
-     * on_gone(). */
+    /* If the journal was open, the log is still closing. In that case the log stays in
+     * the list until on_gone(). */
     if (rc < 0 && !log->driver.is_closing) {
         rlog_log_destroy(log);
         return rc;
@@ -237,7 +239,7 @@ static bool is_of_the_core(const char *name)
 
 /* Return true if another master may create this log here by asking for it. A standby
  * creates its replicas in this way. The number of logs with unknown names is limited,
- * because everybody who can reach the port could fill the disk with them. */
+ * because any client that can reach the port could fill the disk with such logs. */
 static bool may_make(const struct rlog *p, const char *name)
 {
     size_t others = 0;
@@ -294,8 +296,8 @@ static void set_peers(void *arg, const char *const *addresses, size_t count)
     }
 }
 
-/* Log that a replica cannot be used: at once, then every 30 seconds, and when it works
- * again. */
+/* Log an error when a replica becomes unusable, and repeat it every 30 seconds. Also log
+ * when the replica works again. */
 static void tell_use(struct rlog *p, struct name *n, const char *error)
 {
     uint64_t now_ms = p->host->now_ms(p->host);
@@ -312,7 +314,7 @@ static void tell_use(struct rlog *p, struct name *n, const char *error)
 
 /* Open all logs that are not open. A standby's replica must vote although no store is
  * open here. A replica that was closed because its disk was full must vote again when
- * there is room. */
+ * there is free space. */
 static void on_reopen(void *arg)
 {
     struct rlog *p = arg;
@@ -358,8 +360,8 @@ check_peers(struct rlog *p, const struct mu_flags *values, struct mu_error *err)
                           addresses[i]);
             return false;
         }
-        /* The number of addresses counts as the number of masters
-         * (rlog_log_check_quorum()). */
+        /* Refuse duplicates, because rlog_log_check_quorum() uses the number of addresses
+         * as the number of masters. */
         for (size_t k = 0; k < i; k++) {
             if (strcmp(addresses[i], addresses[k]) == 0) {
                 (void)mu_fail(err, MU_E_INVALID,
@@ -426,7 +428,8 @@ static int rlog_create(const struct mu_host *host,
 }
 
 /* Register this master in ZooKeeper, and watch the others. A master with --quorum=1 does
- * this, too, so that it notices a second one. Each of them would have its own log. */
+ * this, too, so that it notices a second master. Two such masters would each have a
+ * separate log. */
 static int watch_members(struct rlog *p, struct mu_error *err)
 {
     const struct rlog_membership_config cfg = {.host = p->host,
@@ -456,7 +459,7 @@ static int start_replicated(struct rlog *p, struct mu_error *err)
         return rc;
     }
     /* on_reopen() opens these logs. Without this, a standby would not vote after a
-     * restart until somebody asks for its logs. */
+     * restart until another master asks for its logs. */
     return rlog_paths_names(p->host->work_dir(p->host), take_name, p, err);
 }
 

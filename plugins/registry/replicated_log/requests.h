@@ -1,5 +1,5 @@
 /* The requests of the stores of one log. They are answered in the order in which they
- * came, so a request that has its result may wait for earlier ones. */
+ * arrived, so a request that has its result may wait for earlier ones. */
 #ifndef RLOG_REQUESTS_H
 #define RLOG_REQUESTS_H
 
@@ -36,7 +36,8 @@ struct rlog_request *rlog_requests_add(struct rlog_requests *q,
                                        enum rlog_request_kind kind,
                                        struct mu_registry_store *store,
                                        void *arg);
-/* Note the result of the request with this token, if there is one. text may be NULL. */
+/* Record the result of the request with this token, if that request exists. text may be
+ * NULL. */
 void rlog_requests_finish(struct rlog_requests *q,
                           uint64_t token,
                           int status,

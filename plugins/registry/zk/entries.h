@@ -1,6 +1,7 @@
 /* The keys of a store, and which of their values are stored in chunks. The writer
- * remembers this, so that it need not ask ZooKeeper before each batch. It does not keep
- * the values. The tree is that of tsearch(). Loop thread. */
+ * remembers this, so that it need not ask ZooKeeper before each batch. The writer does
+ * not keep the values. The entries form a tsearch() tree. All functions run on the loop
+ * thread. */
 #ifndef ZKR_ENTRIES_H
 #define ZKR_ENTRIES_H
 

@@ -77,7 +77,8 @@ bool zkr_key_parse(const char *child, char *out)
     out[len] = '\0';
     char again[ZKR_NAME_MAX];
     (void)write_key(out, again);
-    /* Another spelling of the same name is not ours: each key has exactly one. */
+    /* Each key has exactly one node name. A node with another spelling of the key was not
+     * created by Muster. */
     return len > 0 && strcmp(again, child) == 0;
 }
 
@@ -147,7 +148,7 @@ static bool take_numbers(const char *data, size_t len, uint64_t *out, size_t cou
 {
     char text[NUMBERS_MAX];
     if (len == 0) {
-        return true; /* nobody has written the node yet */
+        return true; /* no master has written the node yet */
     }
     if (len >= sizeof(text)) {
         return false;

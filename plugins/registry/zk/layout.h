@@ -1,12 +1,12 @@
-/* The nodes of a store in ZooKeeper, and the format of their data. Pure.
+/* The nodes of a store in ZooKeeper, and the format of their data. The code does no I/O.
  *
  * All paths begin with <path>/registry/<store>.
  *
- * - /fence is the writer, as "EPOCH TAKING". It changes when a master takes the store
+ * - /fence names the writer, as "EPOCH TAKING". It changes when a master takes the store
  *   over, and when a series begins or ends. Each batch checks its version, and each
  *   writer watches it.
  * - /last is the number of the last batch. Each batch sets it, and expects the version
- *   that the batch before has left.
+ *   that the previous batch has left.
  * - /b00 to /b3f are 64 buckets, so that each list of children fits into one answer of
  *   ZooKeeper.
  * - /b1c/<key> is an entry. Letters, digits, '-' and '_' of the key remain, and so does
@@ -17,9 +17,9 @@
  *   requests (series.h). Meanwhile the fence contains ZKR_EPOCH_SERIES instead of the
  *   epoch.
  *
- * TAKING is a random number. A master draws it each time that it takes the store over.
- * <set> names the chunks that belong together. It contains the taking, so no name is
- * used twice.
+ * TAKING is a random number that identifies one takeover. A master draws a new number
+ * each time that it takes the store over. <set> names the chunks that belong together. It
+ * contains the TAKING, so no name is used twice.
  *
  * An entry's data is "V" and the value, or "C<count> <length> <set>" if the value is in
  * chunks. */
@@ -40,8 +40,8 @@
  * ZKR_NAME_MAX bytes. */
 void zkr_entry_name(const char *key, char *out);
 /* Get the key from the name of a bucket's child. out has MU_REGISTRY_KEY_MAX + 1
- * bytes. Return false if zkr_entry_name() would not write this name. Then the node
- * is not ours. */
+ * bytes. Return false if zkr_entry_name() would not write this name. In that case Muster
+ * has not created the node. */
 bool zkr_key_parse(const char *child, char *out);
 
 struct zkr_ref { /* where the chunks of a value are */
@@ -59,8 +59,9 @@ int zkr_entry_parse(const char *data,
                     struct mu_error *err);
 uint32_t zkr_chunks_of(size_t len);
 
-/* This is higher than every epoch. Masters of a version without series do not touch a
- * store with a higher epoch than their own. So they never read half of a batch. */
+/* This is higher than every epoch. The fence contains it while a series is applied. A
+ * master of a version that does not support series refuses a store with a higher epoch
+ * than its own. So such a master never reads half of a batch. */
 #define ZKR_EPOCH_SERIES UINT64_MAX
 struct zkr_fence {
     uint64_t epoch;
@@ -68,7 +69,7 @@ struct zkr_fence {
     uint64_t taking;
 };
 /* Decode the data of the nodes `fence`, `last` and `series`. If `fence` or `last` is
- * empty, nobody has written the store yet, and the results are 0. */
+ * empty, no master has written the store yet, and the results are 0. */
 int zkr_fence_parse(const char *data,
                     size_t len,
                     struct zkr_fence *out,

@@ -8,8 +8,10 @@
 #include "common/alloc.h"
 
 #define INLINE_MAX (ZKR_REQUEST_MAX / 7) /* bigger values are always stored in chunks */
-#define CHUNK_MIN 1024u /* smaller values never are: a reference is as long */
-#define OP_BYTES 192u   /* the most that an operation takes beside its path and data */
+/* Smaller values are never stored in chunks, because that would save no space in the
+ * request. */
+#define CHUNK_MIN 1024u
+#define OP_BYTES 192u /* the most that an operation takes beside its path and data */
 
 /* ---- sizes ---- */
 
@@ -24,7 +26,7 @@ static size_t cost_of(const struct mu_registry_op *op,
     /* Each byte of the key may be escaped with three characters. The name of the bucket
      * is before it. */
     size_t bytes = OP_BYTES + root_len + strlen(op->key) * 3 + 8;
-    /* To delete the old value's chunks. */
+    /* Add the operations that delete the old value's chunks. */
     bytes += old != NULL ? old->ref.count * one : 0;
     if (op->value == NULL) {
         return bytes;
@@ -105,7 +107,8 @@ size_t zkr_plan_fits(const char *root,
 
 static struct zks_op *push_to(struct zks_op **list, size_t *count)
 {
-    /* The capacity is 2^n - 1, so the list is full when count has this form. */
+    /* The capacity is not stored. Instead, the list doubles whenever count has the form
+     * 2^n - 1. */
     if ((*count & (*count + 1)) == 0) {
         struct zks_op *more = realloc(*list, (*count + 1) * 2 * sizeof(**list));
         if (more == NULL) {
@@ -172,8 +175,8 @@ void zkr_plan_write_chunks(struct zkr_plan *p,
         struct zks_op *chunk = push_to(&p->chunks, &p->chunk_count);
         init(p, chunk, ZKS_OP_CREATE, root, name);
         zkr_plan_set_data(p, chunk, '\0', value + from, len);
-        /* Nobody changes a chunk, so its version is 0. If it could not be created, this
-         * check fails, and so does the whole batch. */
+        /* A chunk never changes, so its version is 0. If the chunk could not be created,
+         * this check fails, and so does the whole batch. */
         zkr_plan_push(p, ZKS_OP_CHECK, root, name)->version = 0;
     }
 }
@@ -186,8 +189,8 @@ static void put(struct zkr_plan *p,
 {
     char name[ZKR_NAME_MAX];
     zkr_entry_name(op->key, name);
-    /* ZooKeeper has no operation that creates a node or replaces its data. The plan must
-     * choose the right one of the two. */
+    /* ZooKeeper's CREATE fails if the node exists, and its SET fails if the node is
+     * missing. So the plan must know whether the key is new. */
     bool is_new = zkr_entries_get(entries, op->key) == NULL;
     struct zkr_entry *entry = zkr_entries_put(entries, op->key);
     zkr_plan_drop_chunks(p, root, &entry->ref);
@@ -232,8 +235,8 @@ int zkr_plan_make(struct zkr_plan *out_plan,
 {
     *out_plan = (struct zkr_plan){0};
     bool *in_chunks = plug_alloc_array(count + 1, sizeof(*in_chunks));
-    /* This decides whether the batch fits. It comes first, because put() and take_out()
-     * change `entries`. */
+    /* choose() decides whether the batch fits. It must run first, because put() and
+     * take_out() change `entries`. */
     int rc = choose(in_chunks, strlen(root), entries, ops, count, err);
     if (rc == 0) {
         /* store.h explains why each batch checks the fence and sets the number. */

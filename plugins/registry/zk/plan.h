@@ -1,10 +1,9 @@
-/* Converts a batch of the core to operations of ZooKeeper. Pure.
+/* Converts a batch of the core to operations of ZooKeeper. The code does no I/O.
  *
  * A batch becomes one multi-operation, so either all of it is stored or nothing.
- * ZooKeeper accepts no request of 1 MiB or more. So big values are stored in chunks
- * before, and the multi-operation only checks that the chunks exist. If a batch is still
- * too big, it becomes a series of plans: see series.h.
- */
+ * ZooKeeper accepts no request of 1 MiB or more. So the writer first stores big values in
+ * chunks, and the multi-operation only checks that the chunks exist. If a batch is still
+ * too big, it becomes a series of plans: see series.h. */
 #ifndef ZKR_PLAN_H
 #define ZKR_PLAN_H
 
@@ -31,9 +30,9 @@ struct zkr_plan { /* owns all paths and data */
     size_t bytes; /* the memory that the plan uses */
 };
 
-/* Make the plan for a batch. entries is updated as if the batch had succeeded already.
- * set is a unique name, with which the names of the chunks begin. Return -E2BIG if the
- * batch does not fit into one multi-operation. Then entries is unchanged. */
+/* Create the plan for a batch. `entries` is updated as if the batch had succeeded
+ * already. `set` is a unique prefix for the names of the chunks. Return -E2BIG if the
+ * batch does not fit into one multi-operation. In that case `entries` is unchanged. */
 int zkr_plan_make(struct zkr_plan *out_plan,
                   const char *root,
                   struct zkr_entries *entries,

@@ -26,7 +26,7 @@ static int create(const struct mu_host *host,
 
 static int start(void *instance, struct mu_error *err)
 {
-    (void)err; /* cannot fail: the session waits for servers that are away */
+    (void)err; /* cannot fail: the session waits for unreachable servers */
     zkr_start(instance);
     return 0;
 }

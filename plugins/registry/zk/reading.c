@@ -64,7 +64,7 @@ static void add_chunks(struct zkr_reading *r, struct zkr_item *it)
     }
 }
 
-/* Read the unfinished series. It is stored in chunks like a big value, but it is no
+/* Read the unfinished series. It is stored in chunks like a big value, but it is not an
  * entry. */
 static void add_series(struct zkr_reading *r)
 {
@@ -114,12 +114,11 @@ on_read(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
     struct zkr_reading *r = it->of;
     r->waiting--;
     if (a->rc == ZNONODE) {
-        /* Read the rest all the same. on_looked() in recovery.c finds out whether the
+        /* Read the other nodes anyway. on_looked() in recovery.c finds out whether the
          * store is damaged, or another writer has changed it. */
         damaged(s, it, it->entry != NULL ? "a piece of it is missing" : "it vanished");
     } else if (a->rc != ZOK) {
-        /* done() begins a new round, so the answers that are still to come are
-         * ignored. */
+        /* done() begins a new round, so the outstanding answers are ignored. */
         r->done(s, a->rc);
         return;
     } else if (it->entry != NULL && !keep_chunk(it, a)) {
@@ -231,7 +230,7 @@ void zkr_reading_begin(struct mu_registry_store *s,
                      zkr_ask(s, on_bucket_listed, r));
     }
     zkr_store_path(s, "/chunks", path);
-    /* This list must be the last one, because its answer starts the reading of the
+    /* This request must be the last one, because its answer starts the reading of the
      * entries. */
     zks_children(s->session, path, false, zkr_on_answer, zkr_ask(s, on_chunks_listed, r));
 }

@@ -1,11 +1,12 @@
-/* Reads all entries of a store, and the names of all chunks. The store must be taken, so
- * that nobody changes it meanwhile. recovery.h describes the other steps. */
+/* Reads all entries of a store, and the names of all chunks. This master must have taken
+ * the store over, so that no earlier writer changes it meanwhile. recovery.h describes
+ * the other steps. */
 #ifndef ZKR_READING_H
 #define ZKR_READING_H
 
 #include "store.h"
 
-struct zkr_item { /* a node to read: an entry, or a chunk of one */
+struct zkr_item { /* a node to read: an entry, or a chunk of an entry */
     struct zkr_reading *of;
     /* The entry that the chunk belongs to. NULL: this is an entry. */
     struct zkr_item *entry;
@@ -18,7 +19,7 @@ struct zkr_item { /* a node to read: an entry, or a chunk of one */
 
 struct zkr_reading { /* a zeroed struct is empty */
     void (*done)(struct mu_registry_store *s, int rc);
-    size_t waiting;  /* the answers that are still to come */
+    size_t waiting;  /* the number of outstanding answers */
     unsigned listed; /* buckets that are listed */
     /* The first entry_count items are the entries, and the others are their chunks. */
     struct zkr_item **items;
@@ -28,13 +29,15 @@ struct zkr_reading { /* a zeroed struct is empty */
     struct zkr_item *big; /* their data; NULL: there is no series */
     char **chunks;        /* the names of all nodes below `chunks` */
     size_t chunk_count;
-    /* Why the store is damaged. NULL: it is not. This counts only if the store is still
-     * ours at the end: another writer may have changed the nodes while we read them. */
+    /* Why the store is damaged. NULL: no damage was found. The damage is real only if
+     * this master is still the writer at the end, because another writer may have changed
+     * the nodes while we read them. */
     char *damage;
 };
 
 /* Call done(s, ZOK) when everything is read, or done(s, rc) when a request has failed.
- * Then a new round must begin. */
+ * After a failure, `done` must begin a new round (store.h), so that the outstanding
+ * answers are ignored. */
 void zkr_reading_begin(struct mu_registry_store *s,
                        struct zkr_reading *r,
                        const struct zkr_ref *series,

@@ -10,12 +10,12 @@
 #include "series.h"
 #include "writer.h"
 
-/* How many times the node `series` may be missing although the fence names it. Another
- * writer may just have finished the series, but not again and again. */
+/* How many times the node `series` may be missing although the fence announces a series.
+ * Another writer may just have finished the series, but not again and again. */
 #define MISSED_MAX 3u
-/* How many times the recovery tries again when ZooKeeper refuses a request. Then it
- * fails, so that another master may try. The first pause has REFUSED_MS, and each further
- * one is twice as long. */
+/* How many times the recovery tries again when ZooKeeper refuses a request. After that
+ * the recovery fails, so that another master may try. The first pause lasts REFUSED_MS,
+ * and each further pause is twice as long. */
 #define REFUSED_MAX 3u
 #define REFUSED_MS 1000u
 
@@ -34,14 +34,14 @@ struct zkr_recovery {
     uint64_t found_taking; /* the TAKING of its writer: see layout.h */
     /* How many times the node `series` was missing. */
     unsigned missed;
-    struct mu_registry_op *ops; /* its operations; they point into `reading` */
+    struct mu_registry_op *ops; /* the series' operations; they point into `reading` */
     size_t op_count;
 };
 
 static void get_fence(struct mu_registry_store *s);
 
-/* End the recovery. The caller's callback comes last, because it may call recover again
- * or close the store. */
+/* End the recovery. The caller's callback runs last, because it may call recover again or
+ * close the store. */
 static void end(struct mu_registry_store *s, int status, const char *text)
 {
     struct zkr_recovery *r = s->recovery;
@@ -81,7 +81,7 @@ static void begin_again(struct mu_registry_store *s, uint64_t delay_ms)
     zkr_retry_later(s, delay_ms, zkr_recovery_resume);
 }
 
-/* ZooKeeper has refused a request. Try again some times, because an operator may correct
+/* ZooKeeper has refused a request. Try again a few times, because an operator may correct
  * the reason. Then fail, so that another master may try. */
 static void refused(struct mu_registry_store *s, int rc)
 {
@@ -131,8 +131,8 @@ static int by_key_and_place(const void *a, const void *b)
     return order != 0 ? order : (*x > *y) - (*x < *y);
 }
 
-/* Return the operations of the unfinished series in key order, with only the last one of
- * each key. The caller frees the array. */
+/* Return the operations of the unfinished series in key order, with only the last
+ * operation of each key. The caller frees the array. */
 static const struct mu_registry_op **last_ops(const struct zkr_recovery *r,
                                               size_t *out_count)
 {
@@ -154,8 +154,8 @@ static const struct mu_registry_op **last_ops(const struct zkr_recovery *r,
 }
 
 /* Pass the entries to the core as they will be when the unfinished series is applied. A
- * callback may call recover or close. That sets s->turn, and then the other entries are
- * not needed. */
+ * callback may call recover or close. Such a call sets s->turn, and the remaining entries
+ * are not needed. */
 static void tell_entries(const struct mu_registry_store *s)
 {
     struct zkr_recovery *r = s->recovery;
@@ -335,8 +335,9 @@ static void make_all(struct mu_registry_store *s)
     make(s, path);
 }
 
-/* Decide by the epoch and the taking of the last writer whether this master may take the
- * store. */
+/* Decide whether this master may take the store over. f describes the last writer: it has
+ * that writer's epoch, and `taking`, the random number that identifies its takeover
+ * (layout.h). */
 static void look_at_fence(struct mu_registry_store *s, const struct zkr_fence *f)
 {
     struct mu_error err;
@@ -353,9 +354,9 @@ static void look_at_fence(struct mu_registry_store *s, const struct zkr_fence *f
     }
 }
 
-/* The fence says that a series is unfinished. Its node contains the epoch of the writer.
- * If the writer finishes the series in the meantime, the version of the fence changes,
- * and our attempt to take the store fails. */
+/* The fence shows that a series is unfinished. The node `series` contains the epoch of
+ * the writer. If the writer finishes the series in the meantime, the version of the fence
+ * changes, and our attempt to take the store fails. */
 static void
 on_series(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
 {
@@ -423,8 +424,8 @@ void zkr_recovery_begin(struct mu_registry_store *s,
     *r = (struct zkr_recovery){.on_entry = on_entry, .cb = cb, .arg = arg};
     s->recovery = r;
     zkr_store_enter(s, ZKR_RECOVERING);
-    /* If the answer to our taking is lost, this number tells us whether the fence is ours
-     * (look_at_fence()). */
+    /* The answer to our write of the fence may be lost. This random number then shows
+     * whether the fence is ours (look_at_fence()). */
     s->taking = s->host->random(s->host);
     zkr_entries_release(&s->entries);
     zkr_recovery_resume(s);

@@ -12,20 +12,22 @@
  *
  * If an answer is lost, the recovery starts again at step 1.
  *
- * After step 2 nobody else can write, as long as the store is ours. Step 6 checks that.
- * Without it, a slow master could return a mixture of old entries and those of the next
- * writer. */
+ * After step 2 no other master can write, unless it takes the store over in turn. Step 6
+ * checks that this has not happened. Without that check, a slow master could return a
+ * mixture of old entries and entries of the next writer. layout.h describes the fence and
+ * the other nodes. */
 #ifndef ZKR_RECOVERY_H
 #define ZKR_RECOVERY_H
 
 #include "store.h"
 
-/* The store has the epoch of this leadership. Everything may happen inside this call. */
+/* Begin a recovery. s->epoch must be the epoch of this leadership. The caller must expect
+ * the callbacks inside this call. */
 void zkr_recovery_begin(struct mu_registry_store *s,
                         mu_registry_entry_cb on_entry,
                         mu_registry_done_cb cb,
                         void *arg);
-/* Go on, because the session is ready or a retry is due. */
+/* Continue the recovery. Call this when the session is ready or a retry is due. */
 void zkr_recovery_resume(struct mu_registry_store *s);
 /* End the recovery, if there is one. */
 void zkr_recovery_end(struct mu_registry_store *s, int status, const char *text);

@@ -1,15 +1,15 @@
-/* A series of plans for a batch that is too big for one request to ZooKeeper. Pure.
+/* A series of plans for a batch that is too big for one request to ZooKeeper. The code
+ * does no I/O.
  *
  * 1. The first plan stores the whole batch in chunks, and creates the node `series`,
  *    which names them. From then on the batch is valid: if the writer dies, the next
- *    one reads the batch there and applies it.
+ *    writer reads the batch from the chunks and applies it.
  * 2. The next plans change the entries, as many at a time as fit into a request.
  * 3. The last plan deletes the node and the chunks.
  *
- * Meanwhile the fence contains ZKR_EPOCH_SERIES. It keeps masters away whose version does
- * not know series. The writer's pipeline (store.h) handles each plan like a batch, so
- * each is applied once and in order.
- */
+ * Meanwhile the fence contains ZKR_EPOCH_SERIES. This value keeps out masters of a
+ * version that does not support series. The writer's pipeline (store.h) handles each plan
+ * like a batch, so each is applied once and in order. */
 #ifndef ZKR_SERIES_H
 #define ZKR_SERIES_H
 
@@ -25,8 +25,8 @@ int zkr_series_decode(const char *data,
                       size_t *out_count,
                       struct mu_error *err);
 
-/* Make the first and the last plan of a series. writer has the epoch and the taking of
- * the store's writer. set is a unique name, as for zkr_plan_make(). */
+/* Make the first and the last plan of a series. `writer` identifies the store's writer,
+ * as in the node `fence` (layout.h). `set` is a unique name, as for zkr_plan_make(). */
 void zkr_series_begin(struct zkr_plan *out_plan,
                       const char *root,
                       const struct zkr_fence *writer,

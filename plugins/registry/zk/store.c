@@ -7,8 +7,8 @@
 
 #define TO(phase) (1u << ZKR_##phase)
 
-/* The core may recover or close a store in every phase, so RECOVERING and IDLE follow
- * everywhere. */
+/* The core may recover or close a store in every phase, so RECOVERING and IDLE may follow
+ * every phase. */
 #define ALWAYS (TO(RECOVERING) | TO(IDLE))
 
 static const struct {
@@ -58,7 +58,7 @@ void zkr_store_destroy(struct mu_registry_store *s)
     s->host->timer_cancel(s->host, s->retry);
     s->host->timer_cancel(s->host, s->turn);
     s->host->timer_cancel(s->host, s->refusal);
-    /* zkr_on_answer() frees them when the answers arrive. */
+    /* zkr_on_answer() frees the open requests when the answers arrive. */
     while (s->questions != NULL) {
         struct zkr_question *q = s->questions;
         s->questions = q->next;
@@ -83,7 +83,8 @@ void zkr_store_path(const struct mu_registry_store *s,
 void zkr_store_new_round(struct mu_registry_store *s)
 {
     s->round++;
-    /* The answers to these requests are ignored, so nobody would count them down. */
+    /* The answers to the open requests will be ignored, so their callbacks will not reset
+     * this state. */
     s->sent = 0;
     s->is_fence_moving = false;
     s->resolving = false;

@@ -1,36 +1,36 @@
 /* The data of one store of the registry `zk`, and its requests to ZooKeeper. writer.c
- * writes batches, and recovery.c reads the store when a master becomes the leader. Loop
- * thread.
+ * writes batches, and recovery.c reads the store when a master becomes the leader.
+ * layout.h describes the nodes. All functions run on the loop thread.
  *
  * The phases: IDLE (before recover) -> RECOVERING -> OPEN <-> UNSURE -> FENCED or BROKEN.
  * recover() may be called in every phase.
  *
  * OPEN: the store sends each batch at once, without waiting for the answers to earlier
- * ones. Each batch checks that the node `fence` has the same version as when this writer
- * took the store. It also sets the node `last`, and expects the version that the batch
- * before leaves there. `last` alone could not stop an old writer: if the new writer
- * changed it, the old writer's first batch would fail, but the second one would find
- * exactly the version that it expects.
+ * batches. Each batch checks that the node `fence` has the same version as when this
+ * writer took the store. It also sets the node `last`, and expects the version that the
+ * previous batch leaves there. `last` alone could not stop an old writer: if the new
+ * writer changed `last` once, the old writer's first batch would fail, but its second
+ * batch would find exactly the version that it expects.
  *
  * UNSURE: a batch has failed or its answer was lost. Then all batches that were sent
  * after it fail, too. The store waits until all answers have arrived, and reads `last`
  * and then `fence`.
- * - If `fence` has another taking, another writer has the store: FENCED.
+ * - If `fence` names another writer, the store becomes FENCED.
  * - Otherwise the number in `last` tells which batches were applied. The store sends
  *   the others again.
  * - If an earlier copy of a batch arrives late, the new copy fails because of its
  *   version, and the store reads the nodes again. So no batch is applied twice.
- * - If the number is lower than one that was acknowledged, this server is behind. The
- *   store asks again.
+ * - If the number is lower than that of an acknowledged batch, this server is behind.
+ *   The store asks again.
  *
  * BROKEN: ZooKeeper refuses a batch for another reason, such as missing rights, or
- * because somebody has changed our nodes. What the writer remembers of the store may be
- * wrong, so only recover() helps.
+ * because another client has changed our nodes. What the writer remembers of the store
+ * may be wrong, so only recover() helps.
  *
  * A series (series.h) changes the fence when it begins and when it ends. After
- * these two batches the store sends nothing until they are answered. It knows the
- * new version of the fence only then: a version that it merely expects could be
- * that of another writer. */
+ * these two batches the store sends nothing until they are answered. Only the answer
+ * confirms the new version of the fence. A version that the store merely expects could
+ * belong to another writer. */
 #ifndef ZKR_STORE_H
 #define ZKR_STORE_H
 
@@ -79,29 +79,30 @@ struct mu_registry_store {
     enum zkr_phase phase;
     /* The content of the node `fence` while this store writes. */
     uint64_t epoch, taking;
-    int32_t fence; /* the version of the node fence */
+    int32_t fence; /* the version of the node `fence` */
     /* A batch that changes the fence was sent and not answered yet. */
     bool is_fence_moving;
     /* The number of the last batch that commit has accepted. */
     uint64_t number;
     /* The number of the last batch that is known to be applied. */
     uint64_t done;
-    /* The version of the node last that the next batch expects. */
+    /* The version of the node `last` that the next batch expects. */
     int32_t version;
     struct zkr_entries entries;
     struct zkr_batch *batches, **batches_end;
     size_t batch_count, sent, bytes;
-    /* Why the store is or will be BROKEN. NULL: it is not. */
+    /* Why the store is or will be BROKEN. NULL: no such error has occurred. */
     char *broken;
     bool resolving; /* UNSURE: last and fence are being read */
-    /* Read from there: the number in `last`, and the versions of both nodes. */
+    /* The result of these reads: the number in `last`, and the versions of both nodes. */
     uint64_t read_number;
     int32_t read_version, read_fence;
     /* How many times in a row the server was behind. */
     unsigned behind;
-    /* The batch that was first in the queue at the last resolution. */
+    /* The batch that was first in the queue at the last resolution, that is, when the
+     * store last returned from UNSURE to OPEN. */
     uint64_t stuck;
-    /* For how many resolutions in a row it was the first. */
+    /* For how many resolutions in a row that batch was the first. */
     unsigned tries;
     /* Answers to the requests of an earlier round are ignored. */
     uint64_t round;
@@ -109,7 +110,8 @@ struct mu_registry_store {
     struct zkr_recovery *recovery;
     struct mu_timer *retry, *turn, *refusal;
     void (*resume)(struct mu_registry_store *s); /* when `retry` fires */
-    /* The arguments of a recover or close that waits for the next turn of the loop. */
+    /* The arguments of a recover or close that waits for the next iteration of the event
+     * loop. */
     mu_registry_entry_cb wanted_entry;
     mu_registry_done_cb wanted_cb;
     void *wanted_arg;
@@ -126,7 +128,7 @@ struct mu_registry_store *zkr_store_create(struct zkr *instance,
                                            const char *name);
 /* Free the store. Its batches and its recovery must have ended. */
 void zkr_store_destroy(struct mu_registry_store *s);
-/* Aborts if the table in store.c does not allow this move. */
+/* Aborts if the table in store.c does not allow this transition. */
 void zkr_store_enter(struct mu_registry_store *s, enum zkr_phase next);
 /* Write the path of a node of the store to out, such as that of "/fence". */
 void zkr_store_path(const struct mu_registry_store *s,

@@ -138,8 +138,8 @@ static void end_store(struct mu_registry_store *s)
     }
 }
 
-/* Carry out a recover or close on a later turn of the loop, so that no callback comes
- * inside the call. */
+/* Carry out a recover or close in a later iteration of the event loop, so that no
+ * callback runs inside the core's call. */
 static void on_turn(void *arg)
 {
     struct mu_registry_store *s = arg;
@@ -182,7 +182,8 @@ static int recover_store(struct mu_registry_store *s,
         return mu_fail(err, -EALREADY, "registry zk: '%s' is being recovered or closed",
                        s->name);
     }
-    /* Change the phase at once, so that commits before the next turn are refused. */
+    /* Change the phase at once, so that commits are refused even before on_turn()
+     * runs. */
     zkr_store_enter(s, ZKR_RECOVERING);
     s->wanted_epoch = epoch;
     s->wanted_entry = on_entry;

@@ -1,5 +1,5 @@
-/* The instance of the registry `zk`: all its stores, which share one session. Loop
- * thread. */
+/* The instance of the registry `zk`: all its stores, which share one session. All
+ * functions run on the loop thread. */
 #ifndef ZKR_STORES_H
 #define ZKR_STORES_H
 
@@ -9,7 +9,7 @@
 
 struct zkr;
 
-/* The calls of the core. Their instance is a struct zkr. */
+/* The functions that the core calls. Their argument `instance` is a struct zkr. */
 extern const struct mu_registry_ops zkr_ops;
 
 /* Takes the ownership of url. */

@@ -8,13 +8,19 @@
 #include "common/alloc.h"
 #include "series.h"
 
-/* The limits for batches that ZooKeeper has not acknowledged. Beyond them a commit fails
- * with MU_E_LIMIT. */
+/* The limits for batches that ZooKeeper has not acknowledged. If BATCHES_MAX or BYTES_MAX
+ * is reached, a commit fails with MU_E_LIMIT. */
 #define BATCHES_MAX 20000u
 #define BYTES_MAX (64u * 1024 * 1024)
-#define SENT_MAX 1000u        /* batches that are sent and not answered yet */
-#define VERSION_MAX (1 << 30) /* ZooKeeper's version counter overflows at 2^31 */
-#define BEHIND_MAX 40u        /* reads of old data; more cannot be a mere delay */
+/* The most batches that are sent and not answered yet. Further batches wait in the
+ * queue. */
+#define SENT_MAX 1000u
+/* At this version the writer creates the node `last` again, because ZooKeeper's version
+ * counter overflows at 2^31. */
+#define VERSION_MAX (1 << 30)
+/* How many times in a row the server may return old data. After that, the writer assumes
+ * that ZooKeeper has lost data, and the store becomes BROKEN. */
+#define BEHIND_MAX 40u
 /* After this many failed tries of one batch, the log names a likely cause. */
 #define TRIES_SUSPECT 3u
 
@@ -47,8 +53,8 @@ static void batch_end(struct mu_registry_store *s, int status, const char *text)
     void *arg = b->arg;
     zkr_plan_release(&b->plan);
     free(b);
-    /* Only the first plan of a series has a callback: from then on the whole batch is
-     * valid. */
+    /* Only the first plan of a series has a callback, because the whole batch is durable
+     * as soon as that plan is applied (series.h). */
     if (cb != NULL) {
         cb(arg, status, text);
     }
@@ -86,7 +92,8 @@ static void fence(struct mu_registry_store *s)
 {
     zkr_store_enter(s, ZKR_FENCED);
     zkr_store_new_round(s);
-    /* Answer the core's commits first. Then tell it that its leadership is over. */
+    /* Answer the core's commits first. Then notify the core that its leadership is
+     * over. */
     answer_over(s);
     s->events->fenced(s->arg);
 }
@@ -146,8 +153,8 @@ static bool may_send(const struct mu_registry_store *s)
     return s->phase == ZKR_OPEN && s->sent < SENT_MAX && !s->is_fence_moving;
 }
 
-/* Remember why ZooKeeper has refused a batch. Only the first reason counts, because later
- * batches fail as a consequence. A lost answer or a wrong version is no refusal. */
+/* Remember why ZooKeeper has refused a batch. Keep only the first reason, because later
+ * batches fail as a consequence. A lost answer or a wrong version is not a refusal. */
 static void note_refusal(struct mu_registry_store *s, int rc)
 {
     if (rc != ZOK && rc != ZBADVERSION && !zkr_is_lost(rc) && s->broken == NULL) {
@@ -170,7 +177,7 @@ on_committed(struct mu_registry_store *s, void *subject, const struct zks_answer
         s->fence++;
         s->is_fence_moving = false;
     }
-    /* Answers come in order, so b is the first. */
+    /* Answers arrive in order, so b is the first batch in the queue. */
     if (a->rc == ZOK && s->phase == ZKR_OPEN) {
         batch_end(s, 0, NULL);
         if (s->phase == ZKR_OPEN) {
@@ -187,8 +194,8 @@ static void
 on_chunk_written(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
 {
     (void)subject;
-    /* An earlier try may have created the chunk already. The batch itself checks that it
-     * exists. */
+    /* An earlier try may have created the chunk already. The batch itself checks that the
+     * chunk exists. */
     if (a->rc != ZNODEEXISTS) {
         note_refusal(s, a->rc);
     }
@@ -248,7 +255,7 @@ static void pump(struct mu_registry_store *s)
 /* ---- after a lost answer ---- */
 
 /* If the connection is lost each time that the first batch is sent, log a warning. The
- * batch itself may be the reason, and it is tried for ever. */
+ * batch itself may be the reason, and the writer repeats it without a limit. */
 static void look_at_first(struct mu_registry_store *s)
 {
     const struct zkr_batch *b = s->batches;
@@ -301,7 +308,8 @@ static bool is_ours(const struct mu_registry_store *s, const struct zkr_fence *f
            f->taking == s->taking;
 }
 
-/* Return true if the server has returned older data than we know of. */
+/* Return true if the server has returned data that is older than what this writer has
+ * already seen. */
 static bool is_behind(const struct mu_registry_store *s, const struct zkr_fence *f)
 {
     return f->epoch < s->epoch || (is_ours(s, f) && s->read_number < s->done);
@@ -349,8 +357,8 @@ on_last(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
     }
 }
 
-/* The fence was read after `last`. So if the fence is still ours, no other writer has
- * changed `last` before. */
+/* The fence was read after `last`. So if the fence is still ours, no other writer had
+ * changed `last` when we read it. */
 static void
 on_fence(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
 {
@@ -381,8 +389,8 @@ static void resolve(struct mu_registry_store *s)
     char path[ZKR_PATH_MAX];
     s->resolving = true;
     zkr_store_path(s, "/last", path);
-    /* After the sync, this server knows all batches that were applied before. ZooKeeper
-     * answers the two reads after it. */
+    /* After the sync, this server has all batches that were applied earlier. ZooKeeper
+     * answers the two reads after the sync. */
     zks_sync(s->session, path, zkr_on_answer, zkr_ask(s, NULL, NULL));
     zkr_get(s, "/last", on_last);
     zkr_get(s, "/fence", on_fence);
@@ -406,8 +414,8 @@ void zkr_writer_watch(struct mu_registry_store *s)
     if (s->phase == ZKR_OPEN || s->phase == ZKR_UNSURE) {
         char path[ZKR_PATH_MAX];
         zkr_store_path(s, "/fence", path);
-        /* A server that is behind may not have the node yet. Then it would not set the
-         * watch, so it has to sync first. */
+        /* A server that is behind may not have the node yet. Such a server would not set
+         * the watch, so sync first. */
         zks_sync(s->session, path, zkr_on_answer, zkr_ask(s, NULL, NULL));
         zks_get(s->session, path, true, zkr_on_answer, zkr_ask(s, on_seen, NULL));
     }
@@ -443,7 +451,7 @@ static int may_commit(const struct mu_registry_store *s, struct mu_error *err)
     if (s->phase == ZKR_IDLE || s->phase == ZKR_RECOVERING) {
         return mu_fail(err, MU_E_INVALID, "registry zk: '%s' is not recovered", s->name);
     }
-    /* Without a limit, the memory would grow while ZooKeeper is away. */
+    /* Without a limit, the memory would grow while ZooKeeper is unreachable. */
     if (s->batch_count >= BATCHES_MAX || s->bytes > BYTES_MAX) {
         return mu_fail(err, MU_E_LIMIT,
                        "registry zk: %zu changes with %zu bytes wait for ZooKeeper "
@@ -559,7 +567,7 @@ int zkr_writer_commit(struct mu_registry_store *s,
     struct zkr_plan plan = {0};
     if (s->phase == ZKR_FENCED || s->phase == ZKR_BROKEN) {
         enqueue(s, &plan, cb, arg);
-        /* The callback must not come inside this call, so a timer answers the batch. */
+        /* The callback must not run inside this call, so a timer answers the batch. */
         if (s->refusal == NULL) {
             s->refusal = s->host->timer_start(s->host, 0, on_refusal, s);
         }

@@ -10,12 +10,12 @@
 #define LINE_MAX (64u * 1024 * 1024)
 #define SHORT_BYTES 80u
 
-/* Return the length of the UTF-8 character at p. 0: the bytes are invalid, or it is a
- * control character. */
+/* Return the length of the UTF-8 character at p. Return 0 if the bytes are invalid or
+ * encode a control character. */
 static size_t character(const uint8_t *p, size_t len)
 {
     /* smallest[n] is the lowest character that n bytes may encode. UTF-8 forbids a longer
-     * encoding of a lower one. The values for one and two bytes also leave out the
+     * encoding of a lower character. The values for one and two bytes also leave out the
      * control characters. */
     static const uint32_t smallest[] = {0, 0x20, 0xa0, 0x800, 0x10000};
     size_t need = p[0] < 0x80 ? 1 : p[0] >> 5 == 6 ? 2 : p[0] >> 4 == 14 ? 3 : 4;
@@ -110,7 +110,7 @@ static void end(struct rlog_dump *d)
 
 /* Where a record is in the file and in the log. */
 struct place {
-    uint64_t offset, number, position; /* position 0: it has none */
+    uint64_t offset, number, position; /* position 0: the record has none */
 };
 
 static void put_ops(struct rlog_dump *d, const struct place *at, struct rlog_record *r)

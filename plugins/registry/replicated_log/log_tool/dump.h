@@ -1,10 +1,9 @@
 /* Writes the records of a log as lines of text that grep can search: "LOG OFFSET #NUMBER
- * KIND name=value ...". Pure.
+ * KIND name=value ...". The caller's function `put` prints the lines.
  *
  * Each record has one line. Each operation of a batch has another line that begins in the
- * same way. It contains "put" or "delete", the position, the key, and at the end the
- * value. A value that is no text is written as 0x and hexadecimal digits.
- */
+ * same way. That line contains "put" or "delete", the position, the key, and at the end
+ * the value. A value that is not text is written as 0x and hexadecimal digits. */
 #ifndef RLOG_DUMP_H
 #define RLOG_DUMP_H
 

@@ -17,7 +17,7 @@
 #include "survey.h"
 
 #define TEXT_MAX (64u * 1024)
-#define JSON_MAX (4u * 1024 * 1024) /* enough for all accepted positions of a window */
+#define JSON_MAX (4u * 1024 * 1024) /* enough to list all accepted positions */
 
 struct names {
     char **v;
@@ -139,7 +139,8 @@ static void describe_damage(const struct look *l, struct mu_buf *out)
     }
 }
 
-/* quorum 0: it is not known how many masters there are. */
+/* Print the advice for a cluster with several masters. quorum is 0 if the number of
+ * masters is not known. */
 static void say_remedy_of_several(const struct look *l, uint32_t quorum)
 {
     say(l, "  what to do%s: move %s away",
@@ -173,8 +174,8 @@ static void say_remedy(const struct look *l)
         l->survey.status == MU_E_UNSUPPORTED) {
         say(l, "  what to do: start the version of Muster that wrote it");
     } else if (v.members->count == 1 && v.members->quorum == 1) {
-        /* A replica of several can get its data from the others. A single one has only
-         * this file. */
+        /* In a cluster with several masters, a replica can get its data from the other
+         * replicas. A single master has only this file. */
         say_remedy_of_one(l, true);
     } else if (v.members->count > 0) {
         say_remedy_of_several(l, v.members->quorum);
@@ -209,8 +210,8 @@ static void put_accepted(const struct paxos_view *v, struct mu_buf *b)
     if (count == 0) {
         mu_buf_puts(b, "nothing behind that");
     } else {
-        /* A single replica is its own quorum. So its next start chooses what it has
-         * accepted. */
+        /* A single replica is its own quorum. So every value that it has accepted becomes
+         * chosen at its next start. */
         bool is_alone = v->members->count == 1 && v->members->quorum == 1;
         mu_buf_printf(b, " (%" PRIu64 ": %s)", count,
                       is_alone ? "in the map with the next start"

@@ -74,7 +74,8 @@ check(struct rlog_survey *s, const void *data, size_t len, struct mu_error *err)
     } else if (rc == 0 && kind == PAXOS_ENTRY_PROMISE) {
         rc = check_promise(s, &e, err);
     }
-    /* Before check_place(), because an unreadable record is the better reason. */
+    /* Replay before check_place(). If a record is both unreadable and misplaced, the
+     * error about the unreadable record is more useful. */
     if (rc == 0) {
         rc = paxos_replay(s->machine, data, len, err);
     }

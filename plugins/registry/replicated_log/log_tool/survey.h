@@ -1,5 +1,5 @@
 /* Checks the records of a journal for `muster log`. It replays them in order, as a
- * starting replica does, and remembers the first invalid one. Pure. */
+ * starting replica does, and remembers the first invalid record. It does no I/O. */
 #ifndef RLOG_SURVEY_H
 #define RLOG_SURVEY_H
 
@@ -21,8 +21,8 @@ struct rlog_survey {
 
 void rlog_survey_init(struct rlog_survey *s);
 void rlog_survey_release(struct rlog_survey *s);
-/* Check one record. offset is its place in the file. After a bad record, further ones are
- * only counted. */
+/* Check one record. offset is its place in the file. After a bad record, further records
+ * are only counted. */
 void rlog_survey_add(struct rlog_survey *s,
                      uint64_t offset,
                      const void *data,

@@ -139,7 +139,7 @@ int rlog_decode(const void *data,
         at += bytes;
     }
     if (at != r.len) {
-        return mu_fail(err, MU_E_CORRUPT, "%zu bytes behind a batch", r.len - at);
+        return mu_fail(err, MU_E_CORRUPT, "%zu extra bytes after a batch", r.len - at);
     }
     *out = r;
     return 0;

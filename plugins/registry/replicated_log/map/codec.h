@@ -1,9 +1,15 @@
 /* Encodes and decodes the records of the log. A record is the beginning of an epoch, or a
- * batch of operations that the writer of an epoch has made. Pure.
+ * batch of operations that the writer of an epoch has committed. An epoch is the number
+ * of one leadership. The functions do no I/O.
  *
  * Integers are little-endian. Keys include their 0 byte, so that the decoder can return
- * pointers into the record. epoch: 'E' epoch:u64 batch: 'B' epoch:u64 count:u32 op... op:
- * 'P' key_size:u16 value_len:u32 key value  |  'D' key_size:u16 zero:u32 key */
+ * pointers into the record.
+ *
+ *   epoch record:      'E' epoch:u64
+ *   batch record:      'B' epoch:u64 count:u32 operation...
+ *   put operation:     'P' key_size:u16 value_len:u32 key value
+ *   delete operation:  'D' key_size:u16 zero:u32 key
+ */
 #ifndef RLOG_CODEC_H
 #define RLOG_CODEC_H
 

@@ -63,7 +63,7 @@ void rlog_map_put(struct rlog_map *m, const char *key, const void *value, size_t
 
 void rlog_map_delete(struct rlog_map *m, const char *key)
 {
-    /* tfind() compares entries, so it needs one with this key. */
+    /* tfind() compares entries, so it needs an entry with this key. */
     struct rlog_entry *wanted = entry_create(key, NULL, 0);
     struct rlog_entry **place = (struct rlog_entry **)tfind(wanted, &m->root, compare);
     if (place != NULL) {

@@ -1,8 +1,8 @@
 /* The registry's sorted map from keys to bytes. The order is that of strcmp(). The map
- * owns copies of its keys and values. Pure.
+ * owns copies of its keys and values, and does no I/O.
  *
  * The map also counts how many bytes its contents need as records of the log. If the log
- * is much longer, most of it is obsolete, and it can be rewritten. */
+ * is much longer, most of its records are obsolete, and the log can be rewritten. */
 #ifndef RLOG_MAP_H
 #define RLOG_MAP_H
 

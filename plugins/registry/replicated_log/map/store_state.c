@@ -45,8 +45,8 @@ int rlog_state_replay(struct rlog_state *s,
     /* A coordinator writes its epoch entry before its first batch. */
     if (r.kind == RLOG_BATCH && r.epoch > s->epoch) {
         return mu_fail(err, MU_E_CORRUPT,
-                       "a batch of epoch %" PRIu64 " stands behind epoch %" PRIu64,
-                       r.epoch, s->epoch);
+                       "a batch of epoch %" PRIu64 " follows epoch %" PRIu64, r.epoch,
+                       s->epoch);
     }
     if (r.epoch < s->epoch) {
         /* A later epoch has begun. The writer of this record never got a success for it,

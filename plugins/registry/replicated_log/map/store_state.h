@@ -1,4 +1,5 @@
-/* The result of replaying a log: the map, and the epoch of its last writer. Pure. */
+/* The result of replaying a log: the map, and the epoch of its last writer. The functions
+ * do no I/O. */
 #ifndef RLOG_STORE_STATE_H
 #define RLOG_STORE_STATE_H
 
@@ -14,7 +15,7 @@ struct rlog_state {
 
 /* A zeroed struct is an empty state. */
 void rlog_state_release(struct rlog_state *s);
-/* Apply one record of the log. A record of an earlier epoch than that of the state
+/* Apply one record of the log. A record whose epoch is lower than the state's epoch
  * changes nothing, because its writer was fenced. Errors: those of rlog_decode(), and
  * MU_E_CORRUPT for a batch of an epoch that has not begun. */
 MU_NODISCARD int rlog_state_replay(struct rlog_state *s,

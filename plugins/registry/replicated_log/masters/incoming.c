@@ -26,8 +26,8 @@ static void incoming_free(struct rlog_incoming *d)
 }
 
 /* Return true if the replica is connected through this address, or was until a moment
- * ago. A connection through a second address ends the first one (outgoing.c), but the
- * first one soon comes back. */
+ * ago. A connection through a second address ends the first connection (outgoing.c), but
+ * this master soon connects through the first address again. */
 static bool has_connected(const struct rlog_incoming *d, uint64_t id)
 {
     const struct mu_host *host = d->links->host;
@@ -35,8 +35,8 @@ static bool has_connected(const struct rlog_incoming *d, uint64_t id)
            (d->id == 0 && d->last_id == id && host->now_ms(host) - d->lost_ms < ALIAS_MS);
 }
 
-/* Find another address through which the same replica is connected. Only one of them may
- * be used: the connections would end each other again and again. */
+/* Find another address through which the same replica is connected. Only one address per
+ * replica may be used, because two connections would end each other again and again. */
 static const struct rlog_incoming *find_other(const struct rlog_incoming *d, uint64_t id)
 {
     const struct rlog_incoming *other = d->links->incoming;
@@ -50,7 +50,7 @@ static void on_pause_over(void *arg)
 {
     struct rlog_incoming *d = arg;
     d->timer = NULL;
-    /* The replica is still connected through its other address. Look again later. */
+    /* The replica is still connected through its other address. Check again later. */
     if (find_other(d, d->alias_of) != NULL) {
         d->timer =
             d->links->host->timer_start(d->links->host, PAUSE_MAX_MS, on_pause_over, d);
@@ -98,8 +98,8 @@ on_headers(void *arg, int status, const struct mu_http_header *headers, size_t c
         return;
     }
     const struct rlog_incoming *other = status == 200 ? find_other(d, id) : NULL;
-    /* A refusal contains the replica's id, too. So an address of this master itself is
-     * noticed, although the master refuses to connect with itself. */
+    /* A refusal contains the replica's id, too. So this master notices when an address
+     * leads to itself, although it refuses to connect with itself. */
     bool was_counted = rlog_incoming_is_counted(d);
     d->is_self = id == d->links->cfg.id;
     d->alias_of = other != NULL ? id : 0;
@@ -114,7 +114,8 @@ on_headers(void *arg, int status, const struct mu_http_header *headers, size_t c
                    "two addresses are of one replica (a master with two names, or a copy "
                    "of its directory replicated_log): the second one is not used",
                    other->address);
-        /* on_done() follows. This address is tried again when the other one is lost. */
+        /* on_done() follows. This address is tried again when the connection through the
+         * other address is lost. */
         d->links->host->http_cancel(d->call);
         return;
     }
@@ -154,7 +155,7 @@ static void on_data(void *arg, const char *data, size_t len)
             break;
         }
         /* An empty frame is only a sign of life. message() may close the links or remove
-         * this address, and then the other frames do not count. */
+         * this address, and in that case the remaining frames are dropped. */
         if (frame > 0 && !l->is_closing && !d->is_gone) {
             l->cfg.message(l->cfg.arg, d->id, rest.data + RLOG_FRAME_HEAD, frame);
         }
@@ -215,7 +216,7 @@ static void on_done(void *arg, const struct mu_http_answer *answer)
     } else if (d->alias_of == 0 && id == 0 && d->pause_ms >= PAUSE_MAX_MS &&
                !d->is_told_off) {
         /* Log this only once, and only after several attempts. A master that is being
-         * restarted is worth no warning. */
+         * restarted does not need a warning. */
         d->is_told_off = true;
         char text[32];
         (void)snprintf(text, sizeof(text), "HTTP %d", answer->status);

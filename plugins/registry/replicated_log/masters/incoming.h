@@ -1,5 +1,6 @@
-/* The streams on which this replica receives. It requests one from each address in the
- * list of masters, and requests it again when it ends. */
+/* The streams on which this replica receives. The replica requests a stream from each
+ * address in the list of masters. When a stream ends, the replica requests it again.
+ * links.h describes the streams. */
 #ifndef RLOG_INCOMING_H
 #define RLOG_INCOMING_H
 
@@ -7,7 +8,7 @@
 
 /* Connect with this address, unless it is this master's own or in use already. */
 void rlog_incoming_begin(struct rlog_links *l, const char *address);
-/* The address is not in the list of masters any more. */
+/* End the stream, because its address is not in the list of masters any more. */
 void rlog_incoming_end(struct rlog_incoming *d);
 /* Return true if the address counts as a known master. */
 bool rlog_incoming_is_counted(const struct rlog_incoming *d);

@@ -9,9 +9,9 @@
 #include "common/alloc.h"
 
 #define OUTGOING_MAX 64u
-/* The queue for one other replica. It may also contain a single longer frame. The HTTP
- * server closes a stream with too many unsent bytes, so the queue passes only one piece
- * at a time to the server. */
+/* The size limit of the queue for one other replica. An empty queue also accepts a single
+ * frame that is longer. The HTTP server closes a stream with too many unsent bytes, so
+ * the queue passes only one piece at a time to the server. */
 #define QUEUE_MAX (64u * 1024 * 1024)
 #define PIECE_BYTES (1024u * 1024)
 #define DRAINED_BYTES (256u * 1024)
@@ -43,7 +43,8 @@ static bool is_heard(const struct rlog_links *l, uint64_t id)
     return false;
 }
 
-/* A replica is up when both streams work. Tell the owner if that has changed. */
+/* A replica is up when both streams work. Notify the owner if the replica goes up or
+ * down. */
 static void look_at(struct rlog_links *l, struct rlog_outgoing *a)
 {
     bool up = is_heard(l, a->id);
@@ -110,8 +111,8 @@ static void refuse(struct rlog_links *l, struct mu_http_exchange *x, const char 
 }
 
 /* The other replica has this replica's id. Either it is this master itself under another
- * address, or somebody has copied its directory. Two replicas with one id could vote for
- * different values, so the copy must not take part. */
+ * address, or an operator has copied this master's directory. Two replicas with one id
+ * could vote for different values, so the copy must not take part. */
 static void
 refuse_own_id(struct rlog_links *l, struct mu_http_exchange *x, const char *address)
 {
@@ -125,8 +126,8 @@ refuse_own_id(struct rlog_links *l, struct mu_http_exchange *x, const char *addr
     refuse(l, x, "that is this replica itself\n");
 }
 
-/* Return true if the text looks like HOST:PORT. It is stored in the log and shown to
- * operators. */
+/* Return true if the text looks like HOST:PORT. The check matters because the address is
+ * stored in the log and shown to operators. */
 static bool is_address(const char *text)
 {
     size_t len = strlen(text);
@@ -135,12 +136,13 @@ static bool is_address(const char *text)
     return len > 0 && good == len && strchr(text, ':') != NULL;
 }
 
-/* Find the stream that a new one replaces. *out is NULL if there is room for another one.
- * Return false if there is no room and no stream can be replaced.
+/* Find the stream that a new stream replaces, and store it in *out. *out is NULL if no
+ * stream needs to be replaced. Return false if the limit is reached and no stream can be
+ * replaced.
  *
- * A replica that connects again replaces its own stream: the old one is dead, and the
- * replica has noticed that first. If there are too many streams, the new one replaces the
- * oldest one whose replica is not up. */
+ * A replica that connects again replaces its own stream: the old stream is dead, and that
+ * replica has noticed it first. If there are too many streams, the new stream replaces
+ * the oldest stream whose replica is not up. */
 static bool find_place(struct rlog_links *l, uint64_t id, struct rlog_outgoing **out)
 {
     struct rlog_outgoing *unheard = NULL;
@@ -169,7 +171,7 @@ void rlog_outgoing_accept(struct rlog_links *l, struct mu_http_exchange *x)
     int rc2 = mu_http_query_get(req->query, "address", 0, address, sizeof(address));
     uint64_t id = rlog_parse_id(id_text);
     if (rc <= 0 || rc2 <= 0 || id == 0 || !is_address(address)) {
-        refuse(l, x, "a replica says its id and its address\n");
+        refuse(l, x, "a replica must send its id and its address\n");
         return;
     }
     if (id == l->cfg.id) {
@@ -182,8 +184,8 @@ void rlog_outgoing_accept(struct rlog_links *l, struct mu_http_exchange *x)
         return;
     }
     if (old != NULL) {
-        /* The other side does not read the old stream any more, so do not wait until it
-         * is sent. */
+        /* The other side does not read the old stream any more, so do not wait until its
+         * data is sent. */
         l->host->http_stream_abort(old->exchange);
         rlog_outgoing_free(old);
     }
@@ -200,8 +202,8 @@ void rlog_outgoing_accept(struct rlog_links *l, struct mu_http_exchange *x)
         {"Cache-Control", "no-cache"},
     };
     l->host->http_on_close(x, on_closed, a);
-    /* Begin the stream before look_at(). If that reports the replica as up, the owner
-     * sends at once. */
+    /* Begin the stream before look_at(). If look_at() reports the replica as up, the
+     * owner sends at once. */
     l->host->http_stream_begin(x, 200, headers, 3, false);
     look_at(l, a);
 }

@@ -13,8 +13,8 @@ void rlog_outgoing_accept(struct rlog_links *l, struct mu_http_exchange *x);
 void rlog_outgoing_send(struct rlog_links *l, uint64_t id, const void *data, size_t len);
 /* Send an empty frame on each stream. */
 void rlog_outgoing_beat(struct rlog_links *l);
-/* Call this when the stream from this replica has begun or ended. A replica is up when
- * both streams work. Tell the owner if that has changed. */
+/* Call this when the incoming stream from the replica `id` has begun or ended. A replica
+ * is up when both streams work. Notify the owner if the replica goes up or down. */
 void rlog_outgoing_check(struct rlog_links *l, uint64_t id);
 /* Free the stream. The caller has ended the exchange, so no callback follows. */
 void rlog_outgoing_free(struct rlog_outgoing *a);

@@ -22,9 +22,10 @@ struct rlog_incoming {
     uint64_t id;
     /* The last connected replica, and when it was lost. */
     uint64_t last_id, lost_ms;
-    /* The replica at this address is connected through another address. 0: it is not. */
+    /* The id of the replica at this address, if that replica is connected through another
+     * address. Otherwise 0. */
     uint64_t alias_of;
-    bool is_self; /* this replica itself has answered there */
+    bool is_self; /* this replica itself has answered at this address */
     struct mu_http_call *call;
     /* Starts the next attempt, or detects a silent stream. */
     struct mu_timer *timer;

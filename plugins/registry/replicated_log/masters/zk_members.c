@@ -2,7 +2,7 @@
  *
  * A round has these steps: create the directory, list it and set a watch, read
  * every node, and create this master's node if the session has none there. Answers
- * to an earlier round are ignored. If a round fails, another one begins after a
+ * to an earlier round are ignored. If a round fails, a new round begins after a
  * second. */
 #include "zk_members.h"
 
@@ -72,7 +72,7 @@ static void on_retry(void *arg)
 
 static void again(struct rlog_membership *m, const char *what, int rc)
 {
-    /* Begin a new round, so that the other answers of this one are ignored. */
+    /* Begin a new round, so that the other answers of the failed round are ignored. */
     m->round++;
     if (m->retry != NULL || m->closed_cb != NULL) {
         return;
@@ -82,13 +82,13 @@ static void again(struct rlog_membership *m, const char *what, int rc)
     m->retry = m->host->timer_start(m->host, RETRY_MS, on_retry, m);
 }
 
-/* ---- the own node ---- */
+/* ---- this master's node ---- */
 
 static void on_created(void *arg, const struct zks_answer *answer)
 {
     struct rlog_membership *m;
     if (is_current(arg, &m) && answer->rc != ZOK) {
-        again(m, "create the own node", answer->rc);
+        again(m, "create this master's node", answer->rc);
     } /* on success the watch fires, and another round reads the new node */
 }
 
@@ -143,7 +143,7 @@ static void tell(struct rlog_membership *m)
     } else {
         m->host->log(m->host, m->count > expected ? MU_WARN : MU_INFO,
                      m->count > expected
-                         ? "more masters keep the log than --quorum is for"
+                         ? "more masters keep the log than --quorum expects"
                          : "the masters of the log have changed",
                      "count=%zu expected=%u", m->count, expected);
     }
@@ -186,8 +186,8 @@ static void on_read(void *arg, const struct zks_answer *answer)
     if (!is_current(arg, &m)) {
         return;
     }
-    /* Everybody can read the nodes of masters. So a node that we may not read is no
-     * master's, and one that is gone does not count. */
+    /* Every client may read the nodes of masters. So a node that we may not read does not
+     * belong to a master. Skip such a node, and also a node that is gone. */
     if (answer->rc != ZOK && answer->rc != ZNONODE && answer->rc != ZNOAUTH) {
         again(m, "read a node", answer->rc);
         return;
@@ -214,8 +214,8 @@ static void on_listed(void *arg, const struct zks_answer *answer)
     m->asked = answer->child_count;
     for (size_t i = 0; i < answer->child_count; i++) {
         char path[PATH_SIZE + 64];
-        /* The node of a master has a short name. ZooKeeper does not find a longer one
-         * that is cut off here, and then it does not count. */
+        /* The node of a master has a short name. A longer name is truncated here.
+         * ZooKeeper does not find the truncated name, so on_read() skips that node. */
         (void)snprintf(path, sizeof(path), "%s/%.60s", m->directory, answer->children[i]);
         zks_get(m->session, path, false, on_read, question(m));
     }
@@ -246,7 +246,7 @@ static void list(struct rlog_membership *m)
     m->round++;
     m->count = 0;
     m->has_own = false;
-    /* Somebody may have deleted the directory since the last round. */
+    /* Another client may have deleted the directory since the last round. */
     zks_create(m->session, m->directory, "", 0, 0, on_made, question(m));
 }
 

@@ -1,5 +1,6 @@
 /* Finds the masters that keep the log. Each master has an ephemeral node below
- * <path>/log_replicas in ZooKeeper, as Mesos' masters do. Loop thread. */
+ * <path>/log_replicas in ZooKeeper, as Mesos' masters do. All functions run on the loop
+ * thread. */
 #ifndef RLOG_ZK_MEMBERS_H
 #define RLOG_ZK_MEMBERS_H
 
@@ -14,7 +15,8 @@ struct rlog_membership_config {
     /* A warning is logged if there are more than 2*quorum-1 masters. */
     uint32_t quorum;
     /* The list of masters has changed. The addresses ("host:port") include this master's
-     * own. This is not called while ZooKeeper is away, so the last list remains valid. */
+     * own. This is not called while ZooKeeper is unreachable, so the last list remains
+     * valid. */
     void (*changed)(void *arg, const char *const *addresses, size_t count);
     void *arg;
 };

@@ -41,7 +41,8 @@ static void install(struct paxos *p)
     if (chosen_promise_epoch(p)) {
         coordinator_saw(p, &p->promised);
     }
-    /* The next entries continue the new map. They would not fit the old entries. */
+    /* Rewrite the journal. The next entries continue from the new map, so they would not
+     * fit after the old entries. */
     paxos_journal_rewrite(p, true);
     paxos_log(p, MU_INFO,
               "the map was taken over from another replica: position=%" PRIu64
@@ -59,8 +60,8 @@ void catchup_on_snapshot(struct paxos *p, uint64_t from, const struct paxos_mess
         return;
     }
     if (m->part == 0 && (p->in.parts == 0 || m->position != p->in.position)) {
-        /* A new snapshot begins. A second copy of the first part must not start it
-         * again. */
+        /* A new snapshot begins. A second copy of the first part must not restart the
+         * transfer. */
         fetch_forget_map(p);
         p->in.position = m->position;
         p->in.members = *m->members;

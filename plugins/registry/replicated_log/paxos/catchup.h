@@ -1,5 +1,6 @@
-/* Takes the chosen values, or the map, that another replica has sent. fetch.c asks for
- * them, and serve.c answers. Pure. */
+/* Applies the chosen values, or the snapshot of the map, that another replica has sent.
+ * replica/fetch.c requests this data, and replica/serve.c answers the request. The code
+ * does no I/O. */
 #ifndef PAXOS_CATCHUP_H
 #define PAXOS_CATCHUP_H
 

@@ -1,4 +1,5 @@
-/* The work that the Paxos machine gives to the driver after a step. Pure. */
+/* The work that the Paxos machine gives to the driver after a step. The code does no
+ * I/O. */
 #ifndef PAXOS_EFFECTS_H
 #define PAXOS_EFFECTS_H
 
@@ -12,16 +13,17 @@ enum paxos_effect_type {
     PAXOS_FX_SEND = 1,
     /* bytes: append them to the journal. */
     PAXOS_FX_STORE,
-    /* Replace the whole journal by the entries of paxos_snapshot(). The driver calls it
-     * when it applies this effect. If is_needed is false, the old journal remains valid,
-     * so the driver reports a failed rewrite as a success. */
+    /* Replace the whole journal by the entries of paxos_snapshot(). The driver calls that
+     * function when it applies this effect. If is_needed is false, the old journal
+     * remains valid, so the driver reports a failed rewrite as a success. */
     PAXOS_FX_REWRITE,
     /* token, status, text: with status 0 this replica leads, and its map is complete.
      * Otherwise the text says why it does not lead. */
     PAXOS_FX_LED,
     /* token, status: 0, MU_E_FENCED, MU_E_UNKNOWN_OUTCOME or another error. */
     PAXOS_FX_DONE,
-    /* Another coordinator leads. This effect comes only after a LED with status 0. */
+    /* Another coordinator leads. The machine emits this effect only after a PAXOS_FX_LED
+     * with status 0. */
     PAXOS_FX_FENCED,
     /* level (enum mu_log_level), text */
     PAXOS_FX_LOG,

@@ -21,7 +21,7 @@ static void put_duration(struct mu_buf *out, uint64_t ms)
     }
 }
 
-/* Append since when this member is away. */
+/* Append how long this member has been disconnected. */
 static void
 name_one(const struct paxos *p, const struct paxos_member *m, struct mu_buf *out)
 {
@@ -62,8 +62,9 @@ static uint32_t reachable(const struct paxos *p)
     return n;
 }
 
-/* For a STARTING replica: the address of the first replica of its set that is away. NULL:
- * all are connected. */
+/* A STARTING replica has a set: the replicas with which it begins a new log
+ * (replica/join.c). Return the address of the first replica of that set that is not
+ * connected. Return NULL if all are connected, or if this replica is not STARTING. */
 static const char *missing(const struct paxos *p)
 {
     for (uint32_t i = 0; p->status == PAXOS_STARTING && i < p->members.count; i++) {
@@ -85,8 +86,9 @@ static bool is_at(const struct paxos *p, const char *address)
     return false;
 }
 
-/* Return the address of a STARTING peer whose set does not fit this replica. NULL: there
- * is none. A set never changes, so these two replicas can never begin a log together. */
+/* Return the address of a STARTING peer whose set (the first members of its new log)
+ * differs from this replica's set or lacks this replica. Return NULL if there is no such
+ * peer. A set never changes, so these two replicas can never begin a log together. */
 static const char *differs(const struct paxos *p)
 {
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -102,7 +104,7 @@ static const char *differs(const struct paxos *p)
 }
 
 /* If the peers have different logs, explain that and return true. This replica must not
- * choose between the logs, because the operator may need either. */
+ * choose between the logs, because the operator may need either of them. */
 static bool explain_two_logs(const struct paxos *p, struct mu_buf *out)
 {
     const char *first = NULL;
@@ -141,8 +143,9 @@ static const struct paxos_peer *find_voter(const struct paxos *p)
     return NULL;
 }
 
-/* Return a connected peer that is RECOVERING. If nobody votes, it knows of a log whose
- * voting replica was lost before the others could read it. */
+/* Return a connected peer that is RECOVERING. Such a peer has seen a log. If no replica
+ * votes, the voting replica of that log was lost before the other replicas could read the
+ * log. */
 static const struct paxos_peer *recovering(const struct paxos *p)
 {
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -181,8 +184,8 @@ static void explain_start(const struct paxos *p, struct mu_buf *out)
     if (explain_two_logs(p, out)) {
         return;
     }
-    /* Several of these conditions may hold at the same time. The first one that holds
-     * names what the operator must do first. */
+    /* Several of these conditions may hold at the same time. The first true condition
+     * determines what the operator must do first. */
     if (voter != NULL) {
         mu_buf_printf(out,
                       "%u of %u replicas have the log, and %u are needed to go on: start "
@@ -239,8 +242,8 @@ void paxos_explain(const struct paxos *p, struct mu_buf *out)
     } else if (p->co.state == PAXOS_PROMISING || p->co.state == PAXOS_SETTLING ||
                (p->co.state == PAXOS_LEADING && p->co.proposals.count > 0 &&
                 p->now_ms - p->co.moved_ms >= 2 * PAXOS_RESEND_MS)) {
-        /* A leader always waits for some votes. That is worth a message only if the
-         * oldest value has waited for so long that it was sent again. */
+        /* A leader always waits for some votes. Report the wait only if the oldest value
+         * has waited so long that it was sent again. */
         mu_buf_printf(out, "the promises or votes of %u of %u replicas are awaited",
                       p->members.quorum, p->members.count);
         name_away(p, out);

@@ -1,4 +1,4 @@
-/* Tells operators what a replica waits for. Pure. */
+/* Tells operators what a replica waits for. The code does no I/O. */
 #ifndef PAXOS_EXPLAIN_H
 #define PAXOS_EXPLAIN_H
 

@@ -28,7 +28,7 @@ static const char *role_of(const struct paxos *p)
     return "starting";
 }
 
-/* The last position in the ring, but at least committed. */
+/* Return the last position in the ring, or `committed` if that is higher. */
 static uint64_t last_of(const struct paxos_ring *r, uint64_t committed)
 {
     uint64_t end = r->count == 0 ? 0 : paxos_ring_end(r) - 1;
@@ -42,7 +42,7 @@ add_member(const struct paxos *p, const struct paxos_member *m, struct paxos_hea
     bool is_self = m->id == p->id;
     out->v[out->count++] = (struct paxos_member_health){
         .id = m->id,
-        /* The master may have another address than when it became a member. */
+        /* The master's address may have changed since it became a member. */
         .address = is_self ? p->address : m->address,
         .is_self = is_self,
         .is_member = true,

@@ -1,5 +1,5 @@
-/* Tells operators how a replica is: its role, its members, and how far it is behind.
- * Pure. */
+/* Reports the health of a replica to operators: its role, its members, and how far it is
+ * behind. The code does no I/O. */
 #ifndef PAXOS_HEALTH_H
 #define PAXOS_HEALTH_H
 
@@ -11,12 +11,13 @@ struct paxos_member_health {
     uint64_t id;
     const char *address; /* borrowed */
     bool is_self;
-    /* Its vote counts, as far as this replica has read the log. */
+    /* The replica is a voting member, according to the part of the log that this replica
+     * has read. */
     bool is_member;
     bool up; /* this replica is connected with it */
     /* It was connected at least once since this replica started. */
     bool was_seen;
-    /* When up changed last, in the time of paxos_event.now_ms. */
+    /* When `up` last changed, in the time of paxos_event.now_ms. */
     uint64_t since_ms;
 };
 
@@ -26,7 +27,7 @@ struct paxos_health {
     const char *role;
     /* The last position that has a value here, chosen or not. */
     uint64_t last;
-    /* Positions that the leader has committed and this one has not. */
+    /* The number of positions that the leader has committed and this replica has not. */
     uint64_t behind;
     size_t count;
     struct paxos_member_health v[PAXOS_HEALTH_MAX];

@@ -17,8 +17,8 @@ void learner_commit(struct paxos *p, struct paxos_value *value, bool stores)
     if (stores) {
         const struct paxos_entry e = {
             .kind = PAXOS_ENTRY_CHOSEN, .position = p->committed + 1, .value = value};
-        /* Nobody waits for this entry. If a crash loses it, the replica fetches the value
-         * again from another one. */
+        /* No answer waits for this entry. If a crash loses the entry, this replica
+         * fetches the value again from another replica. */
         (void)paxos_journal_store(p, &e, PAXOS_PENDING_NONE);
         p->noted = p->committed + 1;
     }
@@ -42,8 +42,9 @@ void learner_commit(struct paxos *p, struct paxos_value *value, bool stores)
 }
 
 /* A coordinator proposes one value for each position under its ballot. So a value that
- * this replica has accepted under the same ballot is the chosen one. Under another ballot
- * it may differ, and the chosen value must be fetched. */
+ * this replica has accepted under the same ballot is the chosen value. A value that was
+ * accepted under another ballot may differ, so in that case the chosen value must be
+ * fetched. */
 void learner_on_committed(struct paxos *p,
                           uint64_t from,
                           const struct paxos_ballot *ballot,
@@ -56,7 +57,7 @@ void learner_on_committed(struct paxos *p,
         p->leader.committed = committed;
     }
     /* Check the ballot before committing the values. Otherwise a fenced coordinator could
-     * report another coordinator's values to its clients as their own. */
+     * report success to its clients for values that another coordinator has written. */
     coordinator_saw(p, ballot);
     while (p->committed < committed && p->failed == 0) {
         const struct paxos_record *r = paxos_ring_get(&p->accepted, p->committed + 1);

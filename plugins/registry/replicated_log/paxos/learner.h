@@ -1,16 +1,17 @@
 /* Commits chosen values: this replica applies them, and the coordinator answers its
  * clients. A replica learns that a value is chosen from the votes that its own
- * coordinator has counted, from another coordinator, or from a replica that has more
- * (catchup.c). Pure. */
+ * coordinator has counted, from another coordinator, or from a replica that has committed
+ * more (catchup.c). The code does no I/O. */
 #ifndef PAXOS_LEARNER_H
 #define PAXOS_LEARNER_H
 
 #include "machine.h"
 
-/* Commit the value of position committed + 1. Set stores if the journal does not contain
- * the value at this position yet. */
+/* Commit the value of position committed + 1. Pass true as `stores` if the journal does
+ * not contain the value at this position yet. */
 void learner_commit(struct paxos *p, struct paxos_value *value, bool stores);
-/* The coordinator of this ballot says that all positions up to committed are chosen. */
+/* The coordinator of this ballot reports that all positions up to `committed` are
+ * chosen. */
 void learner_on_committed(struct paxos *p,
                           uint64_t from,
                           const struct paxos_ballot *ballot,

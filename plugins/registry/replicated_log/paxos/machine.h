@@ -5,7 +5,8 @@
 
 #include "paxos.h"
 
-/* The simulator defines PAXOS_SIZES and smaller limits, so that its runs reach them. */
+/* The simulator defines PAXOS_SIZES and smaller limits, so that its runs reach the
+ * limits. */
 #ifndef PAXOS_SIZES
 #define PAXOS_WINDOW 16384u   /* positions after committed that a replica accepts */
 #define PAXOS_IN_FLIGHT 8192u /* positions that a coordinator writes at the same time */
@@ -20,7 +21,9 @@
  * these values, so they must also fit into the queue of a link (masters/outgoing.c). */
 #define PAXOS_WINDOW_BYTES (40u * 1024 * 1024)
 #endif
-#define PAXOS_WAITING_BYTES (64u * 1024 * 1024) /* more may not wait: -ENOBUFS */
+/* If the values that wait for a position exceed this size, an append fails with
+ * -ENOBUFS. */
+#define PAXOS_WAITING_BYTES (64u * 1024 * 1024)
 #define PAXOS_KEEP_BYTES (8u * 1024 * 1024)
 #define PAXOS_MESSAGE_MAX (256u * 1024 * 1024)
 #define PAXOS_PEERS_MAX 64u
@@ -28,14 +31,15 @@
 #define PAXOS_IDLE_TICK_MS 1000u
 #define PAXOS_RESEND_MS 1000u
 #define PAXOS_ANSWER_AGE_MS 10000u /* an older STATUS of a peer is ignored */
-#define PAXOS_AWAY_MS 10000u       /* a member that is away for so long may be replaced */
+/* A member that is disconnected for this time may be replaced. */
+#define PAXOS_AWAY_MS 10000u
 
 struct paxos_peer {
     uint64_t id;
     char address[PAXOS_ADDRESS_MAX];
-    /* is_foreign: it has another log, so its messages are ignored. */
+    /* is_foreign: the peer has another log, so its messages are ignored. */
     bool up, is_foreign;
-    uint64_t since_ms; /* when up changed last */
+    uint64_t since_ms; /* when `up` last changed */
     /* The rest is from the peer's last STATUS message. */
     uint64_t heard_ms; /* when it arrived; 0: there was none */
     uint8_t status;
@@ -44,7 +48,7 @@ struct paxos_peer {
     struct paxos_members set;
 };
 
-/* The next step of this replica when an entry is durable in its journal. */
+/* What this replica must do when an entry becomes durable in its journal. */
 enum paxos_pending_kind {
     PAXOS_PENDING_NONE,
     /* Tell others this replica's id. Until the id is durable, a crash would change it. */
@@ -57,7 +61,8 @@ enum paxos_pending_kind {
     PAXOS_PENDING_STATUS,
 };
 
-/* One for each STORE and REWRITE without an answer, in order. */
+/* A STORE or REWRITE effect that the driver has not answered yet. The list has the order
+ * of the effects. */
 struct paxos_pending {
     struct paxos_pending *next;
     enum paxos_pending_kind kind;
@@ -96,7 +101,7 @@ struct paxos_waiting { /* a value that has no position yet */
 struct paxos_coordinator {
     enum paxos_leading state;
     uint64_t epoch, led_token;
-    uint64_t since_ms; /* when the driver told it to lead */
+    uint64_t since_ms; /* when PAXOS_EV_LEAD arrived */
     struct paxos_ballot ballot;
     /* Bit i: members.v[i] has promised the ballot. */
     uint32_t promised;
@@ -106,8 +111,8 @@ struct paxos_coordinator {
     uint64_t asked_ms, retry_ms;
     /* FETCHING ends when this position is committed. */
     uint64_t fetch_to;
-    /* struct paxos_record: for each position the accepted value with the highest ballot
-     * among the PROMISED messages. */
+    /* For each position, the accepted value with the highest ballot among the PROMISED
+     * messages. The items are struct paxos_record. */
     struct paxos_ring gathered;
     struct paxos_ring proposals; /* struct paxos_proposal, from committed + 1 */
     size_t bytes_in_flight;
@@ -117,47 +122,53 @@ struct paxos_coordinator {
     uint64_t next_ms;                  /* when next_members was set */
     /* The members entry was sent and is not chosen yet. Nothing is written after it. */
     bool writes_members;
-    /* That entry changes the quorum. When it is chosen, the new members must promise. */
+    /* The members entry changes the quorum. When it is chosen, the new members must
+     * promise. */
     bool changes_quorum;
     bool has_begun; /* the epoch entry was proposed */
-    /* The driver was told that this coordinator leads. The flag remains set while the
+    /* The driver was notified that this coordinator leads. The flag remains set while the
      * coordinator asks for promises again after a change of the quorum. */
     bool has_led;
-    /* A PROMISED message had a value that was written in this very epoch. */
+    /* A PROMISED message contained a value that was written in this coordinator's own
+     * epoch. */
     bool is_doubled;
     /* The last committed position that was sent to the members, with COMMITTED or
      * WRITE. */
     uint64_t told_committed, told_ms;
     uint64_t moved_ms; /* when the oldest proposal became the oldest */
-    /* When it last logged that it cannot replace any member. */
+    /* When the coordinator last logged that it cannot replace any member. */
     uint64_t refused_ms;
     struct { /* comparing the replicas before the quorum changes (members.c) */
         uint64_t asked_ms, asked_committed; /* of the last question */
-        uint64_t committed; /* what was committed at the question before */
+        uint64_t committed; /* what was committed at the previous question */
     } size;
 };
 
 struct paxos {
     uint64_t id;
     char address[PAXOS_ADDRESS_MAX];
-    uint32_t quorum; /* of the flag; members.quorum counts */
+    /* The value of --quorum. Votes are counted against members.quorum. */
+    uint32_t quorum;
     /* The error that stopped this replica. 0: none. */
     int failed;
 
     /* paxos.c: the current step */
     uint64_t now_ms, tick_ms, started_ms;
-    struct paxos_effects *fx; /* NULL: the journal is replayed */
+    struct paxos_effects *fx; /* NULL: the journal is being replayed */
     /* p->committed or p->status has changed, or the coordinator has got the votes for a
      * value. paxos.c then lets the coordinator go on. */
     bool has_progress;
-    /* How many masters have a known address. 0: the driver has not told it yet. */
+    /* How many masters have a known address. 0: the driver has not reported the number
+     * yet. */
     size_t known;
-    uint64_t waits_since_ms; /* since when paxos_explain() has a reason; 0: it has none */
+    /* When paxos_explain() began to report a reason for waiting. 0: it reports none. */
+    uint64_t waits_since_ms;
     uint64_t warned_ms;
     uint64_t random; /* random.c */
 
-    /* join.c: told_status is the last durable status. Others are told only that one, and
-     * the replica votes only when both are VOTING. */
+    /* join.c: told_status is the last durable status. The replica reports only
+     * told_status to other replicas. It votes only when both status and told_status are
+     * VOTING. */
     uint8_t status, told_status;
     bool is_new;   /* the journal was empty */
     bool is_named; /* the id is durable */
@@ -168,8 +179,8 @@ struct paxos {
     struct paxos_ring accepted; /* struct paxos_record, from committed + 1 */
     size_t accepted_bytes;
 
-    /* chosen.c. members: those that vote on position committed + 1. In a STARTING
-     * replica: the set that it begins a new log with (join.c). */
+    /* chosen.c: `members` are the replicas that vote on position committed + 1. In a
+     * STARTING replica, they are the replicas with which it begins a new log (join.c). */
     /* noted: the highest committed position in the journal. */
     uint64_t committed, noted;
     struct rlog_state state;
@@ -220,8 +231,8 @@ struct paxos {
     /* The last ballot that this replica's coordinator has used. It outlives the
      * coordinator, because no ballot may be used twice. */
     struct paxos_ballot last_ballot;
-    /* The last position that it has written a client's batch to, and in which epoch
-     * (proposals.c). */
+    /* The position and the epoch of the last client's batch that the coordinator has
+     * written (proposals.c). */
     struct {
         uint64_t epoch, position;
     } last_batch;

@@ -25,7 +25,7 @@
 #include "replica/serve.h"
 #include "replica/votes.h"
 
-#define WAITS_LONG_MS 3000u /* a replica that waits for so long logs the reason */
+#define WAITS_LONG_MS 3000u /* after this wait, a replica logs the reason */
 #define WARN_AGAIN_MS 30000u
 
 /* ---- in ---- */
@@ -45,8 +45,9 @@ dispatch_message(struct paxos *p, uint64_t from, const struct paxos_message *m)
         }
         break;
     case PAXOS_MSG_PROMISE_ASK:
-        /* If the promised ballot is higher than that of this replica's own coordinator,
-         * the own one must stop: the other coordinator may write other values. */
+        /* If the promised ballot is higher than the ballot of this replica's coordinator,
+         * that coordinator must stop, because the other coordinator may write other
+         * values. */
         if (votes_on_promise_ask(p, from, m)) {
             coordinator_saw(p, &m->ballot);
         }
@@ -55,8 +56,8 @@ dispatch_message(struct paxos *p, uint64_t from, const struct paxos_message *m)
         coordinator_on_promised(p, from, m);
         break;
     case PAXOS_MSG_WRITE:
-        /* A WRITE also says what is committed. So a busy coordinator sends few COMMITTED
-         * messages. */
+        /* A WRITE also contains the committed position. So a busy coordinator sends few
+         * COMMITTED messages. */
         if (votes_on_write(p, from, m)) {
             learner_on_committed(p, from, &m->ballot, m->committed);
         }
@@ -105,8 +106,9 @@ static void on_message(struct paxos *p, uint64_t from, const struct paxos_messag
     settle_progress(p);
 }
 
-/* Note which log the peer has. Return false if it is another one. Then the peer's values,
- * promises and votes mean nothing for this log, so its message must be dropped. */
+/* Record whether the peer has a different log than this replica, and return false if it
+ * does. In that case the peer's values, promises and votes mean nothing for this log, so
+ * its message must be dropped. */
 static bool check_log(struct paxos *p, struct paxos_peer *peer, uint64_t log)
 {
     uint64_t own = paxos_own_log(p);
@@ -135,7 +137,7 @@ static void on_bytes(struct paxos *p, const struct paxos_event *ev)
     }
     struct paxos_peer *peer = peers_find(p, ev->peer);
     /* A peer enters the table when it is up, and it is up when the streams in both
-     * directions work. A message that comes earlier is dropped, as if it were lost. */
+     * directions work. A message that arrives earlier is dropped, as if it were lost. */
     if (peer != NULL && check_log(p, peer, m.log)) {
         on_message(p, ev->peer, &m);
     }
@@ -187,8 +189,8 @@ static void on_write_failed(struct paxos *p, int status)
               "error=%s",
               mu_strerror(status));
     /* With several replicas, the outcome is unknown: others may have the values, and a
-     * later leader may choose them. With one replica only its own disk can have them, and
-     * the next start shows whether it does. */
+     * later leader may choose them. With a single replica, only the local disk can have
+     * the values, and the next start shows whether they are there. */
     coordinator_end(p, status, p->quorum == 1 ? status : MU_E_UNKNOWN_OUTCOME,
                     mu_strerror(status));
 }
@@ -228,19 +230,20 @@ static void tell_what_is_awaited(struct paxos *p)
 
 static void tick(struct paxos *p)
 {
-    /* The coordinator comes last, because it may wait for a fetch that has just ended. */
+    /* The coordinator runs last, because it may wait for a fetch that has just ended. */
     join_tick(p);
     serve_tick(p);
     fetch_tick(p);
     coordinator_tick(p);
-    /* The next ACCEPT entry says what is committed. If no value comes, say it here, so
-     * that a restarted replica need not ask for values that it has. */
+    /* Usually the next ACCEPT entry records the committed position. If no value follows,
+     * store the position here, so that a restarted replica need not ask for values that
+     * it has. */
     if (p->committed > p->noted && p->pending == NULL) {
         chosen_store_position(p);
     }
     tell_what_is_awaited(p);
     /* A busy replica waits for answers of others and must notice soon when they are late.
-     * An idle one wakes up rarely, so that it needs little CPU time. */
+     * An idle replica wakes up rarely, so that it needs little CPU time. */
     bool busy = p->status != PAXOS_VOTING || p->fetch.active || coordinator_is_busy(p);
     p->tick_ms = p->now_ms + (busy ? PAXOS_TICK_MS : PAXOS_IDLE_TICK_MS);
 }
@@ -311,7 +314,8 @@ void paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_effe
             tick(p);
             run_local(p);
         }
-        /* Only now it is known whether a WRITE has told the others what is committed. */
+        /* Only at the end of the step is it clear whether a WRITE has sent the committed
+         * position to the other replicas. */
         coordinator_end_of_step(p);
         paxos_journal_tidy(p);
     }
@@ -349,8 +353,8 @@ void paxos_destroy(struct paxos *p)
     if (p == NULL) {
         return;
     }
-    /* The answers to the clients need a place, but the driver does not read them any
-     * more. */
+    /* coordinator_end() emits the answers to the clients, so it needs a list of effects.
+     * The driver does not read this list. */
     struct paxos_effects fx = {0};
     p->fx = &fx;
     coordinator_end(p, -ECANCELED, MU_E_UNKNOWN_OUTCOME,

@@ -1,5 +1,5 @@
 /* One replica of a replicated log, and the coordinator that writes the log when this
- * master leads. Pure: paxos_step() takes an event and returns effects.
+ * master leads. The machine does no I/O: paxos_step() takes an event and returns effects.
  * docs/replicated-log.md describes the protocol.
  *
  * The driver (../driver.c) does the I/O:
@@ -19,8 +19,8 @@
 struct paxos;
 
 struct paxos_config {
-    /* A random id for a new replica. It is not 0. If the journal has an id, that one
-     * counts. */
+    /* A random id for a new replica. It is not 0. If the journal has an id, the replica
+     * uses that id instead. */
     uint64_t id;
     /* "host:port" of this master. The text is borrowed for the call. */
     const char *address;
@@ -40,7 +40,7 @@ enum paxos_event_type {
     /* peer */
     PAXOS_EV_PEER_DOWN,
     /* count: how many masters have a known address, including this one. A new log does
-     * not begin if there are more masters than its quorum is for. */
+     * not begin if there are more than 2*quorum-1 masters. */
     PAXOS_EV_KNOWN,
     /* status: the result of the oldest STORE or REWRITE that has no answer yet. */
     PAXOS_EV_DURABLE,
@@ -48,8 +48,8 @@ enum paxos_event_type {
     PAXOS_EV_LEAD,
     /* Stop leading. All pending requests are answered. */
     PAXOS_EV_RESIGN,
-    /* data, token: write a batch of codec.h. The effect DONE answers it. The driver sends
-     * this event only after LED. */
+    /* data, token: write a batch of map/codec.h. The effect DONE answers it. The driver
+     * sends this event only after LED. */
     PAXOS_EV_APPEND,
 };
 
@@ -81,8 +81,8 @@ struct paxos_view {
     enum paxos_status status;
     struct paxos_ballot promised;
     const struct paxos_members *members;
-    /* The number of replicas that must store a change. The log itself says it. Before the
-     * log has begun, the flag counts. */
+    /* The number of replicas that must store a change. The number is stored in the log.
+     * Before the log has begun, it is the value of --quorum. */
     uint32_t quorum;
     const struct paxos_ring *accepted; /* struct paxos_record, from committed + 1 */
     const struct rlog_state *state;

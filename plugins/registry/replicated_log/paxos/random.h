@@ -1,5 +1,5 @@
 /* Random numbers from the seed of the machine. They only spread retries and choose peers
- * and rounds, so the source need not be secure. Pure. */
+ * and rounds, so the source need not be secure. The code does no I/O. */
 #ifndef PAXOS_RANDOM_H
 #define PAXOS_RANDOM_H
 

@@ -41,7 +41,7 @@ void *paxos_ring_put(struct paxos_ring *r, uint64_t position, void *item)
         r->v[(r->head + r->count) & (r->cap - 1)] = NULL;
         r->count++;
     }
-    /* Positions may come out of order. Those in between got NULL above. */
+    /* Positions may arrive out of order. The loop above has filled the gap with NULL. */
     void **place = &r->v[(r->head + at) & (r->cap - 1)];
     void *old = *place;
     *place = item;

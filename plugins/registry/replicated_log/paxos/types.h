@@ -1,5 +1,5 @@
-/* The basic types of the replicated log: ballots, values and members. Pure: no I/O and no
- * clock.
+/* The basic types of the replicated log: ballots, values and members. The functions do no
+ * I/O and read no clock.
  *
  * docs/replicated-log.md explains the terms.
  */
@@ -12,8 +12,8 @@
 #define PAXOS_MEMBERS_MAX 15u
 #define PAXOS_ADDRESS_MAX 128u /* of "host:port", with its NUL */
 
-/* The number of a coordinator's attempt to write. Ballots are compared member by member,
- * in this order. A zeroed ballot is lower than all others. */
+/* The number of a coordinator's attempt to write. Ballots are compared by epoch, then by
+ * round, then by replica. A zeroed ballot is lower than all others. */
 struct paxos_ballot {
     uint64_t epoch;
     uint32_t round;
@@ -24,7 +24,7 @@ int paxos_ballot_cmp(const struct paxos_ballot *a, const struct paxos_ballot *b)
 
 enum paxos_value_kind {
     PAXOS_NOTHING = 0, /* fills a position that has no other value */
-    PAXOS_BATCH = 1,   /* a record of codec.h */
+    PAXOS_BATCH = 1,   /* a record of map/codec.h */
     PAXOS_MEMBERS = 2, /* the members that vote from the next position on */
 };
 
@@ -60,9 +60,10 @@ struct paxos_members {
 
 /* Return the index of the member with this id, or -1. */
 int paxos_members_find(const struct paxos_members *m, uint64_t id);
-/* The bit that stands for this member in a set of votes. 0: the replica is no member. */
+/* The bit that stands for this member in a set of votes. 0: the replica is not a
+ * member. */
 uint32_t paxos_members_bit(const struct paxos_members *m, uint64_t id);
-/* The number of votes in such a set. */
+/* The number of votes in a set of votes. */
 uint32_t paxos_count_bits(uint32_t votes);
 /* Add a member. If the id is a member already, only its address changes. Return false if
  * the set is full. */

@@ -27,8 +27,8 @@
 
 #define TO(state) (1u << PAXOS_##state)
 
-/* The allowed moves. Each state can also end in IDLE (coordinator_end()). See
- * docs/replicated-log.md, "The coordinator". */
+/* The allowed state transitions. Each state can also change to IDLE (coordinator_end()).
+ * See docs/replicated-log.md, "The coordinator". */
 static const uint32_t moves[] = {
     [PAXOS_IDLE] = TO(PROMISING),
     [PAXOS_PROMISING] = TO(PROMISING) | TO(FETCHING) | TO(SETTLING),
@@ -93,7 +93,8 @@ void coordinator_end(struct paxos *p, int status, int in_flight_status, const ch
     co->waiting_end = &co->waiting;
 }
 
-/* Another coordinator writes the log. Stop, and tell the driver if this one has led. */
+/* Another coordinator writes the log. Stop, and notify the driver if this coordinator has
+ * led. */
 static void fenced(struct paxos *p, const struct paxos_ballot *by)
 {
     paxos_log(p, MU_WARN,
@@ -150,8 +151,9 @@ static void begin_round(struct paxos *p)
     /* The driver may ask to lead in the same epoch twice, but no ballot may be used
      * twice: two different values could be written under it. So the round is higher than
      * that of the last ballot, and of the ballot that this replica has promised. After a
-     * restart in the same epoch, a replica that is no member remembers neither. The
-     * random first round makes it unlikely that it repeats a ballot. */
+     * restart in the same epoch, a replica that is not a member remembers neither of
+     * these ballots. The first round is random, so that such a replica is unlikely to
+     * repeat a ballot. */
     uint32_t round = co->ballot.round;
     if (p->last_ballot.epoch == co->epoch && p->last_ballot.round > round) {
         round = p->last_ballot.round;
@@ -181,7 +183,7 @@ void coordinator_lead(struct paxos *p, uint64_t epoch, uint64_t token)
     co->led_token = token;
     co->since_ms = p->now_ms;
     /* This replica knows of a later epoch, so another master was elected after this
-     * one. */
+     * master. */
     if (epoch < p->promised.epoch) {
         fenced(p, &p->promised);
         return;
@@ -230,8 +232,8 @@ static void fetch_to(struct paxos *p, uint64_t committed, uint64_t from)
         return;
     }
     p->co.fetch_to = committed;
-    /* When the values are here, another round begins. The fetched values may have changed
-     * the members, and then the new members must promise. */
+    /* When the values have arrived, another round begins. The fetched values may have
+     * changed the members, and then the new members must promise. */
     move(&p->co, PAXOS_FETCHING);
     fetch_start(p, committed, from);
 }
@@ -255,7 +257,7 @@ void coordinator_on_promised(struct paxos *p,
     if (co->has_led && co->is_doubled) {
         /* Another coordinator of the same epoch has written after the members entry. The
          * map would accept its batches, because they have the same epoch. But our client
-         * does not know them, so it must not go on. */
+         * has not seen these batches, so it must stop writing. */
         fenced(p, &p->promised);
     } else if (m->committed > p->committed) {
         fetch_to(p, m->committed, from);
@@ -271,8 +273,8 @@ void coordinator_on_rejected(struct paxos *p, const struct paxos_message *m)
         return;
     }
     /* A later epoch always wins. Within an epoch, a coordinator that has begun to write
-     * also gives up, because the higher ballot may belong to another writer. Before that,
-     * it tries again with a higher round. */
+     * also gives up, because the higher ballot may belong to another writer. A
+     * coordinator that has not written yet tries again with a higher round. */
     if (m->promised.epoch > co->epoch || co->state == PAXOS_SETTLING || co->has_led) {
         fenced(p, &m->promised);
         return;
@@ -304,11 +306,11 @@ void coordinator_on_ignored(struct paxos *p, uint64_t from, const struct paxos_m
 /* Write the values that wait for a position.
  *
  * A members entry is written alone. Later values wait until it is chosen, because the new
- * members vote on them. The entry itself waits until all earlier values are chosen. Then
- * it stands at the first position that the next leader writes to, and that leader decides
- * about it at once. At a later position, an entry that only a minority has accepted could
- * survive the next leader's epoch. It could be chosen much later, when its members are
- * gone. */
+ * members vote on them. The entry itself waits until all earlier values are chosen. This
+ * puts the entry at the first position that the next leader writes to, so that leader
+ * decides about the entry at once. At a later position, an entry that only a minority has
+ * accepted could survive the next leader's epoch. It could be chosen much later, when its
+ * members are gone. */
 static void write_waiting(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -329,7 +331,8 @@ static void write_waiting(struct paxos *p)
     proposals_write_waiting(p);
 }
 
-/* If all old values are chosen, write the epoch entry. If that is chosen too, lead.
+/* If all old values are chosen, write the epoch entry. When the epoch entry is chosen
+ * too, begin to lead.
  *
  * A later coordinator may find a batch of an earlier epoch that only a minority has
  * accepted, and choose it after the epoch entry. The entry makes such a batch harmless:
@@ -346,7 +349,7 @@ static void maybe_leading(struct paxos *p)
             co->has_led = true;
             led(p, 0, NULL);
         }
-        write_waiting(p); /* appends that came while the new members were asked */
+        write_waiting(p); /* appends that arrived while the new members were asked */
         return;
     }
     struct mu_buf b;
@@ -362,15 +365,15 @@ static void maybe_leading(struct paxos *p)
 /* Write all gathered values again under this ballot, because each of them may be chosen
  * already. A position without a value gets PAXOS_NOTHING, so that there is no gap.
  *
- * The owner of the log may recover it twice in one epoch while it is open. (After a
- * failed write, the log is opened anew and last_batch is lost. So log.c fences the
- * writer.) Batches of the first time that only a minority has accepted would still count
- * for the map, because their epoch is not over. A later leader could find one and choose
- * it after the values of the second time. So also fill all positions that such a batch
- * may have.
+ * The owner of the log may recover it twice in one epoch while it is open. A batch from
+ * before the second recovery may have been accepted by only a minority. The map would
+ * still apply this batch, because its epoch is not over. A later leader could find the
+ * batch and choose it after the values that follow the second recovery. To prevent this,
+ * also fill all positions up to last_batch. (After a failed write, the log is opened
+ * again and last_batch is lost. For this reason log.c fences the writer in that case.)
  *
  * Stop after a members entry. The new members decide about later positions, so they must
- * first promise and say what they have accepted (members_changed). */
+ * first promise and report what they have accepted (members_changed). */
 static void settle(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -426,8 +429,8 @@ take_committed(struct paxos *p, const struct paxos_value *value, bool *asks_agai
     const struct paxos_proposal *prop = paxos_ring_get(&co->proposals, p->committed);
     /* The value was chosen by the votes that this coordinator has counted, or it was
      * learned from another replica. In both cases it must be the value that we have
-     * proposed: Paxos finds a chosen value before it writes another one. If it differs,
-     * another coordinator writes. */
+     * proposed: Paxos finds a chosen value before it writes another value. If the values
+     * differ, another coordinator is writing. */
     if (prop == NULL || !paxos_value_equal(prop->value, value)) {
         fenced(p, &p->promised);
         return;
@@ -453,10 +456,10 @@ void coordinator_saw(struct paxos *p, const struct paxos_ballot *ballot)
 /* The old members have promised this ballot, but the new members decide from here on. So
  * the coordinator usually begins another round.
  *
- * A leader has written the members entry itself. If it replaced one replica, it goes on
- * without new promises (is_chosen() says why). If the quorum has changed, it must ask the
- * new members: a quorum of the old members and one of the new members need not share a
- * replica. */
+ * A leader has written the members entry itself. If the entry replaced one replica, the
+ * leader continues without new promises (is_chosen() in proposals.c explains why). If the
+ * quorum has changed, it must ask the new members: a quorum of the old members and a
+ * quorum of the new members need not share a replica. */
 static void members_changed(struct paxos *p, bool asks_again)
 {
     struct paxos_coordinator *co = &p->co;
@@ -468,7 +471,8 @@ static void members_changed(struct paxos *p, bool asks_again)
         /* If this coordinator wrote the entry, it has proposed nothing after it.
          * Otherwise the members came with another replica's map. The values that we
          * proposed under this ballot may then differ from the chosen ones, so we must not
-         * send COMMITTED: it says that the values under this ballot are chosen. */
+         * send COMMITTED, because that message means that the values under this ballot
+         * are chosen. */
         bool is_own = co->proposals.count == 0 && co->proposals.first == p->committed + 1;
         proposals_drop(p);
         if (is_own) {
@@ -488,7 +492,8 @@ void coordinator_committed(struct paxos *p, const struct paxos_value *value)
     bool writes = co->state == PAXOS_SETTLING || co->state == PAXOS_LEADING;
     bool asks_again = false;
     if (!writes && co->has_led) {
-        /* This coordinator is waiting for promises, so another one wrote this value. */
+        /* This coordinator is waiting for promises, so another coordinator wrote this
+         * value. */
         fenced(p, &p->promised);
     } else if (writes && co->proposals.first == p->committed) {
         take_committed(p, value, &asks_again);
@@ -573,19 +578,19 @@ static void tell_committed(struct paxos *p)
     co->told_committed = p->committed;
     co->told_ms = p->now_ms;
     paxos_send_all(p, &m);
-    /* If this replica is no member, it also has to learn who leads, to ask for
-     * membership. */
+    /* If this replica is not a member, it must learn who leads too, so that it can ask
+     * for membership. */
     paxos_send(p, p->id, &m);
 }
 
 /* Stop leading if a members entry cannot be chosen. Return true in that case.
  *
- * is_chosen() does not count the vote of the member that is replaced. If one of the other
- * members dies, and the replaced one comes back, the old members have a quorum of votes,
- * but the entry is not chosen. A new coordinator can go on: while it settles, it counts
- * all votes, and it asks the new members for promises afterwards. So this one makes way.
- * It may be elected again. The values that wait behind the entry were not sent, so their
- * outcome is known. */
+ * is_chosen() in proposals.c does not count the vote of the member that is replaced.
+ * Suppose that another member dies and the replaced member returns. The old members now
+ * have a quorum of votes, but the entry is not chosen. A new coordinator can make
+ * progress, because it counts all votes in the state SETTLING and asks the new members
+ * for promises afterwards. So this coordinator stops. Its master may be elected again.
+ * The values that wait behind the entry were not sent, so their outcome is known. */
 static bool gives_up_members(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -607,7 +612,7 @@ static bool gives_up_members(struct paxos *p)
 
 /* Drop the planned members if they have waited too long to be written. They wait while
  * earlier values cannot be chosen. The replicas that were connected when the leader
- * planned this may be gone by then, so it must decide again. */
+ * planned the change may be gone after this wait, so the leader must decide again. */
 static void forget_late_members(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -628,15 +633,15 @@ void coordinator_tick(struct paxos *p)
             begin_round(p);
         } else if (co->retry_ms == 0 && p->now_ms - co->asked_ms >= PAXOS_RESEND_MS / 2) {
             ask_promises(p);
-            /* A replica that is no member may have committed more than we have. Its
-             * STATUS says so, and coordinator_heard() then fetches the values. */
+            /* A replica that is not a member may have committed more than we have. Its
+             * STATUS reports that, and coordinator_heard() then fetches the values. */
             peer_status_ask(p);
         }
         break;
     case PAXOS_FETCHING:
         if (!p->fetch.active || p->now_ms - co->asked_ms >= FETCH_WAIT_MS) {
-            /* The replica with the missing values may be gone. If the others have a
-             * quorum, the log can go on without it. */
+            /* The replica with the missing values may be gone. If the other replicas form
+             * a quorum, the log can continue without that replica. */
             begin_round(p);
         }
         break;

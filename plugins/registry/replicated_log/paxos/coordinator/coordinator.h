@@ -1,6 +1,6 @@
 /* The coordinator of the leading master. It collects promises, finishes the values that
- * earlier coordinators left, and then writes new ones. See docs/replicated-log.md, "The
- * coordinator". Pure. */
+ * earlier coordinators left, and then writes new values. See docs/replicated-log.md, "The
+ * coordinator". The code does no I/O. */
 #ifndef PAXOS_COORDINATOR_H
 #define PAXOS_COORDINATOR_H
 
@@ -22,9 +22,9 @@ void coordinator_on_ignored(struct paxos *p,
                             const struct paxos_message *m);
 /* A replica wants to be a member. */
 void coordinator_on_join(struct paxos *p, uint64_t from, const struct paxos_message *m);
-/* Another replica has committed positions up to this one. The coordinator fetches those
- * that it does not have, because they may contain new members. The old members may be
- * gone and would never promise. */
+/* Another replica has committed all positions up to `committed`. The coordinator fetches
+ * the values that it lacks, because they may change the members. The old members may be
+ * gone, and a coordinator that asks them would never get a promise. */
 void coordinator_heard(struct paxos *p, uint64_t from, uint64_t committed);
 void coordinator_peer_up(struct paxos *p, uint64_t peer);
 
@@ -32,11 +32,11 @@ void coordinator_peer_up(struct paxos *p, uint64_t peer);
 void coordinator_committed(struct paxos *p, const struct paxos_value *value);
 /* Call this when a snapshot has replaced the map and the members. */
 void coordinator_jumped(struct paxos *p);
-/* Call this when this replica has seen a ballot in a question for a promise, in a write,
+/* Call this when this replica has seen a ballot in a request for a promise, in a write,
  * or in the map. */
 void coordinator_saw(struct paxos *p, const struct paxos_ballot *ballot);
 /* Call this when p->committed or p->status has changed. The coordinator may have waited
- * for it. */
+ * for this change. */
 void coordinator_go_on(struct paxos *p);
 
 void coordinator_tick(struct paxos *p);

@@ -30,10 +30,12 @@ static const char *address_of(const struct paxos *p, const struct paxos_member *
 
 /* ---- replacing one member ---- */
 
-/* Find the member that this replica may replace: the one with the same address, if it
- * does not answer, or else the only one that is away. Also return true if there are fewer
- * than 2Q-1 members. Otherwise return false. *victim may be set all the same, for
- * refuse(). */
+/* Find the member that the replica `who` may replace, and store its id in *victim. This
+ * is the member with the same address, provided that it is disconnected. If no member has
+ * that address, it is the only member that has been disconnected for PAXOS_AWAY_MS.
+ * Return true if such a member exists, or if no member has that address and the log has
+ * fewer than 2Q-1 members. *victim may be set even if the result is false, because
+ * refuse() uses it. */
 static bool find_victim(struct paxos *p, const struct paxos_member *who, uint64_t *victim)
 {
     uint32_t away = 0;
@@ -42,7 +44,7 @@ static bool find_victim(struct paxos *p, const struct paxos_member *who, uint64_
         const struct paxos_member *m = &p->members.v[i];
         if (strcmp(address_of(p, m), who->address) == 0) {
             *victim = m->id;
-            /* If it answers, two replicas have one address. */
+            /* If the member is connected, two replicas have the same address. */
             return !peers_is_up(p, m->id);
         }
         if (is_away(p, m->id)) {
@@ -78,8 +80,8 @@ bool members_replace(struct paxos *p,
         return false;
     }
     if (p->members.quorum == 1) {
-        /* No member would remain to vote for the new one. members_resize() makes this log
-         * grow instead. */
+        /* No member would remain to vote for the new member. members_resize() makes this
+         * log grow instead. */
         return false;
     }
     if (!find_victim(p, who, &victim)) {
@@ -100,8 +102,9 @@ bool members_replace(struct paxos *p,
 
 /* ---- changing the number of members ---- */
 
-/* Return true if the replica can be a member of the resized log. It must have said lately
- * that its master has the same --quorum as this one, and it must have read the log. */
+/* Return true if the replica can be a member of the resized log. It must have reported
+ * recently that its master has the same --quorum as this master, and it must have read
+ * the log. */
 static bool is_ready(const struct paxos *p, uint64_t id)
 {
     const struct paxos_peer *peer = peers_get(p, id);
@@ -132,7 +135,7 @@ static bool choose(const struct paxos *p, struct paxos_members *next)
         if (is_ready(p, id) && next->count < all) {
             add(p, next, id);
         } else if (!is_away(p, id)) {
-            /* It may become ready soon, or the operator has to stop it first. */
+            /* The member may become ready soon, or the operator has to stop it first. */
             return false;
         }
     }

@@ -1,7 +1,8 @@
 /* Decides which replicas should be members. It replaces a member by a replica that asks
- * for membership, and it changes the number of members when the masters have another
- * --quorum. The leader writes the result to the log. See docs/replicated-log.md, "Members
- * are a part of the log" and "Another number of masters". Pure. */
+ * for membership, and it changes the number of members when the masters are restarted
+ * with a different --quorum. The leader writes the result to the log. See
+ * docs/replicated-log.md, "Members are a part of the log" and "Another number of
+ * masters". The code does no I/O. */
 #ifndef PAXOS_MEMBERS_H
 #define PAXOS_MEMBERS_H
 
@@ -12,7 +13,7 @@ MU_NODISCARD bool members_replace(struct paxos *p,
                                   const struct paxos_member *who,
                                   struct paxos_members *next);
 /* Choose the members that --quorum of this master asks for. Return false if the log has
- * that size, or cannot get it yet. */
+ * that number of members already, or cannot be resized yet. */
 MU_NODISCARD bool members_resize(struct paxos *p, struct paxos_members *next);
 /* Append why the log does not have the number of members that --quorum of this master
  * asks for. */

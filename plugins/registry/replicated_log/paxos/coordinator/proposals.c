@@ -28,7 +28,7 @@ static void send_write(struct paxos *p, uint64_t to, uint64_t position)
 }
 
 /* Paxos, phase 2a: ask the members to accept the value at the next free position. token
- * may be NULL: then nobody waits for the result. */
+ * is NULL if no client waits for the result. */
 static void propose(struct paxos *p, struct paxos_value *value, const uint64_t *token)
 {
     struct paxos_coordinator *co = &p->co;
@@ -38,8 +38,8 @@ static void propose(struct paxos *p, struct paxos_value *value, const uint64_t *
                                     .has_token = token != NULL,
                                     .token = token == NULL ? 0 : *token,
                                     .sent_ms = p->now_ms};
-    /* moved_ms tells how long the oldest proposal has waited. If there is no other one,
-     * that is this proposal. */
+    /* moved_ms tells how long the oldest proposal has waited. If there is no other
+     * proposal, the new proposal is the oldest. */
     if (co->proposals.count == 0) {
         co->moved_ms = p->now_ms;
     }
@@ -135,7 +135,7 @@ void proposals_resend(struct paxos *p)
  * replica that accepts the entry also promises the leader's ballot. The vote of the
  * replaced member does not count, because the new members need a quorum of these
  * promises. If the entry changes the quorum, the leader asks for promises afterwards.
- * Then every vote counts. */
+ * In that case every vote counts. */
 static bool is_chosen(const struct paxos *p, const struct paxos_proposal *prop)
 {
     uint32_t votes = prop->votes;
@@ -159,8 +159,8 @@ bool proposals_count_vote(struct paxos *p, uint64_t from, uint64_t position)
     if (prop == NULL) {
         return false; /* committed already */
     }
-    /* The votes are a set of bits, because a WROTE may arrive twice. A replica that is no
-     * member has no bit, so its vote does not count. */
+    /* The votes are a set of bits, because a WROTE may arrive twice. A replica that is
+     * not a member has no bit, so its vote does not count. */
     prop->votes |= paxos_members_bit(&p->members, from);
     if (prop->is_chosen || !is_chosen(p, prop)) {
         return false;

@@ -5,8 +5,8 @@
 
 #include "../messages/peer_status.h"
 
-/* Return true if another replica now answers at this peer's address. Then the master's
- * directory was emptied, and the peer will not come back. */
+/* Return true if another replica now answers at this peer's address. This means that the
+ * master's directory was emptied, and the peer will not come back. */
 static bool is_gone(const struct paxos *p, const struct paxos_peer *peer)
 {
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -18,7 +18,7 @@ static bool is_gone(const struct paxos *p, const struct paxos_peer *peer)
     return false;
 }
 
-/* Return a peer that has another log than this replica. NULL: none was seen. */
+/* Return a peer that has a different log than this replica. NULL: none was seen. */
 static const struct paxos_peer *with_other_log(const struct paxos *p)
 {
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -33,8 +33,8 @@ static const struct paxos_peer *with_other_log(const struct paxos *p)
     return NULL;
 }
 
-/* Count the masters that have said which log they have, including this one. Set *is_asked
- * if a connected master has not answered yet but may do so soon. */
+/* Count the masters that have reported which log they have, including this one. Set
+ * *is_asked if a connected master has not answered yet but may do so soon. */
 static size_t count_heard(const struct paxos *p, bool *is_asked)
 {
     size_t heard = 1;
@@ -48,10 +48,10 @@ static size_t count_heard(const struct paxos *p, bool *is_asked)
     return heard;
 }
 
-/* The operator restarts the masters with the new flag one after the other. The master
+/* The operator restarts the masters with the new --quorum one after the other. The master
  * that has the needed log may be restarting, and its stop may have caused this election.
- * So the wait begins with the election (co.since_ms), not with the start
- * of this master. */
+ * So the wait begins with the election (co.since_ms), not with the start of this
+ * master. */
 bool rival_logs_allow_leading(struct paxos *p)
 {
     bool is_asked;
@@ -63,7 +63,7 @@ bool rival_logs_allow_leading(struct paxos *p)
     }
     if (count_heard(p, &is_asked) >= 2 * p->quorum - 1 ||
         (!is_asked && p->now_ms - p->co.since_ms >= PAXOS_AWAY_MS)) {
-        return true; /* a master that has been away for so long does not count */
+        return true; /* do not wait for masters that are silent for PAXOS_AWAY_MS */
     }
     if (p->now_ms - p->asked_status_ms >= PAXOS_RESEND_MS / 2) {
         peer_status_ask(p);

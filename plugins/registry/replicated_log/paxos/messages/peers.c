@@ -29,8 +29,8 @@ bool peers_is_up(const struct paxos *p, uint64_t id)
     return peer == NULL ? id == p->id : peer->up;
 }
 
-/* Return the place for a new peer. If the table is full, the new peer replaces one that
- * is down. NULL: all are up. */
+/* Return the place for a new peer. If the table is full, the new peer replaces a peer
+ * that is down. Return NULL if the table is full and all peers are up. */
 static struct paxos_peer *place_for(struct paxos *p)
 {
     if (p->peer_count < PAXOS_PEERS_MAX) {

@@ -17,8 +17,8 @@ static void emit_send(struct paxos *p, uint64_t to, const struct paxos_message *
 {
     struct mu_buf bytes;
     struct paxos_message named = *m;
-    /* A replica drops messages of another log. But it should answer this question, so
-     * that both masters notice that they have different logs. So the question does not
+    /* A replica drops messages of another log. But it should answer STATUS_ASK, so that
+     * both masters notice that they have different logs. Therefore STATUS_ASK does not
      * name a log. */
     named.log = m->type == PAXOS_MSG_STATUS_ASK ? 0 : paxos_own_log(p);
     mu_buf_init(&bytes, PAXOS_MESSAGE_MAX);

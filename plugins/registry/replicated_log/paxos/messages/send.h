@@ -1,5 +1,5 @@
-/* Sends messages to other replicas, and to this one. Pure: the messages become effects.
- */
+/* Sends messages to other replicas, and to this replica itself. The functions do no I/O:
+ * the messages become effects. */
 #ifndef PAXOS_SEND_H
 #define PAXOS_SEND_H
 

@@ -8,7 +8,7 @@
 #include "common/alloc.h"
 
 #define WIRE_VERSION 2u
-#define VALUE_MAX RLOG_BATCH_MAX           /* the journal takes no longer records */
+#define VALUE_MAX RLOG_BATCH_MAX           /* the journal refuses longer records */
 #define POSITION_MAX ((uint64_t)INT64_MAX) /* so that position + 1 cannot overflow */
 
 const char *paxos_status_name(enum paxos_status status)
@@ -38,7 +38,7 @@ static void put(struct mu_buf *b, uint64_t v, unsigned bytes)
 }
 
 /* After the first error all reads return 0 or NULL, and `bad` remains set. So a decoder
- * checks it only once, at its end. */
+ * checks `bad` only once, at its end. */
 struct reader {
     const uint8_t *p;
     size_t len;
@@ -249,8 +249,8 @@ int paxos_message_decode(const void *data,
     struct reader r = {.p = data, .len = len};
     uint64_t version = get(&r, 1);
     struct paxos_message m = {.type = (uint8_t)get(&r, 1)};
-    /* Check the version before the rest, because another version may have other members.
-     * The text then says what is wrong, and not that the message is damaged. */
+    /* Check the version before the rest, because another version may have other fields.
+     * The error then names the version instead of calling the message damaged. */
     if (!r.bad && (version != WIRE_VERSION || m.type == 0 || m.type > PAXOS_MSG_LAST)) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "a message of version %u and type %u: sent by another version of "
@@ -342,7 +342,7 @@ int paxos_entry_decode(const void *data,
     struct paxos_entry e = {.kind = (uint8_t)get(&r, 1)};
     switch ((enum paxos_entry_kind)e.kind) {
     case PAXOS_ENTRY_IDENTITY:
-        /* IDENTITY is the first entry of each journal, so its version stands for all
+        /* IDENTITY is the first entry of each journal, so its version applies to all
          * entries. */
         if (get(&r, 1) != WIRE_VERSION && !r.bad) {
             return mu_fail(err, MU_E_UNSUPPORTED,

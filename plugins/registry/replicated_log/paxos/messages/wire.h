@@ -1,5 +1,5 @@
 /* Encodes and decodes the messages between replicas and the entries of a replica's
- * journal. Pure.
+ * journal. The code does no I/O.
  *
  * Integers are little-endian. A decoder accepts any bytes as input. It returns
  * MU_E_CORRUPT for invalid data, and MU_E_UNSUPPORTED for data of another version of
@@ -20,36 +20,37 @@ enum paxos_status {
 };
 const char *paxos_status_name(enum paxos_status status);
 
-/* The comments name the members of struct paxos_message that the message uses. */
+/* The comments name the members of struct paxos_message that the message uses. A remark
+ * in parentheses explains the member before it. */
 enum paxos_message_type {
-    /* quorum: of the sender's flag */
+    /* quorum (the sender's --quorum) */
     PAXOS_MSG_STATUS_ASK = 1,
-    /* status, quorum, committed, members: those of the log, or the set that a STARTING
-     * replica begins a new log with */
+    /* status, quorum, committed, members (the members of the log, or the replicas with
+     * which a STARTING replica begins a new log) */
     PAXOS_MSG_STATUS,
-    /* ballot, position: the first position that the question is about, committed */
+    /* ballot, position (the first position that the request covers), committed */
     PAXOS_MSG_PROMISE_ASK,
-    /* ballot, position, committed, records: the accepted values after committed */
+    /* ballot, position, committed, records (the accepted values after `committed`) */
     PAXOS_MSG_PROMISED,
-    /* ballot, committed, records: exactly one */
+    /* ballot, committed, records (exactly one) */
     PAXOS_MSG_WRITE,
     /* ballot, position */
     PAXOS_MSG_WROTE,
-    /* ballot: the one that is refused, promised: the higher one that was promised */
+    /* ballot (the refused ballot), promised (the higher ballot that was promised) */
     PAXOS_MSG_REJECTED,
-    /* ballot: the one of the question, status, committed */
+    /* ballot (the ballot of the ignored request), status, committed */
     PAXOS_MSG_IGNORED,
     /* ballot, committed */
     PAXOS_MSG_COMMITTED,
-    /* position: the first one that the sender does not have. To continue a snapshot, also
-     * committed: the snapshot's position, and part: the next part */
+    /* position (the first position that the sender lacks). A request that continues a
+     * snapshot also has committed (the snapshot's position) and part (the next part). */
     PAXOS_MSG_FETCH,
-    /* position, committed, records: chosen values, without gaps */
+    /* position, committed, records (chosen values, without gaps) */
     PAXOS_MSG_VALUES,
-    /* position, members, part, parts, records: exactly one. Its value is a record of
-       codec.h */
+    /* position, members, part, parts, records (exactly one, whose value is a record of
+     * map/codec.h) */
     PAXOS_MSG_SNAPSHOT,
-    /* members: exactly one, the replica that wants to become a member */
+    /* members (only the replica that wants to become a member) */
     PAXOS_MSG_JOIN,
     PAXOS_MSG_LAST = PAXOS_MSG_JOIN,
 };
@@ -90,18 +91,19 @@ MU_NODISCARD int paxos_message_decode(const void *data,
                                       struct paxos_message *out,
                                       struct mu_error *err);
 
-/* The kinds of journal entries. The journal also contains them as bytes. codec.h uses 'E'
- * and 'B' for its records, so no kind here has these values. The comments name the
- * members of struct paxos_entry that the entry uses. */
+/* The kinds of journal entries. The journal stores these values, so they must not change.
+ * map/codec.h uses 'E' and 'B' for its records, so no kind here has these values. The
+ * comments name the members of struct paxos_entry that the entry uses. */
 enum paxos_entry_kind {
-    /* id: of this replica */
+    /* id (the id of this replica) */
     PAXOS_ENTRY_IDENTITY = 'I',
-    /* status, members: the set of a STARTING replica, or the first members of a new
-     * log */
+    /* status, members (the replicas with which a STARTING replica begins a new log, or
+     * the first members of a new log) */
     PAXOS_ENTRY_STATUS = 'S',
     /* ballot */
     PAXOS_ENTRY_PROMISE = 'P',
-    /* position, ballot, value, committed: as it was when the value was accepted */
+    /* position, ballot, value, committed (the committed position at the time of the
+     * vote) */
     PAXOS_ENTRY_ACCEPT = 'A',
     /* position, value */
     PAXOS_ENTRY_CHOSEN = 'C',
@@ -109,7 +111,7 @@ enum paxos_entry_kind {
     PAXOS_ENTRY_COMMITTED = 'K',
     /* position, members. The map follows in MAP entries */
     PAXOS_ENTRY_SNAPSHOT = 'X',
-    /* value: a record of codec.h */
+    /* value (a record of map/codec.h) */
     PAXOS_ENTRY_MAP = 'D',
 };
 

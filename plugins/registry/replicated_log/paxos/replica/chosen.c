@@ -28,8 +28,8 @@ static void follow_members(struct paxos *p)
     bool is_member = paxos_members_find(&p->members, p->id) >= 0;
     if (is_member && p->status != PAXOS_VOTING) {
         p->status = p->told_status = PAXOS_VOTING;
-        /* A replay of the journal passes old entries. It has no effects, so it cannot
-         * log. */
+        /* p->fx is NULL while the journal is replayed. A replay emits no effects, so it
+         * cannot log. */
         if (p->fx != NULL) {
             paxos_log(p, MU_INFO, "this replica votes now: position=%" PRIu64,
                       p->committed);

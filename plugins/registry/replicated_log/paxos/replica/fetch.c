@@ -5,7 +5,7 @@
 #include "../messages/send.h"
 #include "../random.h"
 
-#define PART_WAIT_MS 5000u /* a link that is silent for so long is closed */
+#define PART_WAIT_MS 5000u /* a link that is silent for this time is closed */
 
 static void ask(struct paxos *p)
 {
@@ -79,7 +79,7 @@ void fetch_tick(struct paxos *p)
         p->fetch.active = false;
         return;
     }
-    if (p->members.count == 0) { /* join.c decides whom a replica without a map may ask */
+    if (p->members.count == 0) { /* without a map, join.c chooses the peer to ask */
         fetch_forget_map(p);
         p->fetch.active = false;
         return;

@@ -20,7 +20,7 @@ static void store_status(struct paxos *p, uint8_t status)
     paxos_journal_store(p, &e, PAXOS_PENDING_STATUS)->status = status;
 }
 
-/* This replica is the only one of its log. */
+/* Begin a log that has this replica as its only member. */
 static void begin_alone(struct paxos *p)
 {
     p->members = (struct paxos_members){.log = p->id, .quorum = 1};
@@ -53,20 +53,21 @@ void join_on_durable_status(struct paxos *p, uint8_t status)
 
 /* ---- deciding ---- */
 
-/* The sum of the fresh STATUS messages of the peers. */
+/* A summary of the recent STATUS messages of the peers. */
 struct census {
-    /* seen: all replicas, voting: VOTING peers, blank: EMPTY or STARTING replicas. seen
-     * and blank include this replica, which is EMPTY or STARTING itself when this
-     * matters. */
+    /* `seen` counts all replicas, `voting` the VOTING peers, and `blank` the EMPTY or
+     * STARTING replicas. `seen` and `blank` include this replica, because decide() uses
+     * them only while this replica is EMPTY or STARTING. */
     uint32_t seen, voting, blank;
-    /* Peers with another --quorum than this master. */
+    /* The number of peers whose --quorum differs from this master's. */
     uint32_t other_quorum;
     /* The log of the VOTING and RECOVERING peers. 0: none. */
     uint64_t log;
     bool has_two_logs; /* these peers do not have the same log */
     /* The VOTING peer with the highest committed position. NULL: none. */
     const struct paxos_peer *voter;
-    /* The same among the VOTING and RECOVERING peers that have this replica's log. */
+    /* The peer with the highest committed position among the VOTING and RECOVERING peers
+     * that have this replica's log. NULL: none. */
     const struct paxos_peer *ahead;
 };
 
@@ -100,7 +101,7 @@ static struct census count(struct paxos *p)
     return c;
 }
 
-/* Fill set with this replica and all peers that have answered lately. */
+/* Fill set with this replica and all peers that have answered recently. */
 static void collect(struct paxos *p, struct paxos_members *set)
 {
     *set = (struct paxos_members){.quorum = p->quorum};
@@ -130,9 +131,10 @@ static bool all_agree(struct paxos *p)
     return true;
 }
 
-/* Return true if a VOTING peer names this replica as a member. Then all members of the
- * new log have agreed, and this replica has only missed it. It has not voted yet, so it
- * can safely recover from the others. */
+/* Return true if a VOTING peer names this replica as a member. In that case all members
+ * of the new log have agreed to begin it, and this replica has only missed that
+ * agreement. This replica has not voted yet, so it can safely recover from the other
+ * replicas. */
 static bool is_awaited(struct paxos *p)
 {
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -154,8 +156,9 @@ static void recover_from_others(struct paxos *p, const struct census *c)
     store_status(p, PAXOS_RECOVERING);
 }
 
-/* Decide how an EMPTY or STARTING replica goes on: it recovers an existing log, begins to
- * vote in a new one, writes down its set, or waits. */
+/* Decide the next step of an EMPTY or STARTING replica. It recovers an existing log,
+ * begins to vote in a new log, stores its set, or waits. The set is the list of replicas
+ * with which this replica begins a new log. */
 static void decide(struct paxos *p)
 {
     struct census c = count(p);
@@ -163,7 +166,7 @@ static void decide(struct paxos *p)
     if (c.has_two_logs) {
         return; /* an operator must choose; explain.c tells what to do */
     }
-    /* The quorum of the existing log counts. It may differ from this master's
+    /* Use the quorum of the existing log, which may differ from this master's
      * --quorum. */
     bool has_quorum = c.voter != NULL && c.voting >= c.voter->set.quorum;
     if (has_quorum || is_awaited(p)) {
@@ -188,7 +191,7 @@ static void ask_to_join(struct paxos *p)
     struct census c = count(p);
     if (p->members.count == 0) {
         if (c.voter != NULL && !c.has_two_logs) {
-            /* This replica needs a snapshot, if only to learn who the members are. */
+            /* This replica needs a snapshot, at least to learn who the members are. */
             fetch_start(p, c.voter->committed, c.voter->id);
         }
         return;

@@ -37,7 +37,7 @@ void paxos_journal_rewrite(struct paxos *p, bool is_needed)
 
 void paxos_journal_tidy(struct paxos *p)
 {
-    /* A rewrite copies the whole map. So it is worth its price only if the journal is
+    /* A rewrite copies the whole map. So it is worth the cost only if the journal is
      * several times as long as the map. */
     if (p->journal_bytes > PAXOS_REWRITE_BYTES &&
         p->journal_bytes > 4 * p->state.map.live_bytes) {

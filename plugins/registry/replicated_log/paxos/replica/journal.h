@@ -1,6 +1,6 @@
 /* Writes entries to the journal, and remembers what this replica does when each of them
- * is durable. So a replica never promises or votes before its disk has the record. Pure:
- * ../../driver.c does the writing. */
+ * is durable. So a replica never promises or votes before its disk has the record. This
+ * module does no I/O: ../../driver.c does the writing. */
 #ifndef PAXOS_JOURNAL_H
 #define PAXOS_JOURNAL_H
 
@@ -12,12 +12,12 @@ struct paxos_pending *paxos_journal_store(struct paxos *p,
                                           const struct paxos_entry *e,
                                           enum paxos_pending_kind kind);
 /* Replace the journal by the entries of paxos_snapshot(). If that fails, the old journal
- * remains. is_needed says that this replica cannot go on with the old one. */
+ * remains. Set is_needed if this replica cannot continue with the old journal. */
 void paxos_journal_rewrite(struct paxos *p, bool is_needed);
 /* Rewrite the journal if most of it is obsolete. */
 void paxos_journal_tidy(struct paxos *p);
-/* Return the oldest write that the driver has not answered. The caller frees it. NULL:
- * all are answered. */
+/* Remove and return the oldest write that the driver has not answered. The caller frees
+ * it. NULL: all are answered. */
 struct paxos_pending *paxos_journal_take_pending(struct paxos *p);
 
 #endif

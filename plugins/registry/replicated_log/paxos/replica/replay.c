@@ -27,17 +27,19 @@ static int commit_to(struct paxos *p, uint64_t committed, struct mu_error *err)
 static int
 replay_accept(struct paxos *p, const struct paxos_entry *e, struct mu_error *err)
 {
-    /* The entry also says what was committed when the value was accepted. These values
-     * are in earlier entries. */
+    /* The entry also contains the position that was committed when the value was
+     * accepted. The values up to that position are in earlier entries. */
     int rc = commit_to(p, e->committed, err);
     if (rc < 0 || e->position <= p->committed) {
         return rc;
     }
     /* A replica accepts values only in a window after its committed position (votes.c),
-     * so a position far beyond it is damage. Check this first, because the ring of
-     * votes_put() allocates a place for each position in between. */
+     * so a position far beyond it means that the journal is damaged. Check this first,
+     * because the ring of votes_put() allocates a place for each position in between. */
     if (e->position - p->committed > 2 * PAXOS_WINDOW) {
-        return mu_fail(err, MU_E_CORRUPT, "position %" PRIu64 " stands behind %" PRIu64,
+        return mu_fail(err, MU_E_CORRUPT,
+                       "position %" PRIu64
+                       " is too far after the committed position %" PRIu64,
                        e->position, p->committed);
     }
     const struct paxos_record r = {.position = e->position,
@@ -76,8 +78,8 @@ int replay_entry(struct paxos *p, const struct paxos_entry *e, struct mu_error *
         p->members = e->members;
         break;
     case PAXOS_ENTRY_PROMISE:
-        /* A replica never promises a lower ballot than before, so the last entry
-         * counts. */
+        /* A replica never promises a lower ballot than before, so the last entry has the
+         * highest promise. */
         p->promised = e->ballot;
         break;
     case PAXOS_ENTRY_ACCEPT:

@@ -1,4 +1,4 @@
-/* Restores a replica from the entries of its journal. Pure. */
+/* Restores a replica from the entries of its journal. The code does no I/O. */
 #ifndef PAXOS_REPLAY_H
 #define PAXOS_REPLAY_H
 

@@ -23,11 +23,11 @@ static void send_values(struct paxos *p, uint64_t to, uint64_t from_position)
 
 /* Send one part of a snapshot. needed is the first position that the receiver does not
  * have. position and part say which snapshot and part it asks for. Position 0 asks for a
- * new one.
+ * new snapshot.
  *
  * Several receivers share one snapshot, as long as this replica keeps the values after
- * it. If each receiver got a new snapshot, two of them could replace each other's for
- * ever. */
+ * it. If each receiver got a new snapshot, two receivers could keep replacing each
+ * other's snapshot, and neither would finish. */
 static void
 send_part(struct paxos *p, uint64_t to, uint64_t needed, uint64_t position, uint32_t part)
 {

@@ -67,8 +67,8 @@ void paxos_snapshot(const struct paxos *p, struct rlog_snapshot *out)
         e.kind = (uint8_t)head[i];
         put(&b, &e);
     }
-    /* A replica in any other state has no map yet. The accepted values come last: a
-     * replay can take them only when the SNAPSHOT entry has restored the committed
+    /* Only a VOTING or RECOVERING replica has a map. The accepted values come last: a
+     * replay can apply them only when the SNAPSHOT entry has restored the committed
      * position. */
     if (p->status == PAXOS_VOTING || p->status == PAXOS_RECOVERING) {
         e.kind = PAXOS_ENTRY_SNAPSHOT;

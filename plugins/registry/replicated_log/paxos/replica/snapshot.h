@@ -1,5 +1,5 @@
 /* The contents of a rewritten journal: the shortest list of entries that restores this
- * replica. Pure. */
+ * replica. The code does no I/O. */
 #ifndef PAXOS_SNAPSHOT_H
 #define PAXOS_SNAPSHOT_H
 

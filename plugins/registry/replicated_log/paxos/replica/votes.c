@@ -92,14 +92,14 @@ bool votes_on_promise_ask(struct paxos *p, uint64_t from, const struct paxos_mes
         return false;
     }
     /* Paxos, phase 1b (Lamport 2001, section 2.2): a replica that has promised a ballot
-     * refuses all lower ones. The answer carries the promised ballot, so that the
-     * coordinator can try again with a higher one. */
+     * refuses all lower ballots. The answer carries the promised ballot, so that the
+     * coordinator can try again with a higher ballot. */
     if (paxos_ballot_cmp(&m->ballot, &p->promised) < 0) {
         reject(p, from, m);
         return false;
     }
-    /* A repeated question is stored again, because the first promise may not be durable
-     * yet. The answer is sent when this entry is durable. */
+    /* The promise is stored again for a repeated request, because the first promise may
+     * not be durable yet. The answer is sent when this entry is durable. */
     p->promised = m->ballot;
     const struct paxos_entry e = {.kind = PAXOS_ENTRY_PROMISE, .ballot = m->ballot};
     struct paxos_pending *then = paxos_journal_store(p, &e, PAXOS_PENDING_PROMISED);
@@ -146,7 +146,7 @@ static void accept(struct paxos *p,
     const struct paxos_record r = {
         .position = w->position, .ballot = *ballot, .value = w->value};
     votes_put(p, &r);
-    /* The PROMISE? of this ballot may have been lost, so a vote is also a promise. */
+    /* The PROMISE_ASK of this ballot may have been lost, so a vote is also a promise. */
     p->promised = *ballot;
     const struct paxos_entry e = {.kind = PAXOS_ENTRY_ACCEPT,
                                   .position = w->position,
