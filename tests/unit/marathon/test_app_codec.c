@@ -260,6 +260,27 @@ static void ids_to_kill_are_read(void **state)
     mu_strings_release(&ids);
 }
 
+static void problems_of_the_shape_replace_a_full_list(void **state)
+{
+    (void)state;
+    struct mrt_problems p = {0};
+    struct mu_buf out;
+    for (int i = 0; i < 100; i++) {
+        mrt_problem_add(&p, MRT_MODEL, "/x", "problem %d", i);
+    }
+    mrt_problem_add(&p, MRT_SHAPE, "/a", "first");
+    mrt_problem_add(&p, MRT_MODEL, "/x", "not shown");
+    mrt_problem_add(&p, MRT_SHAPE, "/b", "second");
+    assert_true(mrt_problems_shape(&p));
+    mu_buf_init(&out, 1 << 20);
+    mrt_problems_write(&p, &out);
+    assert_string_equal(mu_buf_str(&out), "{\"message\":\"Invalid JSON\",\"details\":["
+                                          "{\"path\":\"/a\",\"errors\":[\"first\"]},"
+                                          "{\"path\":\"/b\",\"errors\":[\"second\"]}]}");
+    mu_buf_release(&out);
+    mrt_problems_release(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -274,6 +295,7 @@ int main(void)
         cmocka_unit_test(a_version_alone_asks_to_go_back),
         cmocka_unit_test(lists_name_the_element_at_fault),
         cmocka_unit_test(ids_to_kill_are_read),
+        cmocka_unit_test(problems_of_the_shape_replace_a_full_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -151,6 +151,25 @@ static void special_bodies_scale_or_go_back(void **state)
     mrt_group_release(&g);
 }
 
+/* All apps of a group share one list of problems. */
+static void a_wrong_type_is_reported_after_100_invalid_apps(void **state)
+{
+    (void)state;
+    struct mrt_group g;
+    struct mu_buf text;
+    mu_buf_init(&text, 1 << 20);
+    mu_buf_puts(&text, "{\"id\":\"/p\",\"apps\":[");
+    for (int i = 0; i < 100; i++) {
+        mu_buf_printf(&text, "{\"id\":\"a%d\",\"cmd\":\"x\",\"cpus\":-1},", i);
+    }
+    mu_buf_puts(&text, "{\"id\":\"b\",\"cmd\":[]}]}");
+    assert_false(decode(mu_buf_str(&text), "/", true, &g));
+    assert_true(mrt_problems_shape(&problems));
+    assert_string_equal(problems.v[0].path, "/apps(100)/cmd");
+    mrt_group_release(&g);
+    mu_buf_release(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -159,6 +178,7 @@ int main(void)
         cmocka_unit_test(a_replacement_may_repeat_the_urls_id_only),
         cmocka_unit_test(lists_that_are_given_drop_what_they_do_not_name),
         cmocka_unit_test(special_bodies_scale_or_go_back),
+        cmocka_unit_test(a_wrong_type_is_reported_after_100_invalid_apps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

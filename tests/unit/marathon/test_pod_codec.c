@@ -178,6 +178,28 @@ static void commands_take_the_form_that_the_agent_runs(void **state)
     }
 }
 
+/* The comparison of the containers' names must not run if a name is missing. */
+static void a_missing_name_is_reported_after_100_invalid_values(void **state)
+{
+    (void)state;
+    struct mrt_problems problems = {0};
+    json_t *volumes = json_array();
+    for (int i = 0; i < 100; i++) {
+        json_array_append_new(volumes, json_pack("{ss}", "name", "A"));
+    }
+    json_t *definition =
+        json_loads("{\"id\":\"p\",\"containers\":["
+                   "{\"name\":\"a\",\"resources\":{\"cpus\":1,\"mem\":32}},"
+                   "{\"resources\":{\"cpus\":1,\"mem\":32}}]}",
+                   0, NULL);
+    json_object_set_new(definition, "volumes", volumes);
+    mu_app_unref(decode(definition, &problems));
+    assert_true(mrt_problems_shape(&problems));
+    assert_string_equal(problems.v[0].path, "/containers(1)/name");
+    mrt_problems_release(&problems);
+    json_decref(definition);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +207,7 @@ int main(void)
         cmocka_unit_test(what_a_pod_cannot_have_is_named),
         cmocka_unit_test(a_pod_needs_what_its_containers_and_its_executor_need),
         cmocka_unit_test(commands_take_the_form_that_the_agent_runs),
+        cmocka_unit_test(a_missing_name_is_reported_after_100_invalid_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -14,10 +14,27 @@
 /* Further problems are dropped, because nobody reads that many. */
 #define PROBLEMS_MAX 100
 
+static void clear_list(struct mrt_problems *p)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        free(p->v[i].path);
+        free(p->v[i].text);
+    }
+    p->count = 0;
+}
+
 void mrt_problem_add(
     struct mrt_problems *p, enum mrt_phase phase, const char *path, const char *fmt, ...)
 {
-    if (p->count == PROBLEMS_MAX) {
+    /* As in Marathon, an answer has problems of one phase only. Problems of the shape
+     * take precedence, because values cannot be validated until all members can be read.
+     * So the first problem of the shape replaces the list, even a full list. The decoders
+     * rely on that: they ask mrt_problems_shape() before they use a required member. */
+    if (phase == MRT_SHAPE && !p->is_shape) {
+        clear_list(p);
+        p->is_shape = true;
+    }
+    if ((phase == MRT_MODEL && p->is_shape) || p->count == PROBLEMS_MAX) {
         return;
     }
     if (p->v == NULL) {
@@ -31,7 +48,7 @@ void mrt_problem_add(
     (void)vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
     struct mrt_problem *x = &p->v[p->count++];
-    x->phase = phase;
+    *x = (struct mrt_problem){0};
     mu_text_set(&x->path, path[0] == '\0' ? "/" : path);
     mu_text_set(&x->text, text);
 }
@@ -43,18 +60,13 @@ bool mrt_problems_any(const struct mrt_problems *p)
 
 bool mrt_problems_shape(const struct mrt_problems *p)
 {
-    for (size_t i = 0; i < p->count; i++) {
-        if (p->v[i].phase == MRT_SHAPE) {
-            return true;
-        }
-    }
-    return false;
+    return p->is_shape;
 }
 
-static bool seen_before(const struct mrt_problems *p, size_t at, uint32_t phase)
+static bool seen_before(const struct mrt_problems *p, size_t at)
 {
     for (size_t i = 0; i < at; i++) {
-        if (p->v[i].phase == phase && strcmp(p->v[i].path, p->v[at].path) == 0) {
+        if (strcmp(p->v[i].path, p->v[at].path) == 0) {
             return true;
         }
     }
@@ -63,20 +75,16 @@ static bool seen_before(const struct mrt_problems *p, size_t at, uint32_t phase)
 
 void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
 {
-    /* As in Marathon, an answer has problems of one kind only. Problems of the shape take
-     * precedence, because values cannot be validated until all members can be read. */
-    uint32_t phase = mrt_problems_shape(p) ? MRT_SHAPE : MRT_MODEL;
     struct mu_jw w;
     mu_jw_init(&w, out);
     mu_jw_object_begin(&w);
-    mu_jw_kv_string(&w, "message",
-                    phase == MRT_SHAPE ? "Invalid JSON" : "Object is not valid");
+    mu_jw_kv_string(&w, "message", p->is_shape ? "Invalid JSON" : "Object is not valid");
     mu_jw_key(&w, "details");
     mu_jw_array_begin(&w);
     for (size_t i = 0; i < p->count; i++) {
         /* Marathon groups all errors of a path in one entry, at the position of the first
          * error. */
-        if (p->v[i].phase != phase || seen_before(p, i, phase)) {
+        if (seen_before(p, i)) {
             continue;
         }
         mu_jw_object_begin(&w);
@@ -84,7 +92,7 @@ void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
         mu_jw_key(&w, "errors");
         mu_jw_array_begin(&w);
         for (size_t j = i; j < p->count; j++) {
-            if (p->v[j].phase == phase && strcmp(p->v[j].path, p->v[i].path) == 0) {
+            if (strcmp(p->v[j].path, p->v[i].path) == 0) {
                 mu_jw_string(&w, p->v[j].text);
             }
         }
@@ -97,10 +105,7 @@ void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
 
 void mrt_problems_release(struct mrt_problems *p)
 {
-    for (size_t i = 0; i < p->count; i++) {
-        free(p->v[i].path);
-        free(p->v[i].text);
-    }
+    clear_list(p);
     free(p->v);
     for (size_t i = 0; i < MRT_REMARKS; i++) {
         free(p->remarks[i].app_id);

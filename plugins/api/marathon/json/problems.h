@@ -14,7 +14,6 @@ enum mrt_phase { MRT_SHAPE = 1, MRT_MODEL = 2 };
 
 struct mrt_problem {
     char *path, *text;
-    uint32_t phase;
 };
 
 /* A remark records that a decoder dropped a member of a request but accepted the request.
@@ -36,6 +35,8 @@ struct mrt_remarked {
 struct mrt_problems { /* zeroed: none */
     struct mrt_problem *v;
     size_t count;
+    /* All problems in v have the same phase: MRT_SHAPE if true, otherwise MRT_MODEL. */
+    bool is_shape;
     struct mrt_remarked remarks[MRT_REMARKS];
 };
 
@@ -47,7 +48,9 @@ void mrt_problem_add(struct mrt_problems *p,
                      const char *fmt,
                      ...) MU_PRINTF(4, 5);
 bool mrt_problems_any(const struct mrt_problems *p);
-bool mrt_problems_shape(const struct mrt_problems *p); /* any of the kind MRT_SHAPE? */
+/* Return true if a problem of the phase MRT_SHAPE was added, however many problems came
+ * before it. Required members of the decoded definition may then be NULL. */
+bool mrt_problems_shape(const struct mrt_problems *p);
 /* Write {"message":...,"details":[{"path":...,"errors":[...]}]}. Problems with the same
  * path are grouped, in the order in which they were found. */
 void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out);
