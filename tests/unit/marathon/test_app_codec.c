@@ -281,6 +281,50 @@ static void problems_of_the_shape_replace_a_full_list(void **state)
     mrt_problems_release(&p);
 }
 
+/* Return an app with a CSI volume whose option "x" is the string text. */
+static struct mu_app *app_with_csi_option(const char *text)
+{
+    json_t *definition =
+        json_pack("{ss ss s{ss s[{ss ss s{ss ss s{ss}}}]}}", "id", "a", "cmd", "x",
+                  "container", "type", "MESOS", "volumes", "containerPath", "v", "mode",
+                  "RW", "external", "provider", "csi", "name", "v", "options", "x", text);
+    struct mu_app *app = app_of(definition, NULL);
+    json_decref(definition);
+    return app;
+}
+
+static void csi_options_that_resemble_json_come_back_as_strings(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        "{oops",
+        "[",
+        "[::1]:2049",
+        "{{name}}",
+        "{},\"injected\":1",
+        "[1] ",
+        "{\"b\":1,\"a\":2}",
+        "{\"a\":1,\"a\":2}",
+        "[\"\\u0000\"]",
+    };
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        struct mu_app *app = app_with_csi_option(texts[i]);
+        /* The stored value is the plain string, as in the apps of earlier versions. */
+        assert_string_equal(mu_pairs_get(&app->externals.v[0].options, "x"), texts[i]);
+        json_t *out = kit_app_json(app);
+        const char *shown = NULL;
+        assert_int_equal(json_unpack(out, "{s{s[{s{s{ss!}}}]}}", "container", "volumes",
+                                     "external", "options", "x", &shown),
+                         0);
+        assert_string_equal(shown, texts[i]);
+        struct mu_app *again = app_of(out, app);
+        assert_true(mu_app_same_config(app, again));
+        mu_app_unref(again);
+        json_decref(out);
+        mu_app_unref(app);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -296,6 +340,7 @@ int main(void)
         cmocka_unit_test(lists_name_the_element_at_fault),
         cmocka_unit_test(ids_to_kill_are_read),
         cmocka_unit_test(problems_of_the_shape_replace_a_full_list),
+        cmocka_unit_test(csi_options_that_resemble_json_come_back_as_strings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,10 +21,16 @@ static bool is_csi(const struct mu_external_volume *v)
     return v->provider != NULL && strcmp(v->provider, "csi") == 0;
 }
 
+/* Options of CSI volumes may be objects. They are stored as JSON, with sorted members, so
+ * that a definition which a client sends back is equal to the stored definition. The
+ * caller frees the result. */
+static char *encode_option(const json_t *value)
+{
+    return json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
+}
+
 /* ---- reading ---- */
 
-/* Options of CSI volumes may be objects. They are stored as JSON, with sorted members, so
- * that a definition which a client sends back is equal to the stored definition. */
 static void decode_csi_options(const struct mrt_at *at,
                                const json_t *external,
                                struct mu_external_volume *v)
@@ -34,10 +40,7 @@ static void decode_csi_options(const struct mrt_at *at,
     json_t *value;
     json_object_foreach (options, key, value) {
         const char *text = mrt_plain_text(value);
-        char *json =
-            text == NULL
-                ? json_dumps(value, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY)
-                : NULL;
+        char *json = text == NULL ? encode_option(value) : NULL;
         mu_pairs_add(&v->options, key, text != NULL ? text : json);
         free(json);
     }
@@ -153,6 +156,23 @@ void mrt_external_settle(const struct mrt_at *at, const struct mu_app *app)
 
 /* ---- writing ---- */
 
+/* Return true if text is an object or an array, exactly as encode_option() writes it. The
+ * stored option does not record its JSON type, and a user's string may also begin with a
+ * bracket. Valid JSON in another layout is a string too. If the answer showed that string
+ * as an object, a client that sends the answer back would change the app. */
+static bool is_encoded_option(const char *text)
+{
+    if (text[0] != '{' && text[0] != '[') {
+        return false;
+    }
+    json_t *value = json_loads(text, 0, NULL);
+    char *encoded = value != NULL ? encode_option(value) : NULL;
+    bool is_same = encoded != NULL && strcmp(encoded, text) == 0;
+    free(encoded);
+    json_decref(value);
+    return is_same;
+}
+
 static void write_options(struct mu_jw *w, const struct mu_external_volume *v)
 {
     mu_jw_key(w, "options");
@@ -160,7 +180,7 @@ static void write_options(struct mu_jw *w, const struct mu_external_volume *v)
     for (size_t i = 0; i < v->options.count; i++) {
         const char *value = v->options.v[i].value;
         mu_jw_key(w, v->options.v[i].key);
-        if (is_csi(v) && (value[0] == '{' || value[0] == '[')) {
+        if (is_csi(v) && is_encoded_option(value)) {
             mu_jw_raw(w, value, strlen(value));
         } else {
             mu_jw_string(w, value);
