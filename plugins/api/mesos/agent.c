@@ -1,7 +1,7 @@
 /* The agent's /state. Muster runs most tasks without an executor process. Clients of
  * Mesos expect one, so the container of such a task is shown as an executor, like the
- * command executor of Mesos. Tasks with an executor of their framework are shown below
- * it. */
+ * command executor of Mesos. A task that runs in an executor of its framework is listed
+ * inside that executor. */
 #include "agent.h"
 
 #include <stdio.h>
@@ -20,9 +20,10 @@ struct writer {
     struct plug_viewer viewer;
     struct mso_object o;
     struct mu_strings frameworks; /* ids without duplicates */
-    const char *framework;        /* the one being written */
+    const char *framework;        /* the id of the current framework */
     bool completed, named;
-    /* The executors of the framework that are written already, and the current one. */
+    /* The ids of this framework's executors that are already written, and the id of the
+     * current executor. */
     struct mu_strings executors;
     const char *executor;
     enum place place; /* which tasks of the executor are being written */
@@ -44,7 +45,8 @@ static void write_name(void *arg, const void *data)
 {
     struct writer *wr = arg;
     const struct mu_local_task_row *t = data;
-    /* Each task names its framework. One of them is enough. */
+    /* Every task contains the name and user of its framework. Write them only for the
+     * framework's first task. */
     if (wr->named || strcmp(t->info->framework_id.s, wr->framework) != 0) {
         return;
     }
@@ -65,7 +67,7 @@ static void write_list(struct mu_jw *w, const char *key, const struct mso_task *
 
 /* ---- executors of frameworks ---- */
 
-/* Mesos lists a task as queued until its executor has it. */
+/* Mesos lists a task as queued until its executor has received the task. */
 static enum place place_of(const struct mu_local_task_row *t)
 {
     return mu_task_state_is_terminal((enum mu_task_state)t->state) ? PLACE_COMPLETED
@@ -96,7 +98,8 @@ static void write_tasks(struct writer *wr, const char *key, enum place place)
     mu_jw_array_end(&wr->o.w);
 }
 
-/* Write the executor of t with all its tasks, unless another task has done this. */
+/* Write the executor of t with all its tasks, unless it was already written for another
+ * of its tasks. */
 static void write_own_executor(struct writer *wr, const struct mu_local_task_row *t)
 {
     const struct mu_executor_info *e = t->info->executor;
@@ -108,7 +111,8 @@ static void write_own_executor(struct writer *wr, const struct mu_local_task_row
     }
     mu_strings_add(&wr->executors, e->id.s);
     wr->executor = e->id.s;
-    /* The sandbox of a task of a group is <that of the executor>/tasks/<id>. */
+    /* The sandbox of a task in a task group is <executor's sandbox>/tasks/<task id>.
+     * Remove that suffix to get the executor's directory. */
     size_t len = strlen(t->sandbox);
     size_t below = strlen("/tasks/") + strlen(t->info->id.s);
     bool is_group = e->type == MU_EXECUTOR_GROUP && len > below;
@@ -174,7 +178,7 @@ static void write_executors(struct writer *wr, const char *key, bool completed)
 static void write_frameworks(struct writer *wr)
 {
     /* The core lists tasks, and Mesos' JSON lists frameworks with their tasks. So first
-     * collect the frameworks, and then ask for the tasks of each. */
+     * collect the frameworks, and then query the tasks of each framework. */
     (void)plug_view(&wr->viewer, MU_Q_LOCAL_TASKS, NULL, collect_framework, wr);
     mu_jw_key(&wr->o.w, "frameworks");
     mu_jw_array_begin(&wr->o.w);
@@ -184,8 +188,8 @@ static void write_frameworks(struct writer *wr)
         mu_jw_object_begin(&wr->o.w);
         mu_jw_kv_string(&wr->o.w, "id", wr->framework);
         (void)plug_view(&wr->viewer, MU_Q_LOCAL_TASKS, NULL, write_name, wr);
-        /* In Mesos, tasks of such a framework survive a restart of the agent. Here all
-         * tasks do. */
+        /* In Mesos, tasks survive a restart of the agent only if their framework has set
+         * `checkpoint`. In Muster, all tasks survive it. */
         mu_jw_kv_bool(&wr->o.w, "checkpoint", true);
         write_executors(wr, "executors", false);
         write_executors(wr, "completed_executors", true);
@@ -215,7 +219,7 @@ static void write_agent(void *arg, const void *data)
     struct mu_jw *w = &wr->o.w;
     const struct mu_agent_row *a = data;
     char pid[320];
-    /* Mesos shows the name and the address of the agent's actor here. */
+    /* In Mesos, `pid` is the name and address of the agent's libprocess actor. */
     (void)snprintf(pid, sizeof(pid), "slave(1)@%s:%u", a->ip, a->port);
     mso_write_time(w, "start_time", a->start_ms);
     mu_jw_kv_string(w, "id", a->id);

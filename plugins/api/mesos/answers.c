@@ -30,8 +30,8 @@ void mso_script_of(const struct mu_http_request *req, struct mso_script *out)
 {
     char name[256];
     *out = (struct mso_script){.type = "application/json", .end = ""};
-    /* The page of Mesos reads agents with JSONP, because a browser does not let it read
-     * JSON of another origin. */
+    /* Mesos' web UI queries agents with JSONP, because a browser does not let a page read
+     * JSON from another origin. */
     if (mu_http_query_get(req->query, "jsonp", 0, name, sizeof(name)) > 0 &&
         is_callback_name(name)) {
         out->type = "text/javascript";
@@ -107,8 +107,8 @@ void mso_object_reply(struct mso_object *o,
     if (mu_buf_ok(&o->body)) {
         mso_reply_json(m, x, mu_buf_str(&o->body), o->body.len);
     } else {
-        /* Half of a JSON text would look like a broken master. An error tells what is
-         * wrong. */
+        /* Half of a JSON text would look like a broken master. An error message shows the
+         * real cause. */
         mso_reply_text(m, x, 500, "the answer is too large");
     }
     mu_buf_release(&o->body);

@@ -1,4 +1,6 @@
-/* Answers of this plugin: texts, and JSON that a page of another site can read. */
+/* Sends the HTTP answers of this plugin, as plain text or as JSON. With ?jsonp=name, the
+ * JSON is wrapped in a function call (JSONP), so that a web page of another site can read
+ * it. */
 #ifndef MSO_ANSWERS_H
 #define MSO_ANSWERS_H
 
@@ -15,8 +17,8 @@ void mso_reply_text(const struct mso *m,
                     int status,
                     const char *text);
 
-/* What stands around the JSON text of an answer: nothing, or for ?jsonp=name the call of
- * that function. */
+/* The JSONP wrapper around the JSON text of an answer. For ?jsonp=name, it is a call of
+ * the function `name`. Otherwise `begin` and `end` are empty. */
 struct mso_script {
     const char *type; /* the content type */
     char begin[260];  /* "name(" */
@@ -36,15 +38,15 @@ void mso_reply_json(const struct mso *m,
 struct plug_pieces;
 void mso_send_pieces(struct mso *m, struct plug_pieces *p, const char *type);
 
-/* A JSON object or list that becomes the body of an answer. */
+/* A JSON object or array that becomes the body of an answer. */
 struct mso_object {
     struct mu_buf body;
     struct mu_jw w;
     bool is_list;
 };
-/* The caller writes the members with o->w. */
+/* Begin a JSON object. The caller writes its members with o->w. */
 void mso_object_begin(struct mso_object *o);
-/* The same for a list. */
+/* Begin a JSON array. The caller writes its elements with o->w. */
 void mso_list_begin(struct mso_object *o);
 /* Answer with the object, and release it. */
 void mso_object_reply(struct mso_object *o,

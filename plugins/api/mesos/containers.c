@@ -9,7 +9,7 @@
 #include "objects.h"
 #include "task.h"
 
-/* The last reading of one task. */
+/* The latest measurement of one task's resource usage. */
 struct reading {
     struct mu_container_usage usage;
     int64_t wall_ms;
@@ -26,8 +26,9 @@ struct writer {
     bool is_statistics;
     struct reading *readings;
     size_t count, cap;
-    size_t next;              /* where find_reading() continues its search */
-    struct mu_strings shared; /* containers of custom executors that are written */
+    size_t next; /* where find_reading() continues its search */
+    /* The ids of the containers of custom executors that are already in the answer. */
+    struct mu_strings shared;
 };
 
 /* ---- readings ---- */
@@ -36,7 +37,7 @@ static void take_reading(void *arg, const void *data)
 {
     struct writer *wr = arg;
     const struct mu_usage_row *row = data;
-    /* The row without a task is that of the whole host. */
+    /* The row without a task id describes the whole host. */
     if (row->task_id == NULL || row->latest == NULL) {
         return;
     }
@@ -76,8 +77,8 @@ static void write_secs(struct mu_jw *w, const char *key, uint64_t us)
 static void
 write_statistics(struct mu_jw *w, const struct reading *r, const struct mu_task_info *t)
 {
-    /* Programs divide by the limits. If a containerizer knows none, the task's resources
-     * take their place. */
+    /* Monitoring tools divide by the limits, so a limit should not be 0. If the
+     * containerizer reports no limit, use the task's resources instead. */
     int64_t cpus = r->usage.cpus_limit_milli;
     uint64_t mem = r->usage.mem_limit_bytes;
     cpus = cpus > 0 ? cpus : mu_resources_scalar(&t->resources, "cpus");
@@ -124,8 +125,8 @@ static bool matches(const char *wanted, const char *id)
     return wanted[0] == '\0' || strcmp(wanted, id) == 0;
 }
 
-/* All tasks of a custom executor run in its container. Return true if another task has
- * written it. */
+/* All tasks of a custom executor run in the executor's container. Return true if this
+ * container was already written for another task. Otherwise remember the container. */
 static bool is_written(struct writer *wr, const struct mu_local_task_row *t)
 {
     const struct mu_executor_info *e = t->info->executor;
@@ -144,7 +145,7 @@ static bool is_written(struct writer *wr, const struct mu_local_task_row *t)
 static void write_executor(struct mu_jw *w, const struct mu_task_info *t)
 {
     const struct mu_executor_info *e = t->executor;
-    /* In Mesos, the executor of a command has the id of its task. */
+    /* In Mesos, a command executor has the same id as its task. */
     mu_jw_kv_string(w, "executor_id", e == NULL ? t->id.s : e->id.s);
     if (e == NULL) {
         mso_write_executor_name(w, "executor_name", t);
@@ -198,8 +199,9 @@ static void reply(struct writer *wr,
     struct plug_viewer viewer;
     mso_viewer_init(r, req, &viewer);
     mso_list_begin(&wr->o);
-    /* The readings come first, because write_container() looks for them. It only looks
-     * for those of visible tasks, so this can be the whole view. */
+    /* Collect the readings first, because write_container() looks them up. It does so
+     * only for visible tasks, so this query need not leave out the tasks that are hidden
+     * from the user. */
     (void)m->core->query(m->core, MU_Q_LOCAL_USAGE, NULL, take_reading, wr);
     (void)plug_view(&viewer, MU_Q_LOCAL_TASKS, NULL, write_container, wr);
     mso_object_reply(&wr->o, m, x, req);
@@ -213,7 +215,8 @@ static void reply(struct writer *wr,
 
 /* ---- requests ---- */
 
-/* Return false if no id can look like this. */
+/* Read an id from the query. An absent parameter gives "". Return false if the value
+ * cannot be an id, for example because it is too long. */
 static bool
 read_id(const struct mu_http_request *req, const char *name, char out[MU_ID_MAX])
 {

@@ -14,7 +14,7 @@ void mso_on_statistics(void *arg,
                        struct mu_http_exchange *x,
                        const struct mu_http_request *req);
 
-/* /containerizer/debug: what the containerizers have not finished. */
+/* /containerizer/debug: the launches that the containerizers have not finished yet. */
 void mso_on_containerizer(void *arg,
                           struct mu_http_exchange *x,
                           const struct mu_http_request *req);

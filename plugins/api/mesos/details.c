@@ -13,7 +13,8 @@ static int hex_digit(char c)
     return at != NULL ? (int)(at - digits) : -1;
 }
 
-/* Cut the next value off *rest and decode its %XX. "" when nothing is left. */
+/* Cut the next value off *rest and decode its %XX escapes in place. Returns "" if nothing
+ * is left. */
 static char *next_value(char **rest, char separator)
 {
     char *value = *rest;
@@ -51,7 +52,7 @@ static void write_maker(struct mu_jw *w, char *rest)
     mu_jw_key(w, "labels");
     mu_jw_array_begin(w);
     while (rest[0] != '\0') {
-        /* A comma inside of a label is encoded, so the label ends at the next one. */
+        /* A comma inside a label is escaped, so the next plain comma ends the label. */
         char *end = rest + strcspn(rest, ",");
         char *next = *end == '\0' ? end : end + 1;
         *end = '\0';
@@ -65,8 +66,9 @@ static void write_maker(struct mu_jw *w, char *rest)
     mu_jw_object_end(w);
 }
 
-/* The value of the first word with this name at or after *at, as a copy. *at then points
- * behind the word. NULL: there is none. */
+/* Find the first word NAME=VALUE with this name at or after *at, and move *at past that
+ * word. Returns a copy of the value, which the caller frees, or NULL if there is no such
+ * word. */
 static char *find_word(const char **at, const char *name)
 {
     size_t len = strlen(name);
@@ -114,8 +116,9 @@ static void write_reservations(struct mu_jw *w, const char *role, const char *de
     mu_jw_array_end(w);
 }
 
-/* Mesos also writes a single dynamic reservation in the form that it had before
- * reservations could be refined. */
+/* If a resource has only one reservation, and it is dynamic, Mesos also writes it as the
+ * member `reservation`. This is the older format, from before Mesos could refine (stack)
+ * reservations. */
 static void write_old_reservation(struct mu_jw *w, const char *details)
 {
     const char *at = details;

@@ -1,8 +1,8 @@
 /* Writes the reservations and the disk of a resource in the form of Mesos.
  *
- * The core keeps them in the member `role` of struct mu_resource, after the role and a
- * space, as words such as "dynamic=web,ops,team=a" and "volume=data-1,ops,data,rw".
- */
+ * The core stores these details in the member `role` of struct mu_resource, after the
+ * role and a space, as words such as "dynamic=web,ops,team=a" and
+ * "volume=data-1,ops,data,rw". */
 #ifndef MSO_DETAILS_H
 #define MSO_DETAILS_H
 

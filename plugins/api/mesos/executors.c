@@ -41,7 +41,7 @@ static void write_executor(void *arg, const void *row)
     mu_jw_kv_string(w, "executor_id", e->id.s);
     mu_jw_kv_string(w, "name", e->name != NULL ? e->name : "");
     mu_jw_kv_string(w, "framework_id", e->framework_id.s);
-    /* The agent itself runs groups, so there is no command. */
+    /* The agent itself runs task groups, so their executor has no command. */
     if (!is_group) {
         write_command(w, &e->command);
     }

@@ -1,5 +1,5 @@
-/* The executors of a framework in the answers of masters. As in Mesos, those of tasks
- * with a command of their own are left out. */
+/* The executors of a framework in the answers of masters. As in Mesos, the list has no
+ * entry for a task that runs a plain command. */
 #ifndef MSO_EXECUTORS_H
 #define MSO_EXECUTORS_H
 

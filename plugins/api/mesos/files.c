@@ -1,7 +1,7 @@
 /* See files.h.
  *
  * A job is one request. The core calls on_part() for each part that it has read. If the
- * client goes away before, on_gone() ends the job. */
+ * client disconnects before the answer is complete, on_gone() ends the job. */
 #include "files.h"
 
 #include <stdio.h>
@@ -14,8 +14,8 @@
 #include "answers.h"
 #include "objects.h"
 
-/* A client that copies a file gets the next part when fewer bytes than this are unsent.
- * So a slow client needs little memory. */
+/* During a download, the next part is read only when fewer bytes than this wait to be
+ * sent. So a slow client needs little memory. */
 #define UNSENT_BYTES ((size_t)256 * 1024)
 
 struct job {
@@ -43,7 +43,8 @@ static void on_gone(void *arg)
 
 /* ---- downloads ---- */
 
-/* Cut the connection, so that the client does not take half a file for a complete one. */
+/* Cut the connection, so that the client does not mistake half a file for a complete
+ * file. */
 static void cut(struct job *j)
 {
     j->m->host->http_on_close(j->x, NULL, NULL);
@@ -51,7 +52,7 @@ static void cut(struct job *j)
     job_free(j);
 }
 
-/* The stream has room again. */
+/* The client has received most of the queued data. Read the next part. */
 static void on_room(void *arg)
 {
     struct job *j = arg;
@@ -60,15 +61,15 @@ static void on_room(void *arg)
     }
 }
 
-/* Copy the file's name for a header. Quotes, control characters and line ends become
- * '_'. */
+/* Copy the file's name for a header. Spaces, control characters, non-ASCII bytes, double
+ * quotes, ';' and backslashes become '_'. */
 static void header_name(const char *path, char out[256])
 {
     const char *slash = strrchr(path, '/');
     size_t n = 0;
     for (const char *p = slash == NULL ? path : slash + 1; *p != '\0' && n < 255; p++) {
-        /* A task chooses the names of its files. Without this, it could add headers to
-         * the answer. */
+        /* A task chooses the names of its files. Without this filter, a task could add
+         * headers to the answer. */
         bool plain = *p > ' ' && *p < 0x7f && *p != '"' && *p != ';' && *p != '\\';
         out[n++] = plain ? *p : '_';
     }
@@ -96,8 +97,8 @@ static void send_part(struct job *j, const struct mu_file_part *part)
     if (part->is_broken) {
         cut(j);
     } else if (rc < 0 || !part->has_more) {
-        /* After an error, the connection is closing. Free the job now, so that on_gone()
-         * does not. */
+        /* The download is complete, or the write failed and the connection is closing.
+         * Unregister on_gone() first, so that the job is not freed twice. */
         h->http_on_close(j->x, NULL, NULL);
         if (rc == 0) {
             h->http_stream_end(j->x);
@@ -147,7 +148,8 @@ static void write_piece(struct mu_jw *w, const struct mu_file_part *part)
     mu_jw_object_end(w);
 }
 
-/* JSON can need six characters for one byte. The core limits what it lists. */
+/* JSON can need six characters for one byte. The core limits the size of a directory
+ * listing. */
 #define ANSWER_MAX ((size_t)512 * 1024 * 1024)
 
 static void on_part(void *arg, const struct mu_file_part *part)

@@ -17,7 +17,7 @@ static void write_task(void *arg, const void *data)
 {
     struct mso_frameworks *f = arg;
     const struct mu_task_row *row = data;
-    /* Mesos lists unreachable tasks apart, because they may still run. */
+    /* Mesos lists unreachable tasks separately, because they may still run. */
     struct mu_jw *w = row->completed                      ? &f->apart[MSO_COMPLETED].w
                       : row->state == MU_TASK_UNREACHABLE ? &f->apart[MSO_UNREACHABLE].w
                                                           : f->w;
@@ -185,8 +185,8 @@ void mso_frameworks_begin(struct mso_frameworks *f,
     for (int i = 0; i < MSO_APART; i++) {
         mu_buf_init(&f->apart[i].text, MSO_JSON_MAX);
     }
-    /* Note the ids first. A framework that is completed during the answer stays in the
-     * list where it was, so the answer shows it once. */
+    /* Collect the ids first. If a framework completes while the answer is being written,
+     * it stays in its original list, so the answer shows it only once. */
     (void)plug_view(v, MU_Q_FRAMEWORKS, id, note_id, f);
 }
 
@@ -231,7 +231,7 @@ int mso_frameworks_write(struct mso_frameworks *f)
     } else if (plug_view(f->v, MU_Q_FRAMEWORKS, id, begin_framework, f) > 0) {
         begin_tasks(f, id);
     } else {
-        f->at++; /* the master has forgotten it */
+        f->at++; /* the master has removed this framework meanwhile */
     }
     return 1;
 }

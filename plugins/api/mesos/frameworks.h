@@ -6,8 +6,9 @@
 
 #include <muster/json_writer.h>
 
-/* Tasks that stand in lists of their own, behind the live ones. The master keeps few of
- * them. */
+/* Unreachable and completed tasks have separate lists, after the list of live tasks.
+ * These two lists are collected in memory, because the master keeps only a limited number
+ * of such tasks. MSO_APART is the number of these lists. */
 enum mso_apart { MSO_UNREACHABLE, MSO_COMPLETED, MSO_APART };
 
 /* Writes the lists "frameworks" and "completed_frameworks", with tasks, offers and
@@ -15,27 +16,27 @@ enum mso_apart { MSO_UNREACHABLE, MSO_COMPLETED, MSO_APART };
 struct mso_frameworks {
     const struct plug_viewer *v; /* NULL: the lists are not wanted */
     struct mu_jw *w;
-    struct mu_strings ids[2]; /* the live and the completed ones */
-    int list;                 /* the index in ids; 2: the end */
+    struct mu_strings ids[2]; /* of live and of completed frameworks */
+    int list;                 /* the index in ids, or 2 when both lists are written */
     size_t at;
-    /* The tasks of the current framework. NULL: it has not begun. */
+    /* Reads the tasks of the current framework. NULL between two frameworks. */
     struct plug_reader *tasks;
-    char *role; /* of that framework */
+    char *role; /* of the current framework */
     struct {
         struct mu_buf text;
         struct mu_jw w;
     } apart[MSO_APART];
 };
 
-/* id: the only wanted framework, or NULL. f borrows v and w. */
+/* id selects one framework, and NULL selects all. f borrows v and w. */
 void mso_frameworks_begin(struct mso_frameworks *f,
                           const struct plug_viewer *v,
                           struct mu_jw *w,
                           const char *id);
-/* Write some more. Returns 1 if more follows, 0 at the end, or a negative code. */
+/* Write the next piece. Returns 1 if more follows, 0 at the end, or a negative code. */
 int mso_frameworks_write(struct mso_frameworks *f);
 void mso_frameworks_release(struct mso_frameworks *f);
-/* The first members of a framework, which /state-summary also has. */
+/* Write the first JSON members of a framework. /state-summary has the same members. */
 void mso_write_framework_head(struct mu_jw *w, const struct mu_framework_row *f);
 
 #endif

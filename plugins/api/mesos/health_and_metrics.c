@@ -24,9 +24,9 @@ static void take_unwell_agent(void *arg, const void *row)
 }
 
 /* Answer 200 if this process can serve clients: a leader that has read the registry, or
- * a standby that knows the leader. Otherwise 503 with the reason. An agent without a
- * master answers 200, because its tasks continue to run. It answers 503 if it cannot
- * take tasks. */
+ * a standby that knows the leader. Otherwise answer 503 with the reason. An agent without
+ * a master answers 200, because its tasks continue to run. An agent answers 503 if it
+ * cannot accept new tasks. */
 void mso_on_health(void *arg,
                    struct mu_http_exchange *x,
                    const struct mu_http_request *req)
@@ -81,7 +81,7 @@ static void write_number(void *arg, const char *name, double value)
 static void write_load(struct mu_jw *w, const char *const names[3])
 {
     double load[3] = {0, 0, 0};
-    (void)getloadavg(load, 3); /* zeroes where there is none */
+    (void)getloadavg(load, 3); /* after a failure, the values stay 0 */
     for (size_t i = 0; i < 3; i++) {
         write_number(w, names[i], load[i]);
     }

@@ -14,7 +14,7 @@ struct mso {
     const struct mu_host *host;
     const struct mu_core *core;
     uint32_t roles;
-    struct plug_pieces *long_answers; /* those that are being sent */
+    struct plug_pieces *long_answers; /* answers being sent in pieces */
 };
 
 /* The argument of every handler: the plugin, and whether it answers for the agent or for
@@ -24,7 +24,8 @@ struct mso_route {
     bool is_agent;
 };
 
-/* Fill out for the person who has sent the request. */
+/* Initialize `out` for the user who sent the request. The viewer hides the objects that
+ * this user may not see (common/viewer.h). */
 static inline void mso_viewer_init(const struct mso_route *r,
                                    const struct mu_http_request *req,
                                    struct plug_viewer *out)

@@ -6,7 +6,8 @@
 
 #include <muster/buf.h>
 
-/* Clients are told the name. It can be missing if another system announced the leader. */
+/* Clients should get the host name. The name can be missing if another system announced
+ * the leader. */
 const char *mso_host_of(const struct mu_member *member)
 {
     const char *name = member->hostname;
@@ -47,7 +48,7 @@ static void redirect(const struct mso_route *r,
     }
     struct mu_buf location;
     mu_buf_init(&location, 65536);
-    /* As in Mesos, the URL has no scheme. So a client that came by HTTPS continues with
+    /* As in Mesos, the URL has no scheme. So a client that used HTTPS continues with
      * HTTPS. */
     mu_buf_printf(&location, "//%s%s%s%s", l->address, path, query[0] != '\0' ? "?" : "",
                   query);

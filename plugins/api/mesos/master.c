@@ -27,7 +27,8 @@ static void write_leader(struct mu_jw *w, const struct mu_member *leader)
 {
     char pid[320];
     pid_text(leader->ip, leader->port, pid, sizeof(pid));
-    /* Older clients parse this address. leader_info has the same in parts. */
+    /* Older clients parse this address. leader_info has the same data in separate
+     * members. */
     mu_jw_kv_string(w, "leader", pid);
     mu_jw_key(w, "leader_info");
     mu_jw_object_begin(w);
@@ -45,7 +46,7 @@ static void write_master(void *arg, const void *data)
     char pid[320];
     pid_text(m->ip, m->port, pid, sizeof(pid));
     mso_write_time(w, "start_time", m->start_ms);
-    /* A master that does not lead has no such time. */
+    /* Only the leader has an election time. */
     if (m->elected_ms != 0) {
         mso_write_time(w, "elected_time", m->elected_ms);
     }
@@ -134,7 +135,8 @@ void mso_on_slaves(void *arg,
     }
 }
 
-/* Shows this master's own part in the registry, whether it leads or not. */
+/* Show the state of this master's own registry stores. A standby master answers too, and
+ * does not redirect. */
 void mso_on_master_registry(void *arg,
                             struct mu_http_exchange *x,
                             const struct mu_http_request *req)

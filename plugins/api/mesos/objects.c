@@ -6,7 +6,7 @@
 void mso_write_time(struct mu_jw *w, const char *key, int64_t wall_ms)
 {
     mu_jw_key(w, key);
-    mu_jw_milli_double(w, wall_ms); /* milliseconds in thousandths are seconds */
+    mu_jw_milli_double(w, wall_ms); /* divides by 1000, which gives seconds */
 }
 
 /* Attributes that are numbers are written as numbers. */
@@ -64,7 +64,8 @@ static void write_wanted(void *arg, const void *row)
 void mso_write_flag(const struct plug_viewer *v, struct mu_jw *w, const char *name)
 {
     struct wanted wanted = {w, name};
-    /* MU_E_UNSUPPORTED: the person may not see the flags. */
+    /* If the user may not see the flags, this fails with MU_E_UNSUPPORTED and writes
+     * nothing. */
     (void)plug_view(v, MU_Q_FLAGS, NULL, write_wanted, &wanted);
 }
 

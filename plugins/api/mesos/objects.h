@@ -9,20 +9,20 @@
 /* Write a time in seconds, as a double. */
 void mso_write_time(struct mu_jw *w, const char *key, int64_t wall_ms);
 void mso_write_attributes(struct mu_jw *w, const struct mu_pairs *p);
-/* Write the member "flags", unless the person may not see the flags. */
+/* Write the member "flags", if the user may see the flags. */
 void mso_write_flags(const struct plug_viewer *v, struct mu_jw *w);
-/* Write the value of one flag under its name, unless it is empty, or the person may not
- * see the flags. */
+/* Write the value of one flag under its name. Nothing is written if the value is empty or
+ * if the user may not see the flags. */
 void mso_write_flag(const struct plug_viewer *v, struct mu_jw *w, const char *name);
 void mso_write_build(struct mu_jw *w);
 
 /* Mesos writes labels as a list, because a key may occur several times. */
 void mso_write_labels(struct mu_jw *w, const struct mu_pairs *labels);
 
-/* What a master, an agent or a task waits for. Mesos does not have this member. NULL: it
- * waits for nothing, and nothing is written. */
+/* Write the member "waiting_for", which describes what a master or an agent waits for.
+ * Mesos does not have this member. If `what` is NULL, nothing is written. */
 void mso_write_waiting(struct mu_jw *w, const char *what);
-/* A list that clients of Mesos read, and that is always empty here. */
+/* Write an empty list. Clients of Mesos expect some lists that Muster never fills. */
 void mso_write_empty(struct mu_jw *w, const char *key);
 
 #endif

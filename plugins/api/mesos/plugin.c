@@ -25,8 +25,8 @@ static int mso_create(const struct mu_host *host,
         return mu_fail(err, -12, "api mesos: out of memory");
     }
     i->m.host = host;
-    /* One process can be a master and an agent. The handlers that both share need to know
-     * on which port the request came. */
+    /* One process can be a master and an agent. The handlers that both roles share need
+     * to know on which port the request arrived. */
     i->master = (struct mso_route){.mso = &i->m};
     i->agent = (struct mso_route){.mso = &i->m, .is_agent = true};
     *out = i;
@@ -58,8 +58,8 @@ static void mso_stop(void *instance, mu_cb stopped_cb, void *arg)
     i->stopped_cb = stopped_cb;
     i->stopped_arg = arg;
     plug_pieces_stop(&i->m.long_answers);
-    /* Only answers with files take time. The HTTP server ends them when it stops, which
-     * is before the host destroys this instance. */
+    /* Only the answers for /files can still be in progress here. The HTTP server ends
+     * these answers when it stops, which is before the host destroys this instance. */
     (void)i->m.host->timer_start(i->m.host, 0, on_stopped, i);
 }
 

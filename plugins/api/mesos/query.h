@@ -1,4 +1,4 @@
-/* Reads the query of a request as Mesos does: values that make no sense are ignored. */
+/* Reads the query of a request as Mesos does: invalid values are ignored. */
 #ifndef MSO_QUERY_H
 #define MSO_QUERY_H
 

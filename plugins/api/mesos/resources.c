@@ -2,8 +2,7 @@
  *
  * The member `role` of a resource holds the role and, after a space, the details of a
  * reservation or a volume. Resources with different details are different entries, which
- * the short form adds up. details.h reads them for the full form.
- */
+ * the short form adds up. For the full form, details.h parses the details. */
 #include "resources.h"
 
 #include <string.h>
@@ -24,7 +23,7 @@ static void write_value(struct mu_jw *w, const struct mu_resource *r)
     struct mu_buf text;
     mu_buf_init(&text, TEXT_MAX);
     if (r->type == MU_VALUE_RANGES) {
-        /* Mesos writes ranges as a text such as "[31000-32000, 40000-40010]". */
+        /* Mesos writes ranges as a string such as "[31000-32000, 40000-40010]". */
         mu_buf_putc(&text, '[');
         for (size_t i = 0; i < r->range_count; i++) {
             mu_buf_printf(&text, "%s%llu-%llu", i > 0 ? ", " : "",
@@ -95,7 +94,8 @@ static void write_object(struct mu_jw *w, const struct mu_resources *r)
     for (size_t i = 0; i < r->count; i++) {
         size_t k = standard_index(r->v[i].name);
         if (k < STANDARD) {
-            /* Only resources of several roles need the sum. */
+            /* Compute the sum only if this name has several entries, such as one for each
+             * role. */
             sums[k] =
                 is_known[k] ? mu_resources_scalar(r, standard[k]) : r->v[i].scalar_milli;
             is_known[k] = true;
@@ -181,7 +181,8 @@ static void write_role(struct mu_jw *w,
     part_release(&p);
 }
 
-/* In Mesos, "*" is the role of resources that are not reserved. */
+/* Return true if r->v[at] is reserved and is the first resource with its role. In Mesos,
+ * "*" is the role of resources that are not reserved. */
 static bool begins_a_role(const struct mu_resources *r, size_t at)
 {
     if (has_same_role(r->v[at].role, "*")) {

@@ -9,16 +9,17 @@
 #include <muster/json_writer.h>
 #include <muster/resources.h>
 
-/* The sum over all roles. */
+/* Write the short form of the sum over all roles. */
 void mso_write_resources(struct mu_jw *w, const char *key, const struct mu_resources *r);
-/* The reserved resources, by role. */
+/* Write the short form of the reserved resources, with one object for each role. */
 void mso_write_reserved(struct mu_jw *w, const char *key, const struct mu_resources *r);
 void mso_write_unreserved(struct mu_jw *w, const char *key, const struct mu_resources *r);
-/* Write the scalar resources in r. Missing standard resources are not written as 0. */
+/* Write the scalar resources in r. Unlike mso_write_resources(), this does not write 0
+ * for a missing cpus, mem, disk or gpus. */
 void mso_write_quantities(struct mu_jw *w, const char *key, const struct mu_resources *r);
 
-/* The full form: of all resources, of the unreserved ones, and of the reserved ones by
- * role. */
+/* Write the full form. The first function writes all resources, the second writes the
+ * unreserved resources, and the third writes the reserved resources by role. */
 void mso_write_full(struct mu_jw *w, const char *key, const struct mu_resources *r);
 void mso_write_unreserved_full(struct mu_jw *w,
                                const char *key,

@@ -13,13 +13,14 @@ static void add_unreserved(struct mu_resources *sum, const struct mu_resources *
     for (size_t i = 0; i < more->count; i++) {
         const struct mu_resources one = {.v = &more->v[i], .count = 1, .cap = 1};
         if (strcmp(more->v[i].role, "*") == 0 && mu_resources_add(sum, &one, NULL) < 0) {
-            return; /* only an absurd sum fails */
+            return; /* fails only if the sum overflows */
         }
     }
 }
 
-/* As in Mesos, a role consumes what is reserved for it, also if it is free, and what its
- * frameworks use of the rest. Offers do not count. */
+/* As in Mesos, a role consumes all resources that are reserved for it, even unused
+ * resources, plus the unreserved resources that its frameworks use. Offers do not
+ * count. */
 static void write_consumed(struct mu_jw *w, const struct mu_role_row *r)
 {
     struct mu_resources consumed = {0};

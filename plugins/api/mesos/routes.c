@@ -1,7 +1,7 @@
-/* Registers the endpoints. Each exists without a prefix and under the name of its process
- * (/master/state, /slave(1)/state). Some also exist in the older spelling with `.json`. A
- * slash at the end is ignored. As in Mesos, clients can read with POST as well as with
- * GET. */
+/* Registers the endpoints. Each endpoint exists without a prefix, and also below the name
+ * of the master or agent (/master/state, /slave(1)/state). Some also exist in the older
+ * spelling with `.json`. A slash at the end is ignored. As in Mesos, clients can read
+ * with POST as well as with GET. */
 #include "routes.h"
 
 #include <stdio.h>
@@ -42,7 +42,8 @@ static const struct endpoint common[] = {
     {"files/debug", mso_on_files_debug, MU_ACTION_GET_ENDPOINTS},
     {"logging/toggle", mso_on_logging, MU_ACTION_OPERATE},
 };
-/* Mesos up to 1.7 also has the paths with `.json`, and older tools use only those. */
+/* Mesos up to 1.7 also has the paths with `.json`, and older tools use only these
+ * paths. */
 static const struct endpoint of_master[] = {
     {"state", mso_on_master_state, MU_ACTION_READ},
     {"state.json", mso_on_master_state, MU_ACTION_READ},
@@ -58,8 +59,8 @@ static const struct endpoint of_master[] = {
     {"registrar(1)/registry", mso_on_registrar, MU_ACTION_READ},
     {"stats.json", mso_on_stats, MU_ACTION_GET_ENDPOINTS},
 };
-/* Endpoints that have different handlers for each method. The core asks whether the
- * person may do this. */
+/* Endpoints that have a separate handler for each method. Their handlers pass a call to
+ * the core, which checks whether the user may make that call. */
 static const struct {
     struct endpoint endpoint;
     const char *method;
@@ -91,7 +92,8 @@ static const struct endpoint of_agent[] = {
     {"monitor/statistics.json", mso_on_statistics, MU_ACTION_READ},
 };
 
-/* only: the method. NULL: GET, and as in Mesos also POST. */
+/* Register one endpoint, with and without a slash at the end. `only` is its HTTP method.
+ * If `only` is NULL, the endpoint accepts GET and, as in Mesos, also POST. */
 static int add_one(struct mso *m,
                    const char *listener,
                    const char *prefix,

@@ -13,7 +13,8 @@ bool mso_is_recovered(const struct mu_agent_row *a)
     return a->registered_ms == 0;
 }
 
-/* An agent that is known from the registry, but has not come back since the failover. */
+/* Write an agent that is in the registry, but has not registered again since the
+ * failover. */
 static void write_recovered(struct mu_jw *w, const struct mu_agent_row *a)
 {
     mu_jw_kv_string(w, "id", a->id);
@@ -39,7 +40,7 @@ void mso_write_drain_config(struct mu_jw *w, const struct mu_agent_row *a)
 void mso_write_slave_members(struct mu_jw *w, const struct mu_agent_row *a)
 {
     char pid[320];
-    /* Mesos shows the name and the address of the agent's actor here. */
+    /* In Mesos, `pid` is the name and address of the agent's libprocess actor. */
     (void)snprintf(pid, sizeof(pid), "slave(1)@%s:%u", a->ip == NULL ? "" : a->ip,
                    a->port);
     mu_jw_kv_string(w, "id", a->id);
@@ -111,8 +112,8 @@ void mso_slaves_begin(struct mso_slaves *s,
                       bool is_full)
 {
     *s = (struct mso_slaves){.v = v, .w = w, .is_full = is_full};
-    /* Note the ids first. A recovered agent that registers during the answer stays in its
-     * list, so the answer shows it once. */
+    /* Collect the ids first. If a recovered agent registers while the answer is being
+     * written, it stays in its original list, so the answer shows it only once. */
     (void)plug_view(v, MU_Q_AGENTS, id, note_id, s);
 }
 

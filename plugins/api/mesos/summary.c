@@ -1,8 +1,9 @@
 /* See summary.h.
  *
- * One pass over the tasks counts them for their agents and for their frameworks. The core
- * shows the tasks by framework. So an agent only has to remember its last framework to
- * note each pair of agent and framework once.
+ * One pass over the tasks counts them for their agents and for their frameworks. The
+ * answer also lists the frameworks of each agent, and the agents of each framework. The
+ * tasks are read one framework after the other. So, to avoid duplicates in these lists,
+ * it is enough to check the last framework that was recorded for the agent.
  *
  * The tasks are read in parts, so that other requests do not wait (common/pieces.h). The
  * whole answer is written at the end. */
@@ -37,7 +38,7 @@ struct agent {
 struct framework {
     char *id;
     struct counts tasks;
-    size_t *agents; /* their places in summary.agents */
+    size_t *agents; /* indexes into summary.agents */
     size_t count, cap;
 };
 
@@ -51,7 +52,7 @@ struct summary {
     size_t agent_count, agent_cap;
     struct framework *frameworks; /* in the order of the core */
     size_t framework_count, framework_cap;
-    size_t at; /* the framework whose tasks are counted */
+    size_t at; /* the index of the framework whose tasks are being counted */
     struct plug_reader *tasks;
 };
 
@@ -82,7 +83,8 @@ static struct agent *find_agent(const struct summary *s, const char *id)
                : bsearch(&wanted, s->agents, s->agent_count, sizeof(*s->agents), by_id);
 }
 
-/* Note that the agent and the framework have tasks of each other. */
+/* Record that framework f has a task on agent a. Add f to the agent's list and a to the
+ * framework's list, unless an earlier task has already added this pair. */
 static void connect_both(const struct summary *s, struct agent *a, struct framework *f)
 {
     if (a->count > 0 && a->frameworks[a->count - 1] == f->id) {
@@ -153,7 +155,8 @@ static void write_agent(void *arg, const void *row)
     mu_jw_object_end(w);
 }
 
-/* NULL: it was completed when the counting began, or it is new. */
+/* Returns NULL if the framework was already completed when the counting began, or if it
+ * has registered since then. */
 static const struct framework *find_framework(const struct summary *s, const char *id)
 {
     for (size_t i = 0; i < s->framework_count; i++) {

@@ -52,8 +52,8 @@ static void write_status(struct mu_jw *w, const struct mu_task_status *s)
 
 static void write_container(struct mu_jw *w, const struct mu_container_info *c)
 {
-    /* The first element stands for a task that names no network. The default of Mesos is
-     * the host's. */
+    /* The first element stands for a task that names no network. Mesos then uses the
+     * host's network. */
     static const char *const networks[] = {"HOST", "HOST", "BRIDGE", "NONE", "USER"};
     mu_jw_key(w, "container");
     mu_jw_object_begin(w);
@@ -70,7 +70,7 @@ static void write_container(struct mu_jw *w, const struct mu_container_info *c)
     mu_jw_object_end(w);
 }
 
-/* Mesos has no number for "unlimited" in JSON, and writes the name of the value. */
+/* JSON has no number for "unlimited", so Mesos writes the string "Infinity". */
 static void write_limit(struct mu_jw *w, const char *key, int64_t milli)
 {
     if (milli == MU_UNLIMITED) {
@@ -161,7 +161,7 @@ void mso_write_task(struct mu_jw *w, const struct mso_task *t)
     mu_jw_kv_string(w, "id", info->id.s);
     mu_jw_kv_string(w, "name", info->name == NULL ? "" : info->name);
     mu_jw_kv_string(w, "framework_id", info->framework_id.s);
-    /* As in Mesos, a task with a command of its own has no such id. */
+    /* As in Mesos, the executor id is empty for a task that runs a plain command. */
     mu_jw_kv_string(w, "executor_id", info->executor != NULL ? info->executor->id.s : "");
     mu_jw_kv_string(w, "slave_id", info->agent_id.s);
     mu_jw_kv_string(w, "state", mu_task_state_name((enum mu_task_state)t->state));

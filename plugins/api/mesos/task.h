@@ -11,14 +11,15 @@ struct mso_task {
     uint32_t state;
     const struct mu_task_status *statuses;
     size_t count;
-    /* The only role of its framework, for a task that names none. NULL: not known. */
+    /* The role of the task's framework, or NULL if it is not known. It is shown if the
+     * task names no role itself. */
     const char *role;
 };
-/* The name that Mesos gives to the command executor of a task. */
+/* Write the name that Mesos gives to the command executor of a task. */
 void mso_write_executor_name(struct mu_jw *w,
                              const char *key,
                              const struct mu_task_info *t);
-/* The member network_infos, if s has an address. */
+/* Write the member network_infos if s has an address. */
 void mso_write_network_infos(struct mu_jw *w, const struct mu_task_status *s);
 void mso_write_task(struct mu_jw *w, const struct mso_task *t);
 

@@ -1,8 +1,9 @@
 /* See tasks.h.
  *
  * A cluster can have 100,000 tasks, and a page has 100. So the first pass over the tasks
- * only notes when each one began, and the second one writes those of the page. The core
- * shows the rows in the same order both times, because nothing changes in between. */
+ * records only when each task began. After sorting, the second pass writes only the tasks
+ * of the page. The core shows the rows in the same order both times, because nothing
+ * changes in between. */
 #include "tasks.h"
 
 #include <stdlib.h>
@@ -24,14 +25,15 @@ struct entry {
 };
 
 struct page {
-    const char *task_id; /* the only wanted one, or NULL */
+    const char *task_id; /* selects one task, or NULL for all */
     struct entry *v;
     size_t count, cap;
-    /* For the second pass, which comes to the rows in the order of their numbers. */
+    /* For the second pass, which visits the rows in the order of entry.number: the number
+     * of the current row, and the index in v of the next entry to write. */
     size_t row, next;
     struct mu_buf text;
     const struct plug_viewer *viewer;
-    struct mu_framework_id framework; /* of the task before */
+    struct mu_framework_id framework; /* of the previous task */
     char *role;                       /* of that framework */
 };
 
@@ -120,7 +122,8 @@ static void take_role(void *arg, const void *row)
     mu_text_set(arg, ((const struct mu_framework_row *)row)->role);
 }
 
-/* The tasks come by framework, so few frameworks must be looked up. */
+/* The tasks are grouped by framework, so remembering the last framework's role saves most
+ * lookups. */
 static const char *role_of(struct page *p, const struct mu_task_info *t)
 {
     if (strcmp(p->framework.s, t->framework_id.s) != 0) {

@@ -31,7 +31,8 @@ static void mv0_attach(void *instance, uint32_t roles, const struct mu_core *cor
     (void)core;
 }
 
-/* Show the counters of the protocol before the first driver comes. */
+/* Create the protocol's counters, so that the metrics show them before the first
+ * scheduler or executor connects. */
 static int mv0_start(void *instance, struct mu_error *err)
 {
     const struct instance *i = instance;

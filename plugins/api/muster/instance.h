@@ -15,11 +15,11 @@ struct mst {
     const struct mu_core *core;
     uint32_t roles;
     bool is_stopping;
-    struct plug_jobs jobs;            /* work that stop has to wait for */
+    struct plug_jobs jobs;            /* work that delays the plugin's stop */
     struct plug_to_leader to_leader;  /* master/leader.c */
     struct plug_relays relays;        /* master/agents.c: requests for agents */
-    struct mst_changes *changes;      /* master/changes.c; NULL: nobody asks */
-    struct plug_pieces *long_answers; /* those that are being sent */
+    struct mst_changes *changes;      /* master/changes.c; NULL while unused */
+    struct plug_pieces *long_answers; /* answers being sent in pieces */
     /* agent/transfer.c */
     struct mst_transfer *transfers;
     size_t transfer_count;
@@ -29,7 +29,8 @@ struct mst {
     size_t session_count;
 };
 
-/* Fill out for the person who has sent the request. */
+/* Initialize `out` for the user who sent the request. The viewer hides the objects that
+ * this user may not see (common/viewer.h). */
 static inline void mst_viewer_init(const struct mst *m,
                                    const struct mu_http_request *req,
                                    struct plug_viewer *out)

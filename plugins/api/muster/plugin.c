@@ -53,8 +53,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     plug_pieces_stop(&m->long_answers);
     mst_transfers_stop(m);
     mst_exec_stop(m);
-    /* Workers and programs may still use m, so it must live until the last of them has
-     * ended. */
+    /* Workers and programs may still use m, so m must live until they have all ended. */
     plug_jobs_wait(&m->jobs, stopped_cb, arg);
 }
 

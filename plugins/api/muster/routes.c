@@ -42,7 +42,9 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/frameworks/{id}", mst_on_framework, MU_ACTION_VIEW_FRAMEWORKS},
     {"GET", "/muster/roles", mst_on_roles, MU_ACTION_VIEW_ROLES},
     {"POST", "/muster/operator", mst_on_operator, MU_ACTION_OPERATE},
-    /* The agent answers these. Any other path below a task may start a program. */
+    /* The master passes the following requests on to an agent. A path that is not listed
+     * by name may start a program, so it needs the permission to run programs in
+     * containers. */
     {"GET", "/muster/tasks/{task}/usage", mst_on_task_rest, MU_ACTION_VIEW_TASKS},
     {"GET", "/muster/tasks/{task}/output", mst_on_task_rest, MU_ACTION_ACCESS_SANDBOXES},
     {"GET", "/muster/tasks/{task}/files", mst_on_task_rest, MU_ACTION_ACCESS_SANDBOXES},
@@ -93,8 +95,8 @@ static int add_all(struct mst *m,
     return rc;
 }
 
-/* Older versions of the plugin `marathon` have this path themselves on their port, and
- * must still work beside this plugin. */
+/* Older versions of the plugin `marathon` register /metrics/prometheus themselves on
+ * their port. They must still work beside this plugin, so -EEXIST is not an error. */
 static int
 add_metrics_of_master(struct mst *m, const char *listener, struct mu_error *err)
 {
@@ -106,7 +108,7 @@ int mst_routes_add(struct mst *m, struct mu_error *err)
 {
     int rc = 0;
     /* The web page is on both ports of a master, and a page can only talk to its own
-     * port. An app scheduler without a master has only the second one. */
+     * port. An app scheduler without a master has only the Marathon port. */
     if ((m->roles & MU_ROLE_MASTER) != 0) {
         rc = add_metrics_of_master(m, "master", err);
         rc = rc < 0 ? rc : add_all(m, "master", of_master, PLUG_COUNT_OF(of_master), err);

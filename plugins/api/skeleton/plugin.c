@@ -1,9 +1,9 @@
 /* A plugin to copy from. It answers GET /skeleton/hello.
  *
  * A plugin is a shared object with the name <kind>_<name>.so. It exports only the
- * constant mu_plugin, which stands at the end of this file. The host checks that constant
- * before it runs any code of the plugin. Then it calls create, attach (only for api
- * plugins), start, stop and destroy, all on the loop thread.
+ * constant mu_plugin, which is defined at the end of this file. The host checks that
+ * constant before it runs any code of the plugin. Then it calls create, attach (only for
+ * api plugins), start, stop and destroy, all on the loop thread.
  *
  * These rules keep a plugin simple:
  *  - Include only <muster/...>. These headers are the whole contract.
@@ -30,8 +30,9 @@ struct skeleton {
     void *stopped_arg;
 };
 
-/* The flags of the plugin. This one is --skeleton_greeting on the command line. create
- * reads it under its short name, with the functions of <muster/flag.h>. */
+/* The flags of the plugin. The flag "greeting" is --skeleton_greeting on the command
+ * line. skeleton_create() reads it under the short name, with the functions of
+ * <muster/flag.h>. */
 static const struct mu_flag skeleton_flags[] = {
     {.name = "greeting",
      .type = MU_FLAG_STRING,
@@ -42,7 +43,7 @@ static const struct mu_flag skeleton_flags[] = {
 };
 
 /* A handler gets a complete request. It must answer exactly once, now or later. req is
- * valid until the exchange ends, and http_reply ends it. */
+ * valid until the exchange ends, and http_reply ends the exchange. */
 static void
 on_hello(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -89,8 +90,8 @@ static int skeleton_create(const struct mu_host *host,
     return 0;
 }
 
-/* Only api plugins have this function. It is called after create and before start. roles
- * says what this process runs. */
+/* Only api plugins have this function. It is called after create and before start.
+ * `roles` has one bit for each role of this process, such as MU_ROLE_MASTER. */
 static void skeleton_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct skeleton *s = instance;
@@ -127,8 +128,8 @@ static void on_stopped(void *arg)
 }
 
 /* End all activity, then call stopped_cb. After that, no timer, request, thread or
- * callback of this instance may exist. This plugin has none. A plugin with streams ends
- * them here. stop must not call stopped_cb itself, so a timer does it. */
+ * callback of this instance may exist. This plugin has nothing to end. A plugin with
+ * streams ends them here. stop must not call stopped_cb itself, so a timer calls it. */
 static void skeleton_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct skeleton *s = instance;
@@ -156,7 +157,7 @@ MU_PLUGIN_DEFINE(api_skeleton) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_API,
     .name = "skeleton",
-    .version = MU_PLUGIN_VERSION, /* any text; here -D from meson.build */
+    .version = MU_PLUGIN_VERSION, /* any string; meson.build sets it */
     .summary = "template of a plugin: says hello",
     .flags = skeleton_flags,
     .ops = &skeleton_ops,

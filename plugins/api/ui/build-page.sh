@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Bundle the web page and write its files as C arrays: build-page.sh ESBUILD OUT.c OUT.d
-# Each file is stored as it is and compressed, so that the plugin never compresses anything.
+# Each file is stored twice, plain and compressed, so that the plugin never compresses anything.
 set -euo pipefail
 esbuild=$1 out=$2 depfile=$3
 page=$(cd "$(dirname "$0")" && pwd)/page
@@ -21,7 +21,7 @@ options=(--minify --legal-comments=none --log-level=warning)
     cp index.html icon.svg "$tmp"
 )
 
-bytes() { # bytes NAME: stdin as an array
+bytes() { # bytes NAME: print stdin as a C array with this name
     printf 'static const unsigned char %s[] = {\n' "$1"
     od -An -v -tx1 | sed 's/ \([0-9a-f]*\)/0x\1,/g'
     printf '};\n'
@@ -41,7 +41,7 @@ bytes() { # bytes NAME: stdin as an array
     printf 'const struct page_file page_files[] = {\n%s    {0},\n};\n' "$rows"
 } >"$out"
 
-# Ninja builds the page again when one of these changes.
+# Ninja builds the page again when any file below page/ changes.
 {
     printf '%s:' "$out"
     find "$page" -type f -printf ' %p'

@@ -12,14 +12,15 @@
 #include "websocket.h"
 
 enum {
-    /* How long the first event of a message waits for others. */
+    /* After an event, wait this long for further events, and send all in one message. */
     COLLECT_MS = 200,
-    /* Every message makes all pages read something, so a busy cluster sends only one in
-     * this time. */
+    /* Every message makes all pages read something, so a busy cluster sends at most one
+     * message in this time. */
     PACE_MS = 1000,
     PING_MS = 30 * 1000,
     PAGES_MAX = 1000,
-    /* When more apps have changed, the page reads all of them again. */
+    /* A message names at most this many apps. If more have changed, it names no apps, and
+     * the page reads all apps again. */
     APPS_MAX = 100,
     TEXT_MAX = 256 * 1024,
 };
@@ -55,14 +56,15 @@ static void free_reader(struct reader *r)
 
 static void send_to(struct reader *r, const struct mu_buf *text)
 {
-    /* A page that reads too slowly misses news. It reads everything again from time to
-     * time anyway. */
+    /* A page that reads too slowly misses news. That does no harm, because a page also
+     * reads everything again from time to time. */
     if (websocket_unsent(r->socket) < MU_STREAM_LOW_BYTES) {
         websocket_send_text(r->socket, mu_buf_str(text), text->len);
     }
 }
 
-/* Write the news that the viewer may see. Returns false if there are none. */
+/* Write the news that the viewer may see. Returns false if the viewer may see none of the
+ * changes. */
 static bool
 write_news(const struct news *n, const struct plug_viewer *v, struct mu_buf *out)
 {
@@ -207,7 +209,7 @@ static bool start_watching(struct news *n)
 
 static void on_message(void *arg, const void *data, size_t len)
 {
-    (void)arg; /* pages have nothing to say here */
+    (void)arg; /* messages from pages are ignored */
     (void)data;
     (void)len;
 }

@@ -1,4 +1,5 @@
-/* GET /ui/socket: tells open pages what has changed. A page then reads it again.
+/* GET /ui/socket: a WebSocket that notifies open web pages of the apps that have changed.
+ * These notifications are called news. A page then requests the changed data again.
  *
  * One watch of the core serves all pages. Changes are collected for a moment, so that a
  * deployment of many instances does not make every page read all the time. */
@@ -11,11 +12,11 @@ struct news;
 
 struct news *news_create(const struct mu_host *host);
 void news_attach(struct news *n, const struct mu_core *core);
-/* A handler for http_route, on the leading master. arg is the news. */
+/* An HTTP handler. Call it only on the leading master. arg is the struct news. */
 void news_on_request(void *arg,
                      struct mu_http_exchange *x,
                      const struct mu_http_request *req);
-/* Close all sockets. No callback comes afterwards. */
+/* Close all sockets. No callback runs afterwards. */
 void news_stop(struct news *n);
 void news_destroy(struct news *n);
 

@@ -9,11 +9,11 @@ struct page_file {
     const char *etag; /* with its quotation marks */
     const unsigned char *data;
     size_t len;
-    const unsigned char *gzip; /* the same, compressed */
+    const unsigned char *gzip; /* `data`, compressed */
     size_t gzip_len;
 };
 
-/* The first one is the page itself. The last one has no name. */
+/* The first entry is index.html. An entry whose name is NULL ends the table. */
 extern const struct page_file page_files[];
 
 #endif

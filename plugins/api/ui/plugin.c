@@ -18,7 +18,8 @@
 
 /* How long the sockets of pages wait for a new leader. */
 enum { LEADER_WAIT_MS = 10 * 1000 };
-/* Room for one "../" per slash, even if an address of 8 kB consists of slashes. */
+/* The size limit of the HTML page. answer_page() inserts one "../" for each slash of the
+ * address. The limit is enough even for an address of 8 kB that has only slashes. */
 #define PAGE_MAX ((size_t)256 * 1024)
 
 struct ui {
@@ -31,8 +32,8 @@ struct ui {
     void *stopped_arg;
 };
 
-/* Texts of users appear on the page. Should one of them ever be taken for markup, these
- * rules keep the browser from running it or from talking to other hosts. */
+/* The page shows text that users have written. If such text is ever interpreted as HTML,
+ * these rules keep the browser from running it and from contacting other hosts. */
 static const char content_policy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -67,7 +68,8 @@ static void answer(const struct ui *ui,
     const struct mu_http_header headers[] = {
         {"Content-Type", f->type},
         {"ETag", f->etag},
-        /* The browser asks each time, so that the page changes with the master. */
+        /* The browser checks the ETag on each use, so that it gets the new page after an
+         * upgrade of the master. */
         {"Cache-Control", "no-cache"},
         {"Content-Security-Policy", content_policy},
         {"X-Content-Type-Options", "nosniff"},
@@ -123,8 +125,8 @@ static void
 on_root(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     const struct ui *ui = arg;
-    /* Relative, for a proxy that shows this server below a path. It is right for / and
-     * for /ui. */
+    /* The address is relative, because a proxy may show this server below a path. It is
+     * correct both for / and for /ui. */
     static const struct mu_http_header headers[] = {{"Location", "ui/"}};
     (void)req;
     ui->host->http_reply(x, 302, headers, 1, "", 0);
@@ -151,8 +153,8 @@ on_file(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     ui->host->http_reply(x, 404, headers, 1, text, sizeof(text) - 1);
 }
 
-/* The page itself comes from any master, but only the leader has news and reaches the
- * agents. */
+/* Any master serves the page itself, but only the leader has the events for news.h and
+ * can reach the agents. So the other masters pass both WebSockets on to the leader. */
 static void
 on_socket(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -172,7 +174,9 @@ on_terminal(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
 }
 
 /* A browser hides from its page why a WebSocket was refused. So the page sends a POST to
- * the same address. The server refuses it for the same reasons before it gets here. */
+ * the same address. If the server has refused the WebSocket, its access check refuses the
+ * POST for the same reason, which the page can read. This handler runs only if access is
+ * allowed. */
 static void
 on_question(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {

@@ -1,7 +1,7 @@
 /* RFC 6455, section 4.2.2: the server proves that it has understood the request, by a
- * SHA-1 hash of the browser's key. This is no secret, so the speed and strength of the
- * hash do not matter. OpenSSL has the function too, but would take 2 MB of each idle
- * master. */
+ * SHA-1 hash of the browser's key. The hash protects no secret, so the speed and strength
+ * of the hash do not matter. OpenSSL has SHA-1 too, but using it would add 2 MB of memory
+ * to each idle master. */
 #include "proof.h"
 
 #include <stdint.h>
@@ -22,7 +22,7 @@ static uint32_t read_word(const unsigned char *p)
     return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
-/* RFC 3174, section 6.1, with its names. */
+/* Process one block of SHA-1. The variables have the names of RFC 3174, section 6.1. */
 static void add_block(uint32_t h[5], const unsigned char *block)
 {
     uint32_t w[80];

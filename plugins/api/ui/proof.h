@@ -6,8 +6,7 @@
 enum { PROOF_SIZE = 29 };
 
 /* Write the value of Sec-WebSocket-Accept that belongs to the browser's
- * Sec-WebSocket-Key. A key has 24 characters, and the rest of a longer one does not
- * count. */
+ * Sec-WebSocket-Key. A key has 24 characters. Any further characters are ignored. */
 void proof_of(const char *key, char out[PROOF_SIZE]);
 
 #endif

@@ -58,7 +58,8 @@ static void end_terminal(struct terminal *t, enum websocket_code code, const cha
 
 /* ---- from the program to the page ---- */
 
-/* The server has refused the request with {"message": "..."}. The page gets the text. */
+/* The agent has refused the request with {"message": "..."}. Close the WebSocket with
+ * this message as the reason, or with `fallback` if there is no message. */
 static void refuse(struct terminal *t, const char *fallback)
 {
     static const char key[] = "\"message\":\"";
@@ -141,8 +142,8 @@ static void on_page_message(void *arg, const void *data, size_t len)
     const struct mu_host *host = t->all->host;
     /* After -EPIPE, the program has ended, and on_program_closed() follows. */
     if (host->stream_write(t->program, data, len) == -EAGAIN) {
-        /* This cannot happen if the page obeys the pause below, because the stream's
-         * limit is far above MU_STREAM_LOW_BYTES. */
+        /* This is only a safeguard. The code below pauses the page at
+         * MU_STREAM_LOW_BYTES, which is far below the stream's limit. */
         end_terminal(t, WEBSOCKET_FAILED, "The program does not read its input.");
     } else if (host->stream_unsent(t->program) > MU_STREAM_LOW_BYTES) {
         websocket_pause(t->page, true);

@@ -2,8 +2,8 @@
  *
  * Pages cannot speak the protocol of /muster/tasks/{task}/exec, because browsers let them
  * open WebSockets only. So this module opens that path on the task's agent and copies the
- * bytes in both directions. They are the frames of that protocol. Each side waits for the
- * other when it reads slowly. */
+ * bytes in both directions. The bytes are the unchanged frames of that protocol. If one
+ * side reads slowly, this module pauses the other side. */
 #ifndef UI_TERMINALS_H
 #define UI_TERMINALS_H
 
@@ -13,11 +13,11 @@ struct terminals;
 
 struct terminals *terminals_create(const struct mu_host *host);
 void terminals_attach(struct terminals *all, const struct mu_core *core);
-/* A handler for http_route, on the leading master. arg is the terminals. */
+/* An HTTP handler. Call it only on the leading master. arg is the struct terminals. */
 void terminals_on_request(void *arg,
                           struct mu_http_exchange *x,
                           const struct mu_http_request *req);
-/* Close all of them. No callback comes afterwards. */
+/* Close all terminals. No callback runs afterwards. */
 void terminals_stop(struct terminals *all);
 void terminals_destroy(struct terminals *all);
 

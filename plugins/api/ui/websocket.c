@@ -27,7 +27,7 @@ struct websocket {
     /* Bytes that wslay has not read yet. They are valid during on_data(). */
     const char *input;
     size_t input_len;
-    /* wslay is on the call stack. So the object must live until it returns. */
+    /* wslay is on the call stack. So the object must live until wslay returns. */
     bool is_busy;
     bool is_closed;
 };
@@ -233,8 +233,8 @@ void websocket_pause(struct websocket *w, bool is_paused)
     w->host->stream_pause(w->stream, is_paused);
 }
 
-/* Return how much of the reason fits into a frame. Browsers show no reason that ends
- * inside a character. */
+/* Return how much of the reason fits into a frame. Cut only between UTF-8 characters,
+ * because browsers do not show a reason that ends inside a character. */
 static size_t reason_len(const char *reason)
 {
     size_t len = strlen(reason);

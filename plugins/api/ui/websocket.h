@@ -14,7 +14,8 @@ struct websocket_events {
     void (*message)(void *arg, const void *data, size_t len);
     /* The unsent data has drained, so the owner can send again. May be NULL. */
     void (*room)(void *arg);
-    /* The last event: the browser has gone. The websocket is freed. */
+    /* The browser has disconnected. This is the last event, and the websocket is freed
+     * after it. */
     void (*closed)(void *arg);
 };
 
@@ -28,8 +29,8 @@ enum websocket_code {
     WEBSOCKET_FAILED = 1011,
 };
 
-/* Complete the handshake. NULL: the request is not a WebSocket handshake, and this
- * function has answered it with an error. */
+/* Complete the handshake. If the request is not a WebSocket handshake, answer it with an
+ * error and return NULL. */
 struct websocket *websocket_accept(const struct mu_host *host,
                                    struct mu_http_exchange *x,
                                    const struct mu_http_request *req,

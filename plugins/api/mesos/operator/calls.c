@@ -13,11 +13,14 @@
 struct waiting {
     const struct mso *mso;
     struct mu_http_exchange *x;
-    char *begin; /* how an answer with the wanted member begins; NULL: none is wanted */
+    /* The text with which the core's answer begins if it contains the wanted member. NULL
+     * if the client gets only a status. */
+    char *begin;
     const char *otherwise;
 };
 
-/* The parameters and the result of a call are in a member with the name of its type. */
+/* The parameters and the result of a call are in a member whose name is the call's type
+ * in lower case. */
 static void lower(const char *type, char out[64])
 {
     size_t i = 0;
@@ -28,7 +31,7 @@ static void lower(const char *type, char out[64])
 }
 
 /* The core writes the members of its answers in a fixed order and without blanks. So this
- * finds the wanted member without a parser, and numbers keep their form. */
+ * function finds the wanted member without a parser, and numbers keep their form. */
 static void reply_member(const struct waiting *w, const struct mu_operator_answer *answer)
 {
     static const char end[] = "}}";
@@ -57,7 +60,7 @@ static void on_answer(void *arg, const struct mu_operator_answer *answer)
     free(w);
 }
 
-/* begin is given away. */
+/* This function takes over `begin` and frees it. */
 static void operate(const struct mso_route *r,
                     struct mu_http_exchange *x,
                     const struct mu_buf *call,

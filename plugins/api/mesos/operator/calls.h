@@ -1,5 +1,6 @@
-/* Does what an endpoint asks, through operate() of the core, and answers with the result.
- * A standby sends the client to the leader. Loop thread. */
+/* Turns a request to an older endpoint into a call of Mesos' v1 operator API, passes the
+ * call to operate() of the core, and answers with the result. A standby master redirects
+ * the client to the leader. Call these functions only on the loop thread. */
 #ifndef MSO_OPERATOR_CALLS_H
 #define MSO_OPERATOR_CALLS_H
 
@@ -20,8 +21,8 @@ void mso_call_begin(struct mso_call *c, const char *type);
 void mso_call_send(struct mso_call *c,
                    const struct mso_route *r,
                    struct mu_http_exchange *x);
-/* Make the call `type`, and answer with one member of its result, as JSON. If the member
- * is absent, the answer is the text `otherwise`. The texts must be constant. */
+/* Send the call `type`, and answer with one member of its result, as JSON. If the member
+ * is absent, the answer is the string `otherwise`. The strings must be constants. */
 void mso_call_read(const struct mso_route *r,
                    struct mu_http_exchange *x,
                    const char *type,

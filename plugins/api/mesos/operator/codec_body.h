@@ -4,8 +4,9 @@
 
 #include <muster/error.h>
 
-/* Is the text one complete JSON value? Only then may it become a part of another text.
- * MU_E_INVALID: err says where it is wrong. */
+/* Check that the text is exactly one complete JSON value. Only such a text may be copied
+ * into a larger JSON document. Returns 0, or MU_E_INVALID with the position of the
+ * mistake in err. */
 MU_NODISCARD int mso_body_check(const char *text, size_t len, struct mu_error *err);
 
 #endif

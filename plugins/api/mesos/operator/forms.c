@@ -1,4 +1,4 @@
-/* See forms.h. The names of the fields and the texts are those of Mesos. */
+/* See forms.h. The names of the fields and the error texts are those of Mesos. */
 #include "operator/forms.h"
 
 #include <stdlib.h>
@@ -8,7 +8,8 @@
 #include "operator/calls.h"
 #include "operator/codec_body.h"
 
-/* The caller frees the value. NULL: the form has no such field. */
+/* Return the decoded value of a field, or NULL if the form has no such field. The caller
+ * frees the value. */
 static char *take_field(const struct mu_http_request *req, const char *name)
 {
     /* A decoded value is never longer than the form. */
@@ -54,7 +55,8 @@ void mso_on_teardown(void *arg,
 
 /* ---- reservations and volumes ---- */
 
-/* Write a list of resources. Returns false and answers if it is malformed. */
+/* Write a list of resources. If the list is not valid JSON, answer the request with 400
+ * and return false. */
 static bool write_list(const struct mso_route *r,
                        struct mu_http_exchange *x,
                        struct mu_jw *w,
@@ -75,7 +77,7 @@ static bool write_list(const struct mso_route *r,
     return true;
 }
 
-/* field: the name of both the form's field and the call's parameter. */
+/* `field` is the name of both the form's field and the call's parameter. */
 static void change(const struct mso_route *r,
                    struct mu_http_exchange *x,
                    const struct mu_http_request *req,

@@ -1,5 +1,5 @@
-/* The endpoints that take a form: /teardown, /reserve, /unreserve, /create-volumes and
- * /destroy-volumes. Loop thread. */
+/* The endpoints that accept a URL-encoded form: /teardown, /reserve, /unreserve,
+ * /create-volumes and /destroy-volumes. Loop thread. */
 #ifndef MSO_OPERATOR_FORMS_H
 #define MSO_OPERATOR_FORMS_H
 

@@ -75,7 +75,7 @@ void mso_on_logging(void *arg,
         mso_reply_text(r->mso, x, 400,
                        "The duration is a number with a unit, such as 10mins\n");
     } else {
-        /* A longer time than a century makes no difference. */
+        /* Limit the duration to a century, so that its nanoseconds fit into 64 bits. */
         const uint64_t longest_ms = UINT64_C(3153600000000);
         char *call = plug_format(
             "{\"type\":\"SET_LOGGING_LEVEL\",\"set_logging_level\":{\"level\":%zu,"

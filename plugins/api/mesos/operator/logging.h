@@ -1,5 +1,5 @@
-/* /logging/toggle tells the logging level of this process, or raises it for a while. Loop
- * thread. */
+/* /logging/toggle reports the logging level of this process, or raises it for a while.
+ * Loop thread. */
 #ifndef MSO_OPERATOR_LOGGING_H
 #define MSO_OPERATOR_LOGGING_H
 

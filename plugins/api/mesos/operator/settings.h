@@ -1,5 +1,5 @@
-/* The endpoints for what operators set: /quota, /weights, /maintenance/... and
- * /machine/... Loop thread. */
+/* The endpoints that read and change operators' settings: /quota, /weights, and the paths
+ * below /maintenance and /machine. The handlers run on the loop thread. */
 #ifndef MSO_OPERATOR_SETTINGS_H
 #define MSO_OPERATOR_SETTINGS_H
 

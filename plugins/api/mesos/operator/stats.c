@@ -6,7 +6,8 @@
 #include "answers.h"
 #include "common/alloc.h"
 
-/* The old name of a number, and the metrics whose sum it is. */
+/* One value of /stats.json: its name there, and the metrics that are added up to compute
+ * it. */
 struct stat {
     const char *name;
     const char *metrics[4]; /* NULL after the last */
@@ -48,7 +49,7 @@ struct sums {
     double v[PLUG_COUNT_OF(stats)];
 };
 
-/* The old answer also had all metrics under their own names. */
+/* Mesos' /stats.json also listed all metrics under their own names. */
 static void on_metric(void *arg, const char *name, double value)
 {
     struct sums *s = arg;

@@ -2,8 +2,8 @@
  *
  * A session owns two things: the program and the connection. When the connection ends,
  * the program is killed. When the program ends, the client gets the last frame, and the
- * connection is closed. The session is freed when the program has ended, because its last
- * event always comes. */
+ * connection is closed. The session is freed in on_ended(), because the core always calls
+ * that function, even for a killed program. */
 #include "agent/exec.h"
 
 #include <errno.h>
@@ -23,7 +23,8 @@
 #define SESSIONS_MAX 256
 /* The status of a program that could not run, as in shells and in Docker. */
 #define STATUS_NOT_RUN 125
-/* Input that waits for the program. More stays in the connection. */
+/* The maximum number of input bytes that are buffered for the program. Further input
+ * stays in the connection. */
 #define INPUT_MAX (512 * 1024)
 
 struct mst_session {
@@ -33,13 +34,14 @@ struct mst_session {
     struct mu_stream *stream; /* NULL: the connection has ended */
     struct mu_buf input;      /* frames that are not handled yet */
     bool is_full;             /* the program accepts no input at the moment */
-    bool is_paused;           /* its output waits for the client */
+    bool is_paused;           /* the output is paused for a slow client */
 };
 
 static void hang_up(struct mst_session *s)
 {
     if (s->stream != NULL) {
-        /* Clear the member first, so that no callback writes to a stream that closes. */
+        /* Clear the member first, so that no callback writes to a stream that is
+         * closing. */
         struct mu_stream *stream = s->stream;
         s->stream = NULL;
         s->m->host->stream_close(stream);
@@ -48,13 +50,14 @@ static void hang_up(struct mst_session *s)
 
 /* ---- from the client to the program ---- */
 
-/* Returns false if the program cannot take the frame yet. */
+/* Returns false if the program cannot accept the frame yet. */
 static bool handle(struct mst_session *s, const struct mst_frame *f)
 {
     const struct mu_core *core = s->m->core;
     switch (f->type) {
     case MST_FRAME_STDIN:
-        /* After -EPIPE, the program reads no more. It may still write, so go on. */
+        /* After -EPIPE, the program has closed its input. It may still write output, so
+         * drop the frame and continue. */
         return core->exec_write(s->program, f->data, f->len) != -EAGAIN;
     case MST_FRAME_SIZE:
         core->exec_resize(s->program, f->rows, f->columns);
@@ -75,8 +78,8 @@ static void handle_input(struct mst_session *s)
     while (!s->is_full &&
            (n = mst_frame_read(mu_buf_str(&s->input) + at, s->input.len - at, &f)) > 0) {
         s->is_full = !handle(s, &f);
-        /* A frame that the program could not take stays in the buffer. handle_input()
-         * tries it again when the program reads. */
+        /* A frame that the program could not accept stays in the buffer. handle_input()
+         * tries that frame again when the program reads. */
         at += s->is_full ? 0 : (size_t)n;
     }
     mu_buf_consume(&s->input, at);
@@ -316,7 +319,8 @@ static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted
     (void)m->host->stream_write(s->stream, head, sizeof(head) - 1);
 }
 
-/* Answer the request and return false if the person may not run programs there. */
+/* Return true if the user may run programs in the task's container. Otherwise answer the
+ * request and return false. */
 static bool may_run(struct mst *m, struct mu_http_exchange *x)
 {
     struct mst_sandbox sandbox;

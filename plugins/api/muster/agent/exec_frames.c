@@ -17,8 +17,8 @@ int mst_frame_read(const char *data, size_t len, struct mst_frame *out)
     uint32_t size = (uint32_t)read_u16(data + 1) << 16 | read_u16(data + 3);
     *out = (struct mst_frame){
         .type = (uint8_t)data[0], .data = data + MST_FRAME_HEAD, .len = size};
-    /* Check the head before the data has come. Otherwise a wrong length would make us
-     * wait for data that never comes. */
+    /* Check the head before the data has arrived. Otherwise a wrong length would make us
+     * wait for data that never arrives. */
     bool is_good = size <= MST_FRAME_MAX && (out->type == MST_FRAME_STDIN ||
                                              (out->type == MST_FRAME_SIZE && size == 4) ||
                                              (out->type == MST_FRAME_KILL && size == 0));

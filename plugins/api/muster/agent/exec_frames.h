@@ -10,7 +10,7 @@
 
 enum mst_frame_type {
     /* to the program */
-    MST_FRAME_STDIN = 0, /* empty: the end of the input */
+    MST_FRAME_STDIN = 0, /* an empty frame ends the input */
     MST_FRAME_SIZE = 3,  /* of the terminal: u16 rows, u16 columns, big-endian */
     MST_FRAME_KILL = 4,
     /* from the program */
@@ -27,9 +27,9 @@ struct mst_frame {
     uint16_t rows, columns;
 };
 
-/* Read the first frame of the data. Returns the number of bytes that it takes, 0 if it is
- * not complete, or MU_E_INVALID if it makes no sense. Only frames to the program are
- * accepted. */
+/* Read the first frame of the data. Returns the size of the frame in bytes, 0 if the
+ * frame is not complete yet, or MU_E_INVALID if it is malformed. Only frames to the
+ * program are accepted. */
 int mst_frame_read(const char *data, size_t len, struct mst_frame *out);
 /* Append the head of a frame. */
 void mst_frame_head(struct mu_buf *out, enum mst_frame_type type, size_t len);

@@ -21,7 +21,7 @@
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
-/* A directory with more entries is shown in part. */
+/* A listing shows at most this many entries of a directory. */
 #define ENTRIES_MAX 10000
 #define NAMES_MAX (10 * ENTRIES_MAX)
 #define LIST_MAX ((size_t)64 * 1024 * 1024)
@@ -51,7 +51,7 @@ static void write_entry(struct mu_jw *w, int dir_fd, const char *name)
 {
     struct stat st;
     char mode[8];
-    /* Show a symbolic link itself, because its target may lie outside the sandbox. */
+    /* Show a symbolic link itself, because its target may be outside the sandbox. */
     if (fstatat(dir_fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0) {
         return; /* deleted since the directory was read */
     }
@@ -82,7 +82,8 @@ static int read_directory(struct file *f)
     }
     mu_strings_release(&names);
     mu_jw_array_end(&w);
-    /* The client can see by this number that the list is not complete. */
+    /* If this number is larger than the number of entries, the client knows that the list
+     * is incomplete. */
     mu_jw_kv_int(&w, "count", count);
     mu_jw_object_end(&w);
     if (fd >= 0) {
@@ -214,8 +215,8 @@ static bool begin(void *source, struct mst *m, struct mu_http_exchange *x)
         {"X-Content-Type-Options", "nosniff"},
         {"Content-Disposition", mu_buf_str(&disposition)},
     };
-    /* A list is read by programs, so it does not need the last header, which makes a
-     * browser save the answer. */
+    /* The last header makes a browser save the answer as a file. Leave it out for a
+     * directory listing, which only programs read. */
     m->host->http_stream_begin(x, 200, headers,
                                PLUG_COUNT_OF(headers) - (f->is_list ? 1 : 0), true);
     mu_buf_release(&disposition);

@@ -1,4 +1,5 @@
-/* GET /muster/tasks/{task}/files and GET /muster/tasks/{task}/file: the sandbox. */
+/* GET /muster/tasks/{task}/files and GET /muster/tasks/{task}/file: list a directory of
+ * the task's sandbox, or download one file from the sandbox. */
 #ifndef MST_FILES_H
 #define MST_FILES_H
 

@@ -9,8 +9,8 @@ static void on_usage(void *arg, const void *data)
 {
     struct mu_buf *out = arg;
     const struct mu_usage_row *row = data;
-    /* Only the host's own row is wanted. The leading master has metrics of the tasks by
-     * app. */
+    /* Only the host's own row is wanted. The leading master reports the usage of tasks,
+     * summed up by app. */
     if (row->task_id != NULL || row->sample_count == 0) {
         return;
     }

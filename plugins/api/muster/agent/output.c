@@ -1,8 +1,8 @@
 /* See output.h.
  *
  * A client that follows the output goes through a cycle. A worker reads until the end of
- * the file. Then the loop looks at the size of the file every MST_LOOK_MS, and the worker
- * reads again when it has grown. */
+ * the file. Then the loop thread polls the size of the file every MST_LOOK_MS, and the
+ * worker reads again when the file has grown. */
 #include "agent/output.h"
 
 #include <errno.h>
@@ -18,7 +18,8 @@
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
-/* How often to look for the end of the task while it writes nothing. */
+/* While a task writes nothing, its file is polled. After this many polls, ask the core
+ * whether the task has ended. */
 #define LOOKS_PER_QUESTION 5
 
 struct output {
@@ -33,7 +34,7 @@ struct output {
     int64_t begin;    /* where the answer begins */
     int status;       /* a negative errno code */
     uint64_t sent;
-    /* The task has ended. So after the present end of the file, nothing more comes. */
+    /* The task has ended. So the file will not grow any more. */
     bool has_ended;
     unsigned looks;
 };
@@ -53,7 +54,7 @@ static void place(struct output *o)
     o->begin = o->file.offset;
 }
 
-/* Returns 0 if the file is open or can still appear. */
+/* Returns 0 if the file is open, or if it does not exist yet but can still appear. */
 static int open_output(struct output *o)
 {
     struct stat st;
@@ -88,8 +89,8 @@ static enum mst_more read_output(void *source, struct mu_buf *out)
         return MST_BROKEN;
     }
     o->sent += (uint64_t)n;
-    /* A full piece means that more may follow at once. A shorter one ended at the present
-     * end of the file. */
+    /* A full piece means that more may follow at once. A shorter piece ended at the
+     * present end of the file. */
     return o->sent == o->limit ? MST_END
            : (size_t)n == max  ? MST_MORE
            : is_last           ? MST_END
@@ -102,12 +103,13 @@ static enum mst_more look(void *source, struct mst *m)
     if (o->file.fd >= 0 && mst_output_has_more(&o->file)) {
         return MST_MORE;
     }
-    /* A look at the file costs less than the question to the core, so ask the core less
-     * often. */
+    /* Polling the file is cheaper than asking the core whether the task has ended, so ask
+     * the core less often. */
     if (++o->looks % LOOKS_PER_QUESTION != 0) {
         return MST_WAIT;
     }
-    /* Read once more after the end, because the last output may have come just now. */
+    /* Read once more after the task has ended, because it may have written its last
+     * output just now. */
     o->has_ended = mst_task_has_ended(m, o->task_id);
     return o->has_ended || o->file.fd < 0 ? MST_MORE : MST_WAIT;
 }
@@ -166,8 +168,8 @@ static bool read_request(struct mst *m, struct mu_http_exchange *x, struct outpu
         !mst_get_flag(m, x, "follow", &o->follows)) {
         return false;
     }
-    /* An offset of 0 is a valid wish, so the number alone does not tell whether it was
-     * given. */
+    /* An offset of 0 is valid, so the number alone does not show whether the parameter
+     * was given. */
     o->has_offset = has(req, "offset");
     o->has_tail = has(req, "tail");
     o->name = strcmp(stream, "stderr") == 0 ? "stderr" : "stdout";

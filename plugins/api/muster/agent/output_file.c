@@ -27,12 +27,14 @@ static int64_t skip_hole(const struct mst_output_file *f, int64_t offset)
     if (data >= 0) {
         return data;
     }
-    /* ENXIO: no data follows. Other errors: the file system does not know holes. */
+    /* ENXIO means that no data follows. Any other error means that the file system does
+     * not support holes. */
     return errno == ENXIO ? size_of(f) : offset;
 }
 
-/* The first block of a file that was cut only holds a note about it. The same note stands
- * where the output continues. */
+/* Return the offset of the oldest output. If old output was removed, the first block of
+ * the file holds only a notice about the removal. This block is skipped, because the same
+ * notice is written again after the hole. */
 static int64_t oldest(const struct mst_output_file *f)
 {
     if (size_of(f) <= PLUG_OUTPUT_BLOCK) {
@@ -135,6 +137,7 @@ int64_t mst_output_read(struct mst_output_file *f, struct mu_buf *out, size_t ma
 
 bool mst_output_has_more(const struct mst_output_file *f)
 {
-    /* A smaller file was emptied, and then its new content has to be read. */
+    /* A size below the offset means that the file was emptied. Its new content must then
+     * be read, too. */
     return size_of(f) != f->offset;
 }

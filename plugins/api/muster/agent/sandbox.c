@@ -15,8 +15,9 @@ static void on_task(void *arg, const void *row)
 {
     struct search *s = arg;
     const struct mu_local_task_row *t = row;
-    /* Several tasks may have used the same id. Then a running task wins, otherwise the
-     * newest. Running tasks are listed first, then completed ones, oldest first. */
+    /* Several tasks may have used the same id. Prefer a running task, and otherwise take
+     * the newest task. Running tasks are listed first, then completed tasks, oldest
+     * first. */
     if (s->found.directory == NULL || s->found.has_ended) {
         free(s->found.directory);
         s->found.directory = plug_strdup(t->sandbox);
@@ -54,8 +55,8 @@ bool mst_sandbox_wanted(struct mst *m,
     struct search s = {.viewer = &viewer, .action = action, .found = {.has_ended = true}};
     mst_viewer_init(m, req, &viewer);
     int visible = plug_view(&viewer, MU_Q_LOCAL_TASKS, task_id, on_task, &s);
-    /* Refuse an id that a hidden task also has. Otherwise a person could reach that task
-     * by starting another one with the same id. */
+    /* Refuse an id that also belongs to a task that is hidden from the user. Otherwise
+     * the user could reach the hidden task by starting a task with the same id. */
     bool is_shared =
         !viewer.sees_all &&
         m->core->query(m->core, MU_Q_LOCAL_TASKS, task_id, ignore_row, NULL) != visible;

@@ -9,10 +9,10 @@ struct mst_sandbox {
     bool has_ended;
 };
 
-/* Return true if the task runs no more, or is not known any more. */
+/* Return true if the task has ended, or if the agent does not know it. */
 bool mst_task_has_ended(struct mst *m, const char *task_id);
-/* Find the sandbox of the task that the request names. If there is none, or the person
- * may not do this with the task, answer the request and return false. */
+/* Find the sandbox of the task that the request names. If there is no such task, or if
+ * the user may not do `action` with the task, answer the request and return false. */
 bool mst_sandbox_wanted(struct mst *m,
                         struct mu_http_exchange *x,
                         enum mu_action action,

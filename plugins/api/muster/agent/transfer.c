@@ -1,8 +1,9 @@
 /* See transfer.h.
  *
- * A transfer is always in one of three places: a worker reads the next piece, the stream
- * still sends the last one, or the transfer waits for the timer. If the client goes away,
- * on_gone() ends the transfer, unless a worker has it. */
+ * A transfer is always in one of three states: a worker reads the next piece, the stream
+ * is still sending the previous piece, or the transfer waits for the timer. If the client
+ * disconnects, on_gone() ends the transfer. If a worker is reading at that time,
+ * on_read() ends the transfer instead. */
 #include "agent/transfer.h"
 
 #include "common/alloc.h"
@@ -17,7 +18,7 @@ struct mst_transfer {
     struct mu_buf piece;
     enum mst_more more; /* what the last read or look has returned */
     bool has_begun;
-    bool is_reading; /* a worker has the source */
+    bool is_reading; /* a worker is using the source */
 };
 
 static void end(struct mst_transfer *t)
@@ -37,7 +38,8 @@ static void on_gone(void *arg)
 {
     struct mst_transfer *t = arg;
     t->x = NULL;
-    /* The worker uses the source, so on_read() ends the transfer. */
+    /* While a worker uses the source, the transfer must stay. on_read() ends it
+     * afterwards. */
     if (!t->is_reading) {
         end(t);
     }
@@ -70,7 +72,7 @@ static void arm(struct mst *m)
     }
 }
 
-/* Do what t->more says. After this call, t may be freed. */
+/* Continue according to t->more. After this call, t may be freed. */
 static void go_on(struct mst_transfer *t)
 {
     const struct mu_host *h = t->m->host;
@@ -120,8 +122,8 @@ static void on_read(void *arg)
         end(t);
         return;
     }
-    /* The answer begins after the first read, because only then is it known whether it is
-     * a file or an error. */
+    /* The answer begins after the first read, because that read shows whether the client
+     * gets the file or an error. */
     if (!t->has_begun && !t->ops->begin(t->source, t->m, t->x)) {
         end(t);
         return;
@@ -130,7 +132,7 @@ static void on_read(void *arg)
     if (t->piece.len > 0 &&
         t->m->host->http_stream_write(t->x, t->piece.data, t->piece.len) < 0) {
         /* The connection is closing, and on_gone() ends the transfer. The timer must not
-         * touch it in between. */
+         * touch the transfer until then. */
         t->more = MST_BROKEN;
         return;
     }

@@ -1,8 +1,9 @@
 /* Sends long answers from files. A worker reads a piece, the loop sends it, and the next
- * piece is read when most of it has left. So a slow disk does not block the loop, and a
- * slow client needs little memory.
+ * piece is read when most of the previous piece has been sent. So a slow disk does not
+ * block the loop, and a slow client needs little memory.
  *
- * A transfer can wait for its file to grow. One timer looks after all that wait. */
+ * A transfer can wait for its file to grow. One timer polls the files of all waiting
+ * transfers. */
 #ifndef MST_TRANSFER_H
 #define MST_TRANSFER_H
 
@@ -12,7 +13,7 @@
 
 /* How many bytes a worker reads at a time. */
 #define MST_PIECE_BYTES ((size_t)256 * 1024)
-/* More transfers at a time are refused with 503. */
+/* The maximum number of transfers at a time. Further requests are refused with 503. */
 #define MST_TRANSFERS_MAX 512
 
 enum mst_more {
@@ -28,8 +29,9 @@ struct mst_transfer_ops {
     /* Runs once, after the first read. Begin the stream of the answer and return true, or
      * answer the request in another way and return false. */
     bool (*begin)(void *source, struct mst *m, struct mu_http_exchange *x);
-    /* Runs on the loop every MST_LOOK_MS after read has returned MST_WAIT. May be NULL if
-     * it never does. */
+    /* Check whether there is more to read. Runs on the loop thread every MST_LOOK_MS
+     * after read() has returned MST_WAIT. May be NULL if read() never returns
+     * MST_WAIT. */
     enum mst_more (*look)(void *source, struct mst *m);
     void (*release)(void *source);
 };
@@ -40,7 +42,7 @@ void mst_transfer_start(struct mst *m,
                         struct mu_http_exchange *x,
                         const struct mst_transfer_ops *ops,
                         void *source);
-/* Cut all answers. m->jobs tells when the workers are done. */
+/* Abort all answers. Wait for m->jobs to learn when the workers are done. */
 void mst_transfers_stop(struct mst *m);
 
 #endif

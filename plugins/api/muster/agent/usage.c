@@ -94,7 +94,7 @@ static void on_samples(void *arg, const void *row)
 {
     struct answer *a = arg;
     const struct mu_usage_row *u = row;
-    /* The row of the host may come, too. */
+    /* The view may also contain the row of the host, which has no task id. */
     if (u->task_id != NULL && strcmp(u->task_id, a->task_id) == 0 && !a->has_samples) {
         a->has_samples = true;
         write_samples(&a->o.w, u);
@@ -105,7 +105,7 @@ static void on_limits(void *arg, const void *row)
 {
     struct answer *a = arg;
     const struct mu_local_task_row *t = row;
-    /* Several tasks may have used the same id. The running one comes first. */
+    /* Several tasks may have used the same id. The running task is listed first. */
     if (!a->has_limits) {
         a->has_limits = true;
         mst_write_limits(&a->o.w, t->info);
@@ -123,8 +123,8 @@ void mst_on_task_usage(void *arg,
     if (!mst_sandbox_wanted(m, x, MU_ACTION_VIEW_TASKS, &sandbox)) {
         return;
     }
-    /* The sandbox itself is not needed. The search only makes sure that the task
-     * exists. */
+    /* The sandbox itself is not needed. The search only makes sure that the task exists
+     * and that the user may see it. */
     free(sandbox.directory);
     mst_viewer_init(m, req, &viewer);
     mst_object_begin(&a.o);
@@ -134,7 +134,7 @@ void mst_on_task_usage(void *arg,
         mst_refuse_code(m, x, rc);
         return;
     }
-    if (!a.has_samples) { /* it has ended, or has just started */
+    if (!a.has_samples) { /* the task has ended or has just started */
         const struct mu_usage_row none = {0};
         write_samples(&a.o.w, &none);
     }

@@ -6,7 +6,7 @@
 
 /* ---- tasks ---- */
 
-/* An unknown path may be an unusual spelling of a known one, or belong to a newer agent.
+/* An unknown path may be an unusual spelling of a known path, or belong to a newer agent.
  * So it needs the strongest permission. */
 static enum mu_action action_of(const char *what)
 {
@@ -53,7 +53,8 @@ static bool may_everything(const struct plug_viewer *v)
            may_with_all(v, MU_ACTION_GET_ENDPOINTS);
 }
 
-/* The agent has an operator API, and obeys everybody whom its master lets through. */
+/* The agent has an operator API, and executes every call that its master passes on. So
+ * the user needs the permissions for all these calls. */
 static bool may_operate(const struct plug_viewer *v)
 {
     static const enum mu_action actions[] = {
@@ -76,7 +77,7 @@ static bool may_operate(const struct plug_viewer *v)
 }
 
 /* The agent answers with all its tasks. So a person who may see only some of them may not
- * ask, even if the master could answer a similar question in part. */
+ * ask, although the master could filter its own answer to a similar request. */
 static bool may_ask(const struct plug_viewer *v, const char *path)
 {
     static const struct {

@@ -16,9 +16,9 @@ on_refused(void *arg, struct mu_http_exchange *x, int status, const char *text)
 static const struct plug_relay_end relay_end = {.refused = on_refused};
 
 /* An agent is less trusted than the master, and its answers reach browsers with the
- * origin of the master. So nothing in them may run as a page of this origin. The
- * connection ends with the answer, so that an agent cannot answer the next request, too.
- */
+ * origin of the master. So nothing in these answers may run as a page of this origin. The
+ * connection ends with the answer, so that an agent cannot answer the next request,
+ * too. */
 static const char answer_head[] = "Connection: close\r\n"
                                   "Content-Security-Policy: sandbox\r\n"
                                   "X-Content-Type-Options: nosniff\r\n";
@@ -29,7 +29,8 @@ void mst_agents_init(struct mst *m)
     m->relays.answer_head = answer_head;
 }
 
-/* path: for the agent. NULL: that of the request. */
+/* Pass the request on to the agent with this path. If `path` is NULL, the request keeps
+ * its own path. */
 static void
 pass(struct mst *m, struct mu_http_exchange *x, const char *agent_id, const char *path)
 {
@@ -43,7 +44,7 @@ pass(struct mst *m, struct mu_http_exchange *x, const char *agent_id, const char
         m->core->agent_connect(m->core, agent_id, &plug_relay_target, r, &target, &err);
     if (rc < 0) {
         /* An agent of an older version cannot connect in this way, and never will. Any
-         * other failure may pass, so the client can try again. */
+         * other failure may be temporary, so the client can try again. */
         plug_relay_refuse(r, rc == MU_E_UNSUPPORTED ? 501 : 503, err.text);
     } else {
         plug_relay_send(r, target, path, NULL);
@@ -55,7 +56,9 @@ struct rest {
     char s[1024];
 };
 
-/* Several routes have the same handler, so the rest of the path is no parameter. */
+/* Return the decoded path after its first `segments` segments. req->params cannot supply
+ * it, because some routes of these handlers spell out the rest of the path and have no
+ * parameter for it. */
 static struct rest rest_of(const struct mu_http_request *req, size_t segments)
 {
     struct rest rest;

@@ -1,6 +1,7 @@
-/* Passes requests on to agents: those about a task to the agent that has it, and those
- * below /muster/nodes/{id}/agent/ to that agent's HTTP server. The agents need no open
- * port, because each makes the connection to the master itself. */
+/* Passes requests on to agents. A request about a task is sent to the agent that runs the
+ * task. A request below /muster/nodes/{id}/agent/ is sent to the HTTP server of that
+ * agent. The agents need no open port, because each agent opens the connection to the
+ * master itself. */
 #ifndef MST_AGENTS_H
 #define MST_AGENTS_H
 

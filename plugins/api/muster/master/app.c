@@ -18,7 +18,7 @@
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
-/* At most this many tasks say what they wait for. */
+/* The list "waiting" has entries for at most this many tasks. */
 #define WAITING_MAX 10
 
 struct writer {
@@ -46,7 +46,7 @@ static void on_task(void *arg, const void *row)
     write_task(arg, &v);
 }
 
-/* Each container of an instance is a task, with an output and files of its own. */
+/* Each container of a pod instance is a task, with its own output and files. */
 static void on_instance(void *arg, const void *row)
 {
     const struct mu_app_task_row *t = row;
@@ -75,8 +75,8 @@ static void on_waiting_task(void *arg, const void *row)
     mu_buf_release(&text);
 }
 
-/* An app can wait for several things at once. The verdict names only the most important
- * one, so this list has all of them. */
+/* An app can wait for several things at once. The verdict (verdict/app_verdict.h) names
+ * only the most important reason. This list has all reasons. */
 static void write_waiting(struct writer *wr, const struct mst_app_facts *f)
 {
     struct mu_buf text;
@@ -97,7 +97,7 @@ static void write_waiting(struct writer *wr, const struct mst_app_facts *f)
         mu_jw_string(&wr->o.w, mu_buf_str(&text));
     }
     mu_buf_release(&text);
-    /* From here on, `at` counts the tasks that have told what they wait for. */
+    /* From here on, `at` counts the tasks that wait for something. */
     wr->at = 0;
     (void)plug_view(&wr->cluster.viewer,
                     f->row->app->pod != NULL ? MU_Q_POD_INSTANCES : MU_Q_APP_TASKS,

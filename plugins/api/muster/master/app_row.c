@@ -40,7 +40,8 @@ static bool has_health_checks(const struct mu_app *app)
     return has;
 }
 
-/* An app has a command line or a list of arguments. People read both as one text. */
+/* An app has a command line or a list of arguments. Both forms are shown as one
+ * string. */
 static void write_command(struct mu_jw *w, const struct mu_app *app)
 {
     struct mu_buf text;
@@ -56,7 +57,8 @@ static void write_command(struct mu_jw *w, const struct mu_app *app)
     mu_buf_release(&text);
 }
 
-/* The names of the containers tell a pod from an app. */
+/* Only pods have the member "containers", so clients use it to distinguish a pod from an
+ * app. */
 static void write_containers(struct mu_jw *w, const struct mu_pod *pod)
 {
     mu_jw_key(w, "containers");

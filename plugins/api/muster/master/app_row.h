@@ -1,4 +1,5 @@
-/* The members that describe an app in lists and alone. */
+/* Writes the JSON members of an app that both the list of apps and the answer about a
+ * single app contain. */
 #ifndef MST_APP_ROW_H
 #define MST_APP_ROW_H
 
@@ -7,12 +8,13 @@
 #include "common/viewer.h"
 #include "verdict/app_verdict.h"
 
-/* Write the members into the object that w is in. Returns the status of the app. */
+/* Write the members into the JSON object that is open in w. Returns the status of the
+ * app. */
 enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_facts *f);
 
-/* Write whether the person may change the app, so that the web page need not let people
- * try. If nobody has signed in, a change may still ask for a password. Then nothing is
- * written. */
+/* Write whether the person may change the app, so that the web page need not offer
+ * changes that would be refused. Nothing is written for an anonymous request, because the
+ * user may still give a password for the change. */
 void mst_write_may_change(struct mu_jw *w,
                           const struct plug_viewer *v,
                           const char *app_id);

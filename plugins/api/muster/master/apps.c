@@ -27,7 +27,8 @@ static bool has_text(const char *text, const char *part)
     return text != NULL && strcasestr(text, part) != NULL;
 }
 
-/* Search in all that the row shows. */
+/* Search the app's id, image, command and labels. For a pod, also search the names and
+ * images of its containers. */
 static bool is_found(const struct mu_app *app, const char *part)
 {
     bool is_found = part[0] == '\0' || has_text(app->id, part) ||
@@ -49,8 +50,8 @@ static void write_row(void *arg, const void *row)
     struct list *l = arg;
     const struct mu_app_row *r = row;
     struct mst_app_facts facts;
-    /* The scheduler stores only groups without apps by name. All others follow from the
-     * ids of their apps. */
+    /* MU_Q_GROUPS lists only the groups that exist even without apps. All other groups
+     * follow from the ids of their apps. */
     mst_groups_add_parents(&l->groups, r->app->id);
     if (is_found(r->app, l->search)) {
         mst_cluster_facts(&l->cluster, r, &facts);
@@ -77,7 +78,8 @@ static void on_pod(void *arg, const void *row)
     }
 }
 
-/* Write the pods whose ids come before this one. NULL: all that are left. */
+/* Write the pods whose ids sort before `id`, so that apps and pods form one sorted list.
+ * If `id` is NULL, write all remaining pods. */
 static void write_pods(struct list *l, const char *id)
 {
     while (l->written < l->pods.count &&
@@ -98,7 +100,7 @@ static void on_group(void *arg, const void *row)
 {
     struct list *l = arg;
     const struct mu_group_row *g = row;
-    /* The core also answers with all groups. */
+    /* The core answers with all groups, so select those below the wanted group. */
     if (strcmp(g->id, "/") != 0 && is_in_group(l, g->id)) {
         mu_strings_add(&l->groups, g->id);
         mst_groups_add_parents(&l->groups, g->id);
@@ -108,8 +110,8 @@ static void on_group(void *arg, const void *row)
 static int write_list(struct list *l, const struct plug_viewer *v)
 {
     struct mu_jw *w = &l->o.w;
-    /* Read the cluster once for all apps. Each verdict needs the agents, the queue and
-     * the deployments. */
+    /* Read the cluster once for all apps. The status of each app (verdict/app_verdict.h)
+     * depends on the agents, the queue and the deployments. */
     int rc = mst_cluster_read(&l->cluster, v, NULL);
     if (rc < 0) {
         return rc;
@@ -134,8 +136,8 @@ void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         return;
     }
     mst_viewer_init(m, req, &viewer);
-    /* All pages share one list of changes. A person who may not see all apps gets the
-     * whole list of his own instead. */
+    /* All web pages share one list of changes, which covers all apps. A user who may not
+     * see all apps always gets the complete list of the visible apps instead. */
     if (viewer.sees_apps &&
         mu_http_query_get(req->query, "since", 0, NULL, 0) != MU_E_NOT_FOUND) {
         mst_on_changed_apps(m, x);

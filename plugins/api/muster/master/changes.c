@@ -13,17 +13,18 @@
 #include "requests/arguments.h"
 
 enum {
-    /* After an event, a snapshot is reused until it is this old. The web page learns of
-     * events later (COLLECT_MS in plugins/api/ui/news.c), so it always gets the
-     * change. */
+    /* After an event, a snapshot is reused until it is this old. A web page is notified
+     * of an event after a longer delay (COLLECT_MS in plugins/api/ui/news.c). So its next
+     * request always gets a snapshot that contains the change. */
     SHARED_MS = 150,
-    /* The maximum age while an app waits or fails. Its reason, such as "starts in 5 s",
-     * changes without an event. */
+    /* The maximum age while an app waits or fails. The reason that is shown for the app,
+     * such as "starts in 5 s", changes without an event. */
     MOVING_MS = 2 * 1000,
     /* The maximum age in any case, because values such as the measured usage change
      * without an event. The web page asks every 30 s. */
     CALM_MS = 25 * 1000,
-    /* Drop the snapshot after this idle time. An open page asks at least twice in it. */
+    /* Drop the snapshot after this idle time. An open page polls at least twice during
+     * this time. */
     FORGET_MS = 90 * 1000,
     APP_TEXT_MAX = 16 * 1024 * 1024,
 };
@@ -31,14 +32,15 @@ enum {
 struct mst_changes {
     struct mst *m;
     struct mst_ledger ledger;
-    /* Part of each version that pages get. So a page that comes from another leader, or
-     * from before a restart, gets everything. */
+    /* A random number that is part of each version that pages get. A version from another
+     * leader, or from before a restart, has a different epoch. A page that sends such a
+     * version gets all apps. */
     uint64_t epoch;
     struct mu_watch *watch;
     struct mu_timer *forget;
     uint64_t looked_ms; /* the time of the last snapshot; 0: never */
     bool has_event;     /* since the last snapshot */
-    bool is_moving;     /* an app does not simply run */
+    bool is_moving;     /* an app is neither running nor suspended */
 };
 
 static void drop(struct mst *m)
@@ -86,7 +88,7 @@ static struct mst_changes *open_changes(struct mst *m)
     return m->changes;
 }
 
-/* ---- a look at the cluster ---- */
+/* ---- taking a snapshot of the cluster ---- */
 
 struct look {
     struct mst_changes *c;
@@ -145,7 +147,8 @@ static bool is_old(const struct mst_changes *c, uint64_t now_ms)
            (c->is_moving && age_ms >= MOVING_MS) || (has_event && age_ms >= SHARED_MS);
 }
 
-/* Return 0 or the code of the query that failed. */
+/* Take a new snapshot if the last snapshot is too old. Return 0 or the code of the query
+ * that failed. */
 static int look(struct mst_changes *c)
 {
     struct look l = {.c = c};
@@ -173,8 +176,8 @@ static int look(struct mst_changes *c)
 
 /* ---- the answer ---- */
 
-/* Read the ledger's number from a version. Return false if the version is malformed or
- * from another epoch. The page then gets all apps. */
+/* Read the ledger's number from a version. Return false if the version is malformed, from
+ * another epoch, or too old for the ledger. The page then gets all apps. */
 static bool read_version(const struct mst_changes *c, const char *text, uint64_t *out)
 {
     char epoch[32];

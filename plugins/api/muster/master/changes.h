@@ -1,17 +1,18 @@
 /* GET /muster/apps?since=VERSION: only the apps that have changed.
  *
- * Pages ask often, and most of the time nothing has changed. So all pages share one
- * snapshot of the cluster (a "look" in the code). The master renews it after an event of
- * the app scheduler, and from time to time. It drops the snapshot when no page asks any
- * more, or when it loses the leadership. */
+ * Open web pages poll often, and most of the time nothing has changed. So all pages share
+ * one snapshot of the cluster (a "look" in the code). The master renews it after an event
+ * of the app scheduler, and from time to time. It drops the snapshot when no page polls
+ * any more, or when it loses the leadership. */
 #ifndef MST_CHANGES_H
 #define MST_CHANGES_H
 
 #include "instance.h"
 
-/* Answer a request that has the parameter `since`. This master leads. */
+/* Answer a request that has the parameter `since`. Call this only on the leading
+ * master. */
 void mst_on_changed_apps(struct mst *m, struct mu_http_exchange *x);
-/* Forget everything, because the plugin stops. */
+/* Free the snapshot. Call this when the plugin stops. */
 void mst_changes_stop(struct mst *m);
 
 #endif

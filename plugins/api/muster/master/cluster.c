@@ -45,14 +45,14 @@ const void *mst_index_find(const struct mst_index *x, const char *id)
     return index_find(x, id);
 }
 
-/* Rows are valid only during the callback, so their texts are copied. */
+/* Rows are valid only during the callback, so their strings are copied. */
 static const char *keep(struct mst_cluster *c, const char *text)
 {
     if (text == NULL) {
         return NULL;
     }
     mu_strings_add(&c->texts, text);
-    /* Each text has its own memory, so the pointer stays valid when the list grows. */
+    /* Each string has its own memory, so the pointer stays valid when the list grows. */
     return c->texts.v[c->texts.count - 1];
 }
 
@@ -67,7 +67,7 @@ static void on_agent(void *arg, const void *row)
     n->host = keep(c, a->hostname);
     /* The core's number includes hidden tasks. */
     n->tasks = c->viewer.sees_all ? (uint32_t)a->task_count : 0;
-    /* An active agent that waits for something takes no tasks. */
+    /* An active agent that waits for something accepts no new tasks. */
     if (a->active && a->waiting_for == NULL) {
         mst_room_add(&c->room, a->hostname, a->total, a->used);
     }
@@ -77,8 +77,8 @@ static void
 add_to_node(struct mst_node *n, const struct mu_usage_sample *s, bool is_whole)
 {
     if (is_whole) {
-        /* The row of the host may come after those of its tasks. It replaces their sum,
-         * because it also contains programs that are no tasks. */
+        /* The row of the host may arrive after the rows of its tasks. It replaces their
+         * sum, because it covers the tasks and all other programs on the host. */
         n->used_cpus_milli = 0;
         n->used_mem_bytes = 0;
         n->is_whole = true;
@@ -139,7 +139,7 @@ static void on_deployment(void *arg, const void *row)
     };
 }
 
-/* Count the task, and keep the first one as the example. */
+/* Count the task, and keep the first counted task as the example for the verdict. */
 static void exemplify(struct mst_cluster *c,
                       struct mst_example *e,
                       const struct mu_app_task_row *t,
@@ -195,7 +195,8 @@ void mst_cluster_add_app_task(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
     const struct mu_app_task_row *t = row;
-    /* The tasks come sorted by app. */
+    /* A crowd is the summary of one app's tasks. The tasks arrive sorted by app, so this
+     * task belongs to the last crowd or begins a new crowd. */
     struct mst_crowd *crowd = c->crowds.count > 0
                                   ? (struct mst_crowd *)c->crowds.v + c->crowds.count - 1
                                   : NULL;
@@ -205,8 +206,8 @@ void mst_cluster_add_app_task(void *arg, const void *row)
     }
     count_task(c, crowd, t);
     if (t->app != NULL) {
-        /* During an upgrade, the tasks of an app can have different definitions. So add
-         * up each task's own. */
+        /* During an upgrade, the tasks of an app can have different definitions. So take
+         * the resources from each task's own definition. */
         crowd->cpus_milli += t->app->cpus_milli;
         crowd->mem_milli += t->app->mem_milli;
     }
@@ -236,7 +237,8 @@ static void on_app_task(void *arg, const void *row)
     add_app_task(arg, &v);
 }
 
-/* The master knows the containers of an instance, and not the instance itself. */
+/* The master knows the containers of a pod instance as tasks, and does not know the
+ * instance itself. */
 static void on_instance(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
@@ -252,8 +254,8 @@ void mst_cluster_count_task(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
     const struct mu_task_row *t = row;
-    /* The master also remembers tasks that have ended. They take no place on their
-     * agent. */
+    /* The master also remembers tasks that have ended. These tasks use no resources of
+     * their agent. */
     if (!t->completed) {
         struct mst_node *n = index_find(&c->nodes, t->info->agent_id.s);
         if (n != NULL) {
@@ -266,8 +268,9 @@ void mst_cluster_count_task(void *arg, const void *row)
 void mst_cluster_add_usage(struct mst_cluster *c)
 {
     const struct mu_core *core = c->viewer.core;
-    /* The sums of the agents need the usage of hidden tasks, too. That of single tasks is
-     * only looked up for visible ones. */
+    /* Query without the viewer, because the sum for an agent must include hidden tasks.
+     * This reveals nothing about them, because the usage of a single task is looked up
+     * only for visible tasks. */
     (void)core->query(core, MU_Q_USAGE, NULL, on_usage, c);
     index_sort(&c->usages);
 }
@@ -298,7 +301,8 @@ void mst_cluster_count_tasks(struct mst_cluster *c)
 void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v)
 {
     mst_cluster_read_nodes(c, v);
-    /* While the app scheduler loads, its part is missing. */
+    /* These queries fail while the app scheduler loads its state. The answer then lacks
+     * the members that only the app scheduler knows. */
     (void)read_view(c, MU_Q_APP_TASKS, NULL, on_app_task);
     (void)read_view(c, MU_Q_POD_INSTANCES, NULL, on_instance);
     index_sort(&c->app_tasks);
@@ -307,7 +311,8 @@ void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v)
 int mst_cluster_begin(struct mst_cluster *c, const struct plug_viewer *v)
 {
     mst_cluster_read_nodes(c, v);
-    /* The usage comes before the tasks, which add it to their apps. */
+    /* Read the usage before the tasks, because mst_cluster_add_app_task() adds the usage
+     * of each task to its app. */
     mst_cluster_add_usage(c);
     int rc = read_view(c, MU_Q_QUEUE, NULL, on_queued);
     return rc < 0 ? rc : read_view(c, MU_Q_DEPLOYMENTS, NULL, on_deployment);

@@ -1,4 +1,5 @@
-/* One look at the whole cluster, for a request that needs more than one view of the core.
+/* A snapshot of the whole cluster, for a request that needs more than one view of the
+ * core.
  *
  * Each view is read once and sorted by id. So an answer about all apps costs one walk
  * over the apps, tasks and agents, and not one walk for each app. */
@@ -8,7 +9,7 @@
 #include "instance.h"
 #include "verdict/app_verdict.h"
 
-/* An array whose elements begin with a pointer to their id, sorted by it. */
+/* An array whose elements begin with a pointer to their id, sorted by that id. */
 struct mst_index {
     void *v;
     size_t count, cap, size;
@@ -20,15 +21,16 @@ struct mst_node {
     const char *id;
     const char *host;
     uint32_t tasks; /* that have not ended, of all frameworks */
-    /* Measured: the host as a whole if it is known, otherwise the sum of its tasks. */
+    /* The measured usage. It is the usage of the whole host if the agent has reported
+     * that (is_whole). Otherwise it is the sum over the agent's tasks. */
     bool is_measured, is_whole;
     int64_t used_cpus_milli;
     uint64_t used_mem_bytes;
 };
 
 /* The members of a task that the app scheduler knows, and the master does not. The master
- * keeps only the last status of each state, so it forgets the start of a task when a
- * health check reports. */
+ * keeps only the last status of each state, so the result of a health check replaces the
+ * status that had the task's start time. */
 struct mst_app_task {
     const char *id;
     int64_t staged_ms, started_ms, version_ms;
@@ -42,9 +44,9 @@ struct mst_usage {
 };
 
 struct mst_cluster {
-    struct plug_viewer viewer; /* sees what the cluster contains */
+    struct plug_viewer viewer; /* decides which objects are included */
     int64_t now_ms;
-    /* Owns the texts that the other members point to. */
+    /* Owns the strings that the other members point to. */
     struct mu_strings texts;
     struct mst_room room;
     struct mst_index nodes;       /* struct mst_node */
@@ -55,13 +57,15 @@ struct mst_cluster {
     struct mst_index deployments; /* struct mst_deployment */
 };
 
-/* Read everything that the verdict about apps needs. app_id: only for this app. NULL: for
- * all apps. Returns 0 or the code of the query that failed. Release c in any case. */
+/* Read everything that is needed to decide the status of apps (verdict/app_verdict.h).
+ * app_id selects one app, and NULL selects all apps. Returns 0 or the code of the query
+ * that failed. The caller releases c in both cases. */
 int mst_cluster_read(struct mst_cluster *c,
                      const struct plug_viewer *v,
                      const char *app_id);
-/* The same in steps, for a caller that reads the tasks in parts. Begin, add each row of
- * MU_Q_APP_TASKS, and then complete c. */
+/* These three functions do the work of mst_cluster_read() in steps, for a caller that
+ * reads the tasks in parts. Call mst_cluster_begin(), then add each row of
+ * MU_Q_APP_TASKS, and then call mst_cluster_complete(). */
 int mst_cluster_begin(struct mst_cluster *c, const struct plug_viewer *v);
 void mst_cluster_add_app_task(void *arg, const void *row);
 int mst_cluster_complete(struct mst_cluster *c, const char *app_id);
@@ -69,10 +73,11 @@ int mst_cluster_complete(struct mst_cluster *c, const char *app_id);
 void mst_cluster_read_nodes(struct mst_cluster *c, const struct plug_viewer *v);
 /* Read only the agents and the tasks. */
 void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v);
-/* Add the number of its tasks and their usage to each node. */
+/* Set the number of tasks and the measured usage of each node. */
 void mst_cluster_count_tasks(struct mst_cluster *c);
-/* The same in steps: add each row of MU_Q_TASKS, and then the usage. If the viewer sees
- * all tasks, add no rows, because the nodes have their numbers already. */
+/* These two functions do the work of mst_cluster_count_tasks() in steps. Count each row
+ * of MU_Q_TASKS, and then add the usage. If the viewer sees all tasks, count no rows,
+ * because the nodes have their numbers already. */
 void mst_cluster_count_task(void *arg, const void *row);
 void mst_cluster_add_usage(struct mst_cluster *c);
 void mst_cluster_release(struct mst_cluster *c);

@@ -11,7 +11,7 @@
 
 #define FAILURES_MAX 10
 
-/* All texts are borrowed. */
+/* All strings are borrowed. */
 struct failure {
     int64_t at_ms;
     const char *task, *host, *agent, *message;
@@ -55,7 +55,8 @@ static char *format(const struct failure *f)
     return mu_buf_take(&out);
 }
 
-/* Insert the failure at its place, if it is new enough and not there yet. */
+/* Insert the failure in the order of time. Skip it if the list already has its task, or
+ * if the list is full of newer failures. */
 static void add(struct list *l, const struct failure *f)
 {
     size_t at = 0;
@@ -85,8 +86,8 @@ static bool is_failure(uint32_t state)
            state != MU_TASK_FINISHED && state != MU_TASK_KILLED;
 }
 
-/* The master can know that a task has failed before the update arrives that says why.
- * Until then, the failure is not worth showing. */
+/* The master can know that a task has failed before it receives the status update with
+ * the reason. Until then, the failure is not worth showing. */
 static bool is_explained(const struct mu_task_row *t)
 {
     return t->status_count > 0 && is_failure(t->statuses[t->status_count - 1].state);
@@ -124,8 +125,9 @@ void mst_write_failures(struct mu_jw *w,
     /* Tasks of other frameworks may have ids that look like those of an app. */
     mst_scheduler_id_read(&c->viewer, &scheduler);
     (void)plug_view(&c->viewer, MU_Q_TASKS, scheduler.s, on_task, &l);
-    /* The last failure of a pod names its instance. The container that failed is a better
-     * answer, because it has an output. */
+    /* For a pod, the app scheduler's last failure names the whole instance. Prefer the
+     * failed containers that the master knows, because users can read the output of a
+     * container. */
     bool is_known = app->app->pod != NULL && l.count > 0;
     if (last != NULL && !is_known) {
         const struct failure f = {.at_ms = last->wall_ms,

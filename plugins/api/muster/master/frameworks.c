@@ -20,7 +20,8 @@ static void count_task(void *arg, const void *row)
 
 size_t mst_framework_tasks(const struct plug_viewer *v, const struct mu_framework_row *f)
 {
-    /* The core's number includes hidden tasks. */
+    /* The core's number includes hidden tasks, so use it only if the viewer sees all
+     * tasks. */
     if (v->sees_all) {
         return f->task_count;
     }

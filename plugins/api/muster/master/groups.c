@@ -10,7 +10,8 @@ void mst_groups_add_parents(struct mu_strings *groups, const char *id)
 {
     char *parent = plug_strdup(id);
     char *slash;
-    /* Stop at the first slash. The root is not in the list, because it always exists. */
+    /* Remove one segment after the other, and stop at the leading slash. The root is not
+     * in the list, because it always exists. */
     while ((slash = strrchr(parent, '/')) != NULL && slash != parent) {
         *slash = '\0';
         mu_strings_add(groups, parent);
@@ -30,7 +31,8 @@ void mst_groups_write(struct mu_jw *w, struct mu_strings *groups)
     }
     mu_jw_array_begin(w);
     for (size_t i = 0; i < groups->count; i++) {
-        /* Every app below a group has added it once. */
+        /* A group is in the list once for each app or group below it. After sorting, the
+         * duplicates are neighbours, so skip an id that equals the previous id. */
         if (i == 0 || strcmp(groups->v[i], groups->v[i - 1]) != 0) {
             mu_jw_string(w, groups->v[i]);
         }

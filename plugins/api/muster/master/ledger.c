@@ -6,8 +6,8 @@
 
 #include "common/alloc.h"
 
-/* When more apps than this are gone, forget them. Pages that have not asked since then
- * read the whole list again. */
+/* When the ledger has more entries of deleted apps than this, it removes all these
+ * entries. A page with an older change number then reads the whole list again. */
 #define GONE_MAX 1000
 
 static int compare_ids(const void *a, const void *b)
@@ -40,7 +40,7 @@ void mst_ledger_release(struct mst_ledger *l)
     *l = (struct mst_ledger){0};
 }
 
-/* ---- a look at all apps ---- */
+/* ---- a snapshot of all apps ---- */
 
 static struct mst_ledger_entry *add_next(struct mst_ledger *l, const char *id)
 {
@@ -67,7 +67,8 @@ void mst_ledger_put(struct mst_ledger *l,
     }
 }
 
-/* Keep a mark for each app that was there and is missing now. */
+/* Add an entry without JSON text for each app that is in the ledger but not in the new
+ * snapshot. */
 static void mark_gone(struct mst_ledger *l, size_t put_count)
 {
     for (size_t i = 0; i < l->count; i++) {

@@ -1,9 +1,11 @@
-/* The list of apps as pages know it. It tells what has changed since a page asked last.
+/* The list of apps as the open web pages know it. The ledger reports what has changed
+ * since a page last polled.
  *
- * Each snapshot of the cluster puts all apps in. If any differ from the last snapshot,
- * the ledger takes a new number and marks these apps with it. A page sends its number and
- * gets only the apps with a higher one. Deleted apps stay as entries without a text. Pure
- * functions. */
+ * For each snapshot of the cluster (changes.h), the caller puts all apps into the ledger.
+ * If any apps differ from the previous snapshot, the ledger increments its change number
+ * and marks these apps with the new number. A page sends the last number that it has
+ * received, and gets only the apps with a higher number. Deleted apps stay as entries
+ * without JSON text. The functions are pure. */
 #ifndef MST_LEDGER_H
 #define MST_LEDGER_H
 
@@ -34,8 +36,8 @@ struct mst_ledger {
     /* The entries of the snapshot that is being taken. */
     struct mst_ledger_entry *next;
     size_t next_count, next_cap;
-    /* The number of the last change, and the lowest one from which the changes are known.
-     */
+    /* The number of the last change, and the lowest number since which the ledger knows
+     * all changes. */
     uint64_t number, oldest;
 };
 
@@ -59,7 +61,8 @@ struct mst_measured mst_ledger_steady(const struct mst_ledger *l,
 
 /* Return true if the ledger knows all changes since this number. */
 bool mst_ledger_covers(const struct mst_ledger *l, uint64_t since);
-/* Write an array of the apps that have changed, or of the ids of those that are gone. */
+/* The first function writes an array of the apps that have changed after `since`. The
+ * second writes an array of the ids of the apps that were deleted after `since`. */
 void mst_ledger_write_changed(const struct mst_ledger *l,
                               uint64_t since,
                               struct mu_jw *w);

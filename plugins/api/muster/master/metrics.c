@@ -126,7 +126,7 @@ static void on_agent(void *arg, const void *data)
     const struct mu_agent_row *agent = data;
     const struct mst_node *node = mst_index_find(&rows->cluster.nodes, agent->id);
     struct row *row = add_row(rows, agent->id);
-    /* An agent's id says nothing to people, so the samples also carry the name of the
+    /* An agent's id means nothing to people, so the samples also carry the name of the
      * host. */
     row->host = plug_strdup(agent->hostname);
     row->count = node != NULL && node->is_measured ? AGENT_GAUGES : AGENT_MEASURED;
@@ -167,7 +167,8 @@ static void write_gauge(struct mu_buf *out,
         const struct row *row = &rows->v[i];
         const struct plug_prom_label labels[] = {{label, row->id},
                                                  {"hostname", row->host}};
-        /* Values that are not known stand at the end of the row. */
+        /* The measured values are the last values of a row. Without a measurement,
+         * row->count excludes them. */
         if (g < row->count) {
             plug_prom_sample(out, gauges[g].name, labels, row->host != NULL ? 2 : 1,
                              row->values[g]);
@@ -185,10 +186,10 @@ struct answer {
     struct plug_leadership leadership;
     enum step step;
     struct rows rows;          /* first the apps, then the agents */
-    size_t gauge;              /* the next one to write */
+    size_t gauge;              /* the next gauge to write */
     struct plug_reader *tasks; /* NULL: none are being read */
     struct mu_strings frameworks;
-    size_t framework; /* the next one whose tasks are counted */
+    size_t framework; /* the next framework whose tasks are counted */
 };
 
 static void destroy(struct plug_pieces *p)
@@ -240,7 +241,8 @@ static enum step read_apps(struct answer *a)
     if (rc == 1) {
         return STEP_APP_TASKS;
     }
-    /* While the app scheduler loads the apps, they are missing. */
+    /* While the app scheduler loads its state, the queries fail, and the answer has no
+     * apps. */
     if (rc == 0 && mst_cluster_complete(&a->rows.cluster, NULL) == 0) {
         (void)plug_view(&a->viewer, MU_Q_APPS, NULL, on_app, &a->rows);
     }

@@ -17,8 +17,9 @@ struct list {
 
 static const char *status_of(const struct mu_agent_row *a)
 {
-    /* An operator can drain an agent that is away. Then it is drained after its return,
-     * and `deactivated` tells that. */
+    /* An operator can drain an agent that is away. The drain then happens when the agent
+     * returns. Until then, the status is "away", and only the member `deactivated` shows
+     * the operator's request. */
     return !a->active && !a->connected ? "away"
            : a->drain == MU_DRAINING   ? "draining"
            : a->drain == MU_DRAINED    ? "drained"
@@ -39,8 +40,9 @@ static void write_status(struct mu_jw *w, const struct mu_agent_row *a)
     if (a->waiting_for == NULL) {
         return;
     }
-    /* While the agent is away or drained, the core names what has to happen. Otherwise it
-     * tells what is wrong with the agent. */
+    /* While the agent is away or draining, waiting_for names what has to happen, so it
+     * needs the prefix "waits for". Otherwise waiting_for describes what is wrong with
+     * the agent. */
     bool is_thing = strcmp(status, "away") == 0 || strcmp(status, "draining") == 0;
     mu_buf_init(&why, 8192);
     (void)mu_buf_printf(&why, "%s%s", is_thing ? "waits for " : "", a->waiting_for);
@@ -48,7 +50,8 @@ static void write_status(struct mu_jw *w, const struct mu_agent_row *a)
     mu_buf_release(&why);
 }
 
-/* The sum over the tasks of the node. Nothing is written while no agent has reported. */
+/* Write the measured usage of the node (see struct mst_node). Nothing is written until
+ * the agent has reported a measurement. */
 static void write_used(struct mu_jw *w, const struct mst_node *n)
 {
     if (n != NULL && n->is_measured) {
@@ -74,8 +77,8 @@ static void on_agent(void *arg, const void *row)
     struct mu_jw *w = l->w;
     const struct mu_agent_row *a = row;
     const struct mst_node *n = mst_index_find(&l->cluster.nodes, a->id);
-    /* A list has one object for each agent. For a single agent, the members stand in the
-     * answer itself. */
+    /* A list has one object for each agent. For a single agent, the members are written
+     * directly into the answer's object. */
     if (l->page == NULL) {
         mu_jw_object_begin(w);
     }
@@ -97,7 +100,8 @@ static void on_agent(void *arg, const void *row)
     if (l->page == NULL) {
         mu_jw_object_end(w);
     } else {
-        /* A list of all agents would be too long with their tasks. */
+        /* Only the answer about a single agent lists tasks. The list of all agents would
+         * become too long. */
         write_task_list(l, a->id);
     }
 }

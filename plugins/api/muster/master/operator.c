@@ -25,7 +25,8 @@ static void on_answer(void *arg, const struct mu_operator_answer *a)
         mst_refuse(m, o->x, a->status, "%.*s", (int)(a->len < 2000 ? a->len : 2000),
                    a->body);
     } else if (a->len == 0) {
-        /* A change has no answer in Mesos. But everything below /muster/ answers JSON. */
+        /* In Mesos, the answer to a change has no body. But every endpoint below /muster/
+         * answers with JSON. */
         m->host->http_reply(o->x, 200, headers, PLUG_COUNT_OF(headers), "{}", 2);
     } else {
         m->host->http_reply(o->x, a->status, headers, PLUG_COUNT_OF(headers), a->body,

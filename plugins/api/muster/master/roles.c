@@ -6,7 +6,8 @@
 #include "master/leader.h"
 #include "requests/answers.h"
 
-/* A resource without a limit is missing, because 0 means that the role gets nothing. */
+/* Leave out a resource that has no limit, because 0 would mean that the role gets
+ * nothing. */
 static void write_limit(struct mu_jw *w, const struct mu_resources *limit)
 {
     mu_jw_key(w, "limit");

@@ -1,4 +1,5 @@
-/* The framework id of the app scheduler. Only its tasks belong to apps. */
+/* The framework id of the app scheduler. Only the tasks of this framework belong to
+ * apps. */
 #ifndef MST_SCHEDULER_ID_H
 #define MST_SCHEDULER_ID_H
 

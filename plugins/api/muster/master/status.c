@@ -12,10 +12,10 @@
 #include "requests/answers.h"
 #include "verdict/words.h"
 
-/* A sentence names at most this many apps or hosts. */
+/* A sentence names at most this many apps. */
 #define NAMES_MAX 3
 
-/* Things with the same trouble, for one sentence. */
+/* The apps that have the same status. One sentence reports them together. */
 struct trouble {
     uint32_t count;
     struct mu_buf names;
@@ -66,7 +66,7 @@ static void on_app(void *arg, const void *row)
 
 static void app_problems(struct summary *s)
 {
-    /* The other statuses are normal, so they are no problems. The worst one comes
+    /* The other statuses are normal, so they are not problems. The worst status is
      * first. */
     static const enum mst_status bad[] = {MST_FAILING, MST_WAITING, MST_UNHEALTHY};
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
@@ -91,8 +91,9 @@ static void on_agent(void *arg, const void *row)
     const struct mu_agent_row *a = row;
     struct mu_buf prefix;
     mu_buf_init(&prefix, 1024);
-    /* While the agent is away, the core names what has to happen. Otherwise it tells what
-     * is wrong with the agent. */
+    /* While the agent is not active, waiting_for names what has to happen, so it needs
+     * the prefix "waits for". Otherwise waiting_for describes what is wrong with the
+     * agent. */
     (void)mu_buf_printf(&prefix, "agent %s: %s", a->hostname,
                         a->active ? "" : "waits for ");
     problem(s, mu_buf_str(&prefix), a->waiting_for);
@@ -116,7 +117,7 @@ static void on_master(void *arg, const void *row)
     struct summary *s = arg;
     const struct mu_master_row *r = row;
     problem(s, "the master waits for ", r->waiting_for);
-    /* These agents are not in the view of the agents, so on_agent() does not report
+    /* Unreachable agents are not in the view MU_Q_AGENTS, so on_agent() does not report
      * them. */
     if (r->agents_unreachable > 0) {
         struct mu_buf text;
@@ -142,7 +143,7 @@ static void on_member(void *arg, const void *row)
     mu_buf_init(&text, 1024);
     (void)mu_buf_printf(&text, "master %s:%" PRIu32 " has been away for ",
                         r->member->hostname, r->member->port);
-    /* The clock may have been set back since then. */
+    /* The clock may have been set back since the master went away. */
     mst_put_span(&text, away_ms > 0 ? (uint64_t)away_ms : 0);
     problem(s, "", mu_buf_str(&text));
     mu_buf_release(&text);
@@ -187,7 +188,7 @@ static void write_leadership(void *arg, const void *row)
         mst_write_time(w, "since", r->elected_ms);
         mu_jw_object_end(w);
     }
-    /* Masters pass requests on, so a client may not know which one has answered. */
+    /* Masters pass requests on, so a client may not know which master has answered. */
     mu_jw_key(w, "this");
     mu_jw_object_begin(w);
     mst_write_text(w, "id", r->id);
@@ -249,7 +250,7 @@ static void read_summary(struct summary *s)
     (void)plug_view(v, MU_Q_SCHEDULER, NULL, on_scheduler, s);
     (void)plug_view(v, MU_Q_AGENTS, NULL, on_agent, s);
     /* While the app scheduler loads, there are no apps to report. on_scheduler() has
-     * reported that it loads. */
+     * already reported the loading as a problem. */
     if (mst_cluster_read(&s->cluster, v, NULL) == 0) {
         (void)plug_view(v, MU_Q_APPS, NULL, on_app, s);
         (void)plug_view(v, MU_Q_PODS, NULL, on_app, s);

@@ -1,8 +1,8 @@
 /* See task.h.
  *
- * Two views of the core know a task. The master's view comes first, because it also has
- * the tasks of other frameworks and those that have ended. The app scheduler then adds
- * the members that only it knows. */
+ * A task can appear in two views of the core. The master's view is read first, because it
+ * also has ended tasks and the tasks of other frameworks. The app scheduler's view then
+ * adds the members that the master does not know. */
 #include "master/task.h"
 
 #include <string.h>
@@ -21,7 +21,8 @@ struct writer {
     struct mst_scheduler_id scheduler;
     const char *id;
     bool found;
-    /* These come from the app scheduler. */
+    /* The task from the master's view, to which add_known() adds the app scheduler's
+     * members. NULL after add_known() has written the task. */
     struct mst_task_view *view;
 };
 
@@ -41,7 +42,7 @@ write_check(struct mu_jw *w, const struct mu_check *c, const struct mu_check_res
     if (c->port != 0) {
         mu_jw_kv_int(w, "port", c->port);
     }
-    /* Before the first result, nobody knows whether the check passes. */
+    /* Before the first result, it is not known whether the check passes. */
     if (r != NULL && r->is_known) {
         mu_jw_kv_bool(w, "good", r->is_good);
         mu_jw_kv_int(w, "failures", r->failures);
@@ -68,8 +69,8 @@ static void write_checks(struct mu_jw *w,
     mu_jw_array_end(w);
 }
 
-/* Write the task. Only the app scheduler knows these members. All others come from the
- * master's view. */
+/* Copy the members that only the app scheduler knows from `known`, and write the task.
+ * All other members come from the master's view. */
 static void add_known(struct writer *wr, const struct mst_task_view *known)
 {
     wr->view->staged_ms = known->staged_ms;
@@ -126,7 +127,7 @@ static void write_statuses(struct mu_jw *w, const struct mu_task_row *t)
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "state", state);
         mst_write_time(w, "at", s->wall_ms);
-        /* Most statuses have neither a message nor a reason. Leave out empty ones. */
+        /* Most statuses have neither a message nor a reason. Leave out empty strings. */
         mst_write_text(w, "message", s->message[0] != '\0' ? s->message : NULL);
         mst_write_text(w, "reason", s->reason[0] != '\0' ? s->reason : NULL);
         if (s->has_healthy) {
@@ -143,7 +144,8 @@ static void on_task(void *arg, const void *row)
     const struct mu_task_row *t = row;
     struct mst_task_view v;
     struct plug_app_id app;
-    /* Live tasks come first. */
+    /* Several tasks may have used the same id. Take the first, because live tasks are
+     * listed before ended tasks. */
     if (wr->found || strcmp(t->info->id.s, wr->id) != 0) {
         return;
     }

@@ -23,7 +23,8 @@ const char *mst_failed_check(const struct mu_app_task_row *t)
     for (size_t i = 0; t->app != NULL && i < t->check_count && i < t->app->checks.count;
          i++) {
         const struct mu_check_result *r = &t->checks[i];
-        /* During the grace period, a failure is no result, but it has a cause. */
+        /* During the grace period, a failed check does not count as a result, but `cause`
+         * is set. */
         if (t->app->checks.v[i].purpose == MU_CHECK_HEALTH && !r->is_good &&
             r->cause != NULL) {
             return r->cause;
@@ -40,8 +41,10 @@ const char *mst_first_check(const struct mu_app_task_row *t)
     return is_first ? t->waiting_for : NULL;
 }
 
-/* The core names a thing that the task waits for, such as "its agent to come back". But
- * for a start that goes on, it tells what the agent does, such as "pulling image 'x'". */
+/* waiting_for usually names a thing that the task waits for, such as "its agent to come
+ * back". While the task starts, it can instead describe what the agent is doing, such as
+ * "pulling image 'x'". Return true in the second case. The first word distinguishes the
+ * two cases. */
 static bool is_activity(const struct mu_app_task_row *t)
 {
     return (t->state == MU_TASK_STAGING || t->state == MU_TASK_STARTING) &&
@@ -76,7 +79,8 @@ void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *ou
         .port_count = t->port_count,
         /* A failed check says more than the state that results from it. */
         .why = cause != NULL ? cause : t->waiting_for,
-        /* Without a result, only the grace period keeps the task from being unhealthy. */
+        /* During the grace period, a task with a failing check is not marked as
+         * unhealthy. why_intro then explains that `why` comes from a health check. */
         .why_intro = is_thing                           ? "waits for "
                      : cause != NULL && !t->has_healthy ? "a health check fails: "
                                                         : NULL,
@@ -99,7 +103,8 @@ static const char *container_fault(const struct mu_container_row *c)
     return NULL;
 }
 
-/* How many of the endpoints up to `end` have a port of the host. */
+/* Count the endpoints from `begin` up to, but not including, `end` that have a host
+ * port. */
 static size_t count_ports(const struct mu_app *pod, size_t begin, size_t end)
 {
     size_t count = 0;
@@ -156,8 +161,8 @@ void mst_view_task(const struct mu_task_row *t, struct mst_task_view *out)
         .mem_milli = mu_resources_scalar(&t->info->resources, "mem"),
         .resources = &t->info->resources,
     };
-    /* The oldest status comes first. Later ones replace its values, but the task began
-     * with the first one that says "running". */
+    /* The oldest status comes first. Later statuses replace its values. Only the start
+     * time is kept, which is the time of the first TASK_RUNNING. */
     for (size_t i = 0; i < t->status_count; i++) {
         const struct mu_task_status *s = &t->statuses[i];
         if (s->state == MU_TASK_RUNNING && out->started_ms == 0) {
@@ -170,7 +175,7 @@ void mst_view_task(const struct mu_task_row *t, struct mst_task_view *out)
         if (s->ip[0] != '\0') {
             out->ip = s->ip;
         }
-        /* The health of a task that has ended says nothing any more. */
+        /* Health has no meaning for a task that has ended. */
         out->has_healthy = s->has_healthy && !is_over(s->state);
         out->healthy = s->healthy;
     }

@@ -1,12 +1,12 @@
-/* A task in answers. The core has two views of a task: that of the app scheduler and that
- * of the master. Both are brought into one form here. */
+/* Writes a task as JSON. The core has two views of a task: the app scheduler's view and
+ * the master's view. This module converts both to struct mst_task_view. */
 #ifndef MST_TASK_ROW_H
 #define MST_TASK_ROW_H
 
 #include <muster/json_writer.h>
 #include <muster/kind/api.h>
 
-/* All texts are borrowed. NULL, "" and 0 mean that a member is not known. */
+/* All strings are borrowed. NULL, "" and 0 mean that a member is not known. */
 struct mst_task_view {
     const char *id, *app_id, *node, *host, *ip, *framework;
     const char *container; /* its name, if the task is a container of a pod */
@@ -23,19 +23,20 @@ struct mst_task_view {
 
 /* Return why the last health check of the task failed, or NULL. */
 const char *mst_failed_check(const struct mu_app_task_row *t);
-/* Return when the first health check of the task runs, or NULL if it has run. */
+/* If the task waits for its first health check, return the text that says when this check
+ * runs. Otherwise return NULL. */
 const char *mst_first_check(const struct mu_app_task_row *t);
 /* Return what the agent does to start the task, such as "pulling image 'x'", or NULL. */
 const char *mst_start_activity(const struct mu_app_task_row *t);
 void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *out);
-/* The same for a container of a pod. t: the instance. */
+/* Fill `out` for the container with this index in the pod instance t. */
 void mst_view_container(const struct mu_app_task_row *t,
                         size_t index,
                         struct mst_task_view *out);
-/* The caller sets app_id and host. */
+/* Fill `out` from the master's view of a task. The caller sets app_id and host. */
 void mst_view_task(const struct mu_task_row *t, struct mst_task_view *out);
-/* Write the members into the object that w is in. */
+/* Write the members into the JSON object that is open in w. */
 void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v);
-/* "running" for MU_TASK_RUNNING. */
+/* Write the short name of a state, such as "running" for MU_TASK_RUNNING. */
 void mst_state_name(uint32_t state, char out[32]);
 #endif

@@ -22,7 +22,8 @@ struct list {
     uint64_t at;
 };
 
-/* Return true if the task is wanted. The id of its app is written to app, or "". */
+/* Return true if the task is wanted. `app` receives the id of the task's app, or "" if
+ * the task belongs to no app. */
 static bool
 is_wanted(const struct list *l, const struct mu_task_row *t, struct plug_app_id *app)
 {

@@ -10,7 +10,7 @@
 /* The longest page of a list of tasks. */
 #define MST_TASKS_MAX 1000
 
-/* The tasks that a request asks for. NULL: any. */
+/* Selects the tasks that a request asks for. An id that is NULL matches every task. */
 struct mst_task_filter {
     const char *node, *app_id, *framework; /* ids */
     bool with_ended;

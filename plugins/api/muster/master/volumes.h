@@ -7,7 +7,8 @@
 
 #include "common/viewer.h"
 
-/* Write the member `volumes`. Apps without persistent volumes do not have it. */
+/* Write the member `volumes`. Nothing is written for an app without persistent
+ * volumes. */
 void mst_write_volumes(struct mu_jw *w,
                        const struct plug_viewer *viewer,
                        const struct mu_app *app);

@@ -14,8 +14,8 @@
 static void
 reply(struct mst *m, struct mu_http_exchange *x, int status, const struct mu_buf *body)
 {
-    /* An answer describes this moment, so nobody may keep it. Browsers must not guess
-     * another type, because ids and messages in it come from users. */
+    /* An answer describes this moment, so it must not be cached. Browsers must not guess
+     * another type, because ids and messages in the answer come from users. */
     const struct mu_http_header headers[] = {
         {"Content-Type", "application/json"},
         {"Cache-Control", "no-store"},
@@ -89,7 +89,7 @@ void mst_refuse_code(struct mst *m, struct mu_http_exchange *x, int code)
                    why.len > 0 ? mu_buf_str(&why) : "its state");
         break;
     case MU_E_UNSUPPORTED:
-    case MU_E_INVALID: /* of a query: its type is not known */
+    case MU_E_INVALID: /* the core does not know this query type */
         mst_refuse(m, x, 501, "This process does not know that.");
         break;
     default:
@@ -120,7 +120,8 @@ void mst_write_bytes(struct mu_jw *w, const char *key, int64_t mib_milli)
 {
     const int64_t mib = 1024 * 1024;
     int64_t bytes;
-    /* Users may ask for any number. Too many bytes for 64 bits become the maximum. */
+    /* Users may ask for any number. If the number of bytes does not fit into 64 bits,
+     * write the nearest value that fits. */
     if (__builtin_mul_overflow(mib_milli / 1000, mib, &bytes) ||
         __builtin_add_overflow(bytes, mib_milli % 1000 * mib / 1000, &bytes)) {
         bytes = mib_milli < 0 ? INT64_MIN : INT64_MAX;

@@ -1,4 +1,5 @@
-/* Answers: JSON objects, and refusals as {"message": "..."}. */
+/* Sends the answers of this plugin. A successful answer is a JSON object, and an error
+ * has the form {"message": "..."}. */
 #ifndef MST_ANSWERS_H
 #define MST_ANSWERS_H
 
@@ -12,7 +13,7 @@ struct mst_object {
     struct mu_jw w;
 };
 
-/* The caller writes the members with o->w. */
+/* Begin a JSON object. The caller writes its members with o->w. */
 void mst_object_begin(struct mst_object *o);
 /* Answer 200 with the object, and release it. */
 void mst_object_reply(struct mst_object *o, struct mst *m, struct mu_http_exchange *x);
@@ -25,25 +26,28 @@ void mst_refuse(struct mst *m,
                 int status,
                 const char *fmt,
                 ...) MU_PRINTF(4, 5);
-/* For 403: the person sees the task, but may not get at its files or its container. */
+/* The text of a 403 for a user who may see the task, but may not access its files or its
+ * container. */
 #define MST_TASK_FORBIDDEN "You may not do this with the task: --acls does not allow it."
-/* Answer a request that failed with the code of core->query(). */
+/* Answer with the HTTP error that matches this error code of core->query(). */
 void mst_refuse_code(struct mst *m, struct mu_http_exchange *x, int code);
 
 /* ---- members that several objects have ---- */
 
-/* An ISO 8601 time. Nothing is written for 0, which means that it has not happened. */
+/* Write an ISO 8601 time. Nothing is written for 0, which means that the event has not
+ * happened or that its time is not known. */
 void mst_write_time(struct mu_jw *w, const char *key, int64_t wall_ms);
 /* Nothing is written for NULL. */
 void mst_write_text(struct mu_jw *w, const char *key, const char *text);
-/* Thousandths of a MiB, written as bytes. */
+/* Convert thousandths of a MiB to bytes, and write the result. */
 void mst_write_bytes(struct mu_jw *w, const char *key, int64_t mib_milli);
-/* {"cpus","mem","disk","gpus"} */
+/* Write an object with the members cpus, mem, disk and gpus. Sizes are in bytes. */
 void mst_write_resources(struct mu_jw *w, const char *key, const struct mu_resources *r);
-/* "limits": {"cpus","mem"}. A task may use as much as it has asked for, unless its app
- * sets another limit. A member is missing if there is no limit. */
+/* Write the object "limits" with the members cpus and mem. A task may use as much as it
+ * has asked for, unless its app sets another limit. A member is missing if there is no
+ * limit. */
 void mst_write_limits(struct mu_jw *w, const struct mu_task_info *info);
-/* An object with a member for each pair. */
+/* Write an object with a member for each pair. */
 void mst_write_pairs(struct mu_jw *w, const char *key, const struct mu_pairs *pairs);
 
 #endif

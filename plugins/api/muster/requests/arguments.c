@@ -6,8 +6,8 @@
 
 #include "requests/answers.h"
 
-/* Return the length of the value, MU_E_NOT_FOUND, or another negative code after the
- * request has been answered. */
+/* Return the length of the value, or MU_E_NOT_FOUND if the parameter is absent. Any other
+ * negative code means that the request has been answered with 400. */
 static int get(struct mst *m, struct mu_http_exchange *x, const char *name, char *out)
 {
     const struct mu_http_request *req = m->host->http_request_of(x);

@@ -21,14 +21,16 @@ bool mst_get_number(struct mst *m,
                     const char *name,
                     uint64_t max,
                     uint64_t *out);
-/* "true" and "false"; a name without a value means true. */
+/* Accepts "true", "false", "1" and "0". A name without a value means true. Without the
+ * parameter, *out stays as it is. */
 bool mst_get_flag(struct mst *m, struct mu_http_exchange *x, const char *name, bool *out);
 /* Without the parameter, out is "". */
 bool mst_get_text(struct mst *m,
                   struct mu_http_exchange *x,
                   const char *name,
                   char out[MST_TEXT_MAX]);
-/* ?offset= and ?limit=. The limit is at most max, which is also the default. */
+/* Read the parameters `offset` and `limit`. The limit is at most max, which is also the
+ * default. */
 bool mst_get_page(struct mst *m,
                   struct mu_http_exchange *x,
                   uint64_t max,

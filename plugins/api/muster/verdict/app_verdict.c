@@ -6,7 +6,8 @@
 
 #include "verdict/words.h"
 
-/* A new instance normally gets an offer within this time. After it, the app waits. */
+/* A new instance normally gets an offer within this time. After this time, the status of
+ * the app is "waiting". */
 #define PLACING_MS 3000
 /* An instance that fails again and again runs for a moment in between. Its app must not
  * look healthy in these moments. */
@@ -33,7 +34,8 @@ const char *mst_status_name(enum mst_status s)
     return "running";
 }
 
-/* The scheduler names one app of the step: "/a: 1 of 4 healthy, 2 not yet". */
+/* Return true if d->waiting_for is about this app. The scheduler's text names only one
+ * app of the step, as in "/a: 1 of 4 healthy, 2 not yet". */
 static bool is_about(const struct mst_deployment *d, const char *app_id)
 {
     size_t len = strlen(app_id);
@@ -64,11 +66,12 @@ void mst_put_deployment(const struct mst_deployment *d,
 
 /* ---- failing ---- */
 
-/* The last failure, if it says something about the present definition. */
+/* Return the last failure if it happened with the app's current definition, otherwise
+ * NULL. */
 static const struct mu_task_failure *present_failure(const struct mst_app_facts *f)
 {
     const struct mu_task_failure *last = f->row->last_failure;
-    /* A failure of an older definition may have had a cause that the new one has
+    /* A failure of an older definition may have had a cause that the new definition has
      * removed. */
     return last != NULL && last->version_ms >= f->row->app->last_config_ms ? last : NULL;
 }
@@ -99,7 +102,8 @@ static void put_failure(const struct mu_task_failure *last, struct mu_buf *out)
 static void why_failing(const struct mst_app_facts *f, struct mu_buf *out)
 {
     const struct mu_task_failure *last = present_failure(f);
-    /* A program that ends with status 0 delays the next launch too, but is no failure. */
+    /* A program that ends with status 0 delays the next launch too, but is not recorded
+     * as a failure. */
     (void)mu_buf_puts(out, last != NULL ? "the last instance failed"
                                         : "the last instance has ended by itself");
     put_failure(last, out);
@@ -128,7 +132,8 @@ static void why_waiting(const struct mst_app_facts *f, struct mu_buf *out)
 
 /* ---- the rest ---- */
 
-/* "2 of 4 instances", or "the instance" of an app that wants one. */
+/* Append a phrase such as "2 of 4 instances", or "the instance" if the app wants only one
+ * instance. */
 static void put_share(const struct mst_app_facts *f, uint32_t count, struct mu_buf *out)
 {
     uint32_t all = f->row->app->instances;
@@ -164,7 +169,7 @@ static void why_unhealthy(const struct mst_app_facts *f, struct mu_buf *out)
 static void why_starting(const struct mst_app_facts *f, struct mu_buf *out)
 {
     const struct mst_example *e = f->crowd != NULL ? &f->crowd->starting : NULL;
-    /* No task is starting, so the next one has not been launched yet. */
+    /* No task is starting, so the next instance has not been launched yet. */
     if (e == NULL || e->count == 0) {
         (void)mu_buf_printf(out, "%" PRIu32 " of %" PRIu32 " instances run",
                             f->row->running, f->row->app->instances);
@@ -207,8 +212,8 @@ mention_failure(const struct mst_app_facts *f, const char *intro, struct mu_buf 
     }
 }
 
-/* The deployment waits for another app. What keeps this one from being ready comes first.
- */
+/* Explain a deployment that waits for another app. If this app is not ready either, its
+ * own reason is written first. */
 static void why_deploying_with(const struct mst_app_facts *f, struct mu_buf *out)
 {
     const struct mst_example *e = f->crowd != NULL ? &f->crowd->unchecked : NULL;
@@ -234,9 +239,9 @@ static void why_deploying(const struct mst_app_facts *f, struct mu_buf *out)
         return;
     }
     mst_put_deployment(d, f->row->app->id, out);
-    /* Add why a health check fails, unless the scheduler's text already says so. New
-     * instances have no results yet. Then name the last failure, which may happen
-     * again. */
+    /* Add why a health check fails, unless the scheduler's text already says so. If no
+     * check has failed, for example because the instances are new, mention the app's last
+     * failure instead. That failure may happen again. */
     bool is_told = sick != NULL && strstr(mu_buf_str(out), sick) != NULL;
     if (!is_told && !put_sick(f, "; a health check fails: ", out)) {
         mention_failure(f, "; ", out);
@@ -262,8 +267,8 @@ static enum mst_status zero_wanted(const struct mst_app_facts *f, struct mu_buf 
 enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *why)
 {
     const struct mu_app_row *row = f->row;
-    /* The most important case comes first. A failure also explains why a deployment does
-     * not go on, so it comes before the deployment. */
+    /* The most important case comes first. A failure also explains why a deployment makes
+     * no progress, so it is checked before the deployment. */
     if (row->app->instances == 0) {
         return zero_wanted(f, why);
     }

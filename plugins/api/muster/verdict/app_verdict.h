@@ -1,5 +1,5 @@
 /* Decides the status of an app, and says in one sentence why it is not simply running.
- * Pure functions. All texts in the structs are borrowed. */
+ * The functions are pure. All strings in the structs are borrowed. */
 #ifndef MST_APP_VERDICT_H
 #define MST_APP_VERDICT_H
 
@@ -11,7 +11,7 @@ enum mst_status {
     MST_RUNNING,
     MST_DEPLOYING, /* instances start, end or change */
     MST_WAITING,   /* an instance is missing, and something keeps it from starting */
-    MST_FAILING,   /* instances fail, and the next one is delayed */
+    MST_FAILING,   /* instances fail, and the next launch is delayed */
     MST_UNHEALTHY, /* instances run and fail their health checks */
     MST_SUSPENDED  /* no instance is wanted */
 };
@@ -27,7 +27,8 @@ struct mst_queued {
     const char *waiting_for; /* the scheduler's words */
 };
 
-/* One task that stands for all in the same situation. */
+/* The number of tasks that are in the same situation, with the host and the text of one
+ * such task as an example. */
 struct mst_example {
     uint32_t count;
     const char *host;
@@ -65,11 +66,12 @@ struct mst_app_facts {
     int64_t now_ms; /* wall-clock time */
 };
 
-/* Append the reason to why, which stays empty if there is nothing to say. */
+/* Return the status of the app, and append the reason to `why`. Nothing is appended if
+ * the status needs no explanation. */
 enum mst_status mst_app_verdict(const struct mst_app_facts *f, struct mu_buf *why);
 
-/* Write the text of waiting_for without the words that only make sense in the core. For
- * a deployment, the name of this app at its beginning is left out. */
+/* Append the deployment's current step and what the deployment waits for. If
+ * d->waiting_for begins with app_id, this id is left out. */
 void mst_put_deployment(const struct mst_deployment *d,
                         const char *app_id,
                         struct mu_buf *out);

@@ -62,7 +62,8 @@ explain_one(const struct mst_room *r, size_t k, int64_t wanted, struct mu_buf *o
 {
     const struct mst_room_host *largest = &r->v[r->largest[k]];
     const struct mst_room_host *freest = &r->v[r->freest[k]];
-    /* At least one host has enough of this resource, so it alone is not the reason. */
+    /* At least one host has enough of this resource, so this resource alone is not the
+     * reason. */
     if (wanted <= freest->free[k]) {
         return false;
     }
@@ -81,8 +82,8 @@ explain_one(const struct mst_room *r, size_t k, int64_t wanted, struct mu_buf *o
     return true;
 }
 
-/* One host can have enough CPUs, and another one enough memory. A task needs both on the
- * same host. */
+/* One host can have enough CPUs, while only another host has enough memory. A task needs
+ * both on the same host. */
 static bool fits_somewhere(const struct mst_room *r, const int64_t wanted[MST_ROOM_KINDS])
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -105,8 +106,8 @@ bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_bu
         (void)mu_buf_puts(out, "no agent that takes tasks is connected");
         return true;
     }
-    /* One resource that no host has is the simplest reason. Only without one, look for a
-     * host that has all of them. */
+    /* The simplest reason is a single resource of which no host has enough. Only if there
+     * is no such resource, look for a host that has enough of all resources together. */
     for (size_t k = 0; k < MST_ROOM_KINDS; k++) {
         if (explain_one(r, k, wanted[k], out)) {
             return true;

@@ -1,5 +1,5 @@
 /* Finds out whether any host has enough free resources for an instance of an app, and
- * says what is missing. The owner adds each agent that takes tasks. */
+ * says what is missing. The caller first adds each agent that accepts tasks. */
 #ifndef MST_ROOM_H
 #define MST_ROOM_H
 
@@ -16,10 +16,11 @@ struct mst_room_host {
 struct mst_room {
     struct mst_room_host *v;
     size_t count, cap;
-    /* The host with the most of each resource, in all and free. */
+    /* For each resource, the index of the host with the largest total amount, and the
+     * index of the host with the largest free amount. */
     size_t largest[MST_ROOM_KINDS], freest[MST_ROOM_KINDS];
-    /* The last question and its answer. Most of the time, thousands of waiting apps want
-     * the same. */
+    /* A cache of the last search: the wanted resources, and whether they fit on any host.
+     * Thousands of waiting apps often want the same resources. */
     int64_t asked[MST_ROOM_KINDS];
     bool was_asked, fits;
 };
@@ -29,8 +30,9 @@ void mst_room_add(struct mst_room *r,
                   const struct mu_resources *total,
                   const struct mu_resources *used);
 void mst_room_release(struct mst_room *r);
-/* If no host has room for an instance, write why, and return true. Otherwise write
- * nothing. Something else, such as a constraint, then keeps the app waiting. */
+/* If no host has enough free resources for an instance, write the reason and return true.
+ * Otherwise write nothing and return false. In that case, the app waits for another
+ * reason, such as a constraint. */
 bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_buf *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* The frame around every screen: navigation, search, and news about the connection. */
+/* The frame around every screen: navigation, search, and notices about the connection. */
 import { type KeyboardEvent, type ReactNode, useCallback, useEffect, useRef, useState } from "react";
 import { refusal } from "./data/feed";
 import { useAnswer, useLostSince, useShared } from "./data/store";
@@ -49,8 +49,8 @@ function Search() {
   );
 }
 
-/* Show a note when another master leads, and a banner if nobody answers for longer than a
- * failover takes. */
+/* Show a toast when another master becomes the leader. Show a banner if no master answers
+ * for longer than a failover takes. */
 function Connection({ status }: { status?: ClusterStatus }) {
   const lostSince = useLostSince();
   const why = useShared(refusal);

@@ -1,5 +1,5 @@
-/* The form to sign in, and the name of the person who has. Everything that the page has asked for
- * waits behind the form, and goes on after it. */
+/* The sign-in form, and the name of the user who is signed in. Requests that need a
+ * session wait while the form is open, and continue after the user has signed in. */
 import { type FormEvent, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { ask, askOnce, Failed, send } from "./data/http";
 import { endWaiting, person, waiting } from "./data/session";
@@ -16,8 +16,9 @@ interface Session {
   principal: string | null;
 }
 
-/* The name that the browser's session has now. null: there is none. The answer can also be missing, for
- * example because the person may not see the cluster. */
+/* Return the user name of the browser's current session, or null if there is no session.
+ * Returns ifMissing if the request fails for another reason, for example because the user
+ * may not see the cluster. */
 async function findPerson(ifMissing: string | null): Promise<string | null> {
   try {
     return ((await (await askOnce(SESSION)).json()) as Session).principal;
@@ -28,7 +29,8 @@ async function findPerson(ifMissing: string | null): Promise<string | null> {
 
 function goOnAs(name: string): void {
   if (person.get() !== null && person.get() !== name) {
-    /* The screen shows what the other person could see. */
+    /* Reload, because the screen still shows what the previous user was allowed to
+     * see. */
     location.reload();
     return;
   }
@@ -43,10 +45,10 @@ async function signIn(principal: string, secret: string): Promise<void> {
   goOnAs(name);
 }
 
-/* A new page, so that nothing stays on the screen or in memory. */
+/* Reload the page after signing out, so that no data stays on the screen or in memory. */
 const signOut = () => send("DELETE", SESSION).then(() => location.reload(), (error: Error) => say(sentence(error.message)));
 
-/* Somebody may have signed in in another tab. */
+/* Check the session again, because the user may have signed in from another tab. */
 function lookAgain(): void {
   if (document.hidden || waiting.get().length === 0) return;
   void findPerson(null).then((name) => name !== null && goOnAs(name));
@@ -87,7 +89,8 @@ function Form({ canCancel }: { canCancel: boolean }) {
     }
   };
   const cancel = () => canCancel && endWaiting(false);
-  /* Browsers close a dialog at the second Escape, whatever the page says. */
+  /* Browsers close a dialog at the second Escape, even if the page prevents the event. So
+   * onClose opens the dialog again. */
   return (
     <dialog ref={ref} className={known === null && !canCancel ? "sign-in cover" : "sign-in"} aria-labelledby="sign-in" onCancel={(e) => { e.preventDefault(); cancel(); }} onClose={() => ref.current?.showModal()}>
       <form className="dialog" onSubmit={(event) => void submit(event)}>
@@ -114,7 +117,8 @@ function Form({ canCancel }: { canCancel: boolean }) {
 
 export function SignIn() {
   const all = useShared(waiting);
-  /* Without a password, some clusters show everything but change nothing. */
+  /* Some clusters allow reading without a password, and need one only for changes. So the
+   * user may cancel the form if only changes are waiting. */
   return all.length === 0 ? null : <Form canCancel={all.every((one) => one.isChange)} />;
 }
 
@@ -123,7 +127,8 @@ export function Person() {
   useEffect(
     () =>
       afterFrame(() => {
-        /* A master of an older version does not know this address if nobody can sign in to it. */
+        /* Ignore a failure. A master of an older version has this endpoint only if it
+         * lets users sign in. */
         ask(SESSION).then(async (answer) => person.set(((await answer.json()) as Session).principal), () => undefined);
       }),
     [],

@@ -1,5 +1,6 @@
-/* Call act when the browser has drawn what the page shows now. Work that can wait goes there. Returns a
- * function that cancels it. A hidden page draws nothing, so the call comes when somebody looks at it. */
+/* Call act after the browser has drawn the current state of the page. Use this for work
+ * that can wait. Returns a function that cancels the call. A hidden page draws nothing,
+ * so act runs only when the page is visible again. */
 export function afterFrame(act: () => void): () => void {
   let timer: number | undefined;
   const frame = requestAnimationFrame(() => {

@@ -1,4 +1,5 @@
-/* Keyboard shortcuts of the whole page. They are the ones of Marathon's page, where it had them. */
+/* Keyboard shortcuts of the whole page. If Marathon's web UI has a shortcut for an
+ * action, this page uses the same key. */
 import { useEffect } from "react";
 import { go } from "./router";
 

@@ -19,7 +19,7 @@ import { Task } from "./screens/Task";
 import { Shell } from "./Shell";
 import { nameOf } from "./text/format";
 
-/* A fault in one screen must not take the whole page away. */
+/* An exception in one screen must not remove the whole page. */
 class Guard extends Component<{ children: ReactNode }, { error: Error | null }> {
   override state = { error: null as Error | null };
 
@@ -78,10 +78,11 @@ function Page() {
   );
 }
 
-/* How long the page stays empty while the master has not sent the list of apps. */
+/* The longest time that the page stays empty while it waits for the list of apps. */
 const PATIENCE_MS = 250;
 
-/* Wait for the list, so that the browser lays out the page once and not twice. The form to sign in does not wait. */
+/* Wait for the list, so that the browser lays out the page once and not twice. Stop
+ * waiting if the sign-in form must be shown. */
 async function firstApps(): Promise<void> {
   if (window.firstRequest === undefined) return;
   await Promise.race([
@@ -92,5 +93,6 @@ async function firstApps(): Promise<void> {
 }
 
 const root = createRoot(document.getElementById("page") as HTMLElement);
-/* React would draw in a later task, after others that can wait. */
+/* Without flushSync(), React would draw in a later browser task, after less urgent
+ * work. */
 void firstApps().then(() => flushSync(() => root.render(<Page />)));

@@ -1,5 +1,5 @@
-/* Addresses of the page. Each screen and each filter has one, so that links can be shared and
- * survive a reload. */
+/* Addresses of the page. Each screen and each filter has its own address, so that links
+ * can be shared and survive a reload. */
 import { type AnchorHTMLAttributes, type MouseEvent, useSyncExternalStore } from "react";
 import { inUrl } from "./data/changes";
 import { inRoot } from "./data/root";
@@ -36,7 +36,9 @@ function decode(text: string): string {
   }
 }
 
-/* With isSmall, the step cannot be undone with "back": filters use it while the user types. */
+/* Go to an address of the page. With isSmall, the address replaces the current history
+ * entry, so the change adds no step for "back". Filters use isSmall while the user
+ * types. */
 export function go(to: string, isSmall = false): void {
   if (base() + to === address()) return;
   if (isSmall) {
@@ -57,7 +59,8 @@ interface LinkProps extends AnchorHTMLAttributes<HTMLAnchorElement> {
   to: string;
 }
 
-/* A link inside the page. Clicks with a modifier open a new tab, as everywhere. */
+/* A link inside the page. Clicks with a modifier open a new tab, as with any other
+ * link. */
 export function Link({ to, onClick, ...rest }: LinkProps) {
   const follow = (event: MouseEvent<HTMLAnchorElement>) => {
     onClick?.(event);

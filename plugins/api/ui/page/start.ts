@@ -18,7 +18,8 @@ if (screen === "" || screen === "/apps") {
   const path = changesUrl();
   const stop = new AbortController();
   const answer = fetch(inRoot(path), { headers: FROM_PAGE, signal: stop.signal }).then(withContent);
-  /* The page handles a failure, but it may not be there yet. */
+  /* The page handles a failure, but its script may not be loaded yet. This empty handler
+   * prevents a report of an unhandled rejection. */
   answer.catch(() => undefined);
   window.firstRequest = { path, answer, stop };
 }

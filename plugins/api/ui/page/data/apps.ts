@@ -1,5 +1,6 @@
-/* The list of apps is long and changes in few places. So the page asks only for the apps that have
- * changed since its last answer, and puts them into the list that it has. */
+/* The list of apps is long and only a few apps change at a time. So the page asks only
+ * for the apps that have changed since its last answer, and puts them into the list that
+ * it has. */
 import type { AppList, AppRow } from "./types";
 
 export const APPS = "/muster/apps";
@@ -15,7 +16,8 @@ export interface Changes {
 
 export const changesUrl = (before?: AppList) => `${APPS}?since=${encodeURIComponent(before?.version ?? "")}`;
 
-/* The same object if nothing has changed, so that nothing is drawn again. */
+/* Apply the changes to the list. Returns the same object if nothing has changed, so that
+ * nothing is drawn again. */
 export function withChanges(before: AppList | undefined, { version, complete, apps, gone = [] }: Changes): AppList {
   if (before === undefined || complete !== false) return { version, apps };
   if (apps.length === 0 && gone.length === 0) return before;
@@ -26,5 +28,6 @@ export function withChanges(before: AppList | undefined, { version, complete, ap
   return { version, apps: [...kept, ...apps.filter((app) => !known.has(app.id))] };
 }
 
-/* The reasons of all other apps change by themselves, such as "the next one starts in 5 s". */
+/* Return true if every app is running or suspended. With any other status, the app's
+ * reason can change without an event, such as "the next one starts in 5 s". */
 export const areCalm = ({ apps }: AppList) => apps.every((app) => app.status === "running" || app.status === "suspended");

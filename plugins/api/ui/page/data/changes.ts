@@ -30,8 +30,9 @@ async function change(method: string, path: string, body?: unknown, force = fals
 
 export const createApp = (app: Definition) => change("POST", isPod(app) ? "/v2/pods" : "/v2/apps", app);
 
-/* Send the members that differ. The server keeps all others. It cannot remove a plain member this way, so
- * then the whole definition replaces the old one. */
+/* Send the members that differ. The server keeps all others. Such a partial update cannot
+ * remove a top-level member. So if a member was removed, send the whole definition to
+ * replace the old definition. */
 export function saveApp(id: string, before: Definition, after: Definition, force: boolean): Promise<Started> {
   /* A pod is always replaced as a whole. */
   if (isPod(before)) return change("PUT", `/v2/pods${inUrl(id)}`, after, force);
@@ -58,11 +59,13 @@ export async function returnToVersion(app: Target, version: string, force = fals
 }
 export const resetDelay = (id: string) => change("DELETE", `/v2/queue${inUrl(id)}/delay`);
 
-/* Stop a task. Its app starts a new one, unless it is scaled down as well. */
+/* Stop a task. Its app starts a new task, unless isScaled is true. With isScaled, the app
+ * is scaled down by one instance. */
 export const stopTask = (id: string, isScaled: boolean, force = false) =>
   change("POST", `/v2/tasks/delete${isScaled ? "?scale=true" : ""}`, { ids: [id] }, force);
 
-/* Undo a deployment, or with isForced leave everything as it is at this moment. */
+/* Roll back a deployment. With isForced, only stop it and leave everything as it is at
+ * this moment. */
 export const stopDeployment = (id: string, isForced: boolean) =>
   change("DELETE", `/v2/deployments/${encodeURIComponent(id)}`, undefined, isForced);
 

@@ -15,9 +15,10 @@ const HEAD = 5;
 
 export interface ProgramEvents {
   onOutput: (bytes: Uint8Array) => void;
-  /* The last event, with one sentence. */
+  /* The last event. `why` is a sentence that explains the end. */
   onEnd: (why: string) => void;
-  /* The last event, if the person had to sign in first. The program can be started now. */
+  /* Called instead of onEnd if the user had to sign in first. The program was not
+   * started, and the caller can try again now. */
   onWelcome: () => void;
 }
 

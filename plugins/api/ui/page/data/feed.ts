@@ -1,29 +1,33 @@
 /* Decides when the page reads something again. store.ts calls keepFresh() for everything that
  * is on the screen. This is the only file that knows how news arrives.
  *
- * The leading master says over a WebSocket which apps have changed, and the page reads these
- * again. It also reads everything from time to time while it is visible, because not all
- * masters have news, and because reasons such as "the next one starts in 5 s" change by
- * themselves. */
+ * The leading master reports over a WebSocket which apps have changed, and the page reads
+ * these apps again. These reports are called news. While the page is visible, it also
+ * polls everything from time to time. Not all masters send news, and a reason such as
+ * "the next one starts in 5 s" changes without an event. */
 
 import { afterFrame } from "../frame";
 import { Shared } from "./shared";
 import { openSocket } from "./sockets";
 
 const USUAL_MS = 3_000;
-/* With news, reading by the clock only has to refresh what no event tells. */
+/* The polling interval while news arrives. Polling then only has to refresh the values
+ * that change without an event. */
 const WITH_NEWS_MS = 6_000;
-/* Everything on the screen is calm, so only measured values change without news. */
+/* The polling interval while news arrives and every answer on the screen is calm (see
+ * Outcome). Then only measured values change without news. */
 const CALM_MS = 30_000;
-/* After failures the page asks more often at first, because another master leads within
- * milliseconds, and then less often. */
+/* The delays after consecutive failures. The first delays are short, because another
+ * master can become the leader within milliseconds. */
 const RETRY_MS = [250, 500, 1_000, 2_000, 5_000];
 const RECONNECT_MS = 10_000;
-/* A refusal stays until somebody changes the rules of the cluster. */
+/* The delay after the master has refused the WebSocket. It is long, because the refusal
+ * lasts until an operator changes the cluster's access rules. */
 const REFUSED_MS = 60_000;
 
-/* calm: the news tell when the answer changes. moving: it also changes by itself. failed: no master
- * has answered. */
+/* The result of one request. "calm" means that news reports when the answer changes.
+ * "moving" means that the answer can also change without news. "failed" means that no
+ * master has answered. */
 export type Outcome = "calm" | "moving" | "failed";
 type Read = () => Promise<Outcome>;
 
@@ -32,7 +36,8 @@ interface Kept {
   read: Read;
   timer: number | undefined;
   isReading: boolean;
-  /* Somebody asked for news while a request was running. */
+  /* A refresh was requested while a request was running, so another request must
+   * follow. */
   isStale: boolean;
   isCalm: boolean;
   failures: number;
@@ -54,7 +59,7 @@ function schedule(k: Kept): void {
   k.timer = window.setTimeout(() => void run(k), delay);
 }
 
-/* Never two requests for the same thing at once. */
+/* Read k now. At most one request for k runs at a time. */
 async function run(k: Kept): Promise<void> {
   if (k.isReading) {
     k.isStale = true;
@@ -73,7 +78,7 @@ async function run(k: Kept): Promise<void> {
     void run(k);
     return;
   }
-  /* One lively part of the screen makes all others lively. */
+  /* If one answer is no longer calm, all answers are polled at the shorter interval. */
   if (wasCalm && !isAllCalm()) kept.forEach((other) => !other.isReading && schedule(other));
   else schedule(k);
 }
@@ -100,8 +105,9 @@ interface News {
   changed?: { apps?: string[]; deployments?: boolean };
 }
 
-/* Lists change with every app, and the page of an app with that app only. The number of deployments
- * is all that the status has to tell at once. */
+/* Return true if the news can change the answer for `path`. A change of any app affects
+ * the lists, but the answer about one app depends only on that app. In /muster/status,
+ * only the number of deployments must be updated at once. */
 function concerns(path: string, { apps, deployments }: NonNullable<News["changed"]>): boolean {
   if (path.startsWith("/v2/deployments") || path === "/muster/status") return deployments === true;
   const app = /^\/(?:muster|v2)\/apps(\/.+)/.exec(path)?.[1];
@@ -125,7 +131,7 @@ function connect(): void {
       }
     },
     onClose: (close) => {
-      /* Another master may lead, so look at once. */
+      /* The leader may have changed, so read everything again at once. */
       if (hasNews) readAgain();
       hasNews = false;
       socket = null;
@@ -136,8 +142,9 @@ function connect(): void {
   });
 }
 
-/* People wait for the first answer and not for news, so the socket opens after it. Without a socket, the page
- * reads everything again after USUAL_MS. So it also shows a change between the two. */
+/* The socket opens after the first answer, because users wait for that answer and not for
+ * news. A change between the answer and the opening of the socket is not lost: without a
+ * socket, the page polls again after USUAL_MS. */
 let hasBegun = false;
 function beginNews(): void {
   if (!hasBegun) afterFrame(connect);

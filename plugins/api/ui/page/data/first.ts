@@ -1,4 +1,4 @@
-/* The request that start.ts sends before the page is there. */
+/* The request that start.ts sends before the page's main script has loaded. */
 
 export interface FirstRequest {
   path: string;
@@ -16,7 +16,8 @@ declare global {
  * requests with this header, because the page has a form. */
 export const FROM_PAGE = { "X-Requested-With": "XMLHttpRequest" };
 
-/* The request, if it asks for path. Only one caller gets it, because an answer can be read once. */
+/* Return the first request if it is for this path. Only one caller gets the request,
+ * because its answer can be read only once. */
 export function takeFirst(path: string): FirstRequest | undefined {
   const first = window.firstRequest;
   if (first?.path !== path) return undefined;

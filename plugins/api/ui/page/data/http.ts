@@ -1,5 +1,5 @@
-/* Requests to the master that serves this page. Every failure is a Failed, whose message says
- * what to do. */
+/* Requests to the master that serves this page. Every failure is thrown as an object of
+ * the class Failed, whose message says what to do. */
 
 import { FROM_PAGE, takeFirst } from "./first";
 import { inRoot } from "./root";
@@ -39,7 +39,8 @@ function problemsOf(details: unknown): Problem[] {
   );
 }
 
-/* Marathon answers wrong types with codes. People read words. */
+/* Marathon's API reports invalid values with these codes. The page shows words
+ * instead. */
 const CODES: Record<string, string> = {
   "error.path.missing": "is missing",
   "error.expected.jsnumber": "must be a number",
@@ -55,8 +56,8 @@ const CODES: Record<string, string> = {
   "error.unknown.enum.literal": "is none of the allowed words",
 };
 
-/* Two mistakes that many people make. The server answers them in Marathon's words, because
- * scripts look for these. */
+/* Return a clearer text for a code or for one of two common mistakes. The server keeps
+ * Marathon's wording for these mistakes, because scripts match it. */
 export function readable(text: string, path: string): string {
   if (path === "/id" && text.startsWith("must fully match regular expression")) return "Use lower-case letters, digits and hyphens. A slash makes a group.";
   if (text.startsWith("AppDefinition must either contain one of 'cmd' or 'args'")) return "An app needs an image or a command.";
@@ -94,8 +95,8 @@ export async function askOnce(path: string, init: RequestInit = {}, timeoutMs = 
   return answer;
 }
 
-/* The same, but if the master wants to know who asks, wait until the person has signed in. Then go on
- * as if nothing had happened. */
+/* Like askOnce(), but after a 401, wait until the user has signed in and then repeat the
+ * request. */
 export async function ask(path: string, init: RequestInit = {}, timeoutMs?: number): Promise<Response> {
   for (;;) {
     try {

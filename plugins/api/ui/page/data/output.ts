@@ -1,4 +1,5 @@
-/* Follows the output of a task: first its end, then everything that comes. */
+/* Follows the output of a task: reads its last lines first, and then polls for new
+ * output. */
 import { inUrl } from "./changes";
 import { ask, Failed } from "./http";
 import { inRoot } from "./root";

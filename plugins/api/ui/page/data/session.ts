@@ -1,4 +1,4 @@
-/* Who has signed in, and the requests that wait until somebody does.
+/* The user who is signed in, and the requests that wait for a sign-in.
  *
  * The master gives the browser a cookie that scripts cannot read. So the page stores neither the
  * password nor the session. */
@@ -9,17 +9,18 @@ interface Waiting {
   goOn: (isSignedIn: boolean) => void;
 }
 
-/* The name of the person. null: nobody has signed in, or nobody has to. */
+/* The name of the user. null if the user has not signed in, or if the cluster needs no
+ * sign-in. */
 export const person = new Shared<string | null>(null);
 /* The page shows the form while requests wait for a new session. */
 export const waiting = new Shared<readonly Waiting[]>([]);
 
-/* Wait until somebody has signed in. Returns false if the person does not want to. */
+/* Wait until the user has signed in. Returns false if the user cancels the form. */
 export function signedIn(isChange: boolean): Promise<boolean> {
   return new Promise((goOn) => waiting.set([...waiting.get(), { isChange, goOn }]));
 }
 
-/* Let all requests go on that wait. */
+/* Let all waiting requests continue. */
 export function endWaiting(isSignedIn: boolean): void {
   const all = waiting.get();
   waiting.set([]);

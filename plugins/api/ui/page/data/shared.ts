@@ -1,4 +1,5 @@
-/* A value that several parts of the page show. useShared() of store.ts draws them again when it changes. */
+/* A value that several parts of the page show. useShared() of store.ts draws these parts
+ * again when the value changes. */
 export class Shared<T> {
   private readonly listeners = new Set<() => void>();
 

@@ -1,5 +1,6 @@
-/* WebSockets. A browser hides why a server has refused one. But the server gives the same reason for a
- * POST to the same address, so the page asks for it there. */
+/* WebSockets. A browser does not tell the page why a server has refused a WebSocket. But
+ * the server refuses a POST to the same address for the same reason, so the page sends a
+ * POST to learn the reason. */
 import { sentence } from "../text/format";
 import { askOnce, type Failed } from "./http";
 import { inRoot } from "./root";
@@ -9,7 +10,8 @@ interface Close {
   reason: string;
   /* Why the server did not want to open the socket. */
   refusal: string | null;
-  /* It did not know the person, who has signed in since then. */
+  /* The server refused the socket because the user was not signed in. The user has signed
+   * in since then, so the caller can try again. */
   isWelcomeNow: boolean;
 }
 
@@ -28,7 +30,8 @@ async function whyRefused(path: string): Promise<Close> {
   } catch (error) {
     const { status, message } = error as Failed;
     if (status === 401 && (await signedIn(true))) return { ...close, isWelcomeNow: true };
-    /* Other failures are those of the connection, or of a master that cannot tell. */
+    /* Any other status is not a refusal. The connection has failed, or the master cannot
+     * answer this POST. */
     return status === 401 || status === 403 ? { ...close, refusal: sentence(message) } : close;
   }
 }

@@ -1,5 +1,5 @@
-/* Answers that the page has, shared by all parts that show them. A part calls useAnswer(path)
- * and is drawn again when the answer changes. */
+/* A cache of the master's answers, shared by all components that show them. A component
+ * calls useAnswer(path) and is drawn again when the answer changes. */
 import { useCallback, useSyncExternalStore } from "react";
 import { APPS, areCalm, type Changes, changesUrl, withChanges } from "./apps";
 import { keepFresh, type Outcome } from "./feed";
@@ -9,14 +9,14 @@ import type { AppList } from "./types";
 
 export interface Answer<T> {
   data?: T;
-  /* The last attempt failed. data may still hold the answer before it. */
+  /* The last attempt failed. data may still hold the previous answer. */
   error?: Failed;
 }
 
 interface Entry {
   answer: Answer<unknown>;
   text: string;
-  /* The first reading, if it began before a part needed the answer. */
+  /* The first request, if it began before a component needed the answer. */
   early?: Promise<Outcome>;
   listeners: Set<() => void>;
   stop?: () => void;
@@ -32,7 +32,7 @@ export const useShared = <T,>(shared: Shared<T>): T => useSyncExternalStore(shar
 
 /* ---- the connection as a whole ---- */
 
-/* When the master stopped to answer; 0: it answers. */
+/* The time at which the master stopped answering, or 0 while it answers. */
 const lostSince = new Shared(0);
 export const useLostSince = (): number => useShared(lostSince);
 
@@ -40,7 +40,8 @@ function noteConnection(isLost: boolean): void {
   if (isLost !== lostSince.get() > 0) lostSince.set(isLost ? Date.now() : 0);
 }
 
-/* No answer, and 502 to 504, mean that no master leads at this moment. */
+/* A missing answer or a status from 502 to 504 means that no master leads at this
+ * moment. */
 function isAway(error: Failed): boolean {
   return error.status === 0 || (error.status >= 502 && error.status <= 504);
 }
@@ -65,7 +66,8 @@ async function readData(path: string, e: Entry): Promise<unknown> {
   return JSON.parse(text) as unknown;
 }
 
-/* Events tell everything about these answers that matters on the screen. */
+/* Return true if the news of feed.ts reports every important change of this answer, so
+ * that the page can poll it rarely. */
 function isCalm(path: string, data: unknown): boolean {
   return path === APPS ? areCalm(data as AppList) : path === "/muster/status";
 }
@@ -79,7 +81,7 @@ async function read(path: string, e: Entry): Promise<Outcome> {
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer makes no sense: ${String(error)}`);
     noteConnection(isAway(failed));
-    /* While the leader changes, the page goes on with what it knows. */
+    /* While the leader changes, the page keeps showing the last answer. */
     if (!isAway(failed) || e.answer.data === undefined) {
       publish(e, { data: failed.status === 404 ? undefined : e.answer.data, error: failed });
     }
@@ -96,7 +98,8 @@ function entryOf(path: string): Entry {
   return e;
 }
 
-/* Read path before a part shows it, so that the part can be drawn with its answer at once. */
+/* Read path before a component shows it, so that the component can be drawn with its
+ * answer at once. */
 export async function readEarly(path: string): Promise<void> {
   const entry = entryOf(path);
   entry.early = read(path, entry);
@@ -124,7 +127,8 @@ function subscribeTo(path: string, tell: () => void): () => void {
   };
 }
 
-/* The answer to GET path, kept fresh while a part shows it. null: nothing is wanted. */
+/* The answer to GET path, kept fresh while a component shows it. If path is null, nothing
+ * is requested. */
 export function useAnswer<T>(path: string | null): Answer<T> {
   const subscribe = useCallback((tell: () => void) => (path === null ? () => undefined : subscribeTo(path, tell)), [path]);
   const snapshot = () => (path === null ? NOTHING : entries.get(path)?.answer ?? NOTHING);

@@ -1,5 +1,5 @@
 /* The answers of Muster's own API (/muster/...), as far as the page reads them. Times are ISO
- * 8601 texts, memory is in bytes, and CPU is in cores. */
+ * 8601 strings, memory is in bytes, and CPU is in cores. */
 
 export type AppStatus = "running" | "deploying" | "waiting" | "failing" | "unhealthy" | "suspended";
 
@@ -58,7 +58,8 @@ export interface AppRow {
 }
 
 export interface AppList {
-  /* Names this state of the list. Missing: the master cannot tell only what has changed. */
+  /* Identifies this state of the list. Missing if the master can only send the whole
+   * list, and not just the changes. */
   version?: string;
   apps: AppRow[];
 }
@@ -70,7 +71,7 @@ export interface AppPage extends AppRow {
   waiting?: string[];
   failures?: Failure[];
   deployment?: Deployment | null;
-  /* Missing: not known, so the page lets the person try. */
+  /* Missing if the permission is not known. The page then lets the user try. */
   may_change?: boolean;
 }
 
@@ -115,7 +116,7 @@ export interface TaskRow {
 }
 
 export interface TaskPage extends TaskRow {
-  /* About its app, as in AppPage. */
+  /* Whether the user may change the task's app, as in AppPage. */
   may_change?: boolean;
   checks?: CheckResult[];
   statuses?: { state: string; at?: string; message?: string; reason?: string }[];
@@ -154,7 +155,7 @@ export interface Node {
   ip?: string;
   port?: number;
   status: "active" | "away" | "unwell" | "draining" | "drained" | "deactivated";
-  /* An operator has said that it gets no more tasks. */
+  /* An operator has stopped new tasks from starting on this host. */
   deactivated?: boolean;
   why?: string | null;
   attributes?: Record<string, string>;
@@ -192,7 +193,7 @@ export interface Framework {
 
 export interface FrameworkPage extends Framework {
   task_list: TaskRow[];
-  /* Also those that have ended. */
+  /* The number of all tasks, including ended tasks. */
   task_count: number;
 }
 
@@ -200,12 +201,13 @@ export interface Role {
   name: string;
   weight: number;
   frameworks: string[];
-  /* By tasks and executors. */
+  /* The resources that tasks and executors of this role hold. */
   reserved: Amounts;
   offered: Amounts;
-  /* Reserved for this role by an operator or a framework, also if nobody uses it. */
+  /* Reserved for this role by an operator or a framework, even if no task uses it. */
   kept: Amounts;
-  /* Missing: the role has no quota. A limit without a member has no bound there. */
+  /* Both members are missing if the role has no quota. A resource that is missing from
+   * `limit` is unlimited. */
   guarantee?: Amounts;
   limit?: Amounts;
 }

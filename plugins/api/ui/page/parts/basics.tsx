@@ -9,7 +9,7 @@ export function Status({ tone, children }: { tone: Tone; children: ReactNode }) 
   return <span className={`status ${tone}`}>{children}</span>;
 }
 
-/* How long ago something was. It counts on by itself. */
+/* Shows the time that has passed since `at`, and updates itself with a timer. */
 export function Age({ at, suffix = "" }: { at?: string | null; suffix?: string }) {
   const [, tick] = useState(0);
   const ms = at ? Date.now() - new Date(at).getTime() : 0;
@@ -26,7 +26,7 @@ export function Age({ at, suffix = "" }: { at?: string | null; suffix?: string }
   ) : null;
 }
 
-/* How much of a whole is used. Above the whole, the bar changes its colour. */
+/* How much of a whole is used. If `part` exceeds `whole`, the bar changes its colour. */
 export function Meter({ part, whole, second }: { part: number; whole: number; second?: number }) {
   const percent = (value: number) => `${whole > 0 ? Math.min(100, (value / whole) * 100) : 0}%`;
   return (
@@ -49,7 +49,7 @@ export function Notice({ tone = "busy", title, children, action }: { tone?: Tone
   );
 }
 
-/* An empty place says what to do next. */
+/* Shown instead of an empty list or screen. It tells the user what to do next. */
 export function Empty({ title, children }: { title: string; children?: ReactNode }) {
   return (
     <div className="empty">

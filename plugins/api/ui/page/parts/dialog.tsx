@@ -1,5 +1,5 @@
-/* Questions before a change. The browser's own dialog keeps the focus inside and closes with
- * Escape. */
+/* Dialogs that ask for confirmation before a change. The browser's own dialog keeps the
+ * focus inside and closes with Escape. */
 import { type FormEvent, type ReactNode, useLayoutEffect, useRef, useState } from "react";
 import { Failed } from "../data/http";
 import { sentence } from "../text/format";
@@ -19,7 +19,8 @@ export function Dialog({ title, onClose, children, isWide }: DialogProps) {
     dialog?.showModal();
     return () => dialog?.close();
   }, []);
-  /* A click on the dialog element itself is one on the dimmed page around it. */
+  /* A click whose target is the dialog element itself has hit the dimmed backdrop, so it
+   * closes the dialog. */
   return (
     <dialog ref={ref} className={isWide ? "wide-dialog" : ""} aria-label={title} onCancel={(e) => { e.preventDefault(); onClose(); }} onClick={(e) => e.target === ref.current && onClose()}>
       <div className="dialog">
@@ -32,7 +33,7 @@ export function Dialog({ title, onClose, children, isWide }: DialogProps) {
 
 interface ChangeProps {
   title: string;
-  /* The button: "Restart". */
+  /* The label of the button, such as "Restart". */
   verb: string;
   isGrave?: boolean;
   /* Whether the change can be made, for example after the right name is typed. */
@@ -46,8 +47,8 @@ interface ChangeProps {
   children?: ReactNode;
 }
 
-/* Ask, make the change, and show its error. If another deployment locks the app, offer to stop
- * that one first. */
+/* Ask, make the change, and show its error. If another deployment locks the app, offer to
+ * stop that deployment first. */
 export function ChangeDialog(p: ChangeProps) {
   const [error, setError] = useState<Failed | null>(null);
   const [isBusy, setBusy] = useState(false);

@@ -1,4 +1,4 @@
-/* A look inside a task: what it writes, its files, and a shell. */
+/* Tabs that show the inside of a task: its output, its files, and a shell. */
 import { useState } from "react";
 import type { TaskRow } from "../data/types";
 import { Files } from "./files";

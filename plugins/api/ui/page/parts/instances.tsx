@@ -1,4 +1,5 @@
-/* The instances of an app at a glance: one cell each up to twelve, a bar above that. */
+/* The instances of an app at a glance. Up to twelve instances get one cell each. More
+ * instances are shown as a bar. */
 import type { AppRow, AppStatus } from "../data/types";
 import { Status, type Tone } from "./basics";
 import { kindsOf } from "./kinds";

@@ -1,9 +1,9 @@
-/* Which cells stand for the instances of an app. */
+/* Decides which kinds of cells instances.tsx draws for the instances of an app. */
 import type { AppRow } from "../data/types";
 
 /* How many instances are of each kind, in the order of their cells. */
 export function kindsOf(app: AppRow): [string, number][] {
-  /* They run, and their first good health check is still to come. */
+  /* Instances that run, but have not passed a health check yet. */
   const settling = app.has_checks && app.status !== "running" ? Math.max(0, app.running - app.healthy - app.unhealthy) : 0;
   const missing = Math.max(0, app.instances - app.running - app.staged);
   return [

@@ -1,7 +1,7 @@
 /* Lines that a program wrote, with its colours. */
 import { spansOf } from "../text/ansi";
 
-/* The text with every occurrence of what the reader searches marked. */
+/* Show the text, and highlight every occurrence of `find`. */
 function Marked({ text, find }: { text: string; find: string }) {
   if (find === "") return <>{text}</>;
   const parts = [];

@@ -7,7 +7,8 @@ import { Line } from "./lines";
 
 const LINE_HEIGHT = 20;
 const PADDING = 10;
-/* So many lines around the visible ones stay drawn that people can select and copy them. */
+/* This many lines above and below the visible lines are drawn too, so that users can
+ * select and copy them. */
 const SPARE = 150;
 const MAX_LINES = 50_000;
 
@@ -57,7 +58,7 @@ export function Output({ task, stream, isTall, hasEnded, tabs }: OutputProps) {
   const [top, setTop] = useState(0);
   const box = useRef<HTMLDivElement>(null);
 
-  /* The empty text behind the last line break is no line. */
+  /* The empty string after the last line break is not a line. */
   const all = useMemo(() => (lines.all[lines.all.length - 1] === "" ? lines.all.slice(0, -1) : lines.all), [lines.all]);
   const find = search.toLowerCase();
   const hits = useMemo(() => (find === "" ? [] : all.flatMap((l, n) => (l.toLowerCase().includes(find) ? [n] : []))), [all, find]);
@@ -78,7 +79,8 @@ export function Output({ task, stream, isTall, hasEnded, tabs }: OutputProps) {
     setTop(Math.floor(e.scrollTop / (LINE_HEIGHT * 50)) * 50);
     setFollowing(e.scrollTop + e.clientHeight >= e.scrollHeight - LINE_HEIGHT);
   };
-  /* The scroll position is known only after the lines are drawn, so the end is drawn without it. */
+  /* While following, draw the last lines and ignore the scroll position. That position is
+   * updated only after the new lines are drawn. */
   const at = isFollowing ? Math.max(0, all.length - 100) : top;
   const first = Math.max(0, at - SPARE);
   const end = Math.min(all.length, at + SPARE + 100);

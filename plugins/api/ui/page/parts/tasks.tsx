@@ -29,7 +29,7 @@ export function TaskStatus({ task }: { task: TaskRow }) {
   let [tone, word]: [Tone, string] = STATES[task.state] ?? ["off", task.state];
   if (task.state === "running" && task.healthy === true) word = "Healthy";
   if (task.state === "running" && task.healthy === false) [tone, word] = ["bad", "Unhealthy"];
-  /* It waits for its first good health check. */
+  /* The task runs, but has not passed a health check yet. */
   if (task.state === "running" && task.healthy === undefined && task.why) tone = "busy";
   return <Status tone={tone}>{word}</Status>;
 }
@@ -40,7 +40,8 @@ export function HostAndPorts({ task }: { task: TaskRow }) {
     <>
       {task.node ? <Link to={toNode(task.node)}>{task.host ?? task.node}</Link> : task.host}
       {ports.slice(0, 3).map((port) => (
-        /* The address can be opened if the app speaks HTTP. Nobody but the user knows that. */
+        /* The address can be opened if the app speaks HTTP. The page cannot know that, so
+         * every port is a link. */
         <a key={port} className="port" href={`http://${task.host ?? ""}:${port}/`} target="_blank" rel="noreferrer" title="Open in a new tab">:{port}</a>
       ))}
       {ports.length > 3 && <span className="muted"> +{ports.length - 3}</span>}
@@ -50,8 +51,9 @@ export function HostAndPorts({ task }: { task: TaskRow }) {
 
 interface TableProps {
   tasks: TaskRow[];
-  /* The second column: the host on the page of an app, the app on the page of a host. The page of a framework shows the host, and
-   * its tasks have no versions. */
+  /* What the table shows about each task. The page of an app uses "host" (host and
+   * version). The page of a host uses "app". The page of a framework uses "only host",
+   * because its tasks have no versions. */
   shows: "host" | "app" | "only host";
 }
 

@@ -4,8 +4,8 @@ import { type Program, type ProgramEvents, runProgram } from "../data/exec";
 import { inRoot } from "../data/root";
 import type * as Xterm from "../terminal/main";
 
-/* bash where it exists, because it is nicer to use. PROMPT_DIRTRIM shortens the long path of a sandbox in its
- * prompt. */
+/* Use bash if the container has it, because it is nicer to use. PROMPT_DIRTRIM shortens
+ * the long path of a sandbox in its prompt. */
 const SHELL = ["sh", "-c", "export TERM=xterm-256color PROMPT_DIRTRIM=1; command -v bash >/dev/null 2>&1 && exec bash; exec sh"];
 const FILE = "/ui/files/terminal.js";
 

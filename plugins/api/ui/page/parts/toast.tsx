@@ -1,4 +1,4 @@
-/* Short notes at the bottom of the page that say what has just begun. */
+/* Short messages at the bottom of the page, for example that a change has begun. */
 import { useSyncExternalStore } from "react";
 import { Link } from "../router";
 

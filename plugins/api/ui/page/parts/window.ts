@@ -29,7 +29,7 @@ function cut(heights: readonly number[], from: number, to: number, spare: number
 
 /* Which rows to draw in the list at ref, which scrolls with the page. */
 export function usePart(ref: RefObject<HTMLElement>, heights: readonly number[]): Part {
-  /* The first frame shows only what fits on the screen, so that it comes soon. */
+  /* The first frame shows only what fits on the screen, so that it appears quickly. */
   const [spare, setSpare] = useState(0);
   const [view, setView] = useState(() => ({ from: 0, to: window.innerHeight }));
   const look = useCallback(() => {

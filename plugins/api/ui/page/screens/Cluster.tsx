@@ -1,4 +1,5 @@
-/* The masters and hosts: who leads, where room is, and what is unwell. */
+/* The masters and hosts: which master leads, where resources are free, and what has
+ * problems. */
 import { useState } from "react";
 import { useAnswer } from "../data/store";
 import type { Amounts, Master, Node, Status as ClusterStatus } from "../data/types";
@@ -28,7 +29,8 @@ function sumUp(nodes: Node[]): string {
   return `${count(nodes.length, "host")}, ${cpus} and ${sizeOf(sum(nodes, (n) => n.reserved, "mem"), sum(nodes, (n) => n.total, "mem"))} reserved.${offered === "" ? "" : ` ${offered} offered.`}`;
 }
 
-/* The host with the most room, because that limits the largest instance that can start. */
+/* Name the host with the most free memory, because that limits the largest instance that
+ * can start. */
 function Room({ nodes }: { nodes: Node[] }) {
   const open = nodes.filter((n) => n.status === "active");
   if (open.length === 0) return null;
@@ -58,7 +60,8 @@ function MasterCard({ master, status }: { master: Master; status: ClusterStatus 
   );
 }
 
-/* Reserved is light and used is dark, as in the list of apps. */
+/* Reserved resources are drawn light, and measured usage is drawn dark, as in the list of
+ * apps. */
 export function NodeMeters({ node }: { node: Node }) {
   const { total, reserved, used } = node;
   return (
@@ -73,7 +76,8 @@ export function NodeMeters({ node }: { node: Node }) {
   );
 }
 
-/* One square for each host, filled as far as its memory is reserved. */
+/* One square for each host, filled to the reserved share of its memory or of its CPUs,
+ * whichever is larger. */
 function Picture({ nodes }: { nodes: Node[] }) {
   return (
     <div className="picture" role="list" aria-label="Reserved memory of each host">

@@ -44,7 +44,8 @@ function toDeployment(row: Row): Deployment {
 
 const SHOWN = 5;
 
-/* The apps of the running step that are not ready, each with its own reason. The server's words name only one of them. */
+/* The apps of the running step that are not ready, each with its own reason. The server's
+ * waitingFor names only one of these apps. */
 function Unready({ apps }: { apps: AppRow[] }) {
   return (
     <>

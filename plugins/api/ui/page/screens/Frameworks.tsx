@@ -1,4 +1,5 @@
-/* The programs that run tasks on the cluster, and the roles in which they share it. Muster's own app scheduler is one of them. */
+/* The programs that run tasks on the cluster, and the roles that divide the cluster's
+ * resources among them. Muster's own app scheduler is one of these frameworks. */
 import { useAnswer } from "../data/store";
 import type { Amounts, Framework, Node, Role } from "../data/types";
 import { Age, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
@@ -32,7 +33,8 @@ function FrameworkRow({ framework: f }: { framework: Framework }) {
   );
 }
 
-/* The larger part of the CPUs or the memory. Roles with the smallest one get the next offers. */
+/* The role's dominant share: its fraction of the cluster's CPUs or of the memory,
+ * whichever is larger. Roles with the smallest share get the next offers. */
 function shareOf(role: Role, total: Amounts): number {
   const part = (name: "cpus" | "mem") => {
     const all = total[name] ?? 0;
@@ -44,7 +46,7 @@ function shareOf(role: Role, total: Amounts): number {
 function quotaText(role: Role): string {
   const guarantee = amountsText(role.guarantee ?? {});
   const { cpus, mem } = role.limit ?? {};
-  /* A limit of 0 counts, and means that the role gets nothing. */
+  /* A limit of 0 is shown too. It means that the role gets nothing. */
   const limit = [cpus !== undefined && `${number(cpus)} CPU`, mem !== undefined && size(mem)].filter(Boolean).join(", ");
   return [guarantee && `at least ${guarantee}`, limit && `at most ${limit}`].filter(Boolean).join(", ");
 }

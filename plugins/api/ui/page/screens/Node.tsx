@@ -1,4 +1,5 @@
-/* One host: its room, its attributes and its tasks, and the buttons that drain it. */
+/* One host: its resources, its attributes and its tasks, and the buttons that drain
+ * it. */
 import { useState } from "react";
 import { drainNode, reactivateNode } from "../data/changes";
 import { useAnswer } from "../data/store";

@@ -1,3 +1,4 @@
-/* The terminal is a file of its own, because most visits never need it. */
+/* xterm.js is bundled as a separate file and loaded on demand, because most visits never
+ * need it. */
 export { Terminal } from "xterm";
 export { fit } from "xterm/lib/addons/fit/fit";

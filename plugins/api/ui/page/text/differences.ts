@@ -1,7 +1,8 @@
 /* Says in words how two versions of an app differ. */
 import type { Definition } from "../data/types";
 
-/* Members that say when or how often, not what. */
+/* Members that are not compared: the id, the version, the current state of the app, and
+ * members that the server derives from others. */
 const IGNORED = new Set(["version", "versionInfo", "id", "deployments", "tasks", "tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "lastTaskFailure", "ports", "uris"]);
 
 type Json = unknown;
@@ -23,7 +24,8 @@ export interface Difference {
   after: string;
 }
 
-/* The containers of a pod as an object, so that only those that differ are shown. */
+/* The containers of a pod as an object, so that only the containers that differ are
+ * shown. */
 function byName(value: Json): Json {
   const hasNames = Array.isArray(value) && value.length > 0 && value.every((one) => isObject(one) && typeof one.name === "string" && isObject(one.resources));
   return hasNames ? Object.fromEntries((value as { name: string }[]).map(({ name, ...rest }) => [name, rest])) : value;

@@ -30,15 +30,15 @@ export function sizeOf(part: number, whole: number): string {
 }
 
 /* "10,000". The first use of Intl in a page makes the browser load the data of its languages, which takes
- * tens of milliseconds. So whole numbers do without it, and the formats of dates are made when a date is
- * shown. */
+ * tens of milliseconds. So this function does not use Intl, and each date format is
+ * created only when a date is first shown. */
 export const whole = (n: number): string => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
 
 export function count(n: number, one: string, many = `${one}s`): string {
   return `${whole(n)} ${n === 1 ? one : many}`;
 }
 
-/* Ages in one unit, because the second one only makes noise. */
+/* Format a duration with a single unit, because a second unit would only distract. */
 export function duration(ms: number): string {
   const s = Math.max(0, Math.round(ms / 1000));
   if (s < 60) return `${s} s`;
@@ -76,8 +76,9 @@ export const exactMoment = (iso: string): string => exact(new Date(iso));
 export const nameOf = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 export const groupOf = (id: string): string => id.slice(0, id.lastIndexOf("/")) || "/";
 
-/* The end of a task's random part is enough to tell instances apart: "cart.8f2c1a". Its
- * beginning is a time, which instances that start together share. */
+/* The end of a task's random part is enough to tell instances apart: "cart.8f2c1a". The
+ * beginning of that part is a time, so it is the same for instances that start
+ * together. */
 export function shortTask(id: string): string {
   /* "shop_pod.instance-2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11.web": a container of a pod */
   const container = /^(.*\.(?:instance-)?[0-9a-f-]{36})\.([^.]+)$/.exec(id);
@@ -88,7 +89,8 @@ export function shortTask(id: string): string {
   return dot < 0 ? id : `${name}.${end}`;
 }
 
-/* Only web addresses become links. Everything else that looks like one stays text. */
+/* Return the text as a link target if it is an http or https address, otherwise null.
+ * Other addresses, such as javascript: URLs, must not become links. */
 export function webAddress(text: string): string | null {
   if (!/^https?:\/\//i.test(text)) return null;
   try {

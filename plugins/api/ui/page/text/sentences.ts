@@ -55,21 +55,22 @@ export function stepText(actions: { action: string; app: string }[]): string {
   return [...names].map(([verb, apps]) => `${verb} ${apps.slice(0, NAMES).join(", ")}${more(apps.length)}`).join(". ");
 }
 
-/* What keeps an app itself from being ready, without the words about the step of its deployment. "": it
- * only waits for others. */
+/* Return why the app itself is not ready, without the words about the step of its
+ * deployment. Returns "" if the app only waits for other apps. */
 export function ownReason(why: string): string {
   return why.replace(/(^|; )step \d+ of \d+: (waits for \S+$)?/, "");
 }
 
-/* What is known about the past of a check. Agents report a success only if it follows a failure, so the last
- * one is known only of a check that fails. */
+/* What is known about the past of a check. Agents report a success only if it follows a
+ * failure, so the time of the last success is known only for a check that is failing
+ * now. */
 export function historyOf(check: CheckResult): { words: string; at?: string; suffix: string } {
   if (check.good !== true) return { words: "last passed", at: check.last_success, suffix: " ago" };
   const { first_success: first, last_failure: failure } = check;
   return failure !== undefined && (first === undefined || failure > first) ? { words: "last failed", at: failure, suffix: " ago" } : { words: "has passed for", at: first, suffix: "" };
 }
 
-/* "1.5 CPU, 4 GB". "": nothing. */
+/* Return a text such as "1.5 CPU, 4 GB", or "" if both amounts are 0. */
 export function amountsText({ cpus = 0, mem = 0 }: Amounts): string {
   return [cpus > 0 ? `${number(cpus)} CPU` : "", mem > 0 ? size(mem) : ""].filter((t) => t !== "").join(", ");
 }

@@ -25,7 +25,8 @@ const TITLES: Record<string, string> = {
   deploying: "A deployment is running.",
 };
 
-/* The reasons why the instances and the deployment wait, except the main one, which is shown already. */
+/* The reasons why the instances and the deployment wait, except the main reason, which is
+ * shown already. */
 function details(app: AppPage): string[] {
   /* "the deployment: step 1 of 2", "cart.8f2c on host-1: connection refused" */
   const reason = (text: string) => text.replace(/^(the deployment|\S+ on \S+): /, "");
@@ -38,7 +39,8 @@ function Why({ app }: { app: AppPage }) {
   const title = TITLES[app.status];
   if (title === undefined) return null;
   const why = app.why ? sentence(app.why) : "";
-  /* The reason for a failure is a whole sentence. The others continue the title. */
+  /* The reason for a failure is a whole sentence. Other reasons are shown below a fixed
+   * title. */
   const isWhole = app.status === "failing" && why !== "";
   const id = app.deployment?.id;
   return (
@@ -80,7 +82,8 @@ function Instances({ app }: { app: AppPage }) {
   );
 }
 
-/* The instance whose output is most likely wanted: an unwell one, else the newest. */
+/* The instance whose output is most likely wanted: the newest unhealthy instance, else
+ * the newest running instance, else the newest of all. */
 function mostInteresting(tasks: TaskRow[]): TaskRow | undefined {
   const since = (t: TaskRow) => t.started ?? t.staged ?? "";
   const newest = [...tasks].sort((a, b) => since(b).localeCompare(since(a)));
@@ -89,7 +92,8 @@ function mostInteresting(tasks: TaskRow[]): TaskRow | undefined {
 
 function Live({ tasks }: { tasks: TaskRow[] }) {
   const [chosen, setChosen] = useState<string | null>(null);
-  /* The choice stays when another instance becomes interesting, so that no text jumps away. */
+  /* The choice stays when another instance becomes interesting, so that the output does
+   * not switch while the user reads it. */
   const task = tasks.find((t) => t.id === chosen) ?? mostInteresting(tasks);
   if (task === undefined) return null;
   if (task.id !== chosen) setChosen(task.id);

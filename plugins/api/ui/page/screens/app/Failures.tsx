@@ -14,7 +14,8 @@ function Tail({ task }: { task: string }) {
   useEffect(() => {
     let isGone = false;
     const set = (value: string) => !isGone && setText(value);
-    /* Errors tell more than the usual output. Programs without any errors get the latter. */
+    /* stderr usually explains a failure better than stdout. Show stdout only if stderr is
+     * empty. */
     lastLines(task, "stderr", LINES)
       .then((errors) => (errors.trim() === "" ? lastLines(task, "stdout", LINES) : errors))
       .then((last) => set(last.trim() === "" ? "The program wrote nothing." : last), (e: Error) => set(`The output cannot be read: ${e.message}`));

@@ -1,4 +1,5 @@
-/* Older versions of an app: how each differs from the one before, and the way back to it. */
+/* Older versions of an app: how each version differs from the previous version, and a
+ * button to return to it. */
 import { useEffect, useState } from "react";
 import { returnToVersion, type Target, versionsUrl, versionUrl } from "../../data/changes";
 import { readOnce, useAnswer } from "../../data/store";
@@ -48,10 +49,11 @@ export function Versions({ app }: { app: AppPage }) {
   const { data } = useAnswer<{ versions: string[] } | string[]>(versionsUrl(app));
   const [isLong, setLong] = useState(false);
   const [back, setBack] = useState<string | null>(null);
-  /* The answer about a pod is the list alone. */
+  /* For a pod, the answer is a plain array and not an object. */
   const versions = Array.isArray(data) ? data : data?.versions ?? [];
   const shown = versions.slice(0, isLong ? 50 : FIRST_SHOWN);
-  /* One more than shown, because the last one is compared with it. */
+  /* Load one more version than is shown, because each version is compared with its
+   * predecessor. */
   const known = useDefinitions(app, versions.slice(0, shown.length + 1));
   const describe = (n: number): string => {
     const [after, before] = [known.get(versions[n]), known.get(versions[n + 1])];

@@ -1,4 +1,4 @@
-/* The buttons of an app, and the question that each asks first. */
+/* The buttons of an app, and the confirmation dialog of each button. */
 import { type ReactNode, useEffect, useState } from "react";
 import { deleteApp, resetDelay, restartApp, scaleApp } from "../../data/changes";
 import type { AppPage, AppRow } from "../../data/types";

@@ -1,4 +1,4 @@
-/* The first screen: all apps, which of them are unwell, and why. */
+/* The first screen: all apps, which of them have problems, and why. */
 import { type KeyboardEvent, useMemo, useRef, useState } from "react";
 import { inRoot } from "../../data/root";
 import { useAnswer } from "../../data/store";
@@ -148,7 +148,7 @@ export function Apps() {
   const words = useMemo(() => wordsOf(filter.text), [filter.text]);
   const inGroup = useMemo(() => (apps ?? []).filter((app) => filter.group === "" || app.id.startsWith(`${filter.group}/`)), [apps, filter.group]);
   const shown = useMemo(() => inGroup.filter((app) => isShown(app, filter, words)), [inGroup, filter, words]);
-  /* While somebody searches, no hit hides in a closed group. */
+  /* During a search, all groups are open, so that no match is hidden. */
   const lines = useMemo(() => linesOf(shown, filter.sort, words.length > 0 ? new Set() : closed), [shown, filter.sort, closed, words]);
   const fold = (group: string) =>
     setClosed((old) => {

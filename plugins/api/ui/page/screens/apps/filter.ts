@@ -1,4 +1,5 @@
-/* Which apps the list shows, and in which order. Everything comes from the address. */
+/* Which apps the list shows, and in which order. All settings come from the query of the
+ * page's address. */
 import type { AppRow } from "../../data/types";
 import { groupOf, nameOf } from "../../text/format";
 import { sortedBy } from "../../text/order";
@@ -63,7 +64,7 @@ export type Line = { group: string; apps: AppRow[]; isClosed: boolean } | { app:
 export function linesOf(apps: AppRow[], sort: string, closed: ReadonlySet<string>): Line[] {
   const order = ORDERS[sort];
   if (order !== undefined) {
-    /* Sorting keeps the order of equals. */
+    /* sort() is stable, so apps that compare equal stay sorted by id. */
     return sortedBy(apps, (app) => app.id).sort(order).map((app) => ({ app, isInGroup: false }));
   }
   const groups = new Map<string, AppRow[]>();

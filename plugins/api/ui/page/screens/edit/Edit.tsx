@@ -11,7 +11,8 @@ import { Form } from "./Form";
 import { cloned, editable, openProblems, problemsAt } from "./members";
 
 const FRESH: Definition = { id: "", instances: 1, cpus: 0.1, mem: 64 };
-/* Members with a field of their own. Problems elsewhere show above the form. */
+/* Members with a field of their own. Problems of other members are shown above the
+ * form. */
 const IN_FORM = ["id", "cmd", "instances", "cpus", "mem", "container.docker.image", "container.portMappings", "portDefinitions", "env", "healthChecks", "labels"];
 
 interface EditorProps {
@@ -69,7 +70,7 @@ function Editor({ start, id }: EditorProps) {
 
   const problems = openProblems(error?.problems ?? [], refused, definition);
   const isMended = error !== null && error.problems.length > 0 && problems.length === 0;
-  /* The form has the members of apps. */
+  /* The form has only the members of apps, so a pod is edited as JSON alone. */
   const hasForm = !isPod(definition);
   const atFields = new Set((hasForm ? IN_FORM : []).flatMap((path) => problemsAt(problems, path)));
   const elsewhere = problems.filter((p) => !atFields.has(p));
@@ -104,7 +105,7 @@ function Editor({ start, id }: EditorProps) {
   );
 }
 
-/* A pod is saved as a whole, so nothing but its version may be missing. */
+/* A pod is saved as a whole, so keep all its members and remove only the version. */
 function withoutVersion(pod: Definition): Definition {
   const copy = { ...pod };
   delete copy.version;
@@ -117,14 +118,15 @@ async function readDefinition(id: string): Promise<Definition> {
     return editable(((await answer.json()) as { app: Definition }).app);
   } catch (error) {
     if (!(error instanceof Failed) || error.status !== 404) throw error;
-    /* An older master has no pods, and then the first answer is the better one. */
+    /* The id may belong to a pod. If the request for the pod fails too, report the first
+     * error, because an older master has no endpoint for pods. */
     const pod = await ask(`/v2/pods${inUrl(id)}`).catch(() => Promise.reject(error));
     return withoutVersion((await pod.json()) as Definition);
   }
 }
 
-/* The definition of an existing app or pod. It is read once, because it must not change under
- * the user's hands. */
+/* The definition of an existing app or pod. It is read once, because it must not change
+ * while the user edits it. */
 function useDefinition(id: string | null): { definition?: Definition; error?: Failed } {
   const [answer, setAnswer] = useState<{ definition?: Definition; error?: Failed }>({});
   useEffect(() => {

@@ -1,4 +1,5 @@
-/* The members of a definition that most apps use, as a form. The JSON beside it has all. */
+/* The members of a definition that most apps use, as a form. The JSON editor beside the
+ * form has all members. */
 import { type FormProps, NumberField, PairsField, TextField } from "./fields";
 import { Checks, Ports } from "./lists";
 import { member, withMember } from "./members";
@@ -35,7 +36,7 @@ function Image(p: FormProps) {
   );
 }
 
-/* A part of the form that stays closed until somebody needs it. */
+/* A part of the form that stays closed until the user opens it or isOpen is set. */
 function Section({ title, isOpen, children }: { title: string; isOpen: boolean; children: React.ReactNode }) {
   return (
     <details open={isOpen || undefined}>

@@ -1,4 +1,5 @@
-/* Fields of the form. Each shows the server's problems with its member. */
+/* Fields of the form. Each field shows the errors that the server has reported for its
+ * member. */
 import { type ReactNode, useId, useLayoutEffect, useState } from "react";
 import type { Definition } from "../../data/types";
 import { member, type Problem, problemsAt, withMember } from "./members";
@@ -48,13 +49,15 @@ export function NumberField(p: FieldProps & { unit?: string; standard?: number }
   const id = useId();
   const value = member(p.definition, p.path);
   const [text, setText] = useState("");
-  /* The text is the user's while it means the same number: "0." must not become "0". A layout effect, so that the
-   * form never shows an older number than the JSON. */
+  /* Keep the text that the user typed as long as it means the same number: "0." must not
+   * become "0". This is a layout effect, so that the form never shows an older number
+   * than the JSON. */
   useLayoutEffect(() => setText((old) => (old !== "" && Number(old) === value ? old : typeof value === "number" || typeof value === "string" ? String(value) : "")), [value]);
   const change = (next: string) => {
     setText(next);
     const number = Number(next.replace(",", "."));
-    /* A text that is no number goes to the server unchanged. The server answers what is wrong. */
+    /* Text that is not a number is sent to the server unchanged. The server answers what
+     * is wrong. */
     p.onChange(withMember(p.definition, p.path, next === "" ? undefined : Number.isFinite(number) ? number : next));
   };
   return (
@@ -69,7 +72,8 @@ export function NumberField(p: FieldProps & { unit?: string; standard?: number }
 
 type Pair = [string, string];
 
-/* Names and values, such as labels. Values that are no texts, such as secrets, stay unseen and untouched. */
+/* Names and values, such as labels. Values that are not strings, such as secrets, are
+ * neither shown nor changed. */
 export function PairsField(p: FieldProps & { names: string; values: string }) {
   const id = useId();
   const object = (member(p.definition, p.path) ?? {}) as Record<string, unknown>;

@@ -8,8 +8,8 @@ export function member(definition: Json, path: string): Json {
   return path.split(".").reduce<Json>((at, key) => (typeof at === "object" && at !== null ? (at as Record<string, Json>)[key] : undefined), definition);
 }
 
-/* A copy with the new value. undefined removes the member, and with it objects that become
- * empty. */
+/* A copy with the new value. The value undefined removes the member. Objects that become
+ * empty as a result are removed too. */
 export function withMember(definition: Definition, path: string, value: Json): Definition {
   const [key, ...rest] = path.split(".");
   const copy: Definition = { ...definition };
@@ -34,8 +34,8 @@ export function problemsAt(problems: readonly Problem[], path: string): Problem[
   return problems.filter((p) => p.path === wanted || p.path.startsWith(`${wanted}/`) || p.path.startsWith(`${wanted}(`));
 }
 
-/* The problems that may still exist. A problem is out of date when its member has changed since
- * the server has seen it. */
+/* The problems that may still exist. A problem is out of date when its member has changed
+ * since the definition was sent to the server. */
 export function openProblems(problems: readonly Problem[], sent: Definition, now: Definition): Problem[] {
   const top = (p: Problem) => p.path.slice(1).split(/[/(]/)[0];
   const value = (definition: Definition, p: Problem) => JSON.stringify(top(p) === "" ? definition : definition[top(p)]);
@@ -49,8 +49,10 @@ export function editable(definition: Definition): Definition {
   return Object.fromEntries(Object.entries(definition).filter(([key]) => !COMPUTED.includes(key)));
 }
 
-/* The definition of a new app that is like this one. It gets free service ports, because each of them belongs
- * to one app. With requirePorts, `port` is a port of the host, which the program may need. */
+/* Return the definition of a new app that is a copy of this app. The service ports are
+ * reset, so that the server assigns free ports, because a service port can belong to only
+ * one app. With requirePorts, `port` is a host port that the program may need, so it is
+ * kept. */
 export function cloned(definition: Definition): Definition {
   const copy = { ...definition, id: `${String(definition.id ?? "").replace(/^\//, "")}-copy` };
   const change = (at: Definition, path: string, free: (port: Definition) => Definition) => {
