@@ -77,8 +77,8 @@ static void
 add_to_node(struct mst_node *n, const struct mu_usage_sample *s, bool is_whole)
 {
     if (is_whole) {
-        /* The row of the host may arrive after the rows of its tasks. It replaces their
-         * sum, because it covers the tasks and all other programs on the host. */
+        /* A row for the whole host replaces the sum over its tasks, because it covers the
+         * tasks and all other programs on the host. */
         n->used_cpus_milli = 0;
         n->used_mem_bytes = 0;
         n->is_whole = true;

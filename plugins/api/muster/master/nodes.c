@@ -50,8 +50,8 @@ static void write_status(struct mu_jw *w, const struct mu_agent_row *a)
     mu_buf_release(&why);
 }
 
-/* Write the measured usage of the node (see struct mst_node). Nothing is written until
- * the agent has reported a measurement. */
+/* Write the measured usage, summed up over the node's tasks. Nothing is written until the
+ * agent has reported a measurement. */
 static void write_used(struct mu_jw *w, const struct mst_node *n)
 {
     if (n != NULL && n->is_measured) {
