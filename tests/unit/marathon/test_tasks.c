@@ -287,6 +287,28 @@ static void the_api_of_2014_lists_and_commands(void **state)
     fake_close(f);
 }
 
+static void text_lists_match_host_ports_to_their_mappings(void **state)
+{
+    (void)state;
+    static const char *const text[] = {"Accept: text/plain", NULL};
+    struct fake *f = fake_open(NULL);
+    fake_add_app(f,
+                 "{\"id\":\"d\",\"networks\":[{\"mode\":\"container\",\"name\":\"n\"}],"
+                 "\"container\":{\"docker\":{\"image\":\"i\"},\"portMappings\":["
+                 "{\"containerPort\":80,\"servicePort\":9100},"
+                 "{\"containerPort\":81,\"hostPort\":0,\"servicePort\":9101},"
+                 "{\"containerPort\":82,\"hostPort\":0,\"servicePort\":9102}]}}");
+    /* As in the scheduler, the task has no entry for the mapping without a host port. */
+    struct fake_task *t = fake_add_task(f, "/d", "d." U1, MU_TASK_RUNNING, "h", 31001);
+    t->ports[t->row.port_count++] = 31002;
+    fake_expect_answer(
+        fake_ask_with(f, "GET", "/v2/tasks", text, NULL), 200,
+        "d\t9100\t10.1.1.1:80\t\nd\t9101\th:31001\t\nd\t9102\th:31002\t\n");
+    fake_expect(f, "GET", "/v1/endpoints", NULL, 200,
+                "d_9100 9100 10.1.1.1:80 \nd_9101 9101 h:31001 \nd_9102 9102 h:31002 \n");
+    fake_close(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,6 +322,7 @@ int main(void)
         cmocka_unit_test(one_task_is_killed_by_any_form_of_its_id),
         cmocka_unit_test(a_list_of_tasks_may_be_of_many_apps),
         cmocka_unit_test(the_api_of_2014_lists_and_commands),
+        cmocka_unit_test(text_lists_match_host_ports_to_their_mappings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

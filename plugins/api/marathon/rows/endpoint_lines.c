@@ -30,9 +30,14 @@ static const char *or_empty(const char *s)
 
 /* Write the address of the i-th port of a task. This is normally the host's name and the
  * host port. For a mapping without a host port, it is the container's IP address and the
- * container port. */
-static void
-add_address(struct mrt_tasks_text *t, const struct mu_app_task_row *row, size_t i)
+ * container port.
+ *
+ * row->ports has no entry for a mapping without a host port. So *next_port is the index
+ * of the next unused entry, and this function advances it when it uses the entry. */
+static void add_address(struct mrt_tasks_text *t,
+                        const struct mu_app_task_row *row,
+                        size_t i,
+                        size_t *next_port)
 {
     char separator = t->v1 ? ' ' : '\t';
     const struct mu_app_port_mapping *m =
@@ -43,9 +48,12 @@ add_address(struct mrt_tasks_text *t, const struct mu_app_task_row *row, size_t 
     } else if (m != NULL && !m->has_host_port) {
         (void)mu_buf_printf(&t->addresses[i], "%s:%u%c", or_empty(row->ip),
                             (unsigned)m->container_port, separator);
-    } else if (i < row->port_count && row->ports[i] != 0) {
-        (void)mu_buf_printf(&t->addresses[i], "%s:%u%c", or_empty(row->host),
-                            (unsigned)row->ports[i], separator);
+    } else if (*next_port < row->port_count) {
+        uint16_t port = row->ports[(*next_port)++];
+        if (port != 0) {
+            (void)mu_buf_printf(&t->addresses[i], "%s:%u%c", or_empty(row->host),
+                                (unsigned)port, separator);
+        }
     }
 }
 
@@ -63,8 +71,9 @@ void mrt_tasks_text_add(struct mrt_tasks_text *t, const struct mu_app_task_row *
             mu_buf_init(&t->addresses[i], LINE_MAX_BYTES);
         }
     }
+    size_t next_port = 0;
     for (size_t i = 0; i < t->count; i++) {
-        add_address(t, row, i);
+        add_address(t, row, i, &next_port);
     }
 }
 
