@@ -233,8 +233,8 @@ static void what_is_no_json_is_named_with_place_and_cause(void **state)
         {"{\"a\":\"x}", "line 1, column 6: this quotation mark has no second one"},
         /* here the grammar is right */
         {"{\n\"a\":12345678901234567890}", "line 2: a number is too large"},
-        {"[\"\\ud800\"]",
-         "line 1: a text holds half a character: \\ud800 to \\udfff stand in pairs"},
+        {"[\"\\ud800\"]", "line 1: a string has an unpaired surrogate: \\ud800 to "
+                          "\\udfff must come in pairs"},
         {"{\"a\xe9\"}",
          "line 1, column 4: not UTF-8; the text is probably in an older code page "
          "such as Windows-1252, save or send it as UTF-8"},

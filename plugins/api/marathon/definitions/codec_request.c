@@ -26,9 +26,9 @@ static const char *words_of(const json_error_t *je)
     enum json_error_code code = json_error_code(je);
     return code == json_error_stack_overflow     ? "too many brackets inside each other"
            : code == json_error_numeric_overflow ? "a number is too large"
-           : code == json_error_invalid_syntax
-               ? "a text holds half a character: \\ud800 to \\udfff stand in pairs"
-               : "this is not JSON";
+           : code == json_error_invalid_syntax   ? "a string has an unpaired surrogate: "
+                                                   "\\ud800 to \\udfff must come in pairs"
+                                                 : "this is not JSON";
 }
 
 /* Write to err why jansson refused the text. jansson's column is left out, because it
