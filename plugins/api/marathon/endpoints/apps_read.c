@@ -109,10 +109,10 @@ void mrt_group_star(struct mrt_request *rq)
     p->embed = mrt_query_embed(rq->http, embed_prefixes) | MRT_EMBED_COUNTS |
                MRT_EMBED_TASKS | MRT_EMBED_LAST_FAILURE | MRT_EMBED_DEPLOYMENTS;
     mrt_pages_add_text(p, "{\"*\":[");
-    size_t before = p->program.len;
+    size_t before = p->entries.len;
     int rc = mrt_pages_add_apps(p, rq->id, NULL, NULL);
     /* The root group always exists. */
-    bool empty = p->program.len == before && strcmp(rq->id, "/") != 0;
+    bool empty = p->entries.len == before && strcmp(rq->id, "/") != 0;
     mrt_pages_add_text(p, "]}");
     mrt_pages_conclude(rq, p, rc, empty ? "Group" : NULL);
 }

@@ -61,7 +61,7 @@ struct tree {
     uint32_t show;
     /* If true, write the definitions that `nodes` holds. If false, look up the newest
      * definition of each app when the long answer reaches that app (requests/pages.h). */
-    bool as_they_are;
+    bool use_node_definitions;
 };
 
 static int compare_nodes(const void *a, const void *b)
@@ -185,7 +185,7 @@ static void add_apps(struct tree *t, size_t len, size_t from, size_t to)
         if (app == NULL || app->pod != NULL || strchr(app->id + len + 1, '/') != NULL) {
             continue;
         }
-        if (t->as_they_are) {
+        if (t->use_node_definitions) {
             add_definition(t, app, comma);
             comma = ",";
         } else {
@@ -382,7 +382,7 @@ void mrt_group_versions(struct mrt_request *rq)
 
 void mrt_group_version(struct mrt_request *rq)
 {
-    struct tree t = {.show = read_show(rq->http), .as_they_are = true};
+    struct tree t = {.show = read_show(rq->http), .use_node_definitions = true};
     int64_t version_ms;
     if (!mrt_read_version(rq, rq->sub, &version_ms)) {
         return;

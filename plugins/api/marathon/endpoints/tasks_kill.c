@@ -24,7 +24,7 @@ struct kill {
     struct mrt_call *c;
     const char *host;                /* only tasks on this host; NULL: all */
     const char *task_id;             /* only this task; NULL: all */
-    const char *legacy_id;           /* task_id, converted to Muster's form */
+    const char *muster_id;           /* task_id, converted to Muster's form */
     const struct mu_strings *wanted; /* only these ids, sorted; NULL: all */
     struct mu_strings ids;           /* the tasks that were found */
     struct mu_jw w;                  /* into c->body */
@@ -42,7 +42,7 @@ static bool is_meant(const struct kill *k, const struct mu_app_task_row *t)
         return false;
     }
     if (k->task_id != NULL && strcmp(t->id, k->task_id) != 0 &&
-        strcmp(t->id, k->legacy_id) != 0) {
+        strcmp(t->id, k->muster_id) != 0) {
         return false;
     }
     return k->wanted == NULL ||
@@ -184,13 +184,13 @@ static void make_single(struct mu_buf *body)
 void mrt_app_task_kill(struct mrt_call *c)
 {
     struct mrt_task_ref ref;
-    struct kill k = {.c = c, .task_id = c->rq.sub, .legacy_id = c->rq.sub};
+    struct kill k = {.c = c, .task_id = c->rq.sub, .muster_id = c->rq.sub};
     if (!check_options(c) || !mrt_call_require_app(c)) {
         return;
     }
     if (mrt_task_id_parse(c->rq.sub, &ref) == 0) {
         /* Clients may name a task by its instance id, which they find in events. */
-        k.legacy_id = ref.task_id;
+        k.muster_id = ref.task_id;
     }
     int rc = find_tasks(&k, c->rq.id);
     if (rc < 0) {

@@ -46,7 +46,7 @@ static void list_below(struct mrt_request *rq, const char *path, const char *wha
 {
     bool text = mrt_accepted_form(rq->http) == MRT_FORM_TEXT;
     struct mrt_pages *p = list_create(rq, text);
-    size_t before = p->program.len;
+    size_t before = p->entries.len;
     /* The text form has lines for all apps, even without tasks. So it needs the ids of
      * the apps. The JSON list of all tasks does not, because the app id "" selects all
      * tasks. */
@@ -57,7 +57,7 @@ static void list_below(struct mrt_request *rq, const char *path, const char *wha
     } else {
         mrt_pages_add_app(p, "");
     }
-    bool empty = p->program.len == before && what != NULL;
+    bool empty = p->entries.len == before && what != NULL;
     mrt_pages_add_text(p, text ? "" : "]}");
     mrt_pages_conclude(rq, p, rc, empty ? what : NULL);
 }

@@ -1,4 +1,4 @@
-/* See pages.h. `program` holds the entries of the answer one after the other. Each entry
+/* See pages.h. `entries` holds the entries of the answer one after the other. Each entry
  * is a byte for its kind, the text and a NUL. */
 #include "requests/pages.h"
 
@@ -13,15 +13,15 @@ enum {
      * split across pieces. */
     OUT_MAX = 512 * 1024 * 1024,
     /* Maximum total size of the entries. */
-    PROGRAM_MAX = 512 * 1024 * 1024,
+    ENTRIES_MAX_BYTES = 512 * 1024 * 1024,
 };
 
 enum kind { KIND_TEXT = 't', KIND_APP = 'a' };
 
 static void add(struct mrt_pages *p, enum kind kind, const char *text)
 {
-    (void)mu_buf_putc(&p->program, (char)kind);
-    (void)mu_buf_append(&p->program, text, strlen(text) + 1);
+    (void)mu_buf_putc(&p->entries, (char)kind);
+    (void)mu_buf_append(&p->entries, text, strlen(text) + 1);
 }
 
 void mrt_pages_add_text(struct mrt_pages *p, const char *text)
@@ -52,7 +52,7 @@ void mrt_pages_free(struct mrt_pages *p)
 {
     mrt_pages_drop_lines(p);
     plug_pieces_release(&p->pieces);
-    mu_buf_release(&p->program);
+    mu_buf_release(&p->entries);
     mu_buf_release(&p->tail);
     plug_read_end(p->tasks);
     free(p->tasks_of);
@@ -62,7 +62,7 @@ void mrt_pages_free(struct mrt_pages *p)
 /* The next entry. NULL: the answer is complete. */
 static const char *current(const struct mrt_pages *p)
 {
-    return p->at < p->program.len ? p->program.data + p->at : NULL;
+    return p->at < p->entries.len ? p->entries.data + p->at : NULL;
 }
 
 static void go_on(struct mrt_pages *p)
@@ -104,7 +104,7 @@ mrt_pages_create(const struct mrt_request *rq, const char *type, mrt_pages_cb wr
     plug_pieces_init(&p->pieces, rq->m->host, rq->x, OUT_MAX);
     p->pieces.write = write_some;
     p->pieces.destroy = destroy;
-    mu_buf_init(&p->program, PROGRAM_MAX);
+    mu_buf_init(&p->entries, ENTRIES_MAX_BYTES);
     mu_buf_init(&p->tail, OUT_MAX);
     return p;
 }
@@ -113,7 +113,7 @@ void mrt_pages_send(struct mrt_pages *p)
 {
     struct mrt *m = p->m;
     struct mu_http_exchange *x = p->pieces.x;
-    int rc = mu_buf_ok(&p->program) ? plug_pieces_fill(&p->pieces) : MU_E_LIMIT;
+    int rc = mu_buf_ok(&p->entries) ? plug_pieces_fill(&p->pieces) : MU_E_LIMIT;
     if (rc == 1) {
         struct mu_http_header headers[MRT_HEADERS_MAX];
         struct mrt_header_text text;

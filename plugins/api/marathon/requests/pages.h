@@ -44,7 +44,7 @@ struct mrt_pages {
     struct mu_buf tail;
     size_t tail_at; /* where the tail begins in pieces.out, before it is moved */
     /* The entries of the answer, and the offset of the next entry to write. */
-    struct mu_buf program;
+    struct mu_buf entries;
     size_t at;
 };
 
