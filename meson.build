@@ -49,7 +49,7 @@ dep_ltdl = cc.find_library('ltdl', has_headers: 'ltdl.h')
 dep_dl = cc.find_library('dl', required: false)
 dep_m = cc.find_library('m', required: false)
 
-# llhttp: pkg-config where it is known; Debian 12 has only the sources that package node-llhttp installs.
+# Find llhttp with pkg-config if possible. Debian 12 has only its sources, which the package node-llhttp installs.
 dep_llhttp = dependency('libllhttp', required: false)
 if not dep_llhttp.found()
     llhttp_src = '/usr/share/llhttp'
@@ -68,7 +68,7 @@ libexecdir = get_option('prefix') / get_option('libexecdir') / 'muster'
 inc_public = include_directories('core/include')
 inc_core = include_directories('core')
 
-# Without the web page, the default of --api does not name it.
+# If the web page is not built, the default of --api does not contain "ui".
 esbuild = find_program('esbuild', required: get_option('ui'))
 dep_wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h', required: get_option('ui'))
 has_react = fs.exists('/usr/share/nodejs/react-dom/package.json') and fs.exists('/usr/share/nodejs/xterm/package.json')
@@ -77,13 +77,14 @@ if get_option('ui').enabled() and not has_react
 endif
 has_ui = esbuild.found() and has_react and dep_wslay.found() and (
     'all' in get_option('plugins') or 'api_ui' in get_option('plugins'))
-# The same holds for a build without the plugin for Mesos' drivers.
+# If the plugin for libmesos is not built, the default of --api does not contain "mesos_v0".
 has_v0 = 'all' in get_option('plugins') or 'api_mesos_v0' in get_option('plugins')
 
 subdir('core')
 subdir('plugins')
 
-# build/muster: finds plugins in ./plugins (build tree), at plugindir seen from its own place, or at plugindir.
+# The executable looks for plugins in three places: in plugins/ beside itself (the build tree), in plugindir relative
+# to its own location (an installation that was moved), and in plugindir.
 bindir_up = ''
 foreach part : get_option('bindir').split('/')
     bindir_up += '../'
@@ -97,7 +98,7 @@ muster = executable('muster', muster_sources, include_directories: [inc_public, 
     c_args: ['-DMUSTER_PLUGINDIR="@0@"'.format(plugindir),
              '-DMUSTER_PLUGINDIR_FROM_BINDIR="@0@"'.format(bindir_up + get_option('libdir') / 'muster' / 'plugins')],
     link_with: [mu_runtime, static_plugin_libs], dependencies: [dep_ltdl, dep_uv], install: true)
-# The native containerizer's supervisor; in the build tree it lies beside `muster`, installed in libexecdir/muster.
+# The supervisor of native containers. In the build tree it is beside `muster`. It is installed in libexecdir/muster.
 muster_container = executable('muster-container', muster_container_sources, plug_output_limit_source,
     include_directories: inc_plugins, link_args: muster_container_link_args, pie: muster_container_link_args.length() == 0, install: true, install_dir: libexecdir)
 if get_option('tests') or get_option('fuzz')

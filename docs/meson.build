@@ -1,4 +1,4 @@
-# The manual page is printed by the executable from its flag tables, those of the plugins included.
+# The executable prints the manual page from its own flag tables and from those of the plugins.
 if get_option('docs') and not meson.is_cross_build()
     man_plugins = []
     foreach name, target : plugin_targets
@@ -9,7 +9,7 @@ if get_option('docs') and not meson.is_cross_build()
     # The commands for users come from their own table. No plugin is needed.
     custom_target('muster.1', output: 'muster.1', command: [muster, '--help=man1'], capture: true,
         build_by_default: true, install: true, install_dir: get_option('mandir') / 'man1')
-    # Each shell finds its script in a directory of its own.
+    # Each shell looks for its completion script in a directory of its own.
     foreach shell, place : {
             'bash': ['muster', 'bash-completion/completions'],
             'zsh': ['_muster', 'zsh/vendor-completions'],
