@@ -585,8 +585,7 @@ static void a_kill_goes_on_after_a_restart(void **state)
     assert_int_equal(world_last_status(&w, "t")->state, MU_TASK_KILLED);
 }
 
-/* The script of a task's life: run it, kill it or let it end, until the agent has
- * forgotten it. */
+/* Send the master's messages: run the task "t" and, if `kill` is true, kill it. */
 static void script(bool kill)
 {
     world_run(&w, "t", SMALL);
@@ -631,8 +630,8 @@ static void a_crash_at_any_point_starts_once_and_tells_the_end(void **state)
                               ? durable
                               : w.journal.count;
             }
-            /* Records without a JOURNALLED may be lost, because nobody was told that they
-             * are durable. */
+            /* A crash may lose the records for which the agent has not received
+             * AGENT_EV_JOURNALLED yet, because they need not be durable. */
             size_t unanswered = 0;
             for (size_t i = 0; i < w.due.count; i++) {
                 unanswered += w.due.v[i].ev.type == AGENT_EV_JOURNALLED;
@@ -688,8 +687,8 @@ static void a_snapshot_replays_to_the_same_state(void **state)
     struct mu_task_status s = *world_last_status(&w, "runs");
     world_ack(&w, &s);
     world_settle(&w);
-    /* The snapshot comes behind all older records. It begins with a RESET, so those do
-     * not count. */
+    /* Append the snapshot after the older records. The snapshot begins with a RESET
+     * record, so the replay discards the older records. */
     agent_snapshot(w.a, snapshot_to, NULL);
     world_crash(&w);
     w.acknowledges = true;

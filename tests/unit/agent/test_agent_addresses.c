@@ -78,7 +78,8 @@ static void move_scheduler(const char *scheduler)
     world_settle(&w);
 }
 
-/* The journal does not answer before the caller lets the world go on. */
+/* Give the agent a call of the executor. The journal answers only when the test calls
+ * world_settle(). */
 static void call(enum agent_event_type type, struct mu_msg *m, const char *address)
 {
     struct mu_container_id id = w.containers.v[0].id;
@@ -215,7 +216,7 @@ static void a_dropped_task_that_runs_after_all_is_killed(void **state)
     world_settle(&w);
     report("a", MU_TASK_RUNNING, "u1");
     assert_string_equal(told(), "KILL_TASK:a ACK_UPDATE:a");
-    /* The same holds when the agent has forgotten the task. */
+    /* The agent also sends KILL_TASK after it has forgotten the task. */
     world_ack(&w, world_last_status(&w, "a"));
     world_settle(&w);
     assert_int_equal(world_live_tasks(&w), 0);

@@ -1,5 +1,6 @@
-/* External volumes: one task at a time has them, they are attached before it starts and
- * detached before its end is told, whenever the agent dies. */
+/* External volumes. Only one task at a time uses a volume, unless the tasks share it. The
+ * agent attaches the volume before the task starts, and detaches the volume before it
+ * reports the task's end. These rules hold even if the agent crashes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +22,7 @@ static struct storage {
     bool is_here, is_elsewhere;
     int attach_status, detach_status;
     bool is_silent; /* the program does not answer */
-    uint64_t token; /* of the last order */
+    uint64_t token; /* of the last ATTACH or DETACH */
     unsigned attaches, detaches;
 } storage;
 
@@ -46,7 +47,7 @@ static void run_program(struct world *world, const struct agent_effect *fx)
     assert_false(runs("b"));
     storage.token = fx->token;
     if (is_attach) {
-        assert_false(storage.is_here); /* the program need not know this case */
+        assert_false(storage.is_here); /* the agent never attaches twice */
         status = storage.is_elsewhere ? -EBUSY : status;
         storage.is_here = status == 0;
         storage.attaches++;
@@ -145,7 +146,8 @@ static void a_crash_before_the_task_runs_loses_no_volume(void **state)
         world_crash(&w);
         world_boot(&w);
         world_pass(&w, MINUTE_MS);
-        /* Without a record of the task, the agent has never heard of it. */
+        /* After an early crash, the journal has no record of the task. In that case the
+         * task does not run, and the volume must not be attached. */
         assert_int_equal(runs("a"), storage.is_here);
         assert_true(runs("a") || steps < 4);
         if (runs("a")) {
@@ -275,7 +277,8 @@ static void the_end_is_a_secret_until_the_volume_is_detached(void **state)
     storage.detach_status = -EIO;
     finish("a");
     world_pass(&w, 10 * MINUTE_MS);
-    /* Neither do a new master or a new process of the agent tell it. */
+    /* The agent does not report the task's end when it registers again, neither with a
+     * new master nor after its own restart. */
     world_dial(&w);
     world_pass(&w, MINUTE_MS);
     const struct mu_msg *m = world_last_sent(&w, MU_MSG_REREGISTER);

@@ -89,7 +89,7 @@ static void a_change_of_health_is_kept_and_further_failures_are_told_once(void *
     assert_true(last()->statuses[0].has_healthy && !last()->statuses[0].healthy);
     told = world_count_sent(&w, MU_MSG_STATUS_UPDATE);
     world_pass(&w, 4000);
-    /* It was reported only once. */
+    /* The agent does not repeat an update that has no uuid. */
     assert_int_equal(world_count_sent(&w, MU_MSG_STATUS_UPDATE), told);
 }
 
@@ -208,8 +208,8 @@ static void a_restarted_agent_knows_the_health_of_its_tasks(void **state)
     assert_true(r->status.has_healthy && r->status.healthy);
     assert_int_equal(r->results.count, 2);
     assert_true(r->results.v[0].is_good && r->results.v[1].is_good);
-    /* This failure counts, because the task was healthy once. The readiness check has
-     * ended. */
+    /* The task was healthy once, so the grace period no longer protects it against this
+     * failure. The readiness check has ended. */
     attempt(&bad);
     assert_false(last()->statuses[0].healthy);
     assert_int_equal(last()->results.v[0].failures, 1);
@@ -251,7 +251,7 @@ static void pass_with_answers(uint64_t seconds, bool is_ready)
 }
 
 /* The snapshot contains only the latest update of the task, which a readiness check
- * caused. The time when the task started must survive that. */
+ * caused. The restarted agent must still know when the task started. */
 static void a_snapshot_knows_since_when_the_task_runs(void **state)
 {
     (void)state;
@@ -262,7 +262,7 @@ static void a_snapshot_knows_since_when_the_task_runs(void **state)
     pass_with_answers(20, true);
     assert_true(last()->results.v[1].is_good);
     assert_false(last()->results.v[0].is_known);
-    /* The snapshot begins with a RESET, so the records before it do not count. */
+    /* The snapshot begins with a RESET, so the replay discards the older records. */
     agent_snapshot(w.a, snapshot_to, NULL);
     (void)record_after_restart();
     pass_with_answers(35, true);
@@ -384,7 +384,7 @@ static void a_task_that_was_launched_without_checks_gets_them(void **state)
     assert_true(record_after_restart()->results.v[0].is_good);
     attempt(&bad);
     assert_false(last()->statuses[0].healthy);
-    mu_check_add_status(&w.checks.v[0], 204); /* another check */
+    mu_check_add_status(&w.checks.v[0], 204); /* now the check is a different one */
     set_checks("t");
     assert_false(last()->statuses[0].has_healthy);
     assert_true(last()->statuses[0].uuid.s[0] != '\0');

@@ -81,8 +81,8 @@ static void a_full_disk_loses_its_oldest_sandboxes_and_no_more_than_it_must(void
     assert_int_equal(w.removed.count, 0);
     w.room.free_bytes = 1 * MB;
     wait_connected(61000);
-    /* Each removal frees 10 MB. With 11 MB free, sandboxes may reach an age of 10 s, with
-     * 21 MB 110 s. */
+    /* Each removal frees 10 MB. Sandboxes may reach an age of 10 s when 11 MB are free,
+     * and an age of 110 s when 21 MB are free. */
     assert_int_equal(w.removed.count, 2);
     assert_non_null(strstr(w.removed.v[0], "/executors/t0/"));
     assert_null(unwell());
@@ -123,7 +123,8 @@ static void a_launch_that_finds_no_room_is_not_the_last_to_know(void **state)
     world_run(&w, "x", SMALL);
     world_settle(&w);
     assert_int_equal(world_last_status(&w, "x")->state, MU_TASK_FAILED);
-    /* Both are removed at once: the old sandbox and the one of the failed task. */
+    /* The agent removes two sandboxes at once: the old sandbox and the sandbox of the
+     * failed task. */
     assert_int_equal(w.removed.count, 2);
     w.prepare_status = 0;
     world_run(&w, "y", SMALL);

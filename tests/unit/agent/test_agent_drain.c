@@ -1,4 +1,4 @@
-/* An agent whose tasks an operator takes away. The master ends them. */
+/* An agent that an operator drains. The master sends the kills for the agent's tasks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

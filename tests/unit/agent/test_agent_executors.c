@@ -189,7 +189,7 @@ static void a_task_ends_although_many_updates_wait(void **state)
         (void)told();
         report("a", MU_TASK_RUNNING, uuid);
     }
-    assert_string_equal(told(), ""); /* one too many */
+    assert_string_equal(told(), ""); /* the agent refuses update 1001 */
     report("a", MU_TASK_FINISHED, "end");
     assert_string_equal(told(), "ACK_UPDATE:a");
 }
@@ -256,7 +256,7 @@ static void the_end_of_an_executor_ends_its_tasks(void **state)
     assert_string_equal(states("b"), "TASK_FAILED");
     assert_string_equal(last_reason("b"), "REASON_EXECUTOR_TERMINATED");
     assert_int_equal(metric("slave/executors_terminated"), 1);
-    /* The master hears of the tasks first. */
+    /* The agent sends the tasks' updates first, and EXECUTOR_EXITED last. */
     assert_int_equal(w.sent.v[w.sent.count - 1].type, MU_MSG_EXECUTOR_EXITED);
     assert_int_equal(w.sent.v[w.sent.count - 1].exit_status, SIGKILL);
     /* The framework may start the same executor again. */
@@ -348,7 +348,8 @@ static void an_executor_survives_a_restart_of_the_agent(void **state)
     assert_string_equal(states("lost"), "TASK_DROPPED");
     assert_string_equal(last_reason("lost"), "REASON_AGENT_RESTARTED");
     assert_string_equal(states("got"), "");
-    /* The same update again is the same update. */
+    /* The agent acknowledges a repeated update, but does not pass it on as a new
+     * update. */
     report("reported", MU_TASK_RUNNING, "u1");
     assert_string_equal(told(), "ACK_UPDATE:reported");
     assert_string_equal(states("reported"), "TASK_RUNNING");
@@ -385,7 +386,7 @@ static void an_executor_that_ended_while_the_agent_was_away_is_noticed(void **st
     assert_int_equal(world_count_sent(&w, MU_MSG_EXECUTOR_EXITED), 1);
 }
 
-/* Crash the agent after each event of a whole life. The task must run once and end
+/* Crash the agent after each possible number of events. The task must run once and end
  * once. */
 static void a_crash_at_any_moment_loses_and_repeats_nothing(void **state)
 {
@@ -399,7 +400,7 @@ static void a_crash_at_any_moment_loses_and_repeats_nothing(void **state)
         bool is_known = w.journal.count > 3; /* ID, EPOCH and more */
         restart();
         if (!is_known && w.containers.count == 0) {
-            continue; /* the journal never had the task, so the master asks for it */
+            continue; /* the journal never had the task */
         }
         subscribe("a");
         report("a", MU_TASK_RUNNING, "u1");
@@ -449,7 +450,8 @@ static void a_message_goes_both_ways(void **state)
     assert_memory_equal(world_last_sent(&w, MU_MSG_EXECUTOR_DATA)->data, "yo", 2);
 }
 
-/* Those who may not touch the container may not touch what is left of it either. */
+/* Access rules also apply to what is left of an ended container. So the agent must still
+ * know the container's framework. */
 static void a_container_is_known_until_it_is_removed(void **state)
 {
     (void)state;

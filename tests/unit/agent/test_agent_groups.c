@@ -85,7 +85,7 @@ static void no_task_starts_before_all_are_prepared(void **state)
     run_group("a", "b");
     world_settle(&w);
     assert_int_equal(w.containers.count, 0);
-    /* The first one fails, and so the second one is not started. */
+    /* The first task fails, so the agent does not start the second task. */
     assert_string_equal(states("a"), "TASK_FAILED");
     assert_string_equal(states("b"), "TASK_KILLED");
     assert_int_equal(world_count_sent(&w, MU_MSG_EXECUTOR_EXITED), 1);
@@ -135,7 +135,8 @@ static void a_group_survives_a_crash_at_any_moment(void **state)
         if (w.containers.count == 0) {
             continue; /* the journal never had the group */
         }
-        /* The journal may have only one of them. Then the master asks for the other. */
+        /* The journal may have only one of the two tasks. In that case, the master later
+         * asks the agent about the missing task. */
         for (size_t i = 0; i < w.containers.count; i++) {
             assert_true(w.containers.v[i].running);
             assert_int_equal(w.containers.v[i].starts, 1);

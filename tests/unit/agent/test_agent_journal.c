@@ -45,8 +45,8 @@ static void a_full_disk_stops_new_tasks_and_leaves_running_ones(void **state)
     assert_int_equal(world_last_status(&w, "first")->state, MU_TASK_FAILED);
     assert_non_null(strstr(world_last_status(&w, "second")->message,
                            "journal cannot be written (No space left"));
-    /* This reason is not that of a lost race. So the scheduler waits longer before the
-     * next launch. */
+    /* This reason marks a real failure, not a lost race for resources. So the scheduler
+     * waits longer before the next launch. */
     assert_string_equal(world_last_status(&w, "second")->reason,
                         "REASON_CONTAINER_LAUNCH_FAILED");
     /* The agent reports the task's end, although it cannot write it down. */
@@ -96,7 +96,7 @@ static void an_agent_whose_journal_fails_is_unwell_until_it_can_write_again(void
     assert_non_null(strstr(unwell(), "No space left"));
     assert_true(journal_failed_metric() == 1);
     size_t before = w.compactions;
-    world_pass(&w, 50000); /* it tries again, less and less often */
+    world_pass(&w, 50000); /* the agent retries with growing pauses */
     assert_in_range(w.compactions - before, 5, 9);
     assert_non_null(unwell());
     w.journal_status = 0;

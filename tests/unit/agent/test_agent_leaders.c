@@ -101,7 +101,7 @@ static void a_restarted_agent_knows_the_newest_leader(void **state)
     world_run(&w, "t", SMALL);
     world_settle(&w);
     assert_non_null(world_container(&w, "t"));
-    restart(4); /* the journal also keeps that it obeys epoch 4 */
+    restart(4); /* the journal now has epoch 4 */
     assert_int_equal(w.reconnects, 2);
 }
 

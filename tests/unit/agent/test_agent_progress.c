@@ -64,7 +64,7 @@ static void the_master_hears_of_progress_in_time(void **state)
     uint64_t silent_ms = 0;
     size_t seen = 0;
     progress_for(3);
-    for (unsigned i = 0; i < 70; i++) { /* later, it would miss the master's pings */
+    for (unsigned i = 0; i < 70; i++) { /* the agent drops the link after 75 s */
         progress_for(1);
         size_t n = reports(&last);
         silent_ms = n > seen ? 0 : silent_ms + 1000;
@@ -108,8 +108,8 @@ static void older_masters_are_told_nothing_new(void **state)
     assert_string_equal(world_states(&w, "t", states, sizeof(states)), "TASK_STARTING");
 }
 
-/* A new master's scheduler starts to count from zero. Its time-out may be shorter than
- * the agent's pause between two looks at the launch. */
+/* The scheduler of a new master starts its launch timeout from zero. This timeout may be
+ * shorter than the agent's pause between two checks of the launch. */
 static void a_new_master_hears_of_it_soon(void **state)
 {
     (void)state;

@@ -40,7 +40,8 @@ static void uuid_of(unsigned number, struct mu_uuid *out)
     (void)snprintf(out->s, sizeof(out->s), "00000000-0000-4000-8000-%012u", number);
 }
 
-/* The master sends an operation on an amount of disk. The number names it. */
+/* The master sends an operation on an amount of disk. The operation's id and uuid are
+ * derived from `number`. */
 static void
 order_resize(unsigned number, uint32_t type, const char *role, int64_t mib, int64_t by)
 {
@@ -177,7 +178,8 @@ static void a_volume_in_use_is_not_destroyed(void **state)
     order(3, MU_OPERATION_DESTROY, VOLUME, 100);
     world_pass(&w, 1000);
     assert_non_null(world_volume(&w, VOLUME));
-    /* The master believes that the volume is gone, so the agent tells its totals. */
+    /* The master believes that the volume is gone, so the agent registers again to report
+     * its total resources. */
     assert_int_equal(w.reconnects, 1);
     assert_int_equal(registered(VOLUME), 100);
     assert_int_equal(state_of(3), MU_OPERATION_FAILED);
@@ -313,8 +315,9 @@ static void crash_after(size_t steps, bool loses)
     world_boot(&w);
 }
 
-/* A volume is destroyed, made again and used, and the agent crashes at any point. If a
- * task has written to the new volume, no removal of the old one may take the data. */
+/* A volume is destroyed, created again and used, and the agent crashes at any point. If a
+ * task has written to the new volume, the removal of the old volume must not delete this
+ * data. */
 static void a_crash_at_any_point_keeps_the_data_of_a_new_volume(void **state)
 {
     (void)state;

@@ -32,7 +32,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* The agent asks for a new link. There it registers without resources. */
+/* The agent asks for a new link. On the new link, it registers without resources. */
 static void retire_and_dial(void)
 {
     size_t reconnects = w.reconnects;
@@ -57,7 +57,7 @@ static void its_tasks_end_then_the_master_forgets_it(void **state)
                         "TASK_RUNNING TASK_KILLED");
     assert_int_equal(world_count_sent(&w, MU_MSG_UNREGISTER), 1);
     assert_int_equal(w.shutdowns, 0); /* the master has not read the message yet */
-    /* The master has read it and closed the link. */
+    /* The master has read UNREGISTER and closed the link. */
     world_dial(&w);
     world_pass(&w, 5000);
     assert_int_equal(w.shutdowns, 1);
@@ -116,8 +116,8 @@ static void a_framework_that_is_gone_does_not_hold_it_up(void **state)
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
-/* The master has marked it gone, or its machine is down. Frameworks have replaced its
- * tasks, so they must not run on. */
+/* The master has marked the agent as gone, or the agent's machine as down. Frameworks
+ * have replaced the agent's tasks, so these tasks must not keep running. */
 static void an_expelled_agent_ends_its_tasks_first(void **state)
 {
     (void)state;

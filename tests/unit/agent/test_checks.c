@@ -70,8 +70,8 @@ static struct mu_probe next_attempt(void)
         .token = x->token, .check = checks_index(x), .timeout_ms = 20000};
 }
 
-/* The outcome of a probe: g good, b connection refused, t timed out, i informational HTTP
- * answer, e status 500, n could not be made. */
+/* The outcome of a probe for a letter: 'g' good, 'b' connection refused, 't' timed out,
+ * 'i' informational HTTP answer, 'e' status 500, 'n' the probe could not be started. */
 static struct mu_probe_outcome outcome(char c)
 {
     switch (c) {
@@ -215,7 +215,7 @@ static void only_the_listed_answers_are_good(void **state)
     assert_int_equal(checks_probed(&checks, &p, &o, now), CHECK_READY);
     assert_string_equal(checks.results.v[0].body, "warm");
     assert_string_equal(checks.results.v[0].content_type, "text/plain");
-    /* Ready, so no more probes. */
+    /* The task is ready, so no more probes are due. */
     assert_int_equal(checks_deadline_ms(&plan), MU_NEVER_MS);
 }
 
@@ -268,7 +268,7 @@ static void attempts_are_an_interval_apart(void **state)
     assert_in_range(now.mono_ms - begin, 0, 4999);
     (void)answer(&p, 'g');
     uint64_t first = now.mono_ms;
-    p = next_attempt(); /* at the task's place in the interval */
+    p = next_attempt(); /* at the check's fixed offset in the interval */
     assert_in_range(now.mono_ms - first, 5000, 60000);
     uint64_t place = now.mono_ms % 60000;
     for (int i = 0; i < 5; i++) {
@@ -309,7 +309,7 @@ static void a_jump_of_the_wall_clock_changes_no_schedule_and_no_grace(void **sta
     start(&list, 0);
     struct mu_probe p = next_attempt();
     now.wall_ms += 3600000;
-    assert_int_equal(answer(&p, 'b'), CHECK_COUNTED); /* only the cause */
+    assert_int_equal(answer(&p, 'b'), CHECK_COUNTED); /* only the cause is new */
     now.wall_ms -= 7200000;
     p = next_attempt();
     assert_int_equal(answer(&p, 'b'), CHECK_NOTHING_NEW);
@@ -389,12 +389,12 @@ static void a_check_goes_on_after_a_restart(void **state)
     *mu_check_results_add(&known) = *r;
     checks_restore(&checks, &known);
     known.count = 1;
-    checks_restore(&checks, &known); /* the number of results is wrong */
+    checks_restore(&checks, &known); /* ignored: wrong number of results */
     assert_true(checks_health(&checks).is_good);
     checks_start(&checks, &plan, now.mono_ms, 0);
     assert_int_equal(plan.due.count, 1); /* the readiness check has ended */
     struct mu_probe p = next_attempt();
-    /* The task was healthy once, so the grace period does not count. */
+    /* The task was healthy once, so the grace period no longer applies. */
     assert_int_equal(answer(&p, 'b'), CHECK_HEALTH);
     assert_int_equal(checks.results.v[0].first_success_ms, 5);
     mu_checks_release(&list);
@@ -422,7 +422,7 @@ static void an_outcome_after_the_stop_changes_nothing(void **state)
     assert_int_equal(answer(&p, 'g'), CHECK_NOTHING_NEW);
     checks_start(&checks, &plan, now.mono_ms, 0);
     (void)next_attempt();
-    /* This is the answer to the probe before. */
+    /* `p` is still the probe from before the stop. */
     assert_int_equal(answer(&p, 'g'), CHECK_NOTHING_NEW);
     assert_false(checks.results.v[0].is_known);
     assert_false(checks.results.v[1].is_known);

@@ -174,8 +174,8 @@ on_known(void *arg, const char *containerizer, const struct mu_container_known *
     }
 }
 
-/* Destroy containers of this agent that it does not know. Every containerizer does this
- * when it recovers. */
+/* Destroy the containers that the agent does not know. Every containerizer does this when
+ * it recovers. */
 static void remove_orphans(struct world *w)
 {
     for (size_t i = 0; i < w->containers.count; i++) {
@@ -269,7 +269,7 @@ struct world_volume *world_volume(struct world *w, const char *role)
     return NULL;
 }
 
-/* As core/drivers/agent/disk/volumes.c does it. */
+/* Create or remove volumes in the same way as core/drivers/agent/disk/volumes.c. */
 static void change_volumes(struct world *w, const struct mu_operation *o)
 {
     bool is_done = false;

@@ -49,7 +49,7 @@ struct world {
     bool removes_slowly; /* the data of volumes takes very long to remove */
     /* Carries out ATTACH and DETACH. The test answers with world_answer_volume(). */
     void (*attach)(struct world *w, const struct agent_effect *fx);
-    struct agent_room room; /* room on the disk */
+    struct agent_room room; /* size and free space of the disk */
     /* The disk space that each removal of a sandbox frees. */
     uint64_t sandbox_bytes;
     int remove_status;
@@ -61,10 +61,11 @@ struct world {
      * tell. */
     const char *doing;
     uint64_t progress;
-    size_t looks; /* how often the agent has looked at a launch */
+    size_t looks; /* how often the agent has polled a launch's progress */
     /* Events for custom executors, oldest first. A test takes them with world_told(). */
     MU_VEC(struct mu_msg) told;
-    /* The addresses in the newest RECALL and FORWARD, and the number of DISMISS. */
+    /* The addresses in the newest AGENT_FX_RECALL and AGENT_FX_FORWARD, and the number of
+     * AGENT_FX_DISMISS effects. */
     char recalled[64], forwarded[64];
     size_t dismissed;
     struct mu_resources limit; /* the newest limits that a container got */
@@ -83,8 +84,9 @@ struct world {
     /* Preparations of sandboxes are not answered. */
     bool is_slow_fetch;
     int journal_status, choose_status, prepare_status, launch_status, destroy_status;
-    char *role;                                /* of the framework */
-    uint32_t master_abilities, more_abilities; /* of the agent */
+    char *role; /* of the framework */
+    /* more_abilities are the agent's abilities besides MU_CAN_CHECK. */
+    uint32_t master_abilities, more_abilities;
     /* The checks and the container of tasks that world_run() starts. */
     struct mu_checks checks;
     struct mu_container_info container;
@@ -129,7 +131,7 @@ void world_run_tasks(struct world *w,
 const char *world_told(struct world *w, char *out, size_t size);
 /* Tell the agent the outcome of its oldest probe. The caller calls world_settle(). */
 void world_answer(struct world *w, const struct mu_probe_outcome *o);
-/* Answer an order about an external volume, in a later step. */
+/* Answer an ATTACH or DETACH. The agent receives the answer in a later step. */
 void world_answer_volume(
     struct world *w, uint32_t event, uint64_t token, int status, const char *text);
 void world_kill(struct world *w, const char *task, bool has_grace, uint64_t grace_ms);

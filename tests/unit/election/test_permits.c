@@ -1,5 +1,6 @@
 /* Permits: how long the leader may lead, and when a standby may depose it. The simulator
- * (tests/sim/permits.c) lets both parts play together while messages are lost. */
+ * (tests/sim/permits.c) tests the leader and the standbys together while messages are
+ * lost. core/election/permits.h explains the terms. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -54,7 +55,7 @@ static void only_a_confirmed_answer_makes_the_lease_longer(void **state)
     assert_true(second.number < third.number);
     (void)permits_ask(p, "a", third.number, START + 600);
     assert_int_equal(permits_lease_ms(p), START + 400 + LEASE);
-    /* The standby that waits the shortest decides. */
+    /* The lease is limited by the standby whose wait ends first. */
     (void)permits_ask(p, "b", 0, START + 700);
     assert_int_equal(permits_lease_ms(p), START + 400 + LEASE);
     permits_destroy(p);
@@ -77,7 +78,7 @@ static void a_silent_standby_loses_its_permit(void **state)
     permits_destroy(p);
 }
 
-/* The standby asks, but has given up each question when the answer comes. */
+/* The standby keeps asking, but each request times out before its answer arrives. */
 static void a_standby_that_gets_no_answer_in_time_loses_its_permit(void **state)
 {
     (void)state;
@@ -93,7 +94,7 @@ static void a_standby_that_gets_no_answer_in_time_loses_its_permit(void **state)
     permits_destroy(p);
 }
 
-/* An old question arrives late, so the leader has sent the last answer to nobody. */
+/* An old request arrives late, so the standby never receives the leader's last answer. */
 static void a_late_question_makes_no_lease_longer(void **state)
 {
     (void)state;
@@ -161,7 +162,7 @@ static void a_standby_waits_until_the_silence_is_over(void **state)
     assert_false(silence_is_over(&s, START + 10 * WAIT));
 }
 
-/* It was frozen, so it does not know whether the leader was silent. */
+/* The standby was frozen, so it does not know whether the leader was silent. */
 static void a_standby_that_looks_late_looks_again(void **state)
 {
     (void)state;

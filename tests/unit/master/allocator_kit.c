@@ -18,7 +18,7 @@ static const struct mu_resources *free_of(void *arg, struct alloc_agent *a)
     return &mu_container_of(a, struct world_agent, alloc)->free;
 }
 
-/* No framework of the kit is choosy. */
+/* No framework of the kit has offer constraints, so the allocator must not call this. */
 static bool suits(void *arg, const struct alloc_seat *s, const struct alloc_agent *a)
 {
     (void)arg;
@@ -99,7 +99,7 @@ void world_remove_agent(struct world *w, struct world_agent *a)
     free(a);
 }
 
-/* Split the text, which is changed, into roles. */
+/* Split the string into roles at its commas. The string is changed in place. */
 static size_t split(char *text, const char **out)
 {
     size_t count = 0;

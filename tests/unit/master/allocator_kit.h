@@ -61,7 +61,7 @@ void world_remove_agent(struct world *w, struct world_agent *a);
 /* A new framework, which takes offers. roles: "a,b/c". */
 struct world_framework *
 world_add_framework(struct world *w, const char *id, const char *roles);
-/* What the framework holds is free afterwards. */
+/* Remove the framework and free all its holdings. */
 void world_remove_framework(struct world *w, struct world_framework *f);
 void world_set_roles(struct world *w, struct world_framework *f, const char *roles);
 /* Run the allocator. Returns the trace. */
@@ -74,7 +74,8 @@ void world_decline(struct world *w, struct holding *h, uint64_t refuse_ms);
 void world_use(struct world *w, struct holding *h, const char *part);
 /* The newest holding of the framework; the test fails if there is none. */
 struct holding *world_last(struct world *w, const struct world_framework *f);
-/* All that the framework holds of this resource in roles that start with `role`. */
+/* The amount of this resource that all frameworks hold in `role` and in the roles below
+ * it. */
 int64_t world_held(const struct world *w, const char *role, const char *resource);
 
 #endif

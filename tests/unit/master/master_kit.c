@@ -541,7 +541,7 @@ static void on_task_row(void *arg, const void *row)
 {
     struct task_search *s = arg;
     const struct mu_task_row *t = row;
-    /* A live task counts more than one in the history. */
+    /* Prefer a live task to a completed task with the same id. */
     bool better = s->state < 0 || !t->completed;
     if (strcmp(t->info->id.s, s->id) == 0 && better) {
         s->state = (int)t->state;

@@ -41,7 +41,7 @@ struct kit {
         struct master_effect *v;
         size_t count, cap;
     } commits;
-    struct { /* the answers to orders */
+    struct { /* the answers to an operator's orders */
         struct kit_answer {
             uint64_t token;
             int status;
@@ -59,7 +59,8 @@ struct kit {
         size_t count, cap;
     } records;
     struct mu_buf log;
-    struct mu_buf news; /* a line for each, such as "task t1 added TASK_STAGING" */
+    /* One line for each MASTER_FX_NEWS, such as "task added t1 TASK_STAGING". */
+    struct mu_buf news;
     size_t recovers, abdications, commit_count;
     uint64_t next_link;
 };
@@ -71,9 +72,11 @@ void kit_destroy(struct kit *k);
 /* Sets the event's time to k->now. */
 void kit_step(struct kit *k, const struct master_event *ev);
 void kit_elect(struct kit *k, uint64_t epoch);
-void kit_lead(struct kit *k); /* elected at epoch 1, an empty registry recovered */
+/* Elect the master at epoch 1, and let it recover an empty registry. */
+void kit_lead(struct kit *k);
 void kit_entry(struct kit *k, const char *agent_id, uint32_t state);
-/* The same with a host name, and with the time since when the record has this state. */
+/* Give the recovering master an agent's record from the registry. The record has had this
+ * state since since_ms. kit_entry() uses "host1" and the time 5. */
 void kit_entry_on(struct kit *k,
                   const char *agent_id,
                   const char *host,
@@ -94,7 +97,7 @@ uint32_t kit_record_state(const struct kit *k, const char *agent_id);
 /* ---- peers ---- */
 uint64_t kit_link(struct kit *k);
 void agent_info(struct mu_agent_info *out, const char *id, const char *host);
-/* A new agent "host" with cpus:4;mem:4096;ports:[31000-31009]; returns its link. */
+/* Register a new agent with cpus:4;mem:4096;ports:[31000-31009]. Returns its link. */
 uint64_t kit_register(struct kit *k, const char *host);
 uint64_t kit_register_with(struct kit *k, const char *host, const char *resources);
 /* Send REREGISTER without tasks on a new link, and return the link. */
@@ -164,7 +167,7 @@ struct agent_view {
 };
 struct agent_view kit_agent(struct kit *k, const char *id);
 double kit_metric(struct kit *k, const char *name);
-struct mu_master_row kit_master_row(struct kit *k); /* without its texts */
+struct mu_master_row kit_master_row(struct kit *k); /* do not use its strings */
 /* What the master waits for, or "". The text is valid until the next call. */
 const char *kit_waiting_for(struct kit *k);
 bool kit_logged(const struct kit *k, const char *text); /* since kit_forget */

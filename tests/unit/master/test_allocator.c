@@ -90,7 +90,8 @@ static void dominant_resource_decides(void **state)
 
 /* ---- the order of roles ---- */
 
-/* Each agent is one share. The table says who gets the next ones. */
+/* All eight agents have the same size. `trace` lists the framework that gets each agent,
+ * in order. */
 static void roles_are_compared_at_each_level(void **state)
 {
     (void)state;
@@ -101,7 +102,7 @@ static void roles_are_compared_at_each_level(void **state)
     } cases[] = {
         {"roles share first, then their frameworks", {"x", "x", "y"}, "acbcacbc"},
         {"children share what their parent gets", {"x/1", "x/2", "y"}, "acbcacbc"},
-        /* x itself is one of three below x */
+        /* The frameworks of x compete as a third child of x. */
         {"a parent competes with its children", {"x", "x/1", "x/2"}, "abcabcab"},
         {"the frameworks of a parent together are one child",
          {"x", "x", "x/1"},
@@ -144,7 +145,7 @@ static void weights_multiply_the_share_at_their_level(void **state)
     world_run(&w);
     assert_in_range(world_held(&w, "x", "cpus"), 89000, 91000);
     assert_in_range(world_held(&w, "x/2", "cpus"), 59000, 61000);
-    /* A new weight counts from the next offer on. */
+    /* A new weight applies from the next offer on. */
     allocator_set_weight(&w.al, "x", 1000);
     while (w.holdings.count > 0) {
         world_free(&w, w.holdings.v[0]);
@@ -190,7 +191,8 @@ static void each_role_of_a_framework_has_its_own_place(void **state)
     world_destroy(&w);
 }
 
-/* The role that a framework has left pays until the tasks end. */
+/* After a framework has left a role, its tasks count towards that role's share until they
+ * end. */
 static void framework_that_leaves_a_role_keeps_its_tasks_there(void **state)
 {
     (void)state;
@@ -279,7 +281,7 @@ static void filter_holds_until_its_time_and_for_parts_only(void **state)
     struct world_framework *a = world_add_framework(&w, "a", "*");
     struct world_agent *agent = world_add_agent(&w, "cpus:2;mem:100");
     refuse(&w, a, "*", agent, "cpus:1;mem:100", 1000);
-    /* The agent has more free than what `a` refused. */
+    /* The agent has more free resources than `a` refused. */
     assert_string_equal(world_run(&w), "a");
     world_decline(&w, world_last(&w, a), 5000);
     assert_string_equal(world_run(&w), "");

@@ -49,7 +49,7 @@ static void guarantee_stays_free_for_an_absent_framework(void **state)
     world_destroy(&w);
 }
 
-/* The role has the larger share, and still gets what is guaranteed. */
+/* The role "prod" gets its whole guarantee, even when it already has the larger share. */
 static void guarantee_comes_before_fairness(void **state)
 {
     (void)state;
@@ -76,14 +76,15 @@ static void limit_cuts_the_offer(void **state)
     world_add_agent(&w, "cpus:4;mem:400;ports:[1-9]");
     assert_string_equal(world_run(&w), "s");
     expect_holding(&w, s, "cpus:1.5;mem:150;ports:[1-9]");
-    /* The limit counts for all below the role. */
+    /* The limit applies to the sum of all roles below "small". */
     world_add_agent(&w, "cpus:4;mem:400");
     assert_string_equal(world_run(&w), "");
-    /* Another role gets the rest of both. */
+    /* Another role gets the rest of both agents. */
     struct world_framework *a = world_add_framework(&w, "a", "*");
     assert_string_equal(world_run(&w), "aa");
     assert_int_equal(world_held(&w, "*", "cpus"), 6500);
-    /* The next try comes within an interval after something has become free. */
+    /* When the role's resources become free, the role gets offers up to its limit
+     * again. */
     world_free(&w, world_last(&w, a));
     world_free(&w, world_last(&w, s));
     allocator_suppress(&w.al, &a->alloc, NULL);
@@ -106,8 +107,8 @@ static void limit_of_nothing_stops_all_offers(void **state)
     world_destroy(&w);
 }
 
-/* Resources that are reserved for the role count as consumed, even if nobody uses them.
- */
+/* Resources that are reserved for the role count as consumed, even if no task uses
+ * them. */
 static void reservations_are_a_part_of_the_quota(void **state)
 {
     (void)state;
@@ -124,7 +125,8 @@ static void reservations_are_a_part_of_the_quota(void **state)
     world_destroy(&w);
 }
 
-/* What was held back for a quota is offered when the quota needs it no longer. */
+/* Resources that were held back for a quota are offered when the quota no longer needs
+ * them. */
 static void held_back_resources_are_tried_again(void **state)
 {
     (void)state;
@@ -137,7 +139,7 @@ static void held_back_resources_are_tried_again(void **state)
     assert_true(allocator_deadline_ms(&w.al) <= 1000);
     w.now_ms = 1000;
     assert_string_equal(world_run(&w), "");
-    /* Nothing has changed since, so there is nothing to try. */
+    /* Nothing has changed since the last run, so no further run is due. */
     assert_true(allocator_deadline_ms(&w.al) == MU_NEVER_MS);
     world_add_agent(&w, "cpus(prod):3;mem(prod):300"); /* this fulfils the guarantee */
     assert_string_equal(world_run(&w), "");
@@ -147,7 +149,7 @@ static void held_back_resources_are_tried_again(void **state)
     world_destroy(&w);
 }
 
-/* An agent that is away cannot fulfil a guarantee. */
+/* An inactive agent cannot fulfil a guarantee. */
 static void inactive_agents_are_no_headroom(void **state)
 {
     (void)state;

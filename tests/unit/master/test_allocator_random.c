@@ -3,11 +3,10 @@
  *
  *     unit_master_allocator_random [SEEDS [FIRST_SEED]]
  *
- * After each run of the allocator it checks that no resource is offered twice, that the
- * sums of agents, frameworks and roles agree, and that the quotas hold. At the end of a
- * run the changes stop, and then every framework that wants resources must get some. Each
- * seed runs twice and must give the same decisions.
- */
+ * After each run of the allocator, the test checks that no resource is offered twice,
+ * that the sums of agents, frameworks and roles agree, and that the quotas hold. At the
+ * end of a simulation the changes stop, and then every framework that wants resources
+ * must get some. Each seed runs twice and must give the same decisions. */
 #include "allocator_kit.h"
 
 #include <stdio.h>
@@ -131,7 +130,7 @@ static void add_framework(struct sim *s)
     any_roles(s, roles, sizeof(roles));
     (void)snprintf(id, sizeof(id), "%c", (char)('a' + at));
     struct world_framework *f = world_add_framework(&s->w, id, roles);
-    if (at + 1 < s->w.frameworks.count) { /* use the place of a removed one */
+    if (at + 1 < s->w.frameworks.count) { /* reuse a removed framework's slot */
         s->w.frameworks.v[at] = f;
         s->w.frameworks.count--;
     }
@@ -348,9 +347,9 @@ static int64_t headroom(const struct limits *q, const struct tally *t)
     return sum;
 }
 
-/* A quota can come when a role already has more, or when the cluster is too full for it.
- * So compare the time before the run with the time after it: no offer may make it worse.
- */
+/* A quota can be set when a role is already over the limit, or when the cluster is too
+ * full for the guarantee. So this function compares the amounts before and after the
+ * allocator's run: no offer may make such a violation worse. */
 static void check_quotas(const struct sim *s,
                          const struct limits *q,
                          const struct tally *before,
@@ -429,10 +428,11 @@ static void run(struct sim *s)
     MU_VEC_RELEASE(&offers);
 }
 
-/* ---- the end of a run: nobody starves ---- */
+/* ---- the end of a simulation: no framework starves ---- */
 
-/* Let everybody take offers. Remove all quotas and reservations, because a role can have
- * more than its share through them. Then its other frameworks have to wait. */
+/* Activate all agents and frameworks. Remove all quotas and reservations, because they
+ * can give a role more than its fair share. In that case, some frameworks of the role
+ * would rightly get no offer. */
 static void calm_down(struct sim *s)
 {
     for (size_t i = 0; i < TOP_COUNT; i++) {
@@ -455,7 +455,7 @@ static void calm_down(struct sim *s)
     }
 }
 
-/* Return a framework that has a role and got no offer since then. */
+/* Return a framework that has a role and got no offer after since_ms. */
 static const struct world_framework *find_hungry(const struct sim *s, uint64_t since_ms)
 {
     for (size_t i = 0; i < s->w.frameworks.count; i++) {
@@ -514,14 +514,14 @@ static void everything_holds_under_random_changes(void **state)
 
 /* ---- fairness ---- */
 
-/* The share of a role or framework, divided by its weight, in billionths. */
+/* A role, its weight, and the cpus that it holds. Both numbers are in thousandths. */
 struct part {
     const char *name;
     uint64_t weight;
     int64_t held;
 };
 
-/* Fill an empty cluster. Each agent goes to the one with the smallest share, so nobody
+/* Fill an empty cluster. Each agent goes to the role with the smallest share, so no role
  * can be ahead of a sibling by more than one agent. */
 static void siblings_differ_by_one_agent_at_most(void **state)
 {

@@ -9,8 +9,8 @@
 
 #define S0 MASTER_ID "-S0"
 
-/* A process registers for the first time. process is its id, or NULL if it does not send
- * one. */
+/* An agent process registers for the first time. `process` is the id of the process, or
+ * NULL if the agent sends no such id. */
 static uint64_t
 enter(struct kit *k, const char *host, const char *ip, const char *process)
 {
@@ -59,7 +59,7 @@ static void old_agent_whose_link_breaks_at_the_question_is_gone(void **state)
     begin(&k);
     struct scene s = kit_running_task(&k);
     uint64_t link = enter(&k, "new-name", "10.0.1.1", "p2");
-    /* The new agent does not wait for the old one's answer. */
+    /* The new agent does not wait for the old agent's answer. */
     kit_expect(&k, link, MU_MSG_REGISTERED);
     kit_expect(&k, s.agent, MU_MSG_PING);
     assert_int_equal(kit_task_state(&k, "t1", NULL), MU_TASK_RUNNING);
@@ -103,8 +103,8 @@ static void two_living_agents_with_one_address_both_stay(void **state)
     kit_simple(&k, s.agent, MU_MSG_PONG);
     assert_true(kit_logged(&k, "two agents advertise the same address"));
     kit_forget(&k);
-    /* Both agents live, so the shared address proves nothing from here on, not even about
-     * later agents. */
+    /* Both agents live, so the master no longer takes this address as a sign that an
+     * agent was replaced. This also holds for agents that register later. */
     kit_close(&k, s.agent);
     kit_simple(&k, link, MU_MSG_PONG);
     kit_expect(&k, enter(&k, "third", "10.0.1.1", "p3"), MU_MSG_REGISTERED);
@@ -114,7 +114,7 @@ static void two_living_agents_with_one_address_both_stay(void **state)
     kit_destroy(&k);
 }
 
-/* With one id for both, each agent would take it from the other again and again. */
+/* If both agents had the same id, each would displace the other again and again. */
 static void two_living_agents_with_one_name_get_an_id_each(void **state)
 {
     (void)state;

@@ -173,7 +173,7 @@ static void agent_of_the_registry_comes_back_without_a_commit(void **state)
     assert_string_equal(kit_expect(&k, link, MU_MSG_REREGISTERED)->agent_id.s, OLD);
     assert_int_equal(kit_task_state(&k, "t1", NULL), MU_TASK_RUNNING);
     assert_string_equal(kit_agent(&k, OLD).used, "cpus:1;mem:100");
-    /* Longer than agents have to return after a failover. */
+    /* Wait longer than agent_reregister_timeout_ms. */
     for (int i = 0; i < 45; i++) {
         kit_wait(&k, 15000);
         kit_simple(&k, link, MU_MSG_PONG);
@@ -299,7 +299,7 @@ static void second_host_with_the_id_of_a_connected_agent_is_refused(void **state
     assert_string_equal(kit_expect(&k, other, MU_MSG_REFUSED)->text,
                         "Agent attempted to reregister with different IP / hostname");
     assert_false(kit_closed(&k, first));
-    /* The first agent is gone, so the host has moved. */
+    /* After the first link has closed, the master assumes that the agent has moved. */
     kit_close(&k, first);
     uint64_t again = kit_reregister(&k, S0, "host2");
     kit_expect(&k, again, MU_MSG_REREGISTERED);
@@ -497,7 +497,7 @@ static void missed_pings_make_an_agent_unreachable_and_its_tasks_too(void **stat
     k.hold_commits = true;
     kit_wait(&k, 2000);
     assert_true(kit_closed(&k, s.agent));
-    assert_null(kit_status(&k, s.framework, "t1")); /* the registry must know it first */
+    assert_null(kit_status(&k, s.framework, "t1")); /* not before the commit */
     assert_int_equal(k.commits.v[0].record.state, MASTER_AGENT_UNREACHABLE);
     kit_commit(&k, 0);
     const struct mu_task_status *u = kit_status(&k, s.framework, "t1");
@@ -541,7 +541,7 @@ static void framework_without_partition_awareness_is_told_lost(void **state)
     kit_close(&k, agent);
     kit_wait(&k, 601000);
     assert_int_equal(kit_status(&k, framework, "t1")->state, MU_TASK_LOST);
-    /* The task can return, although the framework was told that it is lost. */
+    /* The task can return, although the framework has received TASK_LOST. */
     struct mu_msg msg;
     reregister_msg(&msg, S0, "host1");
     add_record(&msg, offer.framework_id.s, "t1", MU_TASK_RUNNING);
@@ -731,7 +731,7 @@ static void list_of_unreachable_tasks_is_bounded(void **state)
     assert_true(completed);
     kit_task_state(&k, "d", &completed);
     assert_false(completed);
-    /* A task can also return from the history. */
+    /* A task can also return from the list of completed tasks. */
     struct mu_msg msg;
     reregister_msg(&msg, S0, "host1");
     add_record(&msg, offer.framework_id.s, "b", MU_TASK_RUNNING);

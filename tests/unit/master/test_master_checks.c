@@ -13,7 +13,7 @@ static void add_result(struct mu_check_results *results, uint32_t failures)
 }
 
 /* The agent reports a result for t1 in a STATUS_UPDATE. If uuid is "", the agent does not
- * repeat the update, and nobody acknowledges it. */
+ * repeat the update, and the framework does not acknowledge it. */
 static void
 report(struct kit *k, const struct scene *s, const char *uuid, uint32_t failures)
 {
@@ -107,7 +107,7 @@ static void progress_of_a_launch_reaches_the_framework(void **state)
     kit_create(&k, NULL);
     kit_lead(&k);
     struct scene s = kit_running_task(&k);
-    report_progress(&k, &s, 2000); /* late: the task runs already */
+    report_progress(&k, &s, 2000); /* too late: the task is already running */
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_UPDATE), 0);
     kit_update(&k, s.agent, s.framework_id, "t1", MU_TASK_STARTING, "u-1");
     kit_forget(&k);
@@ -115,7 +115,7 @@ static void progress_of_a_launch_reaches_the_framework(void **state)
     const struct mu_msg *update = kit_expect(&k, s.framework, MU_MSG_UPDATE);
     assert_int_equal(update->heartbeat_ms, 2000);
     assert_string_equal(update->statuses[0].message, "fetching 'http://a/b'");
-    report_progress(&k, &s, 0); /* 0: the report names no time */
+    report_progress(&k, &s, 0); /* no heartbeat_ms: not passed on */
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_UPDATE), 1);
     kit_destroy(&k);
 }

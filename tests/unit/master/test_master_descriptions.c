@@ -1,11 +1,13 @@
-/* Similar tasks share a description, but each row shows that of its own task. */
+/* Similar tasks share the memory of their description (struct mu_task_info). Still, each
+ * row of a query shows the values of its own task. */
 #include "master_kit.h"
 
 #define FRAMEWORK "old-0000"
 #define AGENT OLD_MASTER_ID "-S0"
 #define TASKS 6
 
-/* The tasks have one name and run two commands in turns. Each has a port of its own. */
+/* All tasks have the same name and alternate between two commands. Each task has its own
+ * port. */
 static uint64_t return_with_tasks(struct kit *k)
 {
     kit_create(k, NULL);

@@ -1,4 +1,4 @@
-/* Operators take the tasks of agents away. */
+/* Operators deactivate agents and drain them (remove all their tasks). */
 #include <errno.h>
 
 #include <muster/access.h>
@@ -57,7 +57,8 @@ static void end_task(struct kit *k, const struct scene *s)
     kit_ack(k, s->framework, S0, "t1", uuid);
 }
 
-/* A framework that moves its tasks, with task t1 on agent S0. */
+/* A framework with the task t1 on agent S0. The framework has MU_CAP_MOVES: it moves its
+ * tasks away from a draining agent by itself. */
 static struct scene moving_scene(struct kit *k)
 {
     struct scene s = {.agent = kit_register(k, "host1")};
@@ -90,7 +91,7 @@ static void a_deactivated_agent_gets_no_offers(void **state)
     assert_int_equal(order(&k, MU_ORDER_DEACTIVATE), 0);
     assert_int_equal(kit_count(&k, f, MU_MSG_RESCIND), 1);
     assert_true(view(&k).deactivated && !view(&k).active);
-    /* It stays so when the agent comes back. */
+    /* The agent stays deactivated when it registers again. */
     kit_close(&k, agent);
     (void)kit_reregister(&k, S0, "host1");
     kit_wait(&k, 60000);
@@ -121,8 +122,8 @@ static void a_change_counts_when_the_registry_has_it(void **state)
     kit_destroy(&k);
 }
 
-/* An unreachable agent is deactivated. Its record must stay that of an unreachable
- * agent, and it gets no offers when it is back. */
+/* An operator deactivates an unreachable agent. The agent's record must still say
+ * "unreachable", and the agent's resources are not offered when it is back. */
 static void an_unreachable_agent_can_be_deactivated(void **state)
 {
     (void)state;
@@ -164,7 +165,7 @@ static void orders_that_cannot_be_carried_out_are_refused(void **state)
     (void)kit_running_task(&k);
     assert_int_equal(drain(&k, -1, false), 0);
     assert_int_equal(order(&k, MU_ORDER_REACTIVATE), MU_E_INVALID);
-    /* The operator gives up. */
+    /* The operator cancels the drain with `force`. */
     struct mu_order force = {.type = MU_ORDER_REACTIVATE, .force = true};
     (void)snprintf(force.agent_id.s, sizeof(force.agent_id.s), "%s", S0);
     assert_int_equal(kit_order(&k, &force), 0);
@@ -193,7 +194,7 @@ static void an_agent_is_drained_when_its_last_task_is_acknowledged(void **state)
     assert_string_equal(kill->task_id.s, "t1");
     assert_true(kill->has_grace && kill->grace_ms == 2000);
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 0);
-    assert_int_equal(kit_count(&k, s.agent, MU_MSG_DRAIN), 0); /* it does not know it */
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_DRAIN), 0); /* no MU_CAN_DRAIN */
     assert_string_equal(kit_agent(&k, S0).waiting_for, "1 task of framework fw to end");
     const char *uuid = "eeeeeeee-0000-4000-8000-000000000000";
     kit_update(&k, s.agent, s.framework_id, "t1", MU_TASK_KILLED, uuid);
@@ -221,7 +222,8 @@ static void a_drained_agent_is_marked_gone_if_the_operator_wants(void **state)
     kit_destroy(&k);
 }
 
-/* The master dies between the two writes. */
+/* The old master stored that the agent is drained, and died before it stored that the
+ * agent is gone. */
 static void the_next_master_marks_a_drained_agent_gone(void **state)
 {
     (void)state;
@@ -239,8 +241,8 @@ static void the_next_master_marks_a_drained_agent_gone(void **state)
     kit_destroy(&k);
 }
 
-/* The registry stores that the agent is drained. Before it answers, the operator changes
- * his mind. */
+/* The registry stores that the agent is drained. Before the registry answers, the
+ * operator reactivates the agent. */
 static void an_agent_that_is_reactivated_at_the_last_moment_stays(void **state)
 {
     (void)state;
@@ -298,7 +300,7 @@ static void an_agent_with_the_ability_is_told(void **state)
     const struct mu_msg *told = kit_expect(&k, agent, MU_MSG_DRAIN);
     assert_int_equal(told->latest_state, MU_DRAINING);
     assert_true(told->mark_gone && told->has_grace && told->grace_ms == 3000);
-    /* Its process may have restarted. */
+    /* The master repeats DRAIN on a new link, because the agent may have restarted. */
     kit_close(&k, agent);
     agent = kit_link(&k);
     kit_message(&k, agent, &again);
@@ -331,7 +333,7 @@ static void a_framework_that_moves_its_tasks_is_asked_to_leave(void **state)
     assert_string_equal(kit_agent(&k, S0).waiting_for,
                         "1 task of framework marathon to move away, but its scheduler is "
                         "not connected");
-    /* It connects again, and has forgotten the question. */
+    /* The scheduler connects again, and has forgotten the inverse offer. */
     struct mu_framework_info info = framework_info(s.framework_id, "marathon");
     info.capabilities |= MU_CAP_MOVES;
     s.framework = kit_subscribe_info(&k, &info);
@@ -373,7 +375,7 @@ static void the_master_asks_again_after_the_time_that_the_answer_names(void **st
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 0);
     kit_wait(&k, 2000);
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 1);
-    /* The question is void when the tasks have gone. */
+    /* The master rescinds the inverse offer when the tasks have ended. */
     end_task(&k, &s);
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_RESCIND_INVERSE), 1);
     kit_destroy(&k);
@@ -424,9 +426,9 @@ static void a_framework_that_moves_its_tasks_hears_when_it_may_stay(void **state
     kit_destroy(&k);
 }
 
-/* After a failover, the agent reports what the framework could do when it launched the
- * task. Its new scheduler can move tasks, so the master must not kill them before it
- * subscribes. */
+/* After a failover, the agent reports the capabilities that the framework had when it
+ * launched the task. The framework's new scheduler may be able to move tasks, so the
+ * master must not kill the tasks before this scheduler subscribes. */
 static void the_master_waits_for_the_scheduler_after_a_failover(void **state)
 {
     (void)state;
@@ -450,7 +452,7 @@ static void the_master_waits_for_the_scheduler_after_a_failover(void **state)
     uint64_t f = kit_subscribe_info(&k, &info);
     (void)kit_expect(&k, f, MU_MSG_INVERSE_OFFERS);
     assert_int_equal(kit_count(&k, agent, MU_MSG_KILL_TASK), 0);
-    /* An older scheduler takes over, which cannot do that. */
+    /* An older scheduler, which cannot move tasks, takes over. */
     info.capabilities &= ~(uint32_t)MU_CAP_MOVES;
     (void)kit_subscribe_info(&k, &info);
     mu_framework_info_release(&info);

@@ -6,7 +6,7 @@
 #define FIRST "scheduler-1@10.0.0.1:1000"
 #define SECOND "scheduler-2@10.0.0.2:1000"
 
-/* driver NULL: a scheduler of the v1 API. */
+/* `driver` is the scheduler's address, or NULL for a scheduler of the v1 API. */
 static uint64_t subscribe_from(struct kit *k, const char *driver)
 {
     struct mu_framework_info info = framework_info(FW, "fw");
@@ -19,7 +19,8 @@ static uint64_t subscribe_from(struct kit *k, const char *driver)
     return link;
 }
 
-/* The agent reports a task and an executor of the framework, with the address FIRST. */
+/* The agent reports a task and an executor of the framework, and FIRST as the scheduler's
+ * address. */
 static uint64_t agent_returns(struct kit *k, uint32_t abilities)
 {
     struct mu_msg msg;

@@ -1,5 +1,5 @@
 /* Executors of frameworks, and groups of tasks: their launch, their end, and what happens
- * to them when an agent or a master goes. */
+ * to them when an agent or a master fails. */
 #include "master_kit.h"
 
 #define S0 MASTER_ID "-S0"
@@ -139,7 +139,8 @@ static size_t executors(struct scenery *s)
     return count;
 }
 
-/* Otherwise the role "prod" would pay for a framework that has no offers in it. */
+/* The master ignores the role that a task names. Otherwise a framework could charge its
+ * tasks to the role "prod", for which it has no offers. */
 static void a_task_cannot_name_the_role_that_pays(void **state)
 {
     (void)state;
@@ -216,7 +217,7 @@ static void an_executor_keeps_its_resources_until_it_ends(void **state)
 }
 
 /* The master has sent a task just before the executor ended. The agent starts the
- * executor again for it. */
+ * executor again for this task. */
 static void an_executor_can_start_again_for_a_task_on_its_way(void **state)
 {
     (void)state;
@@ -617,7 +618,8 @@ static void no_root(struct master_config *cfg)
     cfg->refuses_root = true;
 }
 
-/* user: of the task. owner: of its executor; "": the task has none. */
+/* `user` is the task's user, and `owner` is the executor's user. If `owner` is "", the
+ * task has no executor. */
 static struct mu_task_info *task_as(const char *id, const char *user, const char *owner)
 {
     struct mu_task_info *t = task_info(FW, S0, id, "cpus:0.1;mem:32");
@@ -650,7 +652,7 @@ static void nothing_runs_as_root_if_the_master_forbids_it(void **state)
 
     static const struct {
         uint32_t type;
-        const char *user, *owner, *reason; /* reason NULL: it runs */
+        const char *user, *owner, *reason; /* no reason: the task starts */
     } cases[] = {
         {MU_OPERATION_LAUNCH, "root", "", "REASON_TASK_UNAUTHORIZED"},
         {MU_OPERATION_LAUNCH, "", "", "REASON_TASK_UNAUTHORIZED"},
@@ -679,7 +681,8 @@ static void nothing_runs_as_root_if_the_master_forbids_it(void **state)
     end(&s);
 }
 
-/* The agents repeat the others, so nothing is lost. */
+/* The master keeps only a part of the unacknowledged updates. Nothing is lost, because
+ * the agents repeat the other updates. */
 static void the_master_keeps_a_part_of_the_updates_of_a_careless_framework(void **state)
 {
     (void)state;

@@ -20,7 +20,8 @@ static void framework_that_keeps_all_offers_starves_nobody(void **state)
     mu_offer_release(&o);
     uint64_t keeper = kit_subscribe(&k, "keeper");
     assert_int_equal(kit_count(&k, keeper, MU_MSG_OFFERS), 1);
-    /* The share of `keeper` is smaller, because it has no task. Still, `busy` is next. */
+    /* The share of `keeper` is smaller, because it has no task. Still, `busy` gets the
+     * next offer. */
     kit_forget(&k);
     kit_wait(&k, 11000);
     assert_int_equal(kit_count(&k, keeper, MU_MSG_RESCIND), 1);
@@ -55,7 +56,7 @@ static void offer_that_nobody_else_can_use_stays(void **state)
     kit_destroy(&k);
 }
 
-/* The next framework gets one offer, although the first one had two. */
+/* The next framework gets one offer, although the first framework had two offers. */
 static void offers_of_an_agent_end_together(void **state)
 {
     (void)state;

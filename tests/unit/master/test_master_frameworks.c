@@ -243,7 +243,8 @@ static void another_principal_cannot_take_over_after_a_failover(void **state)
     kit_destroy(&k);
 }
 
-/* The app scheduler has no principal, so agents name none. */
+/* The app scheduler has no principal, so agents report its framework without a
+ * principal. */
 static void nobody_takes_the_tasks_of_the_app_scheduler(void **state)
 {
     (void)state;
@@ -441,7 +442,7 @@ static void removal_is_complete_when_a_silent_agent_becomes_unreachable(void **s
     kit_simple(&k, s.framework, MU_MSG_TEARDOWN);
     bool completed = true;
     assert_int_equal(kit_task_state(&k, "t1", &completed), MU_TASK_RUNNING);
-    /* The task may still run, because the agent could not be told to kill it. */
+    /* The task may still run, because the master could not send the kill to the agent. */
     assert_false(completed);
     kit_wait(&k, 601000);
     kit_task_state(&k, "t1", &completed);

@@ -1,4 +1,4 @@
-/* The maintenance schedule of machines. The texts are those of Mesos. */
+/* The maintenance schedule of machines. The error texts are the same as in Mesos. */
 #include <errno.h>
 
 #include <muster/access.h>
@@ -53,7 +53,7 @@ static void offers_tell_when_the_agent_is_away(void **state)
     uint64_t f = kit_subscribe(&k, "fw");
     kit_forget(&k);
     assert_int_equal(plan(&k, (const char *[]){"HOST1", NULL}, 5), 0);
-    assert_int_equal(kit_count(&k, f, MU_MSG_RESCIND), 1); /* not that of host2 */
+    assert_int_equal(kit_count(&k, f, MU_MSG_RESCIND), 1); /* only host1's offer */
     struct mu_offer o;
     kit_take_offer(&k, f, &o);
     assert_string_equal(o.hostname, "host1");
@@ -79,7 +79,7 @@ static void frameworks_are_asked_to_leave_but_nothing_is_killed(void **state)
     assert_int_equal(plan(&k, host1, 5), 0);
     const struct mu_msg *asked = kit_expect(&k, s.framework, MU_MSG_INVERSE_OFFERS);
     assert_int_equal(asked->offers[0].unavailable.start_ns, 5);
-    /* Another time makes it another question. */
+    /* A new start time replaces the inverse offer. */
     assert_int_equal(plan(&k, host1, 6), 0);
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_RESCIND_INVERSE), 1);
     assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 2);
@@ -100,12 +100,12 @@ static void agents_on_a_machine_that_is_down_must_wait(void **state)
     assert_int_equal(kit_count(&k, s.agent, MU_MSG_SHUTDOWN), 1);
     assert_int_equal(kit_record_state(&k, S0), 0);
     assert_int_equal(kit_status(&k, s.framework, "t1")->state, MU_TASK_LOST);
-    /* It restarts too early. */
+    /* The agent restarts while its machine is still down. */
     uint64_t early = kit_reregister(&k, S0, "host1");
     assert_int_equal(kit_count(&k, early, MU_MSG_REFUSED), 1);
     uint64_t new = kit_register(&k, "host1");
     assert_int_equal(kit_count(&k, new, MU_MSG_REFUSED), 1);
-    /* It was away, and does not know that its task was replaced. */
+    /* The agent was disconnected, and does not know that its task was replaced. */
     struct mu_msg msg;
     reregister_msg(&msg, S0, "host1");
     add_record(&msg, s.framework_id, "t1", MU_TASK_RUNNING);

@@ -95,7 +95,7 @@ static void declined_and_rescinded_offers_are_counted(void **state)
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_DECLINE);
     mu_msg_add_offer_id(&msg, &offer.id);
-    mu_msg_add_offer_id(&msg, &offer.id); /* the second time, it does not exist */
+    mu_msg_add_offer_id(&msg, &offer.id); /* the repeated id is not counted */
     kit_message(&k, link, &msg);
     mu_offer_release(&offer);
     expect_metric(&k, FW "offers/declined", 1);
@@ -254,7 +254,7 @@ static void roles_have_their_share_and_their_filters(void **state)
     double all = kit_metric(&k, "allocator/mesos/roles/*/shares/dominant");
     double dev = kit_metric(&k, "allocator/mesos/roles/dev/shares/dominant");
     assert_int_equal((int)(all * 1000 + 0.5), 250);
-    /* It was offered 3996 of 4096 MB, and has the weight 2. */
+    /* The role "dev" was offered 3996 of 4096 MB, and has the weight 2. */
     assert_int_equal((int)(dev * 1000 + 0.5), 488);
     expect_metric(&k, "allocator/mesos/offer_filters/roles/*/active", 1);
     expect_metric(&k, "allocator/mesos/offer_filters/roles/dev/active", 0);

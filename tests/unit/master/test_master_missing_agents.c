@@ -1,6 +1,6 @@
-/* After a failover: agents that return, agents that do not, how fast the master gives
- * those up, how long it keeps old records, and what an operator can say about an
- * agent. */
+/* The agents after a failover of the master: agents that return, and how fast the master
+ * gives up agents that do not return. Also how long the master keeps old records, and how
+ * an operator marks an agent as gone. */
 #include <errno.h>
 
 #include "master_kit.h"
@@ -306,7 +306,8 @@ static void rate_is_kept_after_a_pause_and_by_the_next_leadership(void **state)
                      (const char *[]){"h5", "h6", "h7"}[i], MASTER_AGENT_ADMITTED, 5);
     }
     kit_recovered(&k, 0);
-    /* The pause before does not allow several removals at once. */
+    /* The master does not save up unused permits, so it still removes one agent per
+     * minute. */
     kit_wait(&k, 10 * MINUTE);
     assert_int_equal(metric(&k, "slaves_unreachable"), 1);
     kit_wait(&k, MINUTE);
@@ -380,7 +381,7 @@ static void refused_return_gets_its_time_again(void **state)
     kit_wait(&k, 9 * MINUTE);
     k.hold_commits = true;
     uint64_t link = kit_reregister(&k, S(0), "renamed");
-    /* The agent's time ends while the registry is writing. */
+    /* The agent's time to re-register ends while the registry is writing. */
     kit_wait(&k, 2 * MINUTE);
     kit_commit(&k, -ENOSPC);
     kit_expect(&k, link, MU_MSG_REFUSED);
@@ -512,7 +513,7 @@ static void agent_that_returns_while_it_is_being_forgotten_stays(void **state)
     kit_wait(&k, 15 * MINUTE);
     assert_int_equal(k.commits.count, 1); /* the deletion of the record */
     uint64_t link = come_back_with(&k, S(0), "host0");
-    assert_int_equal(k.commits.count, 2); /* behind it, the new admission */
+    assert_int_equal(k.commits.count, 2); /* plus the new admission */
     kit_commit(&k, 0);
     kit_commit(&k, 0);
     kit_expect(&k, link, MU_MSG_REREGISTERED);
@@ -568,7 +569,7 @@ static void agent_marked_gone_is_shut_down_and_its_tasks_are_over(void **state)
     lead_with(&k, NULL, 0);
     struct scene s = kit_running_task(&k);
     k.hold_commits = true;
-    /* The operator hears of it when the next leader would know it, too. */
+    /* The operator gets the answer only after the registry has stored the change. */
     assert_int_equal(mark_gone(&k, MASTER_ID "-S0"), KIT_NO_ANSWER);
     assert_int_equal(mark_gone(&k, MASTER_ID "-S0"), MU_E_UNAVAILABLE);
     assert_int_equal(k.commits.count, 1);

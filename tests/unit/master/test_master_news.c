@@ -1,4 +1,5 @@
-/* News for people who follow the cluster. */
+/* News (MASTER_FX_NEWS): the master reports changes of agents, frameworks and tasks to
+ * clients that subscribe to its events. */
 #include "master_kit.h"
 
 static void each_change_is_told_once(void **state)

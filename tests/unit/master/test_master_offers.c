@@ -185,7 +185,7 @@ static void declined_offer_returns_after_its_filter_timeout(void **state)
         {0, 900, 1200},           /* at least one allocation interval */
         {5000, 4900, 1200},       /* the default of frameworks */
         {60000, 59900, 1200},     /* a longer time */
-        {UINT64_MAX, 86400000, 0} /* a year at most. The test looks only at one day */
+        {UINT64_MAX, 86400000, 0} /* capped at a year; the test waits a day */
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         struct kit k;
@@ -424,7 +424,7 @@ static void next_agent_goes_to_the_smaller_dominant_share(void **state)
     lead(&k);
     uint64_t a = kit_subscribe(&k, "a");
     uint64_t b = kit_subscribe(&k, "b");
-    kit_register(&k, "host1"); /* the shares are equal, so the smaller id counts */
+    kit_register(&k, "host1"); /* the shares are equal, so the smaller id wins */
     assert_int_equal(kit_count(&k, a, MU_MSG_OFFERS), 1);
     kit_register(&k, "host2");
     assert_int_equal(kit_count(&k, b, MU_MSG_OFFERS), 1);
@@ -506,8 +506,8 @@ static void accept_without_tasks_is_a_decline(void **state)
     kit_destroy(&k);
 }
 
-/* This holds only after a launch. Otherwise a framework that takes nothing would get the
- * same offer in a loop. */
+/* The master offers the rest at once only after a launch. Otherwise a framework that
+ * takes nothing would get the same offer in a loop. */
 static void rest_of_a_launch_comes_back_at_once_if_nothing_is_refused(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* The operations of an ACCEPT: their order, and what each leaves for the next. */
+/* The operations of an ACCEPT: their order, and which resources each operation leaves for
+ * the next. */
 #include <muster/access.h>
 
 #include "master_kit.h"
@@ -95,7 +96,7 @@ static void refused_operation_with_an_id_is_reported(void **state)
     assert_int_equal(s->state, MU_OPERATION_ERROR);
     assert_non_null(s->message);
     assert_string_equal(s->uuid.s, "");
-    /* The operations after it still run. */
+    /* The operations after the refused operation still run. */
     assert_int_equal(kit_count(&a.k, a.agent, MU_MSG_RUN_TASK), 1);
     kit_destroy(&a.k);
 }
@@ -259,7 +260,8 @@ static void only_web(struct master_config *cfg)
     cfg->may = may_be_web;
 }
 
-/* The user is that of the task, or else that of the framework, which is root here. */
+/* A task runs as the user that it names. If it names none, it runs as the framework's
+ * user, which is root here. */
 static void a_task_needs_permission_for_its_user(void **state)
 {
     (void)state;

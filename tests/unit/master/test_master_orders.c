@@ -1,5 +1,5 @@
-/* Changes that operators make: weights, quotas, and the reservations and volumes of
- * agents. */
+/* Orders, which are the changes that operators request: weights, quotas, and the
+ * reservations and volumes of agents. */
 #include "master_kit.h"
 
 #include <errno.h>
@@ -89,7 +89,7 @@ static void weights_of_operators_replace_those_of_the_flag(void **state)
     assert_int_equal(kit_order(&k, &o), 0);
     assert_int_equal(role(&k, "prod").weight_milli, 3000);
     assert_int_equal(role(&k, "test").weight_milli, 500);
-    /* The next leader reads the record, and the flag does not count any more. */
+    /* The next leader reads the record, and ignores the weights of its configuration. */
     kit_lost(&k);
     kit_elect(&k, 2);
     struct master_record r = {.kind = MASTER_RECORD_WEIGHTS};
@@ -149,7 +149,7 @@ static void orders_wait_for_the_one_before(void **state)
     assert_int_equal(kit_answer_of(&k, 2), 0);
     assert_int_equal(master_get_settings(k.m)->weights.count, 1);
     assert_string_equal(master_get_settings(k.m)->weights.v[0].role, "b");
-    /* Orders that still wait when the leadership ends are dropped with it. */
+    /* Orders that still wait when the leadership ends are dropped. */
     o = weight_order("c", 3000);
     (void)kit_order(&k, &o);
     o = weight_order("d", 3000);
@@ -181,7 +181,7 @@ static void quota_is_set_replaced_and_removed(void **state)
     (void)role_quotas_add(&o.quotas, "prod");
     assert_int_equal(kit_order(&k, &o), 0);
     assert_false(role(&k, "prod").has_quota);
-    /* The older call makes the guarantee the limit, too. */
+    /* ADD_QUOTA (Mesos' older call SET_QUOTA) also sets the limit to the guarantee. */
     o = quota_order(MU_ORDER_ADD_QUOTA, "prod", 1000, INT64_MAX);
     assert_int_equal(kit_order(&k, &o), 0);
     assert_int_equal(role(&k, "prod").limit, 1000);
@@ -240,8 +240,8 @@ static void all_quotas_of_an_order_change_or_none(void **state)
     kit_destroy(&k);
 }
 
-/* The views of roles show quotas as resources. So a quota has names that resources can
- * have, even with `force`. */
+/* The views of roles show quotas as resources. So a quota must use valid resource names,
+ * even with `force`. */
 static void quota_needs_names_of_resources(void **state)
 {
     (void)state;
@@ -354,7 +354,7 @@ static void operators_reserve_free_resources(void **state)
     struct kit k;
     begin(&k, NULL);
     uint64_t agent = join(&k);
-    uint64_t link = kit_subscribe(&k, "fw"); /* it holds an offer of everything */
+    uint64_t link = kit_subscribe(&k, "fw"); /* gets the whole agent as an offer */
     assert_int_equal(kit_count(&k, link, MU_MSG_OFFERS), 1);
     struct mu_order o = reserve(MU_OPERATION_RESERVE, "ops", 3000);
     assert_int_equal(kit_order(&k, &o), 0);

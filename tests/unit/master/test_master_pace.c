@@ -74,7 +74,7 @@ static void scheduler_keeps_its_turn_while_it_is_busy(void **state)
     struct kit k;
     (void)open_cluster(&k);
     uint64_t other = kit_subscribe(&k, "other");
-    /* Both have the same share then. */
+    /* The other framework gets offers only until both have the same share. */
     assert_int_equal(offers_to(&k, other), MESSAGE);
     kit_destroy(&k);
 }

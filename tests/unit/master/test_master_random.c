@@ -93,7 +93,7 @@ static void read_sent(struct chaos *c)
             learn(c, s->link, &s->msg);
         }
         for (size_t later = i + 1; s->closed && later < c->k.sent.count; later++) {
-            assert_true(c->k.sent.v[later].link != s->link); /* it is closed */
+            assert_true(c->k.sent.v[later].link != s->link); /* nothing after a CLOSE */
         }
     }
     kit_forget(&c->k);
@@ -147,7 +147,7 @@ static void use_operations(struct chaos *c, struct mu_msg *msg)
     mu_operation_release(&op);
 }
 
-/* An agent or a framework says something about an executor. */
+/* An agent or a framework sends a message about an executor. */
 static void do_executor_talk(struct chaos *c)
 {
     static const uint32_t types[] = {MU_MSG_EXECUTOR_EXITED, MU_MSG_EXECUTOR_EXITED,
@@ -326,7 +326,8 @@ static void do_mark_gone(struct chaos *c)
     (void)kit_order(&c->k, &order);
 }
 
-/* Weights, quotas and reservations, also impossible ones. */
+/* An operator changes weights, quotas or reservations. Some of the changes are
+ * invalid. */
 static void do_order(struct chaos *c)
 {
     static const char *const roles[] = {"*", "prod", "test", "prod/web"};
@@ -349,7 +350,8 @@ static void do_order(struct chaos *c)
     (void)kit_order(&c->k, &o);
 }
 
-/* Operators take agents and machines away, and give them back. */
+/* An operator drains, deactivates or reactivates an agent, or changes the maintenance of
+ * a machine. */
 static void do_take_away(struct chaos *c)
 {
     static const uint32_t types[] = {
@@ -372,7 +374,7 @@ static void do_take_away(struct chaos *c)
     (void)kit_order(&c->k, &o);
 }
 
-/* A framework answers an inverse offer, perhaps that of another one. */
+/* A framework answers inverse offers, which may belong to another framework. */
 static void do_answer_inverse(struct chaos *c)
 {
     struct mu_msg msg;

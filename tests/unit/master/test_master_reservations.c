@@ -1,5 +1,5 @@
-/* Reservations and persistent volumes in the master: operations of an ACCEPT, and what
- * frameworks hear of them. */
+/* Reservations and persistent volumes in the master: operations of an ACCEPT, and the
+ * status updates that frameworks get for them. */
 #include "master_kit.h"
 
 #include <muster/access.h>
@@ -277,7 +277,8 @@ static void a_volume_has_its_own_id_and_is_not_destroyed_twice(void **state)
     end(&s);
 }
 
-/* The agent reports the end of its n-th operation. */
+/* The agent reports that an operation has finished. The report names the operation of the
+ * first APPLY that the kit still has, if there is one. */
 static void report(struct scenery *s, const char *id, const char *uuid)
 {
     struct mu_operation_status status = {.state = MU_OPERATION_FINISHED};
@@ -367,7 +368,8 @@ static void metrics_show_the_operations_that_are_known(void **state)
     assert_int_equal((int)kit_metric(&s.k, "master/operations/reserve/finished"), 1);
     assert_int_equal((int)kit_metric(&s.k, "master/operations/finished"), 1);
     assert_int_equal((int)kit_metric(&s.k, "master/operations/create/total"), 0);
-    /* A new leader does not know the type. */
+    /* The master has not seen this operation, as after a failover. So it does not know
+     * the operation's type. */
     report(&s, "op2", "u2");
     assert_int_equal((int)kit_metric(&s.k, "master/operations/total"), 2);
     acknowledge(&s, "op1", "other");
@@ -403,7 +405,8 @@ static void an_operation_that_got_lost_is_dropped(void **state)
     end(&s);
 }
 
-/* The registry keeps the resources that the flags of the agent give. */
+/* The registry stores only the resources from the agent's flags, without dynamic
+ * reservations and volumes. */
 static void reservations_of_an_agent_need_no_write(void **state)
 {
     (void)state;
@@ -418,7 +421,7 @@ static void reservations_of_an_agent_need_no_write(void **state)
     s.agent = join(&s.k, S0, &all);
     assert_int_equal(s.k.commit_count, commits);
     assert_int_equal(offered(&s, "disk", VOLUME), 100);
-    /* After a failover */
+    /* After a failover, the master learns the volume from the agent. */
     kit_lost(&s.k);
     kit_elect(&s.k, 2);
     kit_entry(&s.k, S0, MASTER_AGENT_ADMITTED);
@@ -501,7 +504,7 @@ static void older_agents_are_not_asked(void **state)
     end(&s);
 }
 
-/* Both volumes would be in the same directory, and the end of one would be the end of
+/* Both volumes would be in the same directory, so destroying one volume would destroy
  * both. */
 static void an_id_is_taken_also_in_a_role_above(void **state)
 {
@@ -528,7 +531,8 @@ static void an_id_is_taken_also_in_a_role_above(void **state)
     end(&s);
 }
 
-/* For example because its disk was full for a moment. */
+/* An agent withdraws its resources and reports them again at once, for example because
+ * its disk was full for a moment. */
 static void resources_that_come_back_before_the_registry_answers_are_offered(void **state)
 {
     (void)state;

@@ -83,7 +83,7 @@ static void each_offer_is_for_one_role(void **state)
     kit_forget(&k);
     kit_register(&k, "host2");
     assert_string_equal(offered_role(&k, link), "b/c");
-    /* A refusal counts only for the role of the offer. */
+    /* A refusal applies only for the role of the offer. */
     decline_all(&k, link, 3600000);
     assert_string_equal(offered_role(&k, link), "a");
     decline_all(&k, link, 3600000);
@@ -177,7 +177,7 @@ static void offers_of_a_role_that_is_left_are_rescinded(void **state)
     assert_string_equal(rescind->offer_ids[0].s, o.id.s);
     assert_string_equal(offered_role(&k, link), "c");
     kit_forget(&k);
-    /* The new list replaces the old one. */
+    /* The new list of suppressed roles replaces the old list. */
     send_info(&k, link, MU_MSG_UPDATE_FRAMEWORK, o.framework_id.s,
               (const char *const[]){"a", "c", NULL}, (const char *const[]){"c", NULL});
     assert_int_equal(kit_count(&k, link, MU_MSG_RESCIND), 0);
@@ -283,7 +283,7 @@ static void only_agents_that_fulfil_the_constraints_are_offered(void **state)
     struct mu_offer o;
     kit_take_offer(&k, link, &o);
     assert_string_equal(o.hostname, "host2");
-    /* New constraints count at once, for agents that were free all the time. */
+    /* New constraints apply at once, also to agents that were already free. */
     kit_forget(&k);
     send_constraint(&k, link, MU_MSG_UPDATE_FRAMEWORK, o.framework_id.s, "r1");
     mu_offer_release(&o);

@@ -119,7 +119,8 @@ static void reading_ends_with_the_leadership(void **state)
     finish(&r);
 }
 
-/* Otherwise a list of several frameworks would lack the tasks of the last ones. */
+/* Without this error, a list of several frameworks would silently lack the tasks of the
+ * frameworks that are read after the leadership has ended. */
 static void reading_that_begins_after_the_leadership_is_refused(void **state)
 {
     (void)state;

@@ -107,8 +107,8 @@ static void latest_state_runs_ahead_of_the_update_being_delivered(void **state)
     kit_forget(&k);
     reconcile(&k, s.framework, S0, "t1");
     assert_int_equal(kit_status(&k, s.framework, "t1")->state, MU_TASK_KILLING);
-    /* To acknowledge this update does not complete the task, because it is not the last
-     * one. */
+    /* The acknowledgement of this update does not complete the task, because another
+     * update follows. */
     kit_ack(&k, s.framework, S0, "t1", "u2");
     bool completed = true;
     kit_task_state(&k, "t1", &completed);
@@ -216,8 +216,8 @@ static void refusal_the_agent_does_not_keep_spares_an_end_on_its_way(void **stat
     lead(&k);
     struct scene s = kit_running_task(&k);
     kit_update(&k, s.agent, s.framework_id, "t1", MU_TASK_FINISHED, "u-end");
-    /* Without a uuid, the agent does not keep this update. It must not replace the end
-     * that the framework has to acknowledge. */
+    /* The agent does not keep an update without a uuid. Such an update must not replace
+     * the terminal update that the framework has to acknowledge. */
     kit_update(&k, s.agent, s.framework_id, "t1", MU_TASK_GONE, "");
     bool completed = true;
     assert_int_equal(kit_task_state(&k, "t1", &completed), MU_TASK_FINISHED);
@@ -275,8 +275,8 @@ static void wrong_acknowledgements_are_dropped(void **state)
     kit_ack(&k, s.framework, "nobody", "t1", "u-end");
     kit_ack(&k, s.framework, S0, "t1", "");
     assert_int_equal(kit_count(&k, s.agent, MU_MSG_ACK_UPDATE), 0);
-    /* This update is not the one that the master waits for. The master leaves it to the
-     * agent to decide. */
+    /* The master waits for the acknowledgement of another uuid. So it does not complete
+     * the task, and lets the agent judge this acknowledgement. */
     kit_ack(&k, s.framework, S0, "t1", "u-other");
     bool completed = true;
     kit_task_state(&k, "t1", &completed);
@@ -561,7 +561,7 @@ static void open_question_is_answered_in_slices(void **state)
     assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 1000);
     kit_wait(&k, 10);
     assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 2000);
-    /* A new question starts the answers from the beginning. */
+    /* A new RECONCILE starts the answers from the beginning. */
     kit_simple(&k, link, MU_MSG_RECONCILE);
     assert_int_equal(kit_count(&k, link, MU_MSG_UPDATE), 3000);
     kit_wait(&k, 1000);
@@ -579,7 +579,7 @@ static void empty_registry_keeps_silent_towards_older_frameworks(void **state)
 {
     (void)state;
     struct kit k;
-    /* The registry is in memory, so this master has never heard of any agent. */
+    /* The registry is in memory, so this master has no record of any agent. */
     lead(&k);
     uint64_t older = subscribe_as(&k, FW, MU_CAP_PARTITION_AWARE);
     uint64_t born_here = subscribe_as(&k, "", MU_CAP_PARTITION_AWARE);

@@ -129,7 +129,7 @@ static void tasks_on_the_network_of_their_host_have_its_address(void **state)
     msg.latest_state = MU_TASK_FINISHED;
     kit_message(&k, s.agent, &msg);
     assert_int_equal(master_query(k.m, MU_Q_TASKS, NULL, expect_address, &count), 1);
-    /* The task has ended, so its history stays when its agent goes. */
+    /* The task has ended, so its history stays when its agent is removed. */
     kit_ack(&k, s.framework, MASTER_ID "-S0", "t1", "u-end");
     struct mu_order order = {.type = MU_ORDER_MARK_GONE};
     (void)snprintf(order.agent_id.s, sizeof(order.agent_id.s), "%s", MASTER_ID "-S0");

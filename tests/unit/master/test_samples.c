@@ -1,4 +1,4 @@
-/* Measured values of a limited time, and their percentiles. */
+/* Values that were measured in a limited period of time, and their percentiles. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -50,7 +50,8 @@ static void old_values_are_forgotten(void **state)
     free(s);
 }
 
-/* The number is limited, and both the old and the new values stay represented. */
+/* The number of stored values is limited, and both the old and the new values stay
+ * represented. */
 static void many_values_are_thinned_out(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* What people see if they may not see everything. The rules are those of team_rules.h. */
+/* What the Mesos API shows to a user with limited permissions. team_rules.h defines the
+ * permissions. */
 #include "world.h"
 
 #include <stdio.h>
@@ -18,8 +19,8 @@ static const struct {
     const char *id, *framework, *user;
 } tasks[TASKS] = {
     {"team-a_web" UUID, "apps", "ann"},
-    /* Each of the others is hidden for one reason: its app, its own user, the user of its
-     * framework, or a framework that nobody knows. */
+    /* Each of the following tasks is hidden from Ann for one reason: its app, its own
+     * user, the user of its framework, or an unknown framework. */
     {"team-b_web" UUID, "apps", "ann"},
     {"team-a_job" UUID, "apps", "team-b"},
     {"team-b-1", "team-b-spark", "ann"},
@@ -45,7 +46,7 @@ static const struct mu_role_row role_rows[] = {
 
 struct cluster {
     struct world *w;
-    /* The first one belongs to Ann, and the second one to the other team. */
+    /* The first executor belongs to Ann, and the second to the other team. */
     struct mu_executor_info *executors[2];
     struct mu_executor_row executor_rows[2];
     struct mu_task_info *infos[TASKS];
@@ -180,7 +181,8 @@ static bool count_question(const struct mu_host *h,
     return team_may(h, principal, action, object);
 }
 
-/* A cluster can have 100,000 tasks. */
+/* A permission check for each task would be slow, because a cluster can have 100,000
+ * tasks. */
 static void a_person_who_sees_everything_costs_no_question_per_task(void **state)
 {
     (void)state;

@@ -19,8 +19,8 @@ struct agent {
     struct mu_usage_row usage[3];
 };
 
-/* t0 runs, t1 runs without a reading, t2 has ended, and t3 of another framework has the
- * same id as t0. */
+/* t0 runs, t1 runs but has no usage sample, t2 has ended, and t3 of another framework has
+ * the same id as t0. */
 static void open_agent(struct agent *a)
 {
     *a = (struct agent){.w = world_open(MU_ROLE_AGENT)};
@@ -196,7 +196,8 @@ static void a_custom_executor_is_shown_once(void **state)
     close_agent(&a);
 }
 
-/* Its tasks have sandboxes below it, and the work_dir may contain "/tasks/" too. */
+/* The sandboxes of a group's tasks are in "tasks/" below the executor's directory. The
+ * work_dir may contain "/tasks/" too. */
 static void the_executor_of_a_group_has_its_own_directory(void **state)
 {
     (void)state;

@@ -118,7 +118,8 @@ static void agents_also_have_a_logging_level(void **state)
 {
     (void)state;
     struct world *w = world_open(MU_ROLE_AGENT);
-    /* The route exists. But this world has no operator API, which knows the level. */
+    /* The route exists. It answers 501 because it needs the operator API, which the fake
+     * core does not have. */
     assert_int_equal(world_ask(w, "GET", "/logging/toggle")->status, 501);
     assert_int_equal(world_ask(w, "GET", "/slave(1)/logging/toggle")->status, 501);
     world_close(w);

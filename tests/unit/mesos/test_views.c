@@ -1,5 +1,5 @@
-/* The leader's view of frameworks, tasks, roles and agents. The names of the members are
- * those of Mesos, because the tools of its users read them. */
+/* The leader's view of frameworks, tasks, roles and agents. The JSON members have the
+ * same names as in Mesos, because existing tools read them. */
 #include "world.h"
 
 #include <stdio.h>
@@ -164,7 +164,7 @@ static void close_cluster(struct cluster *c)
     }
 }
 
-/* All names that `names` contains must be members of the object, and no others. */
+/* The object must have exactly the members in `names`, in this order. */
 static void expect_members(const json_t *object, const char *names)
 {
     char found[1024] = "";
@@ -177,7 +177,7 @@ static void expect_members(const json_t *object, const char *names)
     assert_string_equal(found, names);
 }
 
-/* Compare a part of an answer with JSON. path: "slaves/0/id" */
+/* Return the part of an answer at a path such as "slaves/0/id". */
 static json_t *part(json_t *from, const char *path)
 {
     char copy[128];
@@ -225,7 +225,7 @@ static void frameworks_have_all_members_of_mesos(void **state)
     expect(a, "frameworks/0/offers/0/allocation_info", "{\"role\":\"eng\"}");
     expect_members(part(a, "frameworks/0/executors/0"),
                    "executor_id name framework_id command resources role type slave_id ");
-    /* A framework with one role has it under another name. */
+    /* A framework without MULTI_ROLE has the member "role" instead of "roles". */
     expect(a, "completed_frameworks/0/role", "\"*\"");
     expect(a, "completed_frameworks/0/completed_tasks/0/id", "\"t3\"");
     assert_null(strstr(mu_buf_str(&c.w->answer.body), "secret-1"));
@@ -253,7 +253,7 @@ static void a_long_answer_comes_in_pieces(void **state)
                      MANY / TASKS);
     expect(a, "unregistered_frameworks", "[]");
     json_decref(a);
-    /* A script is in pieces, too. */
+    /* A JSONP answer is also sent in pieces. */
     const struct mu_buf *body = &world_ask(c.w, "GET", "/state?jsonp=f")->body;
     assert_memory_equal(body->data, "f({", 3);
     assert_string_equal(body->data + body->len - 3, "});");
@@ -261,7 +261,8 @@ static void a_long_answer_comes_in_pieces(void **state)
     close_cluster(&c);
 }
 
-/* Otherwise the rest would be missing from an answer that looks complete. */
+/* The plugin aborts the stream. Otherwise the client would get an answer that looks
+ * complete but lacks rows. */
 static void a_long_answer_is_cut_when_the_leadership_ends(void **state)
 {
     (void)state;

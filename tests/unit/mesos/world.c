@@ -233,8 +233,8 @@ static int core_query(
         cb(arg, &w->master);
         return 1;
     case MU_Q_PROCESS: {
-        /* The core lends its rows for the time of the callback. So the text is
-         * overwritten after it. */
+        /* A row is valid only during the callback. Overwrite the string afterwards, so
+         * that a plugin that keeps the pointer fails the test. */
         struct mu_process_row row = w->process;
         mu_auto_free char *unwell = mu_xstrdup(row.unwell);
         row.unwell = unwell;

@@ -44,11 +44,11 @@ struct world {
     void *instance;
     const char *principal; /* of the next requests; see team_rules.h */
     struct http_router *router;
-    struct mu_strings paths; /* all that the plugin serves with GET */
+    struct mu_strings paths; /* all paths that the plugin serves with GET */
     struct mu_master_row master;
     struct mu_process_row process;
     struct mu_agent_row local_agent;
-    /* Those of all frameworks. */
+    /* The rows of the whole cluster. The fake core filters them by the key of a query. */
     struct world_rows agents, frameworks, tasks, offers, executors, roles;
     struct world_rows local_tasks, local_usage;
     struct world_rows stores; /* stores of the registry */
@@ -56,7 +56,7 @@ struct world {
     struct world_answer answer;
     mu_cb timer_cb; /* the timer that the plugin sets when it stops */
     void *timer_arg;
-    mu_cb work, work_done; /* for a worker; NULL: nothing */
+    mu_cb work, work_done; /* the pending job for a worker, or NULL */
     void *work_arg;
     bool is_streaming; /* the answer comes in pieces, and is not complete */
     mu_cb drained;     /* writes the next piece */
@@ -73,7 +73,8 @@ void world_close(struct world *w);
 /* The answer is valid until the next request. */
 const struct world_answer *
 world_ask(struct world *w, const char *method, const char *target);
-/* The same for a GET that must answer 200 and JSON. The caller releases the result. */
+/* Send a GET that must be answered with 200 and JSON, and parse the body. The caller
+ * releases the result. */
 json_t *world_get(struct world *w, const char *target);
 
 #endif

@@ -33,7 +33,7 @@ static const struct {
     {ATTRIBUTE("rack") "," EXISTS, true},
     {ATTRIBUTE("rack") "," NOT_EXISTS, false},
     {ATTRIBUTE("rack") "," EQUALS("r1"), true},
-    {ATTRIBUTE("rack") "," EQUALS("r2"), false}, /* the first attribute counts */
+    {ATTRIBUTE("rack") "," EQUALS("r2"), false}, /* only the first rack is compared */
     {ATTRIBUTE("rack") "," NOT_EQUALS("r1"), false},
     {ATTRIBUTE("rack") "," NOT_EQUALS("r2"), true},
     {ATTRIBUTE("rack") "," MATCHES("r[0-9]"), true},
@@ -47,7 +47,7 @@ static const struct {
     {ATTRIBUTE("gpu") "," NOT_EQUALS(""), true},
     {ATTRIBUTE("gpu") "," MATCHES(".*"), false},
     {ATTRIBUTE("gpu") "," NOT_MATCHES(".*"), true},
-    /* attributes that are no texts */
+    /* Text conditions are always true for attributes that are not text. */
     {ATTRIBUTE("level") "," EQUALS("x"), true},
     {ATTRIBUTE("level") "," NOT_EQUALS("3"), true},
     {ATTRIBUTE("ids") "," MATCHES("x"), true},

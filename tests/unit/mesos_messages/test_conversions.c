@@ -1,4 +1,4 @@
-/* Small values between messages and our own structs. */
+/* The conversion of small values between Mesos' messages and our own structs. */
 #include "unit/mesos_messages/kit.h"
 
 #include <math.h>
@@ -107,8 +107,8 @@ static void times_keep_their_milliseconds(void **state)
     Mesos__V1__TimeInfo *time = mesos_time_create(1700000000123);
     assert_json(&time->base, "{\"nanoseconds\":1700000000123000000}");
     mesos_message_destroy(&time->base);
-    /* The longest duration becomes the longest one of the message, and not a negative
-     * one. */
+    /* An infinite duration becomes the longest duration that the message can hold. It
+     * must not overflow to a negative number. */
     Mesos__V1__DurationInfo *longest =
         mesos_duration_create(mesos_ms_from_seconds(HUGE_VAL));
     assert_true(longest->nanoseconds > INT64_C(9000000000000000000));

@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-/* What is read, and what is written again. */
+/* `in` is the JSON that is read, and `out` is how the same message is written. */
 static const struct {
     const char *in, *out;
 } accepted[] = {
@@ -12,16 +12,16 @@ static const struct {
     /* an unknown name of an optional enum */
     {"{\"type\":\"NOPE\"}", "{}"},
     {"{\"type\":null,\"revive\":null}", "{}"},
-    /* the last of two members */
+    /* the last of two members with the same name wins */
     {"{\"type\":\"REVIVE\",\"type\":\"SUPPRESS\"}", "{\"type\":\"SUPPRESS\"}"},
-    /* numbers as texts, and texts that end with a fraction */
+    /* a number in a string, and an integer with a fraction */
     {"{\"decline\":{\"filters\":{\"refuse_seconds\":\".5\"}}}",
      "{\"decline\":{\"filters\":{\"refuse_seconds\":0.5}}}"},
     {"{\"kill\":{\"task_id\":{\"value\":\"t\"},\"kill_policy\":{\"grace_period\":"
      "{\"nanoseconds\":1.9e0}}}}",
      "{\"kill\":{\"task_id\":{\"value\":\"t\"},\"kill_policy\":{\"grace_period\":"
      "{\"nanoseconds\":1}}}}"},
-    /* truth values as texts, defaults of scalars, and none of a deprecated field */
+    /* a boolean in a string; defaults are written, except for deprecated fields */
     {"{\"subscribe\":{\"framework_info\":{\"user\":\"\",\"name\":\"\",\"checkpoint\":"
      "\"true\"}}}",
      "{\"subscribe\":{\"framework_info\":{\"user\":\"\",\"name\":\"\",\"failover_"
@@ -131,7 +131,7 @@ static void infinity_has_three_spellings(void **state)
     }
 }
 
-/* A container id with so many parents. */
+/* Write a container id with the given number of nested parents. */
 static void nest(struct mu_buf *out, int parents)
 {
     for (int i = 0; i < parents; i++) {

@@ -17,7 +17,7 @@
 #include "mesos/operator/task_row_write.h"
 #include "mesos/wire.h"
 
-/* Free the message, and compare its JSON. */
+/* Compare the message's JSON with `json`, and free the message. */
 static void expect(void *message, const char *json)
 {
     ProtobufCMessage *m = message;

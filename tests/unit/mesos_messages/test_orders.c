@@ -1,4 +1,5 @@
-/* The calls of the operator API that change the cluster become orders. */
+/* The calls of the operator API that change the cluster are converted to orders (struct
+ * mu_order), which the master carries out. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -89,7 +90,7 @@ static void a_drain_has_the_grace_period_in_each_form(void **state)
         struct mu_order o = read_good(json);
         assert_int_equal(o.type, MU_ORDER_DRAIN);
         assert_true(o.has_grace && o.mark_gone);
-        /* The longest one loses some seconds, so that it cannot overflow. */
+        /* The longest period loses some seconds, so that it cannot overflow. */
         assert_in_range(o.grace_ms,
                         cases[i].ms > 3000000 ? cases[i].ms - 3000 : cases[i].ms,
                         cases[i].ms);
@@ -114,7 +115,7 @@ static void quotas_keep_their_guarantees_and_limits(void **state)
     assert_int_equal(role_quota_item(eng, "mem")->limit_milli, 0);
     assert_int_equal(role_quotas_find(&o.quotas, "ops")->count, 0);
     mu_order_release(&o);
-    /* The old form limits what it guarantees. */
+    /* The older call SET_QUOTA also sets the limit to the guarantee. */
     o = read_good("{\"type\":\"SET_QUOTA\",\"set_quota\":{\"quota_request\":{\"role\":"
                   "\"eng\",\"guarantee\":[{\"name\":\"cpus\",\"type\":\"SCALAR\","
                   "\"scalar\":{\"value\":3}}]}}}");

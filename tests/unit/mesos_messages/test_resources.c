@@ -1,4 +1,4 @@
-/* Resources between messages and struct mu_resources. */
+/* The conversion of resources between Mesos' messages and struct mu_resources. */
 #include "unit/mesos_messages/kit.h"
 
 #include "base/alloc.h"
@@ -6,8 +6,9 @@
 
 #define REQUEST (&mesos__v1__request__descriptor)
 
-/* Read the resources in a JSON list. Returns the text of mu_resources_format(), or the
- * error's text with "!" in front. */
+/* Read the resources in a JSON list. Returns the text of mu_resources_format(), with the
+ * allocation role in front if there is one. After an error, it returns "!" and the
+ * error's text. */
 static const char *read_list(const char *list)
 {
     static char result[600];
@@ -191,9 +192,8 @@ static void the_receiver_decides_about_the_form(void **state)
         ",\"allocation_info\":{\"role\":\"dev\"}}]}");
 }
 
-/* Ranges that do not touch. Added one by one, they would keep the master busy for
- * minutes.
- */
+/* The ranges are not adjacent, so they cannot be merged. If the reader added them one by
+ * one, the master would be busy for minutes. */
 static void many_ranges_take_little_time(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* What schedulers say, and the events that they get. */
+/* The calls that schedulers send, and the events that they get. */
 #include "unit/mesos_messages/kit.h"
 
 #include <stdlib.h>
@@ -63,7 +63,7 @@ static void a_task_keeps_all_that_the_agent_needs(void **state)
     assert_int_equal(t->checks.v[0].delay_ms, 15000);
     assert_int_equal(t->kill_grace_ms, 2000);
     assert_int_equal(t->limits.mem_milli, MU_UNLIMITED);
-    assert_null(t->wire); /* only custom executors need the original */
+    assert_null(t->wire); /* only custom executors need the original TaskInfo */
     mu_msg_release(&msg);
 }
 
@@ -109,7 +109,7 @@ static void one_bad_task_does_not_hide_the_others(void **state)
          "\"accept\":{\"operations\":[{\"type\":\"LAUNCH\",\"launch\":{\"task_infos\":"  \
          "[" TASK("t", "\"command\":{\"value\":\"x\"}," check) "]}}]}")
 
-/* The texts are those of Mesos. */
+/* The error texts are the same as in Mesos. */
 static void the_type_of_a_check_names_its_member(void **state)
 {
     (void)state;
@@ -248,7 +248,8 @@ static void the_first_event_names_the_master(void **state)
     mu_msg_release(&msg);
 }
 
-/* The agent kills a task that fails its health check only for frameworks of Mesos. */
+/* The agent kills an unhealthy task only if the task's framework has MU_CAP_MESOS.
+ * Muster's app scheduler kills its unhealthy tasks itself. */
 static void an_app_scheduler_decides_about_its_tasks_itself(void **state)
 {
     (void)state;
@@ -266,7 +267,7 @@ static void an_app_scheduler_decides_about_its_tasks_itself(void **state)
     }
 }
 
-/* A record of the agent's journal can have 16 MB. */
+/* A record of the agent's journal can have at most 16 MB. */
 static void a_description_fits_into_the_journal_of_the_agent(void **state)
 {
     (void)state;

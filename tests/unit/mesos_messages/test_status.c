@@ -1,4 +1,5 @@
-/* The status of a task in both directions, and what executors call and get. */
+/* The conversion of a task's status in both directions, and the calls and events of
+ * executors. */
 #include "kit.h"
 
 #include "mesos/executor/call.h"
@@ -139,7 +140,8 @@ static void an_executor_gets_its_task_as_the_framework_sent_it(void **state)
     mu_msg_release(&msg);
 }
 
-/* The task ends, whatever the executor says about that. */
+/* A bad message text must not block the update, because the update may report the task's
+ * end. */
 static void a_message_that_is_not_utf8_is_no_reason_to_refuse_an_update(void **state)
 {
     (void)state;

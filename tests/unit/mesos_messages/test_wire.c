@@ -23,7 +23,7 @@ static void unknown_numbers_of_optional_enums_count_as_unset(void **state)
 {
     (void)state;
     ProtobufCMessage *m = NULL;
-    /* field 2, type = 99; field 100, an unknown text */
+    /* Field 2 (type) is 99. Field 100 is an unknown field with a string. */
     assert_int_equal(read_wire(SCHEDULER_CALL, "\x10\x63\xa2\x06\x01x", 6, &m), 0);
     assert_false(((Mesos__V1__Scheduler__Call *)m)->has_type);
     assert_json(m, "{}");
@@ -77,7 +77,7 @@ static void a_cut_message_is_refused_or_shorter(void **state)
         complete += read_wire(SCHEDULER_CALL, bytes.data, len, &m) == 0;
         mesos_message_destroy(m);
     }
-    assert_int_equal(complete, 3); /* between the three fields */
+    assert_int_equal(complete, 3); /* a cut before each of the three fields */
     mu_buf_release(&bytes);
 }
 
@@ -89,7 +89,7 @@ static void the_depth_is_limited(void **state)
     size_t begin = sizeof(data) - sizeof(inner);
     memcpy(data + begin, inner, sizeof(inner));
     for (int parents = 1; parents <= MESOS_DEPTH_MAX; parents++) {
-        /* Put the id so far into another one, as its parent. */
+        /* Wrap the current id in a new id, as the parent of the new id. */
         size_t len = sizeof(data) - begin;
         if (len >= 128) {
             data[--begin] = (uint8_t)(len >> 7);

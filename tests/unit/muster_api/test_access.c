@@ -1,5 +1,5 @@
-/* What people see and do who may not see or do everything. The rules are those of
- * unit/common/team_rules.h. */
+/* What Muster's API shows and allows to a user with limited permissions.
+ * unit/common/team_rules.h defines the permissions. */
 #include "cm.h"
 
 #include <stdio.h>
@@ -41,7 +41,7 @@ struct world {
     struct mu_core core;
     struct mst m;
     struct http_router *router;
-    struct mu_strings patterns; /* with GET */
+    struct mu_strings patterns; /* the patterns of all GET routes */
     struct mu_app *apps[2];
     struct mu_task_info *infos[TASKS];
     struct mu_container_id container;
@@ -58,7 +58,7 @@ static int host_serve(const struct mu_host *h,
 {
     struct world *w = h->impl;
     if (strcmp(route->listener, "marathon") == 0) {
-        return 0; /* the same as on the other port */
+        return 0; /* the master's listener has the same routes */
     }
     if (strcmp(route->method, "GET") == 0) {
         mu_strings_add(&w->patterns, route->pattern);
@@ -409,8 +409,8 @@ static void close_world(struct world *w)
     free(w);
 }
 
-/* Ask with GET. Returns the status. If text is not NULL, *out_has says whether the answer
- * contains it. */
+/* Send a GET request. Returns the status. If text is not NULL, *out_has says whether the
+ * answer contains it. */
 static int ask(struct world *w, const char *target, const char *text, bool *out_has)
 {
     static const struct mu_http_header upgrade = {"Upgrade", "muster-exec"};
@@ -454,7 +454,7 @@ static int ask(struct world *w, const char *target, const char *text, bool *out_
 
 /* ---- tests ---- */
 
-/* Requests for each pattern with GET. */
+/* Example requests for the pattern of each GET route. */
 static const struct {
     const char *pattern;
     const char *targets[4];
@@ -595,7 +595,8 @@ static void a_master_decides_before_it_asks_an_agent(void **state)
         /* The log of the agent is a file, too. */
         {"chief", "/muster/nodes/S0/agent/files/read?path=/x", 503},
         {"clerk", "/muster/nodes/S0/agent/files/read?path=/slave/log", 403},
-        /* The agent would obey, because it trusts its master. */
+        /* The master must refuse these calls, because the agent trusts its master and
+         * would carry them out. */
         {"chief", "/muster/nodes/S0/agent/api/v1", 403},
         {"chief", "/muster/nodes/S0/agent/slave(1)/api/v1", 403},
         {"ops", "/muster/nodes/S0/agent/api/v1", 503},
@@ -616,8 +617,8 @@ static void a_master_decides_before_it_asks_an_agent(void **state)
     close_world(w);
 }
 
-/* Reading may be open to everybody while changes are not. Terminals then count as
- * changes, although they begin with GET. */
+/* Reading may be open to everybody while changes are not. In that case, opening a
+ * terminal counts as a change, although the request is a GET. */
 static void each_way_to_a_program_names_its_action(void **state)
 {
     (void)state;

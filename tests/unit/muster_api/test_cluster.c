@@ -1,5 +1,5 @@
-/* Tests of the data that a request collects from the core's views. The core is a table of
- * rows. */
+/* Tests of the data that a request collects from the core's views. A fake core answers
+ * with fixed rows. */
 #include "cm.h"
 
 #include <muster/kind/api.h>
@@ -106,7 +106,7 @@ static void the_tasks_of_an_app_are_summed_up(void **state)
     assert_non_null(a);
     assert_int_equal(a->cpus_milli, 1000);
     assert_true(a->is_measured);
-    /* The last sample of each task counts. */
+    /* The sum uses only the last sample of each task. */
     assert_int_equal(a->used_cpus_milli, 200);
     assert_int_equal(a->used_mem_bytes, 100);
     assert_int_equal(a->starting.count, 1);

@@ -1,4 +1,4 @@
-/* The frames of muster-exec. */
+/* The frames of muster-exec, the protocol for running a program in a task's container. */
 #include "cm.h"
 
 #include <string.h>
@@ -33,7 +33,7 @@ static void a_frame_without_sense_is_refused_before_its_data_comes(void **state)
         "\0\0\1\0\1",   /* one byte too long */
         "\0\177\0\0\0", /* much too long */
         "\3\0\0\0\5",   /* a size has four bytes */
-        "\4\0\0\0\1",   /* a kill has none */
+        "\4\0\0\0\1",   /* a kill has no data */
         "\1\0\0\0\1",   /* output comes from the program only */
         "GET /",
     };

@@ -1,4 +1,5 @@
-/* Which apps a page gets when it asks for changes. */
+/* The ledger records when each app last changed. These tests check which apps a web page
+ * gets when it asks for the changes since a ledger number. */
 #include "cm.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@ static void put(struct mst_ledger *l, const char *id, const char *text)
     mst_ledger_put(l, id, text, strlen(text), &unknown);
 }
 
-/* A look at the cluster: pairs of an id and a text. */
+/* Record one scan of all apps. The arguments are pairs of an app's id and its JSON. */
 #define look(l, ...) look_at(l, (const char *const[]){__VA_ARGS__, NULL})
 static void look_at(struct mst_ledger *l, const char *const *pairs)
 {
@@ -100,7 +101,8 @@ static void too_many_gone_apps_are_forgotten(void **state)
     }
     look(&l, "/stays", "1");
     look(&l, "/stays", "1");
-    /* A page with number 1 cannot learn which apps are gone, so it has to read all. */
+    /* A page with number 1 cannot learn which apps are gone, so it has to read all apps
+     * again. */
     assert_false(mst_ledger_covers(&l, 1));
     assert_true(mst_ledger_covers(&l, 2));
     assert_since(&l, 0, "[[1],[]]");

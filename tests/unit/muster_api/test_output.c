@@ -1,4 +1,5 @@
-/* Reading the output of a task that goes on writing, and whose oldest part is cut off. */
+/* Reading a task's output file while the task keeps writing, and after the oldest part of
+ * the file was cut off. */
 #include "cm.h"
 
 #include <errno.h>

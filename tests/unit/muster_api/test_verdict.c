@@ -9,8 +9,8 @@
 #define NOW INT64_C(1000000000)
 #define GB ((int64_t)1024 * 1000) /* in thousandths of a MiB */
 
-/* An app with three running instances, and all that can be known about it. A case changes
- * some of it and sets the pointers in `facts`. */
+/* An app with three running instances, and all facts that the verdict can use. A test
+ * changes some facts and sets the pointers in `facts`. */
 struct world {
     struct mu_app *app;
     struct mu_app_row row;
@@ -107,7 +107,8 @@ static void a_delayed_instance_means_failing(void **state)
     w.row.last_failure = &w.failure;
     w.queued.delay_left_ms = 40500;
     w.facts.queued = &w.queued;
-    /* The deployment does not go on because of the failures, so they say more. */
+    /* The failures block the deployment, so the reason names the failure and not the
+     * deployment. */
     w.facts.deployment = &w.deployment;
     expect(&w, MST_FAILING,
            "the last instance failed on h1: exited with status 1; the next one starts in "

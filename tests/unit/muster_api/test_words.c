@@ -1,4 +1,4 @@
-/* Amounts and free resources in the words of people. */
+/* How sizes, time spans and missing resources are written for users. */
 #include "cm.h"
 
 #include "verdict/room.h"
@@ -118,7 +118,7 @@ static void the_missing_resource_is_named_with_the_best_host(void **state)
         app->mem_milli = cases[i].mem;
         app->gpus = cases[i].gpus;
         mu_buf_init(&out, 1000);
-        /* The second answer comes from the memory of the first one. */
+        /* The second call returns the cached answer of the first call. */
         for (int twice = 0; twice < 2; twice++) {
             mu_buf_clear(&out);
             assert_int_equal(mst_room_explain(&room, app, &out),

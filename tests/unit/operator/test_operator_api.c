@@ -1,5 +1,5 @@
-/* How the operator API reads and answers calls. The calls come as those of plugins, in
- * JSON. */
+/* How the operator API reads and answers calls. The tests pass the calls as JSON to
+ * operator_api_call(), as plugins do. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -89,7 +89,7 @@ static void call(struct world *w, const char *json)
 {
     w->is_done = false;
     operator_api_call(w->api, NULL, json, strlen(json), on_answer, w);
-    assert_false(w->is_done); /* never inside the call */
+    assert_false(w->is_done); /* no callback inside the call */
 }
 
 static void expect(struct world *w, const char *json, int status, const char *text)
@@ -252,15 +252,15 @@ static void a_stop_answers_the_plugins_that_still_wait(void **state)
     operator_api_stop(w->api);
     assert_true(w->is_done);
     assert_int_equal(w->status, 503);
-    /* The part that works on the call still ends it, and nobody hears of that. */
+    /* The handler still ends the call, but the plugin gets no second answer. */
     operator_call_done(w->kept, 200);
-    /* An answer that waits for the next turn of the loop comes at once. */
+    /* A stop immediately delivers an answer that waits for the next loop iteration. */
     call(w, json);
     operator_call_done(w->kept, 200);
     operator_api_stop(w->api);
     assert_true(w->is_done);
     assert_int_equal(w->status, 200);
-    /* A call that nobody ends is freed with the API. */
+    /* A call that its handler never ends is freed with the API. */
     call(w, json);
     close_world(w);
 }

@@ -48,7 +48,7 @@ void kit_close(struct kit *k)
     bool is_stopped = false;
     unsigned done = k->done;
     prober_stop(k->prober, kit_set_flag, &is_stopped);
-    assert_false(is_stopped); /* never inside the call */
+    assert_false(is_stopped); /* no callback inside the call */
     assert_true(test_host_run_until(k->th, &is_stopped, WAIT_MS));
     assert_int_equal(k->done, done);
     prober_destroy(k->prober);
@@ -71,8 +71,8 @@ void kit_start(struct kit *k, struct mu_probe p, const struct agent_containerize
 {
     unsigned done = k->done;
     prober_start(k->prober, &p, by);
-    assert_int_equal(k->done, done); /* never inside the call */
-    assert_null(p.target);           /* taken over */
+    assert_int_equal(k->done, done); /* no callback inside the call */
+    assert_null(p.target);           /* the prober owns the target */
 }
 
 void kit_expect(struct kit *k, unsigned n)

@@ -30,7 +30,7 @@ struct kit_server {
     size_t len;         /* 0: strlen */
     bool stays_open;    /* after the answer */
     bool repeats;       /* sends the answer again and again */
-    /* What it has seen. */
+    /* What the server has received. */
     unsigned connections;
     char request[1024];
     uint16_t port;
@@ -41,7 +41,7 @@ void kit_open(struct kit *k);
 void kit_close(struct kit *k);
 void kit_set_flag(void *arg); /* arg: a bool */
 void kit_serve(struct kit *k, struct kit_server *s);
-/* The same on a socket that is already bound. */
+/* Like kit_serve(), but on a socket that is already bound. */
 void kit_serve_on(struct kit *k, struct kit_server *s, int fd);
 void kit_unserve(struct kit *k, struct kit_server *s);
 

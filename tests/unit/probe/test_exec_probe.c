@@ -173,7 +173,7 @@ static void a_containerizer_that_cannot_says_so(void **state)
     (void)state;
     static const struct mu_containerizer_ops none = {.struct_size = sizeof(none)};
     /* A plugin for version 0.1 of the ABI has a shorter table. The prober must not read
-     * the memory behind it. */
+     * past the end of that table. */
     struct mu_containerizer_ops old = can;
     old.struct_size = offsetof(struct mu_containerizer_ops, exec);
     const struct agent_containerizer cannot = {"native", &none, &program};

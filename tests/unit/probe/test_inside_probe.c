@@ -88,7 +88,7 @@ static void it_connects_to_what_only_the_container_sees(void **state)
     assert_int_equal(there.status, 0);
     struct kit_server s = {.answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"};
     kit_serve_on(&k, &s, there.fd);
-    /* In the agent's own network, nobody listens on that port. */
+    /* In the agent's own network, no server listens on that port. */
     assert_int_equal(kit_ask(&k, kit_probe(MU_CHECK_TCP, s.port, NULL))->end,
                      MU_PROBE_FAILED);
     const struct mu_probe_outcome *o =

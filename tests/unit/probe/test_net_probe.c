@@ -85,7 +85,7 @@ static void a_path_cannot_become_another_request(void **state)
     }
 }
 
-/* A port that nobody listens on at the moment. */
+/* Return a port that is free at the moment. */
 static uint16_t free_port(void)
 {
     struct kit_server s = {0};
@@ -154,8 +154,8 @@ static void an_answer_that_is_no_http_fails(void **state)
 static void endless_answers_are_left(void **state)
 {
     (void)state;
-    /* The prober leaves the first answer because it is too long, and the second because
-     * it takes too long. */
+    /* The prober stops reading the first answer because it is too long, and the second
+     * because it takes too long. */
     char *much = mu_xalloc(100000);
     memset(much, 'x', 100000);
     memcpy(much, "HTTP/1.1 200 OK\r\n\r\n", 19);
@@ -185,7 +185,7 @@ static void a_response_that_is_wanted_is_kept_in_part(void **state)
     memset(long_one, 'y', 10000);
     const char head[] = "HTTP/1.1 503 No\r\nContent-Type: text/plain\r\n\r\n";
     memcpy(long_one, head, sizeof(head) - 1);
-    /* A character of two bytes stands across the limit. */
+    /* A character of two bytes straddles the limit. */
     memcpy(long_one + sizeof(head) - 1 + 4095, "\xc3\xa9", 2);
     struct kit_server s = {.answer = long_one, .len = 10000};
     kit_serve(&k, &s);
@@ -246,7 +246,7 @@ static void the_others_wait_in_order(void **state)
     assert_int_equal(prober_waiting(k.prober), 3);
     prober_cancel(k.prober, waiting[1]);
     assert_int_equal(prober_waiting(k.prober), 2);
-    /* This makes room for one probe at a time. */
+    /* This frees one slot, so the waiting probes run one after another. */
     prober_cancel(k.prober, first);
     kit_expect(&k, 1);
     assert_int_equal(k.last_token, waiting[0]);

@@ -217,7 +217,8 @@ static void to_reconcile_nothing_asks_about_all_tasks(void **state)
                "\"reconcile\":{}}");
 }
 
-/* Agents of Muster make all checks. Mesos has one place for one of them. */
+/* Muster's agents run all checks of a task, but Mesos' TaskInfo has a field for only one
+ * health check. So the checks travel in the extra field `muster`. */
 static void agents_of_muster_get_checks_and_secrets(void **state)
 {
     (void)state;
@@ -245,8 +246,8 @@ static void agents_of_muster_get_checks_and_secrets(void **state)
     mu_task_info_unref(t);
 }
 
-/* An older master, or one of Mesos, sees the same volume in its own form. So it cannot
- * start the task without its data. */
+/* An older master or a Mesos master sees the volume as a Docker volume. So such a master
+ * cannot start the task without the volume's data. */
 static void an_external_volume_is_a_volume_of_docker_for_mesos(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* To which addresses the master connects for a driver, and how often. Nothing here opens
+/* A scheduler that uses Mesos' driver library names an address, and the master connects
+ * to it. These tests check which addresses are allowed, and how often. Nothing here opens
  * a connection. */
 #include <errno.h>
 #include <setjmp.h>
@@ -56,7 +57,7 @@ static void one_host_cannot_use_all_attempts(void **state)
     for (int i = 0; i < V0_ATTEMPTS_PER_SOURCE_MAX; i++) {
         assert_int_equal(admit(&r, "192.0.2.1", "2001:db8::1", 5), 0);
     }
-    /* The other addresses of its network count as the same host. */
+    /* Other addresses in the same IPv6 network count as the same host. */
     assert_int_equal(admit(&r, "192.0.2.1", "2001:db8::2", 4 + V0_ATTEMPT_MS),
                      MU_E_LIMIT);
     assert_int_equal(admit(&r, "192.0.2.1", "192.0.2.1", 5), 0);

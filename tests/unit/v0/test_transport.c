@@ -89,7 +89,7 @@ static int close_world(void **state)
     return 0;
 }
 
-/* Without a peer, each message goes by v0_outbox_send_once(). */
+/* If p is NULL, each message is sent with v0_outbox_send_once(). */
 static void send_messages(struct world *w, struct v0_peer *p, size_t count, size_t size)
 {
     Mesos__Internal__AuthenticationStepMessage m =
@@ -152,7 +152,7 @@ static void a_full_queue_ends_the_peer(void **state)
 {
     struct world *w = *state;
     send_messages(w, open_peer(w), 17, 4 * 1024 * 1024);
-    assert_false(w->is_broken); /* never inside the call */
+    assert_false(w->is_broken); /* no callback inside the call */
     wait_for(w, &w->is_broken);
     assert_int_equal(w->status, -E2BIG);
 }
