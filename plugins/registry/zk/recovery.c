@@ -295,6 +295,15 @@ static void take(struct mu_registry_store *s, int32_t version)
 }
 
 static void
+on_fence_made(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
+{
+    (void)subject;
+    if (a->rc == ZNODEEXISTS || check_answer(s, a->rc)) {
+        get_fence(s);
+    }
+}
+
+static void
 on_made(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
 {
     (void)subject;
@@ -302,7 +311,10 @@ on_made(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
     r->making--;
     int rc = a->rc == ZNODEEXISTS ? ZOK : a->rc;
     if (check_answer(s, rc) && r->making == 0) {
-        get_fence(s);
+        char path[ZKR_PATH_MAX];
+        zkr_store_path(s, "/fence", path);
+        zks_create(s->session, path, "", 0, 0, zkr_on_answer,
+                   zkr_ask(s, on_fence_made, NULL));
     }
 }
 
@@ -312,8 +324,10 @@ static void make(struct mu_registry_store *s, const char *path)
     zks_create(s->session, path, "", 0, 0, zkr_on_answer, zkr_ask(s, on_made, NULL));
 }
 
-/* Create the nodes of the store. The fence is created last, so if it exists, all the
- * others exist, too. */
+/* Create the nodes of the store. If the fence exists, a recovery assumes that all the
+ * other nodes exist, too. So on_made() creates the fence only after ZooKeeper has
+ * confirmed the other nodes. Sending it last would not be enough, because ZooKeeper may
+ * throttle one request and carry out the next. */
 static void make_all(struct mu_registry_store *s)
 {
     char path[ZKR_PATH_MAX];
@@ -330,8 +344,6 @@ static void make_all(struct mu_registry_store *s)
     zkr_store_path(s, "/chunks", path);
     make(s, path);
     zkr_store_path(s, "/last", path);
-    make(s, path);
-    zkr_store_path(s, "/fence", path);
     make(s, path);
 }
 

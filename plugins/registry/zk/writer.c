@@ -154,7 +154,18 @@ static bool may_send(const struct mu_registry_store *s)
 }
 
 /* Remember why ZooKeeper has refused a batch. Keep only the first reason, because later
- * batches fail as a consequence. A lost answer or a wrong version is not a refusal. */
+ * batches fail as a consequence. A lost answer or a wrong version is not a refusal.
+ *
+ * ZTHROTTLEDOP counts as a refusal, although an overload passes. A server sends this
+ * error only if its throttledOpWaitTime is set. It has not carried out the request, and
+ * it asks the client not to retry at once (ZooKeeper Administrator's Guide). It may carry
+ * out the requests that follow, but later batches expect another version of `last`, so
+ * none of them overtakes the throttled batch.
+ *
+ * No operator is needed: the BROKEN store answers with MU_E_UNKNOWN_OUTCOME, so the
+ * master gives up its leadership and stands for election again
+ * (core/drivers/candidate.c). The next leader calls recover(). The cost is one failover,
+ * during which the tasks keep running. */
 static void note_refusal(struct mu_registry_store *s, int rc)
 {
     if (rc != ZOK && rc != ZBADVERSION && !zkr_is_lost(rc) && s->broken == NULL) {

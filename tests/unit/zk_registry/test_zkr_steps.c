@@ -185,6 +185,62 @@ static void a_series_that_is_missing_is_told_and_not_waited_for(void **state)
     kit_close(&k);
 }
 
+/* The first recovery creates the nodes of the store. None of them may stay missing. */
+static void a_throttled_request_only_delays_the_first_recovery(void **state)
+{
+    (void)state;
+    bool has_come = true;
+    for (size_t at = 1; has_come; at += STEP) {
+        struct zkr_kit k;
+        kit_open(&k, 7, 1);
+        k.world.throttled_at = at;
+        kit_recover(&k, 0, 0);
+        kit_settle(&k);
+        assert_int_equal(k.writers[0].recovered, 0);
+        has_come = k.world.carried_out >= at;
+        k.world.throttled_at = 0;
+        commit_some(&k, 0);
+        kit_settle(&k);
+        assert_int_equal(k.batches[k.count - 1]->status, 0);
+        kit_finish(&k);
+        kit_close(&k);
+    }
+}
+
+/* The core answers MU_E_UNKNOWN_OUTCOME with a new election and a recovery. The kit
+ * checks that no batch overtakes the throttled one. */
+static void after_a_throttled_write_a_recovery_makes_the_store_work(void **state)
+{
+    (void)state;
+    size_t broken = 0;
+    bool has_come = true;
+    for (size_t at = 1; has_come; at++) {
+        struct zkr_kit k;
+        kit_open(&k, 7, 1);
+        kit_recover(&k, 0, 0);
+        kit_settle(&k);
+        k.world.throttled_at = k.world.carried_out + at;
+        commit_some(&k, 0);
+        kit_settle(&k);
+        has_come = k.world.carried_out >= k.world.throttled_at;
+        k.world.throttled_at = 0;
+        assert_int_equal(kit_unanswered(&k), 0);
+        for (size_t i = 0; i < k.count; i++) {
+            const struct kit_batch *b = k.batches[i];
+            assert_int_equal(b->status, b->is_done ? 0 : MU_E_UNKNOWN_OUTCOME);
+        }
+        broken += k.writers[0].store->phase == ZKR_BROKEN;
+        kit_recover(&k, 0, 0);
+        kit_settle(&k);
+        commit_some(&k, 0);
+        kit_settle(&k);
+        assert_int_equal(k.batches[k.count - 1]->status, 0);
+        kit_finish(&k);
+        kit_close(&k);
+    }
+    assert_true(broken >= 7); /* at least once for each batch of commit_some() */
+}
+
 int main(void)
 {
     /* Large values are allocated and freed often. */
@@ -204,6 +260,8 @@ int main(void)
         cmocka_unit_test(request_of_an_ended_session_comes_three_later),
         cmocka_unit_test(request_of_an_ended_session_comes_eight_later),
         cmocka_unit_test(a_series_that_is_missing_is_told_and_not_waited_for),
+        cmocka_unit_test(a_throttled_request_only_delays_the_first_recovery),
+        cmocka_unit_test(after_a_throttled_write_a_recovery_makes_the_store_work),
     };
     return cmocka_run_group_tests_name("zkr_steps", tests, NULL, NULL);
 }

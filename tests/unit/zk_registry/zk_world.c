@@ -271,7 +271,9 @@ static void carry_out(struct zks *s, struct world_request *r)
 {
     struct zk_world *w = s->world;
     w->carried_out++;
-    if (r->kind == WORLD_WRITE) {
+    if (w->carried_out == w->throttled_at) {
+        r->rc = ZTHROTTLEDOP;
+    } else if (r->kind == WORLD_WRITE) {
         carry_out_write(w, r);
         /* The server sends the answer after all earlier changes. */
         see(s, w->tree.head);

@@ -64,8 +64,12 @@ struct zk_world {
     /* Copies of writes that will arrive late, oldest first. */
     struct world_request *ghosts, **ghosts_end;
     size_t carried_out; /* number of requests, of all sessions */
-    size_t biggest;     /* largest request so far, in bytes */
-    size_t warnings;    /* number of warnings in the log */
+    /* The request that would bring carried_out to this number is throttled: it is
+     * answered with ZTHROTTLEDOP and has no effect. Later requests are carried out. 0:
+     * none. */
+    size_t throttled_at;
+    size_t biggest;  /* largest request so far, in bytes */
+    size_t warnings; /* number of warnings in the log */
     /* Called after each write that succeeds. */
     void (*on_written)(void *arg, const struct world_request *r);
     void *arg;
