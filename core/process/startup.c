@@ -297,6 +297,9 @@ static int choose_master_election(struct startup *s,
         mu_buf_init(&told, TEXT_MAX);
         status = flags_parse(s->master_flags, &input, &told, &told);
         mu_buf_release(&told);
+        if (status < 0) {
+            return status;
+        }
     }
     if (status == 0) {
         status = flags_assign(s->master_flags, "zk", url, &err);

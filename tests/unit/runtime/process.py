@@ -149,6 +149,13 @@ def wrong_flags_are_all_named_and_nothing_starts(muster):
         assert "starting" not in m.seen, m.seen
 
 
+def wrong_flag_of_the_election_is_named_once(muster):
+    with tempfile.TemporaryDirectory() as work, Muster(muster, "scheduler", "--master=zk://127.0.0.1:1/mesos", f"--work_dir={work}", "--zk_session_timeout=bad") as m:
+        code, _ = m.end()
+        assert code == 1 and m.seen.count("muster: --zk_session_timeout: ") == 1, m.seen
+        assert "--master:" not in m.seen, m.seen
+
+
 def flags_of_mesos_work_or_say_why_not(muster):
     env = dict(os.environ, MESOS_CLUSTER="blue\r", MESOS_REGISTRY_FETCH_TIMEOUT="2mins", MARATHON_ZK="zk://nowhere/marathon")
     with Muster(muster, *MASTER, "--memory_profiling", "--logging_level=DEBUG", env=env) as m:
@@ -222,7 +229,7 @@ def main():
     is_sanitized = len(sys.argv) > 2
     cases = [serves_and_stops_in_order_on_each_signal, takes_flags_from_environment_and_files,
              configuration_error_of_a_plugin_ends_it_with_a_text, taken_port_ends_it_with_a_text,
-             wrong_flags_are_all_named_and_nothing_starts, flags_of_mesos_work_or_say_why_not,
+             wrong_flags_are_all_named_and_nothing_starts, wrong_flag_of_the_election_is_named_once, flags_of_mesos_work_or_say_why_not,
              hangup_changes_the_log_file_and_ends_nothing,
              serves_more_clients_than_the_usual_limit_of_descriptors,
              unfinished_stop_ends_with_the_second_signal, work_dir_and_questions]
