@@ -304,11 +304,12 @@ static void put_common_flags(struct mu_buf *out, const char *dir)
                         dir, dir, dir, dir, dir);
 }
 
-static bool has_line_with(const char *text, const char *start, size_t len)
+/* Is `key` a whole line of `text`, or the part of a line before its '='? */
+static bool has_key(const char *text, const char *key, size_t len)
 {
     for (const char *line = text; line != NULL; line = strchr(line, '\n')) {
         line += *line == '\n';
-        if (strncmp(line, start, len) == 0) {
+        if (strcspn(line, "=\n") == len && strncmp(line, key, len) == 0) {
             return true;
         }
     }
@@ -323,8 +324,7 @@ static void merge(const char *before, const char *flags, struct mu_buf *out)
     for (const char *line = before; *line != '\0';) {
         size_t len = strcspn(line, "\n");
         size_t key_len = strcspn(line, "=\n");
-        key_len += line[key_len] == '=';
-        if (key_len == 0 || !has_line_with(flags, line, key_len)) {
+        if (key_len == 0 || !has_key(flags, line, key_len)) {
             (void)mu_buf_printf(out, "%.*s\n", (int)len, line);
         }
         line += len + (line[len] == '\n');

@@ -146,7 +146,10 @@ def main():
     try:
         broken_init_leaves_nothing_open(root)
         m1, worker = Host(root, "m1"), Host(root, "worker")
+        own_lines = "# Flags of the agent.\n#\n#master=HOST:5050\n"
+        (m1.dir / "config/agent.conf").write_text(own_lines)
         text = m1.configure("init", "m1.example.org")
+        check((m1.dir / "config/agent.conf").read_text().startswith(own_lines), "init keeps the comments of a file")
         check("password" in text, "init prints the password", text)
         check("already" in m1.configure("init", code=5), "a second init refuses")
         shutil.rmtree(m1.dir / "config/secure")
