@@ -172,7 +172,9 @@ def a_deployment_shows_what_it_waits_for():
         check("--force" in user.error("app", "scale", "big", "2", code=5), "it is in the way of other changes")
         user.run("app", "scale", "big", "2", "--force", "--timeout=100ms", code=6)
         user.run("deployment", "cancel", deployment, code=4)
-        user.run("deployment", "cancel", "--force", c.get("/v2/deployments")[0]["id"])
+        deployment = c.get("/v2/deployments")[0]["id"]
+        answer = json.loads(user.out("deployment", "cancel", "--force", "--json", deployment))
+        check(answer == {"deploymentId": deployment, "result": "cancelled"}, "a script gets JSON", answer)
         check(c.get("/v2/deployments") == [], "it is cancelled")
         user.run("app", "restart", "big", "--detach")
         user.run("app", "delete", "big")

@@ -493,7 +493,12 @@ int cli_deployment_cancel(struct cli_session *s)
     }
     if (r.status == 202) { /* cancelled without a rollback: nothing else follows */
         cli_reply_release(&r);
-        cli_say(s, "Cancelled. The apps stay as they are now.");
+        if (s->wants_json) {
+            cli_print_json(s, json_pack("{s:s, s:s}", "deploymentId", s->args.words.v[0],
+                                        "result", "cancelled"));
+        } else {
+            cli_say(s, "Cancelled. The apps stay as they are now.");
+        }
         return CLI_DONE;
     }
     return cli_follow_change(s, &r, CLI_OTHER_GOAL, NULL);
