@@ -48,6 +48,7 @@ struct source {
     struct mu_buf line; /* the unfinished line, if there is a prefix */
     int64_t position;   /* of the next byte in the output; -1: not known yet */
     uint64_t retry_ms;  /* when to open the stream; 0: never */
+    /* When the source last had a working stream. Retries end a fixed time after that. */
     uint64_t answered_ms;
     bool is_lost; /* the user has been notified of the retries */
 };
@@ -113,7 +114,6 @@ static void on_data(void *arg, const char *data, size_t len)
 {
     struct source *so = arg;
     so->position += (int64_t)len;
-    so->answered_ms = rt_clock_now_ms();
     if (so->prefix == NULL) {
         write_directly(so, data, len);
         return;
@@ -158,7 +158,6 @@ static void finish(struct source *so)
 static void on_begin(void *arg, int64_t offset)
 {
     struct source *so = arg;
-    so->answered_ms = rt_clock_now_ms();
     so->is_lost = false;
     if (offset >= 0) {
         so->position = offset;
@@ -171,6 +170,11 @@ static void on_end(void *arg, const struct cli_stream_end *end)
 {
     struct source *so = arg;
     struct logs *l = so->l;
+    /* The master has accepted this stream, so the stream has worked until now, even if
+     * the task has written nothing for hours. */
+    if (end->status == 200) {
+        so->answered_ms = rt_clock_now_ms();
+    }
     /* A status of 502 or higher only means that the leader or the agent cannot be reached
      * at the moment, so it is not a final answer. */
     bool is_answered = end->is_complete && end->status < 502;
