@@ -149,5 +149,6 @@ void homes_clear(struct scheduler *s)
     }
     mu_pairs_release(&s->homes.tenants);
     s->homes.need_role = s->homes.has_role = false;
+    s->homes.polled_ms = 0;
     timer_set(s, &s->homes.timer, MU_NEVER_MS);
 }

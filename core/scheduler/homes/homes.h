@@ -57,7 +57,10 @@ struct homes {
     /* There are resident apps, so the framework needs a role that reservations can have.
      * link.c asks the master for that role, and then sets has_role. */
     bool need_role, has_role;
-    struct sched_timer timer; /* fires when a home is not made in time */
+    struct sched_timer timer; /* see homes_on_timer() */
+    /* Mono time at which the timer last asked for offers, to find out whether the agents
+     * of homes that are given up are back. 0: never. */
+    uint64_t polled_ms;
     /* While the records are loaded: task id -> key of its home. */
     struct mu_pairs tenants;
 };

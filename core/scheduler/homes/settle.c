@@ -23,17 +23,40 @@
 #define GONE_AFTER_MS 60000u
 /* Pause before the next attempt to destroy a home. */
 #define CLEARING_RETRY_MS 5000u
-/* After this time, the scheduler stops asking for offers just to destroy a home, because
- * the home's agent is probably down. */
+/* After this time, the scheduler stops receiving offers just to destroy a home, because
+ * the home's agent is probably down or drained. */
 #define CLEARING_TIMEOUT_MS 600000u
+/* The master does not tell the scheduler when that agent is back. So the scheduler polls:
+ * every POLL_INTERVAL_MS it asks for offers, and receives them for POLL_LENGTH_MS. */
+#define POLL_INTERVAL_MS 300000u
+#define POLL_LENGTH_MS 60000u
+
+/* The time of the next poll for the agent of h, which is given up. One poll serves all
+ * homes. */
+static uint64_t next_poll_ms(const struct scheduler *s, const struct sched_home *h)
+{
+    uint64_t since_ms = later_ms(h->asked_ms, CLEARING_TIMEOUT_MS);
+    since_ms = s->homes.polled_ms > since_ms ? s->homes.polled_ms : since_ms;
+    return later_ms(since_ms, POLL_INTERVAL_MS);
+}
+
+static bool is_polling(const struct scheduler *s)
+{
+    return s->homes.polled_ms != 0 &&
+           later_ms(s->homes.polled_ms, POLL_LENGTH_MS) > s->now.mono_ms;
+}
 
 void homes_set_timer(struct scheduler *s)
 {
-    uint64_t next_ms = MU_NEVER_MS;
+    /* The scheduler sends SUPPRESS in the step at the end of a poll. */
+    uint64_t next_ms =
+        is_polling(s) ? later_ms(s->homes.polled_ms, POLL_LENGTH_MS) : MU_NEVER_MS;
     mu_omap_foreach (e, &s->homes.all) {
         const struct sched_home *h = e->value;
-        uint64_t at_ms = later_ms(h->asked_ms, MAKING_TIMEOUT_MS);
-        next_ms = h->state == HOME_ASKED && at_ms < next_ms ? at_ms : next_ms;
+        uint64_t at_ms = h->state == HOME_ASKED ? later_ms(h->asked_ms, MAKING_TIMEOUT_MS)
+                         : h->state == HOME_GIVEN_UP ? next_poll_ms(s, h)
+                                                     : MU_NEVER_MS;
+        next_ms = at_ms < next_ms ? at_ms : next_ms;
     }
     timer_set(s, &s->homes.timer, next_ms);
 }
@@ -99,6 +122,10 @@ void homes_on_timer(struct scheduler *s)
     mu_omap_foreach (e, &s->homes.all) {
         struct sched_home *h = e->value;
         struct sched_app *a = app_get(s, h->app_id);
+        if (h->state == HOME_GIVEN_UP && next_poll_ms(s, h) <= s->now.mono_ms) {
+            s->homes.polled_ms = s->now.mono_ms;
+            s->demand.new_work = true;
+        }
         if (h->state != HOME_ASKED ||
             later_ms(h->asked_ms, MAKING_TIMEOUT_MS) > s->now.mono_ms) {
             continue;
@@ -188,7 +215,7 @@ bool homes_need_offers(const struct scheduler *s)
     if (s->homes.given_up == 0) {
         return false;
     }
-    bool need = false;
+    bool need = is_polling(s);
     mu_omap_foreach (e, &s->homes.all) {
         const struct sched_home *h = e->value;
         need = need || (h->state == HOME_GIVEN_UP &&

@@ -1,69 +1,11 @@
 /* Apps with persistent volumes: an instance always returns to its data, and no volume is
  * forgotten. */
-#include "world.h"
+#include "residents_kit.h"
 
 #include <errno.h>
 
-#include "domain/reservation.h"
 #include "domain/resource_forms.h"
 #include "lib/stride.h"
-
-#define MINUTE_MS 60000u
-
-static struct mu_app *resident_app(uint32_t instances)
-{
-    struct mu_app *a = make_app("/db", instances);
-    struct mu_persistent_volume *v = mu_app_add_disk(a);
-    v->container_path = mu_xstrdup("data");
-    v->disk = MU_DISK_ROOT;
-    v->size_milli = 100000;
-    a->upgrade = (struct mu_upgrade_strategy){.min_health_ppm = 500000};
-    a->unreachable.disabled = true;
-    return a;
-}
-
-static void put_ok(struct world *w, struct mu_app *a)
-{
-    uint64_t c = world_put(w, a);
-    world_run(w);
-    assert_ok(w, c);
-    world_settle(w);
-}
-
-/* The id of the volume that a task uses. */
-static const char *volume_of(struct world *w, const char *task_id)
-{
-    const struct mu_resources *r = &fake_task(w, task_id)->info->resources;
-    const char *found = NULL;
-    for (size_t i = 0; i < r->count; i++) {
-        const char *volume = strstr(r->v[i].role, " volume=");
-        found = volume != NULL ? volume : found;
-    }
-    assert_non_null(found);
-    return found;
-}
-
-static size_t count_volumes(struct world *w)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < WORLD_AGENTS; i++) {
-        for (size_t k = 0; k < w->agents[i].total.count; k++) {
-            n += reservation_is_volume(w->agents[i].total.v[k].role);
-        }
-    }
-    return n;
-}
-
-static bool has_reservations(struct world *w)
-{
-    bool has = false;
-    for (size_t i = 0; i < WORLD_AGENTS; i++) {
-        for (size_t k = 0; k < w->agents[i].total.count; k++) {
-            has = has || reservation_is_dynamic(w->agents[i].total.v[k].role);
-        }
-    }
-    return has;
-}
 
 static void an_instance_returns_to_its_volume(void **state)
 {
@@ -255,18 +197,6 @@ static void an_app_comes_back_with_the_same_volumes_only(void **state)
     assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
     assert_int_equal(count_volumes(&w), 1);
     world_close(&w);
-}
-
-static void wipe(struct world *w, const char *task)
-{
-    const struct mu_command_request kill = {.struct_size = sizeof(kill),
-                                            .type = MU_CMD_TASKS_KILL,
-                                            .ids = &task,
-                                            .id_count = 1,
-                                            .wipe = true};
-    uint64_t c = world_command(w, &kill);
-    world_run(w);
-    assert_ok(w, c);
 }
 
 static void a_wiped_instance_begins_with_a_new_volume(void **state)
@@ -525,7 +455,7 @@ static void a_volume_in_an_offer_after_suppress_leaves_no_record(void **state)
     uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/db", false, false);
     world_run(&w);
     assert_ok(&w, c);
-    world_advance(&w, 20 * MINUTE_MS);
+    world_advance(&w, 18 * MINUTE_MS); /* between two polls for the agent */
     assert_true(w.suppressed);
     w.offer_nothing = false;
     w.suppressed = false;
