@@ -18,6 +18,7 @@
 #include "scheduler/commands/propose.h"
 #include "scheduler/commands/replies.h"
 #include "scheduler/emit.h"
+#include "scheduler/homes/homes.h"
 #include "scheduler/machine.h"
 #include "scheduler/states.h"
 #include "scheduler/store/commits.h"
@@ -103,16 +104,32 @@ static void mark_cancelled(struct scheduler *s, const struct proposal *p, bool i
     }
 }
 
+/* Set is_being_given_up on the homes that p gives up. is_storing is true when the commit
+ * of p begins, and false when the registry has answered. */
+static void mark_given_up(struct scheduler *s, const struct proposal *p, bool is_storing)
+{
+    for (size_t i = 0; i < p->given_up.count; i++) {
+        struct sched_home *h = home_get(s, p->given_up.v[i]);
+        if (h != NULL) {
+            h->is_being_given_up = is_storing;
+        }
+    }
+}
+
 void proposal_committed(struct scheduler *s,
                         struct proposal *p,
                         int status,
                         const char *text)
 {
     s->commands.in_flight = false;
+    mark_given_up(s, p, false);
     if (status >= 0) {
         proposal_apply(s, p);
     } else {
         mark_cancelled(s, p, false);
+        /* The homes stay, and the scheduler may have declined offers that contain them.
+         */
+        s->demand.new_work = s->demand.new_work || p->given_up.count > 0;
         mu_auto_free char *why =
             mu_xasprintf("the registry could not store the change: %s", text);
         reply_error(s, p->command->token,
@@ -135,6 +152,7 @@ commit_or_apply(struct scheduler *s, struct proposal *p, struct record_list *rec
     if (records->count > 0) {
         s->commands.in_flight = true;
         mark_cancelled(s, p, true);
+        mark_given_up(s, p, true);
         store_commit(s, records)->proposal = p;
     } else {
         /* There is nothing to store, so do not wait. */

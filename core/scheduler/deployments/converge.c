@@ -339,8 +339,24 @@ converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
     a->launch.is_question = false;
 }
 
+/* A wipe kills only the tasks that users could see when the command began. A task whose
+ * launch was being stored at that time is in a home that is given up. The volumes cannot
+ * be destroyed until that task ends. */
+static void kill_wiped(struct scheduler *s, struct sched_app *a)
+{
+    if (s->homes.given_up == 0) {
+        return;
+    }
+    for (struct sched_home *h = homes_first(s, a->id); h != NULL; h = homes_next(s, h)) {
+        if (h->state == HOME_GIVEN_UP && h->task != NULL) {
+            task_kill(s, h->task, false);
+        }
+    }
+}
+
 void converge_app(struct scheduler *s, struct sched_app *a)
 {
+    kill_wiped(s, a);
     struct goal g;
     goal_of(a, &g);
     switch (g.mode) {

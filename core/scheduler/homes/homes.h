@@ -44,6 +44,9 @@ struct sched_home {
     /* Mono time of the last request to the master: to make the home, to destroy it, or
      * to list the tasks that may hold it. */
     uint64_t asked_ms;
+    /* The registry is storing a command that gives up the home. No task may start here
+     * meanwhile, because the launch would overwrite the command's record of the home. */
+    bool is_being_given_up;
     bool may_clear;   /* the registry has stored that the home is given up */
     bool is_clearing; /* the master was asked to destroy it at least once */
     /* The scheduler has asked the master for all tasks, and the master has since reported

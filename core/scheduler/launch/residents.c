@@ -77,7 +77,7 @@ enum resident_answer resident_match(struct scheduler *s,
     uint32_t wanted = 0;
     for (struct sched_home *h = homes_first(s, a->id); h != NULL; h = homes_next(s, h)) {
         wanted += h->is_wanted;
-        if (is_empty(h) && h->state != HOME_PLANNED &&
+        if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up &&
             mu_resources_contains(&o->free, &h->resources)) {
             take_home(s, h, o, out);
             *out_home = h;

@@ -33,10 +33,130 @@ static void volumes_are_destroyed_when_their_host_returns_late(void **state)
     world_close(&w);
 }
 
+static void take_home_id(void *arg, const void *row)
+{
+    snprintf(arg, MU_ID_MAX, "%s", ((const struct mu_home_row *)row)->id);
+}
+
+/* Start "/db" and let its task fail. The instance then waits for an offer, and the test
+ * holds all commits. out_volume has 300 bytes. */
+static void open_with_empty_home(struct world *w, char *out_volume)
+{
+    world_open(w);
+    put_ok(w, resident_app(1));
+    snprintf(out_volume, 300, "%s", volume_of(w, fake_nth(w, "/db", 0)));
+    w->offer_nothing = true;
+    fake_update(w, fake_nth(w, "/db", 0), MU_TASK_FAILED);
+    world_run(w);
+    world_advance(w, MINUTE_MS);
+    w->hold_commits = true;
+}
+
+static void offer_again(struct world *w)
+{
+    w->offer_nothing = false;
+    fake_offers(w);
+    world_run(w);
+}
+
+/* Wipe the only instance by the id of its home. Returns the number of the command. */
+static uint64_t begin_wipe(struct world *w)
+{
+    char home[MU_ID_MAX] = "";
+    assert_int_equal(
+        scheduler_query(w->s, &w->now, MU_Q_HOMES, "/db", take_home_id, home), 1);
+    const char *id = home;
+    const struct mu_command_request kill = {.struct_size = sizeof(kill),
+                                            .type = MU_CMD_TASKS_KILL,
+                                            .ids = &id,
+                                            .id_count = 1,
+                                            .wipe = true};
+    return world_command(w, &kill);
+}
+
+static void assert_volume_is_replaced(struct world *w, const char *volume)
+{
+    w->hold_commits = false;
+    world_run(w);
+    world_advance(w, 10 * MINUTE_MS);
+    assert_int_equal(fake_count(w, "/db", true, NULL), 1);
+    assert_string_not_equal(volume_of(w, fake_nth(w, "/db", 0)), volume);
+    assert_int_equal(count_volumes(w), 1);
+}
+
+static void a_wipe_stops_a_task_whose_launch_is_being_stored(void **state)
+{
+    (void)state;
+    struct world w;
+    char volume[300];
+    open_with_empty_home(&w, volume);
+    offer_again(&w);
+    assert_int_equal(w.commits.count, 1);
+    (void)begin_wipe(&w);
+    assert_volume_is_replaced(&w, volume);
+    world_close(&w);
+}
+
+static void a_new_leader_kills_the_task_in_a_wiped_home(void **state)
+{
+    (void)state;
+    struct world w;
+    char volume[300];
+    open_with_empty_home(&w, volume);
+    offer_again(&w);
+    uint64_t c = begin_wipe(&w);
+    world_commit_one(&w, 0); /* the launch */
+    world_commit_one(&w, 0); /* the wipe */
+    assert_ok(&w, c);
+    world_crash(&w);
+    assert_volume_is_replaced(&w, volume);
+    world_close(&w);
+}
+
+/* A launch stores the record of its home, too. */
+static void a_launch_does_not_undo_a_wipe(void **state)
+{
+    (void)state;
+    struct world w;
+    char volume[300];
+    open_with_empty_home(&w, volume);
+    uint64_t c = begin_wipe(&w);
+    offer_again(&w);
+    /* The leader dies before the registry stores any decision that follows the wipe. */
+    for (size_t left = w.commits.count; left > 0; left--) {
+        world_commit_one(&w, 0);
+    }
+    assert_ok(&w, c);
+    world_crash(&w);
+    assert_volume_is_replaced(&w, volume);
+    world_close(&w);
+}
+
+static void an_instance_starts_after_a_wipe_has_failed(void **state)
+{
+    (void)state;
+    struct world w;
+    char volume[300];
+    open_with_empty_home(&w, volume);
+    (void)begin_wipe(&w);
+    offer_again(&w);
+    world_commit_one(&w, -EIO);
+    w.hold_commits = false;
+    world_run(&w);
+    world_advance(&w, 2000);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
+    assert_string_equal(volume_of(&w, fake_nth(&w, "/db", 0)), volume);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(volumes_are_destroyed_when_their_host_returns_late),
+        cmocka_unit_test(a_wipe_stops_a_task_whose_launch_is_being_stored),
+        cmocka_unit_test(a_new_leader_kills_the_task_in_a_wiped_home),
+        cmocka_unit_test(a_launch_does_not_undo_a_wipe),
+        cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
