@@ -27,6 +27,12 @@ static char *make_key(const char *app_id, const char *id)
     return mu_xasprintf("%s %s", app_id, id);
 }
 
+bool home_key_is_of(const char *key, const char *app_id)
+{
+    size_t len = strlen(app_id);
+    return strncmp(key, app_id, len) == 0 && key[len] == ' ';
+}
+
 struct sched_home *homes_first(const struct scheduler *s, const char *app_id)
 {
     /* Most clusters have no resident apps. */

@@ -79,6 +79,8 @@ bool homes_fit_role(const struct scheduler *s, const struct mu_offer *o);
 struct sched_home *homes_first(const struct scheduler *s, const char *app_id);
 struct sched_home *homes_next(const struct scheduler *s, const struct sched_home *h);
 struct sched_home *home_get(const struct scheduler *s, const char *key);
+/* Is this the key of a home of the app? The home may be freed already. */
+bool home_key_is_of(const char *key, const char *app_id);
 /* The home of this app with this id. */
 struct sched_home *
 home_find(const struct scheduler *s, const char *app_id, const struct mu_uuid *id);

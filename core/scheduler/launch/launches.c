@@ -58,6 +58,26 @@ void launch_decline(struct scheduler *s, const struct mu_offer_id *id)
     s->demand.declines++;
 }
 
+/* A new home may replace a home that was given up or forgotten. The commit of that change
+ * may fail, so this commit repeats the change. Otherwise the next leader could find more
+ * homes than the app has instances. */
+static void record_new_homes(const struct scheduler *s,
+                             const struct launch *l,
+                             struct record_list *out)
+{
+    for (size_t i = 0; i < l->homes.count; i++) {
+        const struct sched_home *h = home_get(s, l->homes.v[i]);
+        bool is_first_of_app = true;
+        for (size_t k = 0; k < i && is_first_of_app; k++) {
+            is_first_of_app = !home_key_is_of(l->homes.v[k], h->app_id);
+        }
+        if (is_first_of_app) {
+            store_record_ended_homes(s, h->app_id, out);
+        }
+        record_home(out, h);
+    }
+}
+
 void launch_begin(struct scheduler *s, struct launch *l)
 {
     struct record_list records = {0};
@@ -70,9 +90,7 @@ void launch_begin(struct scheduler *s, struct launch *l)
             record_home(&records, t->home);
         }
     }
-    for (size_t i = 0; i < l->homes.count; i++) {
-        record_home(&records, home_get(s, l->homes.v[i]));
-    }
+    record_new_homes(s, l, &records);
     l->revives = s->demand.revives;
     store_commit(s, &records)->launch = l;
     s->launches.in_flight++;

@@ -94,6 +94,38 @@ record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
     }
 }
 
+static void record_ended_homes(const struct scheduler *s,
+                               const struct store_items *items,
+                               const char *app_id,
+                               struct record_list *out)
+{
+    for (size_t k = 0; k < items->count; k++) {
+        const struct store_item *i = &items->v[k];
+        if (i->kind != STORE_HOME || !home_key_is_of(i->app_id, app_id)) {
+            continue;
+        }
+        const struct sched_home *h = home_get(s, i->app_id);
+        if (h == NULL) {
+            record_home_removal(out, &i->uuid);
+        } else if (h->state == HOME_GIVEN_UP) {
+            record_home(out, h);
+        }
+    }
+}
+
+void store_record_ended_homes(const struct scheduler *s,
+                              const char *app_id,
+                              struct record_list *out)
+{
+    /* A commit that was sent may still fail. */
+    mu_list_foreach (n, &s->store.ops) {
+        record_ended_homes(s, &mu_list_entry(n, struct store_op, link)->items, app_id,
+                           out);
+    }
+    record_ended_homes(s, &s->store.again, app_id, out);
+    record_ended_homes(s, &s->store.batch, app_id, out);
+}
+
 struct store_op *store_commit(struct scheduler *s, struct record_list *records)
 {
     struct store_op *op = MU_NEW(struct store_op);

@@ -42,6 +42,11 @@ struct store {
  * proposal of the returned op. That launch or proposal then receives the registry's
  * answer. */
 struct store_op *store_commit(struct scheduler *s, struct record_list *records);
+/* Add to out the app's homes that were given up or forgotten, if the registry may not
+ * have stored that yet. */
+void store_record_ended_homes(const struct scheduler *s,
+                              const char *app_id,
+                              struct record_list *out);
 /* Commit the batch. Called at the end of a step. */
 void store_flush(struct scheduler *s);
 /* Does the scheduler wait for the answer to this commit? If not, the commit belongs to an

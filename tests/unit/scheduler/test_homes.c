@@ -149,6 +149,33 @@ static void an_instance_starts_after_a_wipe_has_failed(void **state)
     world_close(&w);
 }
 
+static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    w.ignore_accepts = true;
+    uint64_t c = world_put(&w, resident_app(1));
+    world_run(&w);
+    assert_ok(&w, c);
+    w.hold_commits = w.offer_nothing = true;
+    world_advance(&w, 20000); /* the home is not made in time */
+    world_commit_one(&w, -EIO);
+    for (size_t i = 0; i < WORLD_AGENTS; i++) {
+        w.agents[i].is_offered = false;
+    }
+    offer_again(&w);
+    world_commit_one(&w, 0); /* the new home */
+    assert_int_equal(world_records(&w, "homes/"), 2);
+    size_t in_use = 0;
+    mu_omap_foreach (e, &w.records) {
+        const struct scheduler_record *r = e->value;
+        in_use += r->kind == SCHED_REC_HOME && !r->home->is_given_up;
+    }
+    assert_int_equal(in_use, 1);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +184,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_kills_the_task_in_a_wiped_home),
         cmocka_unit_test(a_launch_does_not_undo_a_wipe),
         cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
+        cmocka_unit_test(a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
