@@ -64,12 +64,14 @@ bool moves_explain(const struct scheduler *s,
                      tally_both(&a->tally, CLASS_SETTLING) > 0;
     if (s->link != LINK_SUBSCRIBED) {
         (void)mu_buf_puts(out, "the connection to a master");
+    } else if (g.def != NULL && g.def->disk_count > 0 && p.up <= p.min_up) {
+        /* This also holds during a restart. The restart cannot replace the instance,
+         * because the new task would need the same host. */
+        explain_resident(&p, out);
     } else if (g.mode == GOAL_RESTART) {
         (void)mu_buf_puts(out, "the running deployment of its app, which replaces it");
     } else if (p.is_forbidden) {
         (void)mu_buf_puts(out, FORBIDDEN);
-    } else if (g.def != NULL && g.def->disk_count > 0 && p.up <= p.min_up) {
-        explain_resident(&p, out);
     } else if (is_coming) {
         explain_replacement(s, a, now_ms, out);
     } else if (p.up <= p.min_up) {

@@ -176,6 +176,27 @@ static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void 
     world_close(&w);
 }
 
+/* The restart cannot go on, because it waits for the drained hosts itself. */
+static void a_drain_during_a_restart_names_the_minimum_health(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_ok(&w, resident_app(2));
+    for (size_t i = 0; i < WORLD_AGENTS; i++) {
+        fake_drain(&w, i);
+    }
+    uint64_t c = world_ids(&w, MU_CMD_APP_RESTART, "/db", false, false);
+    world_run(&w);
+    assert_ok(&w, c);
+    world_advance(&w, 5 * MINUTE_MS);
+    assert_true(view_deployment(&w).found);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
+    assert_non_null(strstr(view_task(&w, fake_nth(&w, "/db", 0)).waiting_for,
+                           "1 instance is up, and minimumHealthCapacity asks for 1"));
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +206,7 @@ int main(void)
         cmocka_unit_test(a_launch_does_not_undo_a_wipe),
         cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
         cmocka_unit_test(a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces),
+        cmocka_unit_test(a_drain_during_a_restart_names_the_minimum_health),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
