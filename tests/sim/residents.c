@@ -5,12 +5,14 @@
  * - Two tasks never use one volume, and a task never uses the volume of another instance.
  * - An app gets a new volume only while it has fewer than instances. So an instance that
  *   starts again has its old one.
+ * - A new volume obeys the app's constraints UNIQUE and MAX_PER for the host name.
  * - No record of a volume goes before the volume.
  * - In the end the scheduler knows the owner of each volume and of each reservation, and
  *   each instance that has a volume runs.
  */
 #include "sim.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "codec/scheduler_json.h"
@@ -80,19 +82,42 @@ static bool has_volume(const struct sim *s, const char *home, bool has_data)
     return found;
 }
 
-/* The number of homes that the app keeps. */
-static size_t count_kept(struct sim *s, const char *app_id)
+/* The number of homes that the app keeps on this host. NULL: on all hosts. */
+static size_t count_kept(struct sim *s, const char *app_id, const char *host)
 {
     size_t n = 0;
     for (const struct mu_omap_entry *e = mu_omap_lower_bound(&s->shared[1].map, "homes/");
          e != NULL && strncmp(e->key, "homes/", 6) == 0; e = e->next) {
         struct scheduler_record rec;
         if (read_record(s, "homes", e->key + 6, &rec)) {
-            n += strcmp(rec.home->app_id, app_id) == 0 && !rec.home->is_given_up;
+            n += strcmp(rec.home->app_id, app_id) == 0 && !rec.home->is_given_up &&
+                 (host == NULL || strcmp(rec.home->host, host) == 0);
             scheduler_record_release(&rec);
         }
     }
     return n;
+}
+
+/* h is new, and not in the registry yet. */
+static void check_constraints(struct sim *s, const struct scheduler_home_record *h)
+{
+    struct scheduler_record rec;
+    if (!read_record(s, "apps", h->app_id + 1, &rec)) {
+        return;
+    }
+    for (size_t i = 0; i < rec.app->constraint_count; i++) {
+        const struct mu_constraint *c = &rec.app->constraints[i];
+        size_t most = c->op == MU_OP_UNIQUE    ? 1
+                      : c->op == MU_OP_MAX_PER ? strtoul(c->value, NULL, 10)
+                                               : SIZE_MAX;
+        if (strcmp(c->field, "hostname") == 0 &&
+            count_kept(s, h->app_id, h->host) >= most) {
+            sim_fail(s,
+                     "%s gets a new home on %s, but its constraint allows only %zu there",
+                     h->app_id, h->host, most);
+        }
+    }
+    scheduler_record_release(&rec);
 }
 
 static void check_home(struct sim *s, const struct scheduler_home_record *h, bool is_new)
@@ -108,11 +133,13 @@ static void check_home(struct sim *s, const struct scheduler_home_record *h, boo
                  h->app_id, h->id.s);
     }
     if (is_new && !h->is_given_up && !is_deleted) {
-        size_t kept = count_kept(s, h->app_id), most = sim_most_instances(s, h->app_id);
+        size_t kept = count_kept(s, h->app_id, NULL),
+               most = sim_most_instances(s, h->app_id);
         if (kept >= most) {
             sim_fail(s, "%s gets a new home, but has %zu already for %zu instances",
                      h->app_id, kept, most);
         }
+        check_constraints(s, h);
     }
 }
 

@@ -76,6 +76,7 @@ static struct launch_entry *next_in_line(const struct need *n)
  * app's constraints are evaluated against its homes instead of its tasks. */
 static void find_homes(const struct scheduler *s, struct candidate *c, const char *app_id)
 {
+    MU_VEC_CLEAR(&c->placed);
     for (const struct sched_home *h = homes_first(s, app_id); h != NULL;
          h = homes_next(s, h)) {
         if (h->is_wanted) {
@@ -274,7 +275,8 @@ static void place_instance(struct round *r,
     struct launch_item item = {.id = task_id_of(t),
                                .operation = describe(e, &place, &m->resources)};
     MU_VEC_PUSH(&o->launch->items, item);
-    if (t->def->constraint_count > 0) {
+    /* For a resident app, try_place() counts the homes instead of the tasks. */
+    if (t->def->constraint_count > 0 && home == NULL) {
         struct constraint_place where = {t->host->name, &t->host->attributes};
         MU_VEC_PUSH(&c->placed, where);
     }
@@ -293,6 +295,7 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     struct candidate *c = &r->candidates.v[candidate];
     struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
     struct launch_entry *e = next_in_line(c->need);
+    struct sched_app *a = mu_container_of(e, struct sched_app, launch);
     struct match_request in = {
         .app = e->def,
         .role = r->s->cfg.role,
@@ -307,8 +310,12 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     struct sched_home *home = NULL;
     enum resident_answer answer = RESIDENT_REFUSED;
     if (e->def->disk_count > 0) {
-        answer = resident_match(r->s, mu_container_of(e, struct sched_app, launch), o,
-                                &in, &m, &home);
+        answer = resident_match(r->s, a, o, &in, &m, &home);
+        /* The app has a new home, or a home has taken its host name from the offer. In
+         * the second case, c->placed points to the old name, which is freed. */
+        if (answer != RESIDENT_REFUSED && e->def->constraint_count > 0) {
+            find_homes(r->s, c, a->id);
+        }
     } else {
         match_offer(&in, &r->s->prng, &m);
     }
@@ -317,8 +324,11 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     if (answer == RESIDENT_MAKING) {
         cell->reason = 0;
         matched = true; /* another home may fit into the offer */
+        if (is_grouped(e->def)) {
+            queue_places_changed(r->s, a);
+        }
     } else if (matched && e->is_question) {
-        moves_found_room(r->s, mu_container_of(e, struct sched_app, launch));
+        moves_found_room(r->s, a);
     } else if (matched) {
         struct use use = {e, offer, candidate};
         MU_VEC_PUSH(&r->uses, use);

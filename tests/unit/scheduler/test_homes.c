@@ -197,6 +197,55 @@ static void a_drain_during_a_restart_names_the_minimum_health(void **state)
     world_close(&w);
 }
 
+static struct mu_app *
+constrained_app(uint32_t instances, const char *field, uint32_t op, const char *value)
+{
+    struct mu_app *a = resident_app(instances);
+    struct mu_constraint *c = mu_app_add_constraint(a);
+    c->field = mu_xstrdup(field);
+    c->op = op;
+    c->value = mu_xstrdup(value);
+    return a;
+}
+
+/* Each of the two agents has room for all three instances. */
+static void homes_of_one_step_obey_the_constraints(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_ok(&w, constrained_app(3, "hostname", MU_OP_UNIQUE, NULL));
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(count_volumes(&w), 2);
+    assert_int_not_equal(fake_task(&w, fake_nth(&w, "/db", 0))->agent,
+                         fake_task(&w, fake_nth(&w, "/db", 1))->agent);
+    w.agents[2].is_up = w.agents[2].is_known = true;
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 3);
+    world_close(&w);
+}
+
+/* One offer starts a task in the existing home, and has room for a second home. */
+static void a_task_in_a_home_counts_once_for_the_constraints(void **state)
+{
+    (void)state;
+    static const char *const fields[] = {"rack", "hostname"};
+    for (size_t i = 0; i < MU_COUNT_OF(fields); i++) {
+        struct world w;
+        world_open(&w);
+        mu_pairs_add(&w.agents[0].attributes, "rack", "r0");
+        w.agents[1].is_drained = true; /* no offers */
+        put_ok(&w, constrained_app(1, fields[i], MU_OP_MAX_PER, "2"));
+        put_ok(&w, constrained_app(0, fields[i], MU_OP_MAX_PER, "2"));
+        w.offer_nothing = true;
+        put_ok(&w, constrained_app(2, fields[i], MU_OP_MAX_PER, "2"));
+        w.hold_commits = true;
+        offer_again(&w);
+        assert_int_equal(view_count(&w, MU_Q_HOMES, "/db"), 2);
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +256,8 @@ int main(void)
         cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
         cmocka_unit_test(a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces),
         cmocka_unit_test(a_drain_during_a_restart_names_the_minimum_health),
+        cmocka_unit_test(homes_of_one_step_obey_the_constraints),
+        cmocka_unit_test(a_task_in_a_home_counts_once_for_the_constraints),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
