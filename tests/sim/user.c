@@ -305,10 +305,10 @@ static void kill_one(struct sim *s, struct app_truth *t, const struct mu_app *ap
 {
     struct victim v = {{0}, {0}};
     const struct scheduler *scheduler = s->masters[t->asked].scheduler;
-    if (sim_is_resident(t->id) && sim_rand(s, 0, 1) == 0) {
+    bool wipe = sim_is_resident(t->id) && sim_rand(s, 0, 1) == 0;
+    if (wipe) {
         (void)scheduler_query(scheduler, &s->now, MU_Q_HOMES, t->id, take_home, &v);
         mu_omap_put(&s->wiped, v.home, s);
-        t->wish.wipe = true;
     } else {
         (void)scheduler_query(scheduler, &s->now, sim_view(t->id, MU_Q_APP_TASKS), t->id,
                               take_task, &v);
@@ -318,6 +318,7 @@ static void kill_one(struct sim *s, struct app_truth *t, const struct mu_app *ap
         t->want_instances = app->instances;
         copy(t->want_cmd, sim_app_cmd(app));
         t->wish.type = MU_CMD_TASKS_KILL;
+        t->wish.wipe = wipe;
         memcpy(t->wish.id, v.id, sizeof(v.id));
         submit(s, t);
     }
