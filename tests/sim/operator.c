@@ -80,6 +80,12 @@ static void finish(struct sim *s, size_t k, size_t i)
     const struct view v = look(s, k, i);
     uint64_t after_ms = s->now.mono_ms - FAULT_TIME_MS;
     bool may_wait = strstr(v.waits_for, "to move away") != NULL;
+    /* A drain waits until the end of each task is acknowledged. The rivals ignore updates
+     * for a while after the faults, and the agent's pauses between repetitions grow. */
+    if (v.drain == MU_DRAINING && sim_rivals_may_owe_acknowledgement(s) &&
+        strstr(v.waits_for, "framework rival to be acknowledged") != NULL) {
+        return;
+    }
     if (v.deactivated && v.drain != MU_DRAINING) {
         order(s, k, &v, MU_ORDER_REACTIVATE, false);
     } else if (v.deactivated && after_ms > LEFT_MS && !may_wait) {

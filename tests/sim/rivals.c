@@ -20,7 +20,9 @@
 /* They go on for a while after the faults. Nothing but the agent's own clock makes it
  * repeat the updates that they forget then. */
 #define ACTIVE_MS (FAULT_TIME_MS + 3u * 60 * 1000)
-/* An agent repeats an update after 10 minutes at the latest. */
+/* An agent repeats an update after 10 minutes at the latest. The update and its
+ * acknowledgement need another moment to arrive. */
+#define ACKNOWLEDGED_MS (ACTIVE_MS + 10u * 60 * 1000 + 5000)
 #define SETTLE_MS (ACTIVE_MS + 12u * 60 * 1000)
 
 struct sim_rival_task {
@@ -33,6 +35,11 @@ struct sim_rival_task {
 static bool is_active(const struct sim *s)
 {
     return s->now.mono_ms < ACTIVE_MS;
+}
+
+bool sim_rivals_may_owe_acknowledgement(const struct sim *s)
+{
+    return s->now.mono_ms < ACKNOWLEDGED_MS;
 }
 
 /* ---- messages to the master ---- */

@@ -494,6 +494,9 @@ void sim_decliner_release(struct sim *s);
 void sim_rivals_start(struct sim *s);
 /* Master k leads and has read its registry, so the frameworks subscribe. */
 void sim_rivals_join(struct sim *s, size_t k);
+/* Is it possible that a rival has ignored an update, and the agent has not repeated it
+ * yet? */
+bool sim_rivals_may_owe_acknowledgement(const struct sim *s);
 /* Returns false if the link belongs to no rival. */
 bool sim_rivals_hear(struct sim *s, size_t k, uint64_t link, const struct mu_msg *m);
 /* Return true if the app scheduler has not this framework id. */
