@@ -371,7 +371,7 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     mu_jw_key(w, "res");
     mu_resources_encode(w, &h->resources);
     host_ports_encode(w, h->ports, h->port_count);
-    mu_jw_opt_true(w, "made", h->is_made);
+    mu_jw_opt_true(w, "made", h->has_data);
     mu_jw_opt_true(w, "given_up", h->is_given_up);
     mu_jw_opt_true(w, "kept", h->is_kept);
     mu_jw_object_end(w);
@@ -387,7 +387,7 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     mu_pairs_decode(r, o, "attrs", &h->attributes);
     mu_resources_decode(r, o, "res", &h->resources);
     h->ports = host_ports_decode(r, o, &h->port_count);
-    h->is_made = mu_jr_bool(r, o, "made");
+    h->has_data = mu_jr_bool(r, o, "made");
     h->is_given_up = mu_jr_bool(r, o, "given_up");
     h->is_kept = mu_jr_bool(r, o, "kept");
     if (MU_ID_EMPTY(h->id) || h->app_id == NULL) {

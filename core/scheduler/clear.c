@@ -75,7 +75,7 @@ void scheduler_clear(struct scheduler *s)
     s->reconcile.to_ask_all = 0;
     s->reconcile.to_ask = 0;
     s->store.slow_pause_ms = 0;
-    s->surplus_goes = false;
+    s->may_kill_surplus = false;
     s->launches.in_flight = 0;
     s->launches.paused_until_ms = 0;
     s->last_version_ms = 0;

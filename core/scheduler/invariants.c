@@ -75,7 +75,10 @@ check_app(const struct scheduler *s, const struct sched_app *a, struct mu_error 
     }
     /* converge() in scheduler.c frees such an app. */
     if (a->def == NULL && d == NULL && a->tasks.count == 0) {
-        return mu_fail(err, MU_E_INVALID, "app '%.64s' is nothing any more", a->id);
+        return mu_fail(
+            err, MU_E_INVALID,
+            "app '%.64s' has no definition, deployment or task, but was not freed",
+            a->id);
     }
     for (size_t i = 0; i < a->versions.count; i++) {
         /* next_version() in commands/propose.c must return a version that is greater than
@@ -185,7 +188,9 @@ static int check_task(const struct scheduler *s,
     /* The message KILL may get lost, so a timer must repeat it. */
     if (t->kill == KILL_STORED && t->phase == TASK_LAUNCHED &&
         !mu_heap_has(&t->timer.node)) {
-        return mu_fail(err, MU_E_INVALID, "task '%.64s' is killed only once", t->id);
+        return mu_fail(err, MU_E_INVALID,
+                       "task '%.64s' is being killed, but has no timer to repeat KILL",
+                       t->id);
     }
     if (t->phase == TASK_LAUNCHED && MU_ID_EMPTY(s->framework_id)) {
         return mu_fail(err, MU_E_INVALID, "task '%.64s' without a framework", t->id);

@@ -126,7 +126,7 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
     s->demand.new_work = true;
     /* Do not restart a timer that is already set. Otherwise a link that breaks often
      * would postpone the killing of surplus tasks for ever. */
-    if (!s->surplus_goes && !mu_heap_has(&s->scale_timer.node)) {
+    if (!s->may_kill_surplus && !mu_heap_has(&s->scale_timer.node)) {
         timer_set(s, &s->scale_timer,
                   later_ms(s->now.mono_ms, s->cfg.scale_apps_initial_ms));
     }

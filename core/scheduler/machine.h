@@ -73,7 +73,7 @@ struct scheduler {
     struct mu_list dirty_deployments; /* struct deployment */
     /* Surplus tasks may be killed. This is false until scale_apps_initial_ms after the
      * first subscription, so that agents can report their tasks first. */
-    bool surplus_goes;
+    bool may_kill_surplus;
     struct sched_timer scale_timer;
     struct leaving leaving; /* agents to move tasks off: moves/leaving.c */
 

@@ -208,7 +208,7 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_SCALE:
         /* Surplus tasks may be killed from this moment on, so look at every app. As in
          * Marathon, the scheduler repeats this at regular intervals. */
-        s->surplus_goes = true;
+        s->may_kill_surplus = true;
         mu_omap_foreach (e, &s->apps) {
             app_mark_dirty(s, e->value);
         }

@@ -158,7 +158,7 @@ struct scheduler_home_record {
     struct mu_resources resources;
     uint16_t *ports;
     size_t port_count;
-    bool is_made;     /* a task may have written data there */
+    bool has_data;    /* a task may have written data there */
     bool is_given_up; /* its volumes must be destroyed */
     bool is_kept;     /* no instance is wanted there, but the data is kept */
 };

@@ -40,7 +40,7 @@ runs_like(struct last *last, const struct sched_task *t, const struct mu_app *de
     return last->runs;
 }
 
-bool wanted_lacks(const struct sched_app *a, const struct mu_app *def)
+bool wanted_has_outdated_tasks(const struct sched_app *a, const struct mu_app *def)
 {
     struct last last = {0};
     mu_omap_foreach (e, &a->tasks) {

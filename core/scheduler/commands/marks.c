@@ -169,9 +169,10 @@ propose_callback(const struct scheduler *s, struct proposal *p, struct outcome *
     bool is_there = mu_omap_get(&s->callbacks, url) != NULL;
     bool adds = p->command->type == MU_CMD_CALLBACK_ADD;
     if (adds && !is_there && s->callbacks.count >= CALLBACKS_MAX) {
-        o->status =
-            mu_fail(&o->err, MU_E_LIMIT, "there are %u callbacks, and no more are taken",
-                    CALLBACKS_MAX);
+        o->status = mu_fail(
+            &o->err, MU_E_LIMIT,
+            "the limit of %u callbacks is reached; remove one before you add another",
+            CALLBACKS_MAX);
     } else if (adds != is_there) {
         change(p, MARK_CALLBACK, url, !adds);
     }

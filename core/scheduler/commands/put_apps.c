@@ -136,7 +136,7 @@ static int put_app(struct scheduler *s,
         MU_VEC_PUSH(&p->results, mu_app_ref(old));
         /* A deployment that was stopped may have left tasks of another configuration.
          * Replace them, although the definition stays the same. */
-        if (a->deployment == NULL && wanted_lacks(a, old)) {
+        if (a->deployment == NULL && wanted_has_outdated_tasks(a, old)) {
             proposal_deploy_again(p, old);
         }
         proposal_note_under_way(s, p, old->id);

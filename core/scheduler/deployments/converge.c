@@ -211,7 +211,7 @@ static uint32_t allowed(const struct sched_app *a, const struct goal *g)
  * (scale_apps_initial_ms) is over. */
 static void converge_keep(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
-    bool sure = tally_both(&a->tally, CLASS_UNSURE) == 0 && s->surplus_goes &&
+    bool sure = tally_both(&a->tally, CLASS_UNSURE) == 0 && s->may_kill_surplus &&
                 s->link == LINK_SUBSCRIBED;
     if (sure && g->def == NULL) {
         kill_all(s, a); /* the app was deleted */
@@ -336,7 +336,7 @@ converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
     uint32_t of_new = missing(g->count, tally_present(&a->tally, 0));
     uint32_t room = missing(l.max_capacity, tally_all_present(&a->tally));
     queue_want(s, a, g->def, of_new < room ? of_new : room);
-    a->launch.is_question = false;
+    a->launch.only_checks_room = false;
 }
 
 /* A wipe kills only the tasks that users could see when the command began. A task whose

@@ -43,7 +43,7 @@ static bool *find_old(const struct scheduler *s, const struct deployment *d)
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct sched_app *a = app_get(s, c->app_id);
-        has[i] = a != NULL && c->to != NULL && wanted_lacks(a, c->to);
+        has[i] = a != NULL && c->to != NULL && wanted_has_outdated_tasks(a, c->to);
     }
     return has;
 }

@@ -111,9 +111,9 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->port_count = r->port_count;
     h->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
     h->is_wanted = !r->is_kept;
-    h->has_data = r->is_made;
+    h->has_data = r->has_data;
     h->may_clear = r->is_given_up;
-    h->state = r->is_given_up ? HOME_GIVEN_UP : r->is_made ? HOME_MADE : HOME_ASKED;
+    h->state = r->is_given_up ? HOME_GIVEN_UP : r->has_data ? HOME_MADE : HOME_ASKED;
     /* The app may be deleted already, but its volumes must still be destroyed. */
     s->homes.need_role = true;
     s->homes.given_up += r->is_given_up;

@@ -327,7 +327,7 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
         if (is_grouped(e->def)) {
             queue_places_changed(r->s, a);
         }
-    } else if (matched && e->is_question) {
+    } else if (matched && e->only_checks_room) {
         moves_found_room(r->s, a);
     } else if (matched) {
         struct use use = {e, offer, candidate};

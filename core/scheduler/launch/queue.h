@@ -40,7 +40,7 @@ struct launch_entry {
     /* The entry only asks whether an instance would fit into some offer, and launches
      * nothing. The app needs this answer before it kills an instance that must move
      * (moves/plan.h). */
-    bool is_question;
+    bool only_checks_room;
     struct mu_list link;      /* in launch_queue.ready or .delayed */
     struct sched_timer timer; /* end of the launch delay */
 };

@@ -62,7 +62,7 @@ void moves_settle(struct scheduler *s, struct sched_app *a, const struct goal *g
     struct moves_plan p;
     moves_plan(&a->tally, g->def, g->count, &p);
     queue_want(s, a, g->def, p.want);
-    a->launch.is_question = p.asks_for_room;
+    a->launch.only_checks_room = p.asks_for_room;
 }
 
 void moves_found_room(struct scheduler *s, struct sched_app *a)

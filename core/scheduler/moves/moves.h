@@ -22,8 +22,8 @@ struct moving {
  * must be launched. Do not call this during a restart, because a restart replaces the
  * leaving instances itself. */
 void moves_settle(struct scheduler *s, struct sched_app *a, const struct goal *g);
-/* The app has asked whether a replacement would fit (launch_entry.is_question), and an
- * offer has enough resources. */
+/* The app has asked whether a replacement would fit (launch_entry.only_checks_room), and
+ * an offer has enough resources. */
 void moves_found_room(struct scheduler *s, struct sched_app *a);
 
 #endif

@@ -159,7 +159,7 @@ void record_home(struct record_list *l, const struct sched_home *h)
     mu_resources_copy(&r->resources, &h->resources);
     r->port_count = h->port_count;
     r->ports = mu_xmemdup(h->ports, h->port_count * sizeof(*h->ports));
-    r->is_made = h->has_data;
+    r->has_data = h->has_data;
     r->is_given_up = h->state == HOME_GIVEN_UP;
     r->is_kept = !h->is_wanted;
     add(l, SCHED_REC_HOME, false)->home = r;

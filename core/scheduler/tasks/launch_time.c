@@ -22,7 +22,7 @@ uint64_t launch_time_end(const struct scheduler *s, const struct sched_task *t)
     }
     uint64_t from_ms = launch_time_start(t);
     uint64_t launch =
-        later_ms(later_ms(from_ms, t->next_word_ms), s->cfg.launch_timeout_ms);
+        later_ms(later_ms(from_ms, t->next_report_ms), s->cfg.launch_timeout_ms);
     uint64_t confirm = later_ms(from_ms, s->cfg.launch_confirm_timeout_ms);
     /* The agent confirms the launch when it reports a state after TASK_STAGING. Until
      * then, launch_confirm_timeout_ms limits the wait too. */
@@ -45,7 +45,7 @@ void launch_time_on_progress(const struct scheduler *s,
     /* Leave the task's timer as it is. When the timer fires, timeouts.c sets it to the
      * new deadline. */
     launch_time_begin_anew(s, t);
-    t->next_word_ms = next_ms;
+    t->next_report_ms = next_ms;
     free(t->doing);
     t->doing = doing[0] != '\0' ? mu_xstrdup(doing) : NULL;
 }

@@ -74,9 +74,9 @@ struct sched_task {
     /* Monotonic times. 0 means that the event has not happened. */
     uint64_t launched_ms, running_ms, kill_sent_ms, unreachable_ms, unknown_ms;
     /* See launch_time.h. progress_ms is when the launch last made progress (mono; 0:
-     * never reported). The agent sends its next report within next_word_ms. */
+     * never reported). The agent sends its next report within next_report_ms. */
     uint64_t progress_ms;
-    uint64_t next_word_ms;
+    uint64_t next_report_ms;
     /* The agent's current step of starting the task, for users. NULL: not reported. */
     char *doing;
     size_t in_batch; /* index + 1 in scheduler.store.batch; 0: not there */

@@ -118,7 +118,8 @@ static void callbacks_are_kept_and_limited(void **state)
     }
     assert_refused_with(
         &w, done(&w, world_ids(&w, MU_CMD_CALLBACK_ADD, "http://x", false, false)),
-        MU_E_LIMIT, "there are 100 callbacks, and no more are taken");
+        MU_E_LIMIT,
+        "the limit of 100 callbacks is reached; remove one before you add another");
     assert_ok(&w, done(&w, world_ids(&w, MU_CMD_CALLBACK_REMOVE, url, false, false)));
     assert_int_equal(view_count(&w, MU_Q_CALLBACKS, NULL), 99);
     world_close(&w);
