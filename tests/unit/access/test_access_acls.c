@@ -1,4 +1,5 @@
-/* --acls: the evaluation of Mesos, and the places of mistakes. */
+/* The rules of --acls are evaluated as in Mesos. An error names the line and the column
+ * of the mistake. */
 #include "unit/base/cm.h"
 
 #include <string.h>
@@ -53,10 +54,10 @@ static void the_first_rule_that_matches_decides(void **state)
             fail_msg("case %zu", i);
         }
     }
-    /* Only paths have the form with "%". */
+    /* "/%" is a wildcard only in objects that are paths. A user name is not a path. */
     assert_false(acls_may(a, acls_action("view_tasks"), "ann", "w/x"));
     assert_true(acls_may(a, acls_action("view_tasks"), "ann", "w/%"));
-    /* The name that Mesos 0.19 had. */
+    /* The rules use "shutdown_frameworks", the name of this action in Mesos 0.19. */
     assert_true(acls_may(a, acls_action("teardown_frameworks"), "eve", "x"));
     assert_false(acls_may(a, acls_action("change_apps"), "bob", "/a"));
     acls_destroy(a);
@@ -71,7 +72,7 @@ static void some_object_is_enough_for_a_list(void **state)
     assert_true(acls_may_some(a, action, "bob"));
     assert_true(acls_may_some(a, action, "carl"));
     assert_false(acls_may_some(a, action, "dora"));
-    assert_true(acls_may_some(a, action, NULL)); /* "/public" */
+    assert_true(acls_may_some(a, action, NULL)); /* everybody may view "/public" */
     assert_false(acls_may_some(a, acls_action("view_tasks"), "bob"));
     assert_false(acls_may_some(a, acls_action("change_apps"), "bob"));
     acls_destroy(a);
@@ -129,7 +130,8 @@ static void mistakes_are_refused_with_their_place(void **state)
     }
 }
 
-/* The lists of the APIs are filtered only for those who may not see everything. */
+/* The object NULL asks whether a principal may see everything. The APIs filter their
+ * lists only if the answer is no. */
 static void hidden_object_is_not_everything(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* Credentials files: their forms, their mistakes, and the comparison. */
+/* Credentials files: their formats, their error texts, and the check of a secret. */
 #include "unit/base/cm.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* The gate: who sent a request, and whether it is refused. */
+/* The gate (core/access/gate.h) finds out who sent an HTTP request, and decides whether
+ * to refuse the request. */
 #include "unit/base/cm.h"
 
 #include <stdio.h>
@@ -121,11 +122,11 @@ static void close_gate(struct fixture *f)
 }
 
 struct answer {
-    int status; /* 0: the request may go on */
+    int status; /* 0: the gate accepted the request */
     char text[320], challenge[160], principal[100], retry_after[24];
 };
 
-/* Send a request with one header, or with none if its name is NULL. */
+/* Send a request with one header, or with no header if `name` is NULL. */
 static struct answer ask_path(const struct fixture *f,
                               const char *listener,
                               const char *path,
@@ -279,7 +280,8 @@ static void bearer_tokens_and_sessions_let_in(void **state)
     a = ask(&f, MU_ACTION_READ, "Cookie", value.data);
     assert_int_equal(a.status, 0);
     assert_string_equal(a.principal, "reader");
-    /* Here nobody has to sign in, but the page asks for the name. */
+    /* An open route needs no sign-in, so the gate sets no principal. A page that shows
+     * the user's name gets it from access_gate_sender(). */
     assert_string_equal(ask(&f, MU_ACTION_OPEN, "Cookie", value.data).principal, "");
     const struct mu_http_header cookie = {"Cookie", value.data};
     struct mu_http_request r = {.peer = "10.0.0.1:1", .headers = &cookie};
@@ -289,7 +291,8 @@ static void bearer_tokens_and_sessions_let_in(void **state)
     world.now_ms += (uint64_t)seconds * 1000;
     assert_int_equal(ask(&f, MU_ACTION_READ, "Cookie", value.data).status, 401);
     world.now_ms -= (uint64_t)seconds * 1000;
-    /* A session is no bearer token, because another key signs it. */
+    /* A session cookie is not valid as a bearer token, because it is signed with a
+     * different key. */
     mu_buf_clear(&value);
     (void)mu_buf_printf(&value, "Bearer %s", session.data);
     assert_int_equal(ask(&f, MU_ACTION_READ, "Authorization", value.data).status, 401);

@@ -39,7 +39,8 @@ static void frameworks_need_the_rights_of_operators_by_default(void **state)
     assert_true(may_register(rules, "ann", "*"));
 }
 
-/* As in the file that `muster init` wrote before operators could do these things. */
+/* An older `muster init` wrote files that have no rules for these actions. In that case,
+ * the rules of "change_cluster" decide. */
 static void operators_need_the_rights_for_the_cluster_by_default(void **state)
 {
     static const enum mu_action actions[] = {
@@ -77,7 +78,8 @@ static void rules_for_frameworks_decide_alone(void **state)
     assert_false(may_register(rules, "ann", "jobs"));
 }
 
-/* As in the file that `muster init` wrote before roles had a page. */
+/* An older `muster init` wrote files that have no rules for viewing roles. In that case,
+ * the rules of "view_cluster" decide. */
 static void who_may_not_see_the_cluster_sees_no_roles(void **state)
 {
     (void)state;

@@ -29,7 +29,7 @@ static void a_principal_gets_its_rate_after_its_capacity(void **state)
     for (int i = 0; i < 3; i++) {
         assert_int_equal(wait_of(r, "ci", now), 0);
     }
-    /* However often it tries, the wait does not grow. */
+    /* Refused requests do not make the wait longer. */
     for (int i = 0; i < 5; i++) {
         assert_int_equal(wait_of(r, "ci", now), 400);
     }
@@ -40,7 +40,8 @@ static void a_principal_gets_its_rate_after_its_capacity(void **state)
         allowed += wait_of(r, "ci", now) == 0 ? 1 : 0;
     }
     assert_in_range(allowed, 249, 251);
-    /* A pause fills the capacity, and no more. */
+    /* After a long pause, the principal may send as many requests at once as its capacity
+     * allows, but no more. */
     now += 1000000;
     for (int i = 0; i < 3; i++) {
         assert_int_equal(wait_of(r, "ci", now), 0);
@@ -63,7 +64,7 @@ static void one_principal_takes_nothing_from_another(void **state)
     for (int i = 0; i < 100; i++) {
         assert_int_equal(wait_of(r, "free", 0), 0);
     }
-    /* All others share the default. */
+    /* All principals that are not listed share the default limit. */
     assert_int_equal(wait_of(r, "c", 0), 0);
     assert_int_equal(wait_of(r, NULL, 0), 0);
     struct rate_answer last = rate_limits_take(r, "d", 0);
@@ -76,7 +77,7 @@ static void without_a_default_only_listed_principals_have_a_limit(void **state)
 {
     (void)state;
     struct rate_limits *r = parse("{\"limits\": [{\"principal\": \"a\", \"qps\": 0.5}]}");
-    for (int i = 0; i < 5; i++) { /* the capacity is 10 seconds' worth */
+    for (int i = 0; i < 5; i++) { /* the default capacity is 10 s times qps */
         assert_int_equal(wait_of(r, "a", 0), 0);
         assert_int_equal(wait_of(r, "b", 0), 0);
     }

@@ -1,4 +1,5 @@
-/* Guesses of passwords are slowed down, and nobody else is. */
+/* The throttle slows down clients that guess passwords. It does not slow down other
+ * clients. */
 #include "unit/base/cm.h"
 
 #include <stdio.h>
@@ -38,7 +39,8 @@ static void waits_double_up_to_a_minute(void **state)
     now += MINUTE;
     guess(t, "1.2.3.4", "ann", now);
     assert_int_equal(throttle_wait_ms(t, "1.2.3.4", "ann", now), MINUTE);
-    /* Other people at this address, and ann elsewhere, notice nothing. */
+    /* Other users at this address do not have to wait. Neither does ann at another
+     * address. */
     assert_int_equal(throttle_wait_ms(t, "1.2.3.4", "bob", now), 0);
     assert_int_equal(throttle_wait_ms(t, "1.2.3.5", "ann", now), 0);
     throttle_passed(t, "1.2.3.4", "ann");
@@ -70,7 +72,7 @@ static void one_address_cannot_try_all_names(void **state)
         guess(t, "1.2.3.4", name, 1000);
     }
     assert_int_equal(throttle_wait_ms(t, "1.2.3.4", "ann", 1000), 1000);
-    /* One good password does not give the address new attempts for the others. */
+    /* One good password does not give the address new attempts for other names. */
     throttle_passed(t, "1.2.3.4", "eve");
     assert_int_equal(throttle_wait_ms(t, "1.2.3.4", "ann", 1000), 1000);
     throttle_destroy(t);
@@ -85,7 +87,7 @@ static void many_addresses_cannot_lock_a_person_out(void **state)
         (void)snprintf(address, sizeof(address), "10.0.0.%d", i);
         guess(t, address, "ann", 1000);
     }
-    /* Each of them now waits after its first failure. */
+    /* Now each of these addresses has to wait after its first failure. */
     assert_int_equal(throttle_wait_ms(t, "10.0.0.7", "ann", 1000), 1000);
     assert_int_equal(throttle_wait_ms(t, "192.168.0.1", "ann", 1000), 0);
     throttle_destroy(t);
@@ -105,7 +107,7 @@ static void a_flood_of_names_does_not_push_out_a_busy_address(void **state)
         guess(t, name, name, now);
     }
     assert_int_equal(throttle_wait_ms(t, "1.2.3.4", "ann", now), MINUTE);
-    /* After some time, everything is forgotten. */
+    /* After some time, the throttle forgets the failures. */
     assert_int_equal(throttle_wait_ms(t, "1.2.3.4", "ann", now + 10 * MINUTE), 0);
     throttle_destroy(t);
 }

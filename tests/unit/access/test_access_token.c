@@ -45,7 +45,7 @@ static void what_is_written_is_read(void **state)
     assert_int_equal(check(text.data, KEY, NOW + 59, &is_forged), 0);
     assert_int_equal(check(text.data, KEY, NOW + 60, &is_forged), MU_E_INVALID);
     assert_false(is_forged);
-    /* The clock of the other host may be a little ahead. */
+    /* The clock of the host that issued the token may be a little ahead. */
     assert_int_equal(check(text.data, KEY, NOW - 30, &is_forged), 0);
     assert_int_equal(check(text.data, KEY, NOW - 31, &is_forged), MU_E_INVALID);
     assert_int_equal(check(text.data, "another key", NOW, &is_forged), MU_E_INVALID);
@@ -78,7 +78,8 @@ static void the_example_of_the_rfc_is_read(void **state)
     mu_buf_release(&k);
 }
 
-/* A token with this header and these claims, and the right signature for KEY. */
+/* Write a token with this header and these claims, and with the right signature for
+ * KEY. */
 static void sign(struct mu_buf *out, const char *header, const char *claims)
 {
     struct digest d;

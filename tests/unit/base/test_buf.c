@@ -38,7 +38,8 @@ static void append_past_max_changes_nothing_and_sticks(void **state)
     assert_false(mu_buf_ok(&b));
     assert_string_equal(mu_buf_str(&b), "12345");
     mu_buf_consume(&b, 3);
-    /* Otherwise, the text would have a gap. */
+    /* There is space again, but appending still fails. Otherwise, the text would have a
+     * gap where the "6" was lost. */
     assert_int_equal(mu_buf_putc(&b, '7'), -E2BIG);
     assert_int_equal(mu_buf_printf(&b, "x"), -E2BIG);
     assert_string_equal(mu_buf_str(&b), "45");

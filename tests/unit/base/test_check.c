@@ -48,7 +48,7 @@ static void never_says_why(void **state)
 static void hook(const char *text)
 {
     (void)fprintf(stderr, "hook got %s\n", strstr(text, "two == 3"));
-    MU_ASSERT(text == NULL); /* MU_ASSERT must not return */
+    MU_ASSERT(text == NULL); /* fails on purpose, inside the hook */
 }
 
 static void fail_with_hook(void *arg)

@@ -1,5 +1,5 @@
-/* List, vector, maps and heap. Random operations compare the last three with simple
- * models. */
+/* List, vector, maps and heap. Some tests apply random operations to the maps and the
+ * heap, and compare the results with simple models. */
 #include "cm.h"
 
 #include <stdio.h>
@@ -146,8 +146,8 @@ static void key_of(uint64_t n, char *out)
 
 #define MODEL_KEYS 400
 
-/* Compare both maps with an array of values, and the order of insertion with an array of
- * stamps. */
+/* Compare mu_map and mu_omap with an array of values. The array `stamp` holds the step in
+ * which each key was inserted, to check the order of mu_map. */
 static void maps_agree_with_a_model_under_random_use(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* Errors: set, wrap and cut them, and the texts of codes. */
+/* Errors: setting and wrapping an error, cutting a long text, and the texts of error
+ * codes. */
 #include "cm.h"
 
 #include <muster/error.h>

@@ -50,7 +50,8 @@ static void assert_string_json(const char *s, size_t len, const char *want)
     struct mu_buf b;
     struct mu_jw w;
     mu_buf_init(&b, 1000);
-    /* The second time the buffer has room already, and the writer takes a shorter way. */
+    /* In the second round, the buffer already has enough memory, so the writer uses its
+     * fast path. */
     for (int i = 0; i < 2; i++) {
         mu_buf_clear(&b);
         mu_jw_init(&w, &b);
@@ -87,7 +88,7 @@ static void strings_are_escaped(void **state)
     assert_string_json("a\0b", 3, "\"a\\u0000b\"");
 }
 
-/* A character that needs an escape is found at every place among others. */
+/* The writer finds a character that needs an escape at every position in a string. */
 static void escapes_are_found_at_every_place(void **state)
 {
     (void)state;
@@ -189,7 +190,7 @@ static void only_a_cut_sequence_is_taken_off(void **state)
         {"a\xe2\x82", 1},
         {"\xf0\x9f\x98", 0},
         {"\xf0\x9f\x98\x80", 4},
-        {"\x80\x80\x80\x80", 4}, /* not text, so nothing is cut */
+        {"\x80\x80\x80\x80", 4}, /* not UTF-8, so nothing is cut */
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         assert_int_equal(mu_utf8_whole(cases[i].text, strlen(cases[i].text)),

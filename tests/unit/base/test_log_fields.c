@@ -1,4 +1,5 @@
-/* Log lines of the state machines: made from a format, and taken apart again. */
+/* Log lines of the state machines. A line is built from a format string, and later split
+ * into its message and its fields. */
 #include "cm.h"
 
 #include <stdlib.h>

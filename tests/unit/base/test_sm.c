@@ -1,4 +1,5 @@
-/* State tables: the moves, the check of a table, and its text. */
+/* State tables: moves between states, the check of a table, and the printing of a
+ * table. */
 #include "cm.h"
 
 #include <string.h>

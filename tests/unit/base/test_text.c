@@ -1,4 +1,4 @@
-/* Converts text to UTF-8 from the encodings in which editors and shells save it. */
+/* The conversion to UTF-8 from the encodings in which editors and shells save text. */
 #include "cm.h"
 
 #include <errno.h>
@@ -21,7 +21,7 @@ static void every_encoding_gives_the_same_text(void **state)
         {BYTES(""), ""},
         {BYTES("5"), "5"},
         {BYTES("caf\xc3\xa9\r\n"), "caf\xc3\xa9\r\n"},
-        /* UTF-8 with one byte order mark, with two, and with nothing else. */
+        /* UTF-8 with one byte order mark, with two, and with a mark but no text. */
         {BYTES("\xef\xbb\xbf{}"), "{}"},
         {BYTES("\xef\xbb\xbf\xef\xbb\xbf{}"), "{}"},
         {BYTES("\xef\xbb\xbf"), ""},

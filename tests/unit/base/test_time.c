@@ -1,4 +1,4 @@
-/* ISO-8601 text. */
+/* Formatting and parsing of times in ISO 8601. */
 #include "cm.h"
 
 #include <muster/time.h>

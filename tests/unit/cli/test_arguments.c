@@ -10,7 +10,8 @@
 #include "cli/command_table.h"
 #include "cli/connection/addresses.h"
 
-/* Parse up to 8 arguments for a command. Returns the status, and the text of an error. */
+/* Parse the arguments of a command. `argv` ends with NULL. Returns the status, and writes
+ * the text of an error to `err`. */
 static int parse(const char *command,
                  const char *const *argv,
                  struct cli_arguments *out,

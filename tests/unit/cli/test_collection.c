@@ -1,4 +1,5 @@
-/* Exports, and answers of Marathon's API, as collections of apps. */
+/* Exported files and answers of Marathon's API are read into a collection, which is a
+ * flat list of apps, pods and groups. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -113,7 +114,8 @@ static void notes_name_the_apps_that_they_concern(void **state)
     cli_collection_release(&c);
 }
 
-/* Masters without Muster's own API have only Marathon's. */
+/* If a master does not have Muster's own API, the command builds its table rows from the
+ * answers of Marathon's API. */
 static void an_app_of_marathon_becomes_a_row(void **state)
 {
     (void)state;

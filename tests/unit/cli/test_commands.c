@@ -1,4 +1,5 @@
-/* Whole commands on a terminal. The test plays the master. */
+/* Run whole commands as if they wrote to a terminal. A child process acts as the
+ * master. */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -22,8 +23,9 @@
 #include "cli/exit_status.h"
 #include "cli/session.h"
 
-/* The master gives each answer once, in this order if several have the same path. For all
- * other requests, it is too old. */
+/* The fake master sends each answer once. Answers with the same path are sent in the
+ * order of the list. All other requests get 404, as from a master that is too old to have
+ * the path. */
 struct answer {
     const char *path; /* NULL ends the list */
     int status;
@@ -72,8 +74,7 @@ static void serve(int listener, const struct answer *answers)
     }
 }
 
-/* Run a command. Returns its exit status, and what it has
- * written to standard output. */
+/* Run a command and return its exit status. Its standard output is copied to `out`. */
 static int
 run(const struct answer *answers, const char *name, const char *const *argv, char *out)
 {
@@ -86,7 +87,8 @@ run(const struct answer *answers, const char *name, const char *const *argv, cha
     assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &len), 0);
     pid_t master = fork();
     if (master == 0) {
-        /* A test that fails does not come to its end. */
+        /* A test that fails never reaches its kill(), so the child must die with its
+         * parent. */
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
         serve(listener, answers);
     }
@@ -146,7 +148,7 @@ static void the_status_of_an_older_master_has_its_leader(void **state)
     assert_int_equal(run(answers, "status", (const char *const[]){NULL}, out), CLI_DONE);
     assert_non_null(strstr(out, "Leader       m2.example:8080\n"));
     assert_non_null(strstr(out, "Version      0.0.9\n"));
-    /* Marathon's API does not tell how many there are. */
+    /* Marathon's API does not tell how many agents there are. */
     assert_null(strstr(out, "Agents"));
 }
 

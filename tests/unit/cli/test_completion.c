@@ -142,7 +142,7 @@ static void names_come_from_the_address_that_is_typed(void **state)
     }
 }
 
-/* However the user moves the cursor, nothing is read behind the end. */
+/* At any position of the cursor, the completion does not read past the last word. */
 static void any_line_can_be_completed(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* The decisions of a move between two clusters. */
+/* The decisions that are made while apps move from one cluster to another. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,7 +28,8 @@ static json_t *parse(const char *text)
 static void each_state_has_its_step(void **state)
 {
     (void)state;
-    /* A side is {instances, active, up, not_up, is_locked}. */
+    /* A side is the app's state in one cluster: {instances, active, up, not_up,
+     * is_locked}. */
     static const struct {
         struct cli_move_side source, target;
         struct cli_move_step step;
@@ -41,7 +42,7 @@ static void each_state_has_its_step(void **state)
         {{3, 3, 0, 3, false}, {4, 4, 4, 0, false}, {CLI_MOVE_SHRINK_SOURCE, 0}},
         {{0, 1, 1, 0, false}, {4, 4, 4, 0, false}, {CLI_MOVE_WAIT_END, 0}},
         {{0, 0, 0, 0, true}, {4, 4, 4, 0, false}, {CLI_MOVE_DONE, 0}},
-        /* The way back from the middle of a move. */
+        /* A half-finished move is reversed. */
         {{4, 1, 1, 0, false}, {3, 3, 3, 0, false}, {CLI_MOVE_GROW_TARGET, 4}},
         {{4, 1, 1, 0, false}, {3, 4, 4, 0, false}, {CLI_MOVE_WAIT_END, 0}},
         {{4, 4, 4, 0, true}, {4, 4, 4, 0, false}, {CLI_MOVE_WAIT_UNLOCK, 0}},
@@ -207,7 +208,7 @@ static void some_apps_stay(void **state)
 {
     (void)state;
     static const struct {
-        const char *source, *reason; /* NULL: it moves */
+        const char *source, *reason; /* reason is NULL if the app moves */
         bool is_back, replaces;
     } cases[] = {
         {"{'id': 'a', 'container': {'volumes': [{'hostPath': '/x'}]}}", NULL, false,

@@ -22,8 +22,8 @@ static void control_characters_become_visible(void **state)
         {"\xc2\x9b"
          "31m",
          "\\x9b"
-         "31m"},                           /* the one-byte form of ESC [ */
-        {"\xe2\x80\xaetxt", "\\u202etxt"}, /* right to left */
+         "31m"},                           /* U+009B, which means ESC [ */
+        {"\xe2\x80\xaetxt", "\\u202etxt"}, /* right-to-left override */
         {"\xff\xfe", "\\xff\\xfe"},
         {"\x7f", "\\x7f"},
     };

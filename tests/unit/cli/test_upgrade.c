@@ -1,4 +1,5 @@
-/* A connection to a program. The test plays the master. */
+/* The upgraded HTTP connection between the command line and a program in a task. A child
+ * process acts as the master. */
 #include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -42,7 +43,7 @@ struct master {
     struct cli_upgraded connection;
 };
 
-/* Start a master, and connect to it. `user` stands in the URL before the host. */
+/* Start a master, and connect to it. `user` is inserted into the URL before the host. */
 static void start(struct master *m, const char *user)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
@@ -54,7 +55,8 @@ static void start(struct master *m, const char *user)
     assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &len), 0);
     m->pid = fork();
     if (m->pid == 0) {
-        /* A test that fails does not come to its end. */
+        /* A test that fails never reaches stop(), so the child must die with its
+         * parent. */
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
         serve(listener);
     }
@@ -94,8 +96,9 @@ static void a_program_may_leave_its_input_for_any_time(void **state)
     struct master m;
     start(&m, "");
     struct cli_upgraded *u = &m.connection;
-    /* With this option, the kernel would end the connection when the program reads
-     * nothing for that time, for example a database that works on a statement. */
+    /* TCP_USER_TIMEOUT must be off. Otherwise, the kernel would end the connection when
+     * the program reads nothing for that long. For example, a database reads nothing
+     * while it works on a statement. */
     unsigned limit_ms = 1;
     socklen_t len = sizeof(limit_ms);
     assert_int_equal(getsockopt(u->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, &len),

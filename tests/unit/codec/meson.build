@@ -1,4 +1,4 @@
-# The codecs release their records through the machines' own functions.
+# The tests link the state machines, because the codecs free their records with functions of those machines.
 foreach name : ['codec', 'json_tree', 'scheduler_records']
     test(name == 'codec' ? name : 'codec_' + name, executable('unit_' + name, 'test_@0@.c'.format(name),
         include_directories: test_inc, c_args: test_args,

@@ -1,4 +1,4 @@
-/* Values that several tests of codecs fill in. */
+/* Sample values that several tests of codecs use. */
 #ifndef TEST_CODEC_SAMPLES_H
 #define TEST_CODEC_SAMPLES_H
 
@@ -26,7 +26,7 @@ static inline void fill_results(struct mu_check_results *results)
                                   .status = 503,
                                   .content_type = mu_xstrdup("text/plain"),
                                   .body = mu_xstrdup("not \"yet\"")};
-    (void)mu_check_results_add(results); /* the result of a check that has none yet */
+    (void)mu_check_results_add(results); /* an empty result: the check has not run yet */
 }
 
 #endif

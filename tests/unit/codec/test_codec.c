@@ -412,7 +412,8 @@ static void agent_records_read_back_the_same(void **state)
     }
 }
 
-/* Each wrong byte becomes three in JSON, so the text is longer than the member. */
+/* The encoder replaces each byte that is not valid UTF-8 by U+FFFD, which has three
+ * bytes. So the encoded message is longer than the array that it is decoded into. */
 static void a_message_that_was_cut_within_a_character_can_be_read(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* The reader of JSON must take, refuse and understand the same texts as jansson. */
+/* Our JSON parser must accept and refuse the same texts as jansson, and must read the
+ * same values from them. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,7 +21,7 @@ static void check(const char *text, size_t len)
     }
 }
 
-/* In each of these, the value stands in a list and in an object. */
+/* Each of these values is tested alone, inside a list and inside an object. */
 static const char *const values[] = {
     /* words */
     "null",
@@ -230,7 +231,8 @@ static void the_deepest_text_is_that_of_jansson(void **state)
     }
 }
 
-/* Objects with many members are checked for twins in another way. */
+/* The parser finds duplicate names with one method in small objects and with another
+ * method in large objects, so the test tries many sizes. */
 static void a_name_that_is_given_twice_is_refused_in_any_object(void **state)
 {
     (void)state;

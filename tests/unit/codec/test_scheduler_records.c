@@ -193,8 +193,8 @@ static void scheduler_records_read_back_the_same(void **state)
     expect_same(&delay, "delays/a/b");
 }
 
-/* An older master must not run the app without its data. It leaves out a record without
- * `id`. */
+/* An older master does not know volumes, and must not run the app without them. Such a
+ * master skips a record that has no `id`, so the encoder writes no `id`. */
 static void an_app_with_volumes_is_no_app_to_an_older_master(void **state)
 {
     (void)state;
@@ -228,7 +228,7 @@ static void an_app_with_volumes_is_no_app_to_an_older_master(void **state)
 
 /* A master of commit 9420823 passes `extra` on to its clients unchanged. So `extra` has
  * the form of Marathon's API. Such a master may also replace a secret variable by a plain
- * value, and then the plain value counts. */
+ * value, and then the decoder uses the plain value. */
 static void an_older_master_can_show_what_extra_holds(void **state)
 {
     (void)state;

@@ -111,7 +111,8 @@ static void swap_parameters(struct mu_app *a)
     a->parameters.v[1] = first;
 }
 
-/* In a list of changes: make the change whose turn it is. */
+/* One entry in a list of changes. If it is the n-th entry, run `statement` and return
+ * true. */
 #define CHANGE(statement)                                                                \
     if (n == at++) {                                                                     \
         statement;                                                                       \

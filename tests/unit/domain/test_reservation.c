@@ -1,5 +1,5 @@
-/* Reservations and volumes: their text in the member `role`, and what operations make of
- * a list of resources. */
+/* Reservations and volumes: their text in the member `role`, and how operations change a
+ * list of resources. */
 #include "cm.h"
 
 #include <muster/resources.h>

@@ -1,8 +1,9 @@
 /* The rules of resource arithmetic, compared with a model that is simple enough to be
- * right: a scalar is an integer, a range has a bit for each number, and a set has a bit
- * for each item.
+ * obviously right: a scalar is an integer, a range has a bit for each number, and a set
+ * has a bit for each item.
  *
- * The ranges stand at the low end and at the very high end of 64 bits. */
+ * One range resource uses small numbers (from 31000). A second one uses the highest
+ * 64-bit numbers. */
 #include "cm.h"
 
 #include <muster/resources.h>
@@ -57,7 +58,7 @@ static uint64_t random_bits(struct mu_prng *rng)
         return 0;
     case 1:
         return mu_prng_next(rng);
-    case 2: /* one run */
+    case 2: /* one run of set bits */
         return (UINT64_MAX >> mu_prng_below(rng, 64)) << mu_prng_below(rng, 64);
     case 3: /* sparse */
         return mu_prng_next(rng) & mu_prng_next(rng) & mu_prng_next(rng);

@@ -227,7 +227,7 @@ static void task_info_lives_until_the_last_unref(void **state)
     mu_task_info_unref(t);
     assert_int_equal(t->refs, 1);
     assert_string_equal(t->name, "n");
-    mu_task_info_unref(t); /* the sanitizer's leak check finds other references */
+    mu_task_info_unref(t); /* the leak check reports members that are not freed */
     mu_task_info_unref(NULL);
 }
 
@@ -280,7 +280,7 @@ static void a_long_message_is_cut_after_a_whole_character(void **state)
     (void)state;
     static const struct {
         const char *unit;
-        size_t times, kept; /* kept < times: the dots follow */
+        size_t times, kept; /* if kept < times, "..." is appended */
     } cases[] = {{"a", 511, 511},
                  {"a", 512, 508},
                  {"\xc3\xa4", 255, 255},
@@ -314,7 +314,7 @@ static void a_container_without_an_address_is_at_that_of_its_host(void **state)
         {"c", "", "10.0.0.1", MU_NETWORK_BRIDGE, ""},
         {"c", "", "10.0.0.1", MU_NETWORK_NONE, ""},
         {"c", "", NULL, MU_NETWORK_HOST, ""},
-        {"", "", "10.0.0.1", MU_NETWORK_HOST, ""}, /* it has no container */
+        {"", "", "10.0.0.1", MU_NETWORK_HOST, ""}, /* the task has no container */
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         const struct mu_task_info t = {.container.network = cases[i].network};

@@ -1,4 +1,5 @@
-/* A patch and its base give the description back that the patch was made from. */
+/* A patch holds the difference between a task description and a base description.
+ * Applying the patch to the base must restore the task description. */
 #include "cm.h"
 
 #include <string.h>
@@ -29,8 +30,9 @@ static struct mu_task_info *make_base(void)
     return t;
 }
 
-/* Release base and t before the result is read, so that sanitizers find a result that
- * does not keep its memory alive. */
+/* Create the patch from base to t, and apply it. base and t are released before the
+ * caller reads the result. So the sanitizers report an error if the result points into
+ * freed memory. */
 static const struct mu_task_info *through_patch(struct mu_task_info *base,
                                                 struct mu_task_info *t)
 {

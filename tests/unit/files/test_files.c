@@ -1,5 +1,5 @@
-/* The files that people may read, on a real disk: which names there are, who may read
- * them, and what a task cannot do with links in its sandbox. */
+/* The reading of sandboxes and logs (core/files), on a real disk: the names of the files,
+ * the permissions, and links that a task creates to get out of its sandbox. */
 #include "files/files.h"
 
 #include <errno.h>
@@ -18,18 +18,18 @@
 #include "lib/test_host.h"
 #include "unit/common/team_rules.h"
 
-/* Larger than two parts of a copy. */
+/* MU_FILE_COPY delivers a file in parts. This size needs more than two parts. */
 #define BIG_BYTES ((size_t)700 * 1000)
 
 struct fixture {
     struct test_host *th;
-    struct mu_host host; /* that of th, with the rules of two teams */
+    struct mu_host host; /* a copy of th->host, with team_may() as its rules */
     struct mu_core core;
     struct mu_task_info *info;
     struct mu_container_id container;
     char *sandbox, *log;
     struct files files;
-    /* The last part. */
+    /* The current request, and what on_part() has received for it. */
     struct mu_file *file;
     struct mu_buf data;
     int status;
@@ -214,7 +214,8 @@ static void a_client_may_go_while_a_worker_reads(void **state)
                                   .verb = MU_FILE_LIST,
                                   .path = f->sandbox};
     files_close(files_open(&f->files, &a, on_part, f));
-    /* The host waits for the worker when it closes. The sanitizers find a leak. */
+    /* The host waits for the worker thread when the host closes. If the closed request
+     * leaked, the sanitizers would report it. */
     assert_int_equal(ask(f, MU_FILE_LIST, NULL, f->sandbox), 200);
     assert_int_equal(f->parts, 1);
 }

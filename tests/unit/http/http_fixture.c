@@ -145,7 +145,7 @@ route(struct fx *f, const char *method, const char *pattern, mu_http_handler_cb 
 }
 
 /* With the first loop, libuv opens a pipe for signals and keeps it until the process
- * ends. Open it before the file descriptors are counted. */
+ * ends. Open this pipe before the file descriptors are counted. */
 static void warm_up(void)
 {
     uv_loop_t loop;
@@ -245,7 +245,8 @@ int fx_connect_from(struct fx *f, const char *ip)
     struct sockaddr_in own = {.sin_family = AF_INET};
     assert_int_equal(inet_pton(AF_INET, ip, &own.sin_addr), 1);
     assert_int_equal(bind(fd, (struct sockaddr *)&own, sizeof(own)), 0);
-    /* Blocking, but the kernel completes it without the server's help. */
+    /* connect() blocks, but the kernel completes the handshake even though the server's
+     * loop is not running. */
     assert_int_equal(connect(fd, (struct sockaddr *)&addr, sizeof(addr)), 0);
     int on = 1;
     assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)), 0);
@@ -351,8 +352,8 @@ void fx_until_read(struct fx *f, uint64_t bytes_in)
 
 /* ---- answers ---- */
 
-/* Read up to max bytes, and wait for the first one. 0: the server has closed the
- * connection. */
+/* Read up to max bytes, and wait until there is at least one. Returns 0 if the server has
+ * closed the connection. */
 static size_t recv_some(struct fx *f, int fd, char *data, size_t max, int flags)
 {
     uint64_t until = uv_hrtime() + FX_WAIT_MS * 1000000ull;
@@ -395,8 +396,8 @@ void fx_expect_closed(struct fx *f, int fd)
     assert_int_equal(recv_some(f, fd, &c, 1, 0), 0);
 }
 
-/* Read up to the end of a line or block, including it. Peek first, so that later bytes
- * stay in the socket. */
+/* Read up to and including the string `end`. Peek first, so that later bytes stay in the
+ * socket. */
 static void recv_until(struct fx *f, int fd, const char *end, struct mu_buf *out)
 {
     for (;;) {

@@ -53,10 +53,16 @@ struct fx {
     size_t seen_body_len;
 };
 
-/* Routes: GET /hello ("hello\n"), POST /echo, GET /params/{a}/{tail...} ("a|tail"), GET
- * /hold (answered by fx_release), GET /stream (held, chunked), GET /bounded (the same,
- * bounded), GET /big?n=bytes (JSON). cfg may be NULL; its clock and log are the
- * fixture's. */
+/* Start the server. cfg may be NULL. The fixture replaces the clock and the log of cfg.
+ * The server has these routes:
+ *
+ *     GET /hello                 answers "hello\n"
+ *     POST or PUT /echo          answers with the request's body
+ *     GET /params/{a}/{tail...}  answers "a|tail"
+ *     GET or POST /hold          does not answer until fx_release()
+ *     GET /stream                begins an endless stream, and keeps it in f->held
+ *     GET /bounded               begins a bounded (finite) stream, also in f->held
+ *     GET /big?n=BYTES           answers with that many bytes, labelled as JSON */
 struct fx *fx_open(const struct http_server_config *cfg);
 void fx_close(struct fx *f);
 /* Answer the held exchange with "held\n". */
@@ -66,7 +72,7 @@ void fx_watch_close(struct fx *f);
 void fx_stop(struct fx *f, uint64_t grace_ms);
 
 int fx_connect(struct fx *f);
-/* The same from another address of 127.0.0.0/8. */
+/* Like fx_connect(), but the client has the address `ip`, which is in 127.0.0.0/8. */
 int fx_connect_from(struct fx *f, const char *ip);
 void fx_disconnect(struct fx *f, int fd);
 void fx_send(int fd, const char *text);
@@ -76,7 +82,7 @@ void fx_send_bytes(int fd, const char *data, size_t len);
 void fx_turn(struct fx *f, int fd, int max_ms);
 /* Run the loop until *flag is at least n. */
 void fx_until(struct fx *f, const int *flag, int n);
-/* Run the loop until the server has read that many bytes in total. */
+/* Run the loop until the server has read bytes_in bytes in total. */
 void fx_until_read(struct fx *f, uint64_t bytes_in);
 /* Read until the server closes the connection. The caller frees the result. */
 char *fx_read_all(struct fx *f, int fd, size_t *out_len);
@@ -93,7 +99,8 @@ struct fx_answer {
 /* Read the next complete answer. Bytes after it stay for the next call. The caller
  * releases *out. */
 void fx_expect(struct fx *f, int fd, struct fx_answer *out);
-/* The same for a HEAD request. */
+/* Like fx_expect(), but read only the status line and the headers, as for a HEAD
+ * request. */
 void fx_expect_head(struct fx *f, int fd, struct fx_answer *out);
 void fx_answer_release(struct fx_answer *a);
 /* The value of a header, or NULL. Valid until the next call. */

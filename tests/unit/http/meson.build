@@ -1,4 +1,4 @@
-# HTTP server and client over loopback, and what can be tested of them without a socket.
+# The HTTP server and client over loopback. The router and RecordIO are tested without a socket.
 if dep_cmocka.found()
     foreach name : ['router', 'recordio']
         test('http_' + name, executable('test_http_' + name, 'test_http_' + name + '.c', dependencies: test_dep),
@@ -11,7 +11,7 @@ if dep_cmocka.found()
             link_with: http_fixture, dependencies: [test_dep, dep_zlib, dep_llhttp])
         test('http_' + name, program, suite: 'unit', timeout: 60)
         if name in ['server', 'crowd', 'malformed', 'bodies', 'streams', 'client', 'take', 'traffic']
-            # The same with encrypted connections.
+            # Run the same program again with encrypted connections.
             test('https_' + name, program, env: ['MUSTER_TEST_TLS=1'], suite: 'unit', timeout: 60)
         endif
     endforeach

@@ -1,4 +1,5 @@
-/* The user of a byte stream: counts the events and collects the data. */
+/* Callbacks for a byte stream (struct mu_stream). They count the events and collect the
+ * data. */
 #ifndef TESTS_HTTP_STREAM_USER_H
 #define TESTS_HTTP_STREAM_USER_H
 
@@ -8,11 +9,11 @@
 struct stream_user {
     struct mu_stream *stream;
     struct mu_buf got;
-    int events; /* all of them */
+    int events; /* the number of all events */
     int opened, room, closed;
     int gone;        /* calls of stream_user_gone() */
-    size_t pause_at; /* pause when so many bytes have come; 0: never */
-    int status;      /* of closed() */
+    size_t pause_at; /* pause after this many bytes; 0: never pause */
+    int status;      /* the argument of closed() */
     char why[256];
 };
 
@@ -20,9 +21,10 @@ extern const struct mu_stream_events stream_user_events;
 
 void stream_user_init(struct stream_user *u);
 void stream_user_release(struct stream_user *u);
-/* Counts the end of a stream that was waiting. */
+/* The callback for byte_stream_wait(). It counts the streams that end while they wait for
+ * a connection. */
 void stream_user_gone(void *arg);
-/* Run the loop until so many bytes have come. */
+/* Run the loop until len bytes have arrived. */
 void stream_user_until(struct fx *f, const struct stream_user *u, size_t len);
 
 #endif

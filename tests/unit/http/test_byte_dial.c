@@ -1,4 +1,4 @@
-/* Outgoing connections, by the functions that plugins use. */
+/* Outgoing connections, opened through the host functions that plugins use. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -69,7 +69,7 @@ static void check_echo(struct dialer *d, const char *address)
     assert_int_equal(dial(d, address, 10000), 0);
     static const char request[] = "POST /echo HTTP/1.1\r\nHost: x\r\nConnection: "
                                   "close\r\nContent-Length: 2\r\n\r\nhi";
-    /* The data waits for the connection. */
+    /* The stream buffers the data until it is connected. */
     assert_int_equal(d->host->stream_write(d->user.stream, request, sizeof(request) - 1),
                      0);
     assert_int_equal(d->host->stream_unsent(d->user.stream), sizeof(request) - 1);
@@ -96,7 +96,7 @@ static void a_request_and_its_answer_pass(void **state)
     }
 }
 
-/* Bind a socket to a free port. Write the port with a colon before it to out. */
+/* Bind a socket to a free port. Write ":PORT" to out. */
 static int bind_socket(char out[16])
 {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -128,11 +128,12 @@ static void a_refused_connection_says_why(void **state)
 
 /* ---- names with two addresses ---- */
 
-/* The ports of the two addresses that each name has; NULL: look the name up. */
+/* If this is set, every name resolves to 127.0.0.1 twice, with these two ports. If it is
+ * NULL, the real resolver is used. */
 static const char *const *two_ports;
 
-/* The linker puts the first function in the place of the C library's, which is the
- * second. */
+/* Because of the linker option --wrap, calls of getaddrinfo() reach __wrap_getaddrinfo().
+ * __real_getaddrinfo() is the function of the C library. */
 int __wrap_getaddrinfo(const char *name,
                        const char *port,
                        const struct addrinfo *hints,
@@ -155,8 +156,8 @@ int __wrap_getaddrinfo(const char *name,
     return __real_getaddrinfo("127.0.0.1", two_ports[1], hints, &(*out)->ai_next);
 }
 
-/* Listen on a port that drops new connections: one connection fills its queue. Returns
- * the socket; accept() makes room. */
+/* Listen on a port and fill its queue with one connection, so that the kernel drops new
+ * connections. Returns the socket. A call of accept() frees the queue again. */
 static int listen_full(char out_port[16], int *out_client)
 {
     int fd = bind_socket(out_port);
@@ -188,7 +189,7 @@ static void a_silent_address_does_not_hide_the_next(void **state)
     close_dialer(&d);
 }
 
-/* The other address is of no use, so the slow one gets more time. */
+/* The second address refuses the connection, so the slow first address gets more time. */
 static void a_slow_address_is_tried_again(void **state)
 {
     (void)state;
@@ -230,7 +231,8 @@ static void malformed_addresses_are_refused(void **state)
     close_dialer(&d);
 }
 
-/* The stream may be closed at any moment, and the host may close while it connects. */
+/* The stream may be closed at any moment, and the host may close while the stream
+ * connects. */
 static void an_early_close_leaves_nothing_behind(void **state)
 {
     (void)state;

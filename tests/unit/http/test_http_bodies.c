@@ -1,5 +1,6 @@
-/* All request bodies together have a limit, and so have unread answers. So many clients
- * at once cannot use up the memory. */
+/* The server limits the total size of all request bodies, and the total size of all
+ * unread answers. These limits keep a large number of clients from using up the
+ * memory. */
 #include "http_fixture.h"
 
 #include <stdio.h>
@@ -47,7 +48,7 @@ static void a_large_body_beyond_the_budget_is_503_until_there_is_room(void **sta
     int second = fx_connect(f);
     fx_send(second, "POST /echo HTTP/1.1\r\n" HOST
                     "Content-Length: 60000\r\nExpect: 100-continue\r\n\r\n");
-    expect_status(f, second, 503); /* no 100 before it */
+    expect_status(f, second, 503); /* without "100 Continue" before the 503 */
     assert_int_equal(
         fx_status_of(f, "POST /echo HTTP/1.1\r\n" HOST "Content-Length: 5\r\n\r\nsmall"),
         200);
@@ -116,7 +117,7 @@ static void what_a_small_body_unpacks_to_counts(void **state)
     fx_close(f);
 }
 
-/* The opposite case: clients ask for large answers and read slowly. */
+/* Clients ask for large answers and read them slowly. */
 static void large_answers_are_503_while_others_are_unread(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* The HTTP client, with the server in the same loop and with raw bytes. */
+/* The HTTP client. It talks to our server in the same loop, and to a raw socket that
+ * sends prepared bytes. */
 #include "http_fixture.h"
 
 #include <errno.h>
@@ -19,7 +20,7 @@ struct cx {
     char dir[64], sock_path[96];
 };
 
-/* The callbacks of one call. */
+/* What the callbacks of one call have received. */
 struct got {
     struct cx *cx;
     int done, status, headers_seen, header_status;
@@ -287,13 +288,13 @@ static void a_connection_is_used_again(void **state)
 }
 
 /* A connection that was kept open may be dead. Then libcurl sends the request a second
- * time on another one. */
+ * time on another connection. */
 static void what_must_not_arrive_twice_has_its_own_connection(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
     struct http_server_stats stats;
-    for (int i = 0; i < 3; i++) { /* the second has its own connection */
+    for (int i = 0; i < 3; i++) { /* the second call has its own connection */
         struct got g;
         got_init(&g, cx);
         struct mu_http_ask ask = ask_of(&g, "GET", url(cx, "/hello"));
@@ -377,7 +378,7 @@ static void cancelling_inside_of_on_data_ends_the_call(void **state)
     fx_until(cx->f, &g.done, 1);
     assert_int_equal(g.status, -ECANCELED);
     assert_int_equal(g.pieces, 1);
-    fx_until(cx->f, &cx->f->closed, 1); /* and the server sees it */
+    fx_until(cx->f, &cx->f->closed, 1); /* the server notices the cancellation */
     assert_int_equal(g.done, 1);
     got_close(&g);
 }
@@ -395,7 +396,7 @@ static void cancelling_at_any_time_reports_once(void **state)
             uv_run(cx->f->loop, UV_RUN_NOWAIT);
         }
         http_client_cancel(call);
-        http_client_cancel(call); /* this does no harm */
+        http_client_cancel(call); /* a second call does no harm */
         assert_int_equal(g.done, 0);
         fx_until(cx->f, &g.done, 1);
         assert_int_equal(g.status, -ECANCELED);
@@ -614,7 +615,7 @@ static void broken_answers_are_errors(void **state)
         {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n",
          -ECONNRESET},
         {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n",
-         -ECONNRESET}, /* libcurl reports a broken chunk so */
+         -ECONNRESET}, /* libcurl's error for a broken chunk */
         {"garbage\r\n\r\n", MU_E_PROTOCOL},
         {"HTTP/ing: x\r\n\r\nbody", MU_E_PROTOCOL},
     };

@@ -1,4 +1,4 @@
-/* More clients than connections or file descriptors. */
+/* The server has more clients than it has connections or file descriptors. */
 #include <stdio.h>
 
 #include "http_fixture.h"
@@ -124,7 +124,7 @@ static void event_streams_do_not_crowd_out_others(void **state)
     fx_answer_release(&a);
     assert_int_equal(f->write_status, -EPIPE);
     fx_disconnect(f, third);
-    fx_until(f, &f->closed, 1); /* the handler hears that its client is gone */
+    fx_until(f, &f->closed, 1); /* the handler is notified that its client is gone */
     assert_int_equal(fx_status_of(f, ASK("/hello")), 200);
 
     fx_disconnect(f, first);
@@ -135,7 +135,8 @@ static void event_streams_do_not_crowd_out_others(void **state)
     fx_close(f);
 }
 
-/* The output of a task is plain text, and can also stay open for days. */
+/* max_event_streams applies to endless answers of any content type. For example, the
+ * stream with a task's output is plain text, and can also stay open for days. */
 static void endless_answers_of_any_type_count_but_those_of_the_cluster(void **state)
 {
     (void)state;

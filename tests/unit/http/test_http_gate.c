@@ -1,11 +1,11 @@
-/* The server asks a gate who may send a request. */
+/* The server asks a gate (struct http_gate) whether to accept each request. */
 #include "http/http_gate.h"
 #include "http_fixture.h"
 
 #define HOST "Host: x\r\n\r\n"
 
-/* Lets everybody in who sends the header Name, except "mallory", and "eve" who sends too
- * many requests. */
+/* A gate for tests. It accepts every request that has the header "Name", with two
+ * exceptions: "mallory" gets 403, and "eve" gets 429. */
 struct door {
     struct fx *f;
     struct mu_buf visits; /* "action method status" of each answer */
@@ -119,7 +119,7 @@ static void refused_request_reaches_no_handler(void **state)
     close_door(d);
 }
 
-/* A stranger must not learn which routes exist. */
+/* A client that has not signed in must not learn which routes exist. */
 static void unknown_paths_and_methods_are_guarded(void **state)
 {
     (void)state;

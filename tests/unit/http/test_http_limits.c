@@ -44,7 +44,7 @@ static void large_headers_are_431(void **state)
     snprintf(request, sizeof(request), "GET /hello HTTP/1.1\r\n" HOST "X: %0*d\r\n\r\n",
              95, 0);
     assert_int_equal(fx_status_of(f, request), 431);
-    /* Trailers count too. */
+    /* The limit also applies to trailers. */
     snprintf(request, sizeof(request),
              "POST /echo HTTP/1.1\r\n" HOST "Transfer-Encoding: chunked\r\n\r\n0\r\nX: "
              "%0*d\r\n\r\n",
@@ -73,7 +73,7 @@ static void a_large_body_is_refused_before_it_is_read(void **state)
     struct fx_answer a;
     fx_send(fd, "POST /echo HTTP/1.1\r\n" HOST
                 "Content-Length: 11\r\nExpect: 100-continue\r\n\r\n");
-    fx_expect(f, fd, &a); /* no 100 before it */
+    fx_expect(f, fd, &a); /* without "100 Continue" before the 413 */
     assert_int_equal(a.status, 413);
     assert_string_equal(a.body,
                         "413 Payload Too Large: the body is larger than 10 bytes.");
@@ -99,10 +99,10 @@ static void an_agent_may_send_more(void **state)
     static const char *const heads[] = {
         "POST /api/v1/agent-link HTTP/1.1\r\n" HOST "Content-Length: 20\r\n\r\n",
         "POST /api/v1/agent-link HTTP/1.1\r\n" HOST "Content-Length: 21\r\n\r\n",
-        /* The limit of the other requests stays. */
+        /* Other requests still have the lower limit. */
         "POST /echo HTTP/1.1\r\n" HOST "Content-Length: 11\r\n\r\n",
     };
-    static const int expected[] = {404, 413, 413}; /* these routes have no such path */
+    static const int expected[] = {404, 413, 413}; /* 404: the size is accepted */
     for (size_t i = 0; i < 3; i++) {
         char request[200];
         snprintf(request, sizeof(request), "%s%021d", heads[i], 0);
@@ -159,7 +159,7 @@ static void one_connection_too_many_is_told_so(void **state)
         fx_answer_release(&a);
     }
     fx_disconnect(f, one);
-    for (;;) { /* until the server has noticed it */
+    for (;;) { /* until the server has noticed the disconnect */
         struct http_server_stats stats;
         fx_turn(f, -1, 100);
         fx_stats(f, &stats);
@@ -267,7 +267,8 @@ static void a_keeper_has_one_connection_that_stays_open(void **state)
         http_server_route(f->server, "test", "POST", "/keep", on_keep, NULL, NULL), 0);
     int first = fx_connect(f);
     ask_to_keep(f, first);
-    /* This one is idle for a shorter time, and is closed. */
+    /* The server closes an ordinary connection, although that connection has been idle
+     * for a shorter time than `first`. */
     int ordinary = fx_connect(f);
     struct fx_answer a;
     fx_send(ordinary, "GET /hello HTTP/1.1\r\n" HOST "\r\n");
@@ -315,15 +316,17 @@ static void a_client_that_takes_nothing_is_cut(void **state)
     fx_close(f);
 }
 
-/* Return the longest time between two reads. A busy machine can pause this process for so
- * long that the client is too slow. Then the answer may be cut. */
+/* Read a large answer slowly, and return the longest time between two reads. A busy
+ * machine can pause this process until the send timeout expires. In that case the server
+ * may cut the answer, and the caller tries again. */
 static uint64_t read_slowly(void)
 {
     struct fx *f = fx_open(&(struct http_server_config){.send_timeout_ms = 1000});
     size_t logged = f->log.len;
     int fd = fx_connect(f);
     fx_send(fd, "GET /big?n=20000000 HTTP/1.1\r\n" HOST "\r\n");
-    /* One buffer in 20 ms: 1.3 s in total, with progress in each second. */
+    /* The client reads one buffer every 20 ms. The whole answer takes 1.3 s, which is
+     * longer than the send timeout, but no single pause is that long. */
     static char buf[300000];
     size_t got = 0;
     ssize_t n;

@@ -95,7 +95,8 @@ static void try_all_bad(size_t cut)
         size_t len = strlen(bad[i].request);
         for (size_t at = 0; at < len; at += cut) {
             size_t piece = len - at < cut ? len - at : cut;
-            /* The server may have refused the request and closed before its end. */
+            /* The server may refuse the request and close the connection before the whole
+             * request is sent. */
             (void)fx_send_some(fd, bad[i].request + at, piece);
             if (cut < len) {
                 fx_turn(f, fd, 0);

@@ -1,5 +1,5 @@
-/* The server refuses changes that pages of other sites send. Other clients are not
- * affected. */
+/* A web page of another site must not change anything, so the server refuses such
+ * requests. Other clients are not affected. */
 #include "http_fixture.h"
 
 #include <stdio.h>
@@ -105,7 +105,8 @@ static void allowed_origins_may_send_changes(void **state)
     mu_strings_release(&all);
 }
 
-/* The server refuses them on every route and fallback, before it calls a handler. */
+/* The server refuses changes from other sites on every route and fallback, before it
+ * calls a handler. */
 static void the_server_answers_403_and_names_the_flag(void **state)
 {
     (void)state;
@@ -131,7 +132,8 @@ static void the_server_answers_403_and_names_the_flag(void **state)
     fx_close(f);
 }
 
-/* A stranger's page whose name points at this server since the page was loaded. */
+/* DNS rebinding: the browser has loaded an attacker's page, and the attacker has then
+ * pointed the page's host name at this server. */
 static void unknown_name_may_only_read(void **state)
 {
     (void)state;
@@ -141,12 +143,13 @@ static void unknown_name_may_only_read(void **state)
     } rows[] = {
         {"evil.example.net:8080", "http://evil.example.net:8080", NULL,
          HTTP_ORIGIN_UNKNOWN_NAME},
-        /* Such a page can set all headers of ours. */
+        /* Such a page can set any of the headers that Muster uses. */
         {"evil.example.net", "http://evil.example.net", "X-Muster-Passed-By",
          HTTP_ORIGIN_UNKNOWN_NAME},
         {"evil.example.net", "http://evil.example.net", "X-Forwarded-Host",
          HTTP_ORIGIN_UNKNOWN_NAME},
-        /* A stranger has no certificate for this server. */
+        /* HTTPS is safe, because this server has no certificate for the attacker's
+         * name. */
         {"muster.example.net", "https://muster.example.net", NULL, HTTP_ORIGIN_OK},
         {"muster.example.org:8080", "http://muster.example.org:8080", NULL,
          HTTP_ORIGIN_OK},

@@ -1,4 +1,4 @@
-/* Which route takes a path. */
+/* The router finds the route that matches a path. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -238,7 +238,7 @@ static void a_key_is_taken_out_of_the_path(void **state)
     (void)state;
 #define KEY "0123456789abcdef0123456789abcdef"
     static const struct {
-        const char *path, *rest, *key; /* rest NULL: the path stays */
+        const char *path, *rest, *key; /* rest is NULL if the path is unchanged */
     } rows[] = {
         {"/slave(1)-" KEY "/api/v1", "/slave(1)/api/v1", KEY},
         {"/slave(1)-" KEY "/", "/slave(1)/", KEY},

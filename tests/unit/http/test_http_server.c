@@ -124,7 +124,7 @@ static void head_is_get_without_the_body(void **state)
     fx_expect_head(f, fd, &a);
     assert_int_equal(a.status, 404);
     assert_string_equal(fx_header(&a, "content-length"), "14");
-    fx_expect(f, fd, &a); /* no other answer came between */
+    fx_expect(f, fd, &a); /* no body was sent before this answer */
     assert_string_equal(a.body, "hello\n");
     fx_answer_release(&a);
     fx_close(f);
@@ -165,7 +165,7 @@ static void pipelined_requests_are_answered_in_order(void **state)
     /* The second request waits for the answer to the first. */
     assert_int_equal(f->calls, 1);
     fx_release(f);
-    assert_int_equal(f->calls, 1); /* its handler is not called inside of the reply */
+    assert_int_equal(f->calls, 1); /* the next handler does not run inside the reply */
     fx_expect(f, fd, &a);
     assert_string_equal(a.body, "held\n");
     fx_answer_release(&a);
@@ -183,7 +183,7 @@ static void pipelined_requests_are_answered_in_order(void **state)
     fx_close(f);
 }
 
-/* Send as much as the socket takes. Returns the new total of bytes sent. */
+/* Send as much as the socket accepts. Returns the new total of bytes sent. */
 static size_t send_more(int fd, const struct mu_buf *all, size_t sent)
 {
     if (sent == all->len) {
@@ -213,7 +213,7 @@ static void reading_stops_when_too_much_is_pipelined(void **state)
         mu_buf_puts(&all, one);
     }
     size_t sent = 0;
-    /* Until the server takes no more. */
+    /* Send until the server stops reading. */
     for (int idle = 0; idle < 20; fx_turn(f, -1, 1)) {
         size_t now = send_more(fd, &all, sent);
         idle = now > sent ? 0 : idle + 1;

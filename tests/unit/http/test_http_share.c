@@ -1,5 +1,5 @@
-/* One client takes as much as it likes, but the others always find room. Addresses of
- * 127.0.0.0/8 stand for different hosts. */
+/* One greedy client uses as much of the server as it can, but other clients must still be
+ * served. Different addresses of 127.0.0.0/8 represent different hosts. */
 #include <stdio.h>
 
 #include "http/http_gate.h"
@@ -21,7 +21,7 @@ on_events(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     f->calls++;
 }
 
-/* The sender is whoever the header Name says. */
+/* A gate that accepts every request. The principal is the value of the header "Name". */
 static bool check(void *arg,
                   const struct http_visit *v,
                   const char **out_principal,
@@ -45,7 +45,7 @@ static struct fx *begin(const struct http_server_config *cfg)
     return f;
 }
 
-/* Send a request, which gets this status. text is a part of the body. */
+/* Send a request. The answer must have this status, and its body must contain `text`. */
 static void
 expect(struct fx *f, const char *from, const char *request, int status, const char *text)
 {
@@ -93,7 +93,8 @@ static void others_find_a_connection(void **state)
     expect(f, GREEDY, hello, 503, "you or your proxy hold too many connections");
     expect(f, OTHER, hello, 200, "hello");
     assert_int_equal(refused(f, HTTP_GOOD_CONNECTIONS), 2);
-    /* Once a minute is enough. */
+    /* Two refusals cause only one log line, because the server logs this at most once a
+     * minute. */
     const char *line = strstr(mu_buf_str(&f->log), "one client holds too much");
     assert_non_null(line);
     assert_non_null(strstr(line, "client=127.0.0.1 what=connections holds=29"));
@@ -110,12 +111,12 @@ static void others_find_an_event_stream(void **state)
     }
     assert_false(subscribe(f, GREEDY, ""));
     assert_true(subscribe(f, OTHER, ""));
-    assert_false(subscribe(f, OTHER, "")); /* it holds more than a little now */
+    assert_false(subscribe(f, OTHER, "")); /* OTHER has its share now */
     assert_int_equal(refused(f, HTTP_GOOD_STREAMS), 2);
     fx_close(f);
 }
 
-/* People who have signed in are clients of their own, whatever their address is. */
+/* Each user who has signed in is a separate client, whatever the address is. */
 static void people_behind_a_proxy_are_told_apart(void **state)
 {
     (void)state;
@@ -165,7 +166,7 @@ static void others_get_large_answers(void **state)
     struct fx *f = begin(&(struct http_server_config){.max_unsent = 40000000});
     struct http_server_stats stats;
     int fd = fx_connect_from(f, GREEDY);
-    fx_send(fd, big); /* and do not read the answer */
+    fx_send(fd, big); /* the client never reads the answer */
     do {
         fx_turn(f, -1, 100);
         fx_stats(f, &stats);

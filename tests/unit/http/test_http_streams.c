@@ -70,7 +70,7 @@ static void a_clients_end_is_noticed_at_once(void **state)
     assert_int_equal(f->closed, 0);
     fx_until(f, &f->closed, 1);
     assert_null(f->held);
-    /* The same with a reset, and for an answer that has not begun. */
+    /* The server also notices a reset, even if the answer has not begun. */
     fd = open_stream(f, "/hold");
     fx_watch_close(f);
     struct linger hard = {.l_onoff = 1};
@@ -88,7 +88,7 @@ static void writing_to_a_gone_client_is_epipe_and_close_follows(void **state)
     int fd = open_stream(f, "/stream");
     struct linger hard = {.l_onoff = 1};
     setsockopt(fd, SOL_SOCKET, SO_LINGER, &hard, sizeof(hard));
-    fx_disconnect(f, fd); /* the loop has not run, so the server cannot know it yet */
+    fx_disconnect(f, fd); /* the loop has not run, so the server has not noticed yet */
     char *piece = calloc(1, 100000);
     int status = 0;
     for (int i = 0; i < 10 && status == 0; i++) {
@@ -228,7 +228,7 @@ static void drain_tells_an_unwatched_writer_that_the_client_is_gone(void **state
 
 /* ---- answers that are not completed ---- */
 
-/* Sends pieces of a finite answer, lets the client have them, aborts. */
+/* Begin a bounded stream, send one piece to the client, and abort the stream. */
 static int begin_and_abort(struct fx *f, const char *version, const char *header)
 {
     char request[128];
@@ -347,7 +347,7 @@ static void a_stream_for_head_has_no_body(void **state)
     fx_close(f);
 }
 
-/* ---- clients that go before the answer ---- */
+/* ---- clients that disconnect before the answer ---- */
 
 static void a_half_closed_client_still_gets_its_answer(void **state)
 {
@@ -407,7 +407,7 @@ static void a_half_closed_client_still_gets_a_finite_stream(void **state)
         fx_answer_release(&a);
         fx_expect_closed(f, fd);
     }
-    /* An endless stream ends as soon as it begins. */
+    /* For a half-closed client, an endless stream ends as soon as it begins. */
     int fd = open_stream(f, "/hold");
     fx_shut(fd);
     for (int i = 0; i < 5; i++) {
@@ -447,7 +447,7 @@ static void watching_late_tells_that_the_client_is_gone(void **state)
     fx_watch_close(f);
     assert_int_equal(f->closed, 0);
     fx_until(f, &f->closed, 1);
-    /* The same after the connection has closed. */
+    /* The callback also runs if it is set after the server has closed the connection. */
     fd = open_stream(f, "/hold");
     struct linger hard = {.l_onoff = 1};
     setsockopt(fd, SOL_SOCKET, SO_LINGER, &hard, sizeof(hard));

@@ -29,7 +29,7 @@ on_take(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
     int before = t->user.events;
     t->user.stream = http_exchange_take(x, &stream_user_events, &t->user);
     (void)byte_stream_write(t->user.stream, switching, sizeof(switching) - 1);
-    assert_int_equal(t->user.events, before); /* none comes inside a call */
+    assert_int_equal(t->user.events, before); /* no event inside a call */
 }
 
 static struct taker *open_taker(const struct http_server_config *cfg)
@@ -82,11 +82,12 @@ static void bytes_behind_the_request_come_first(void **state)
     assert_int_equal(t->user.opened, 0);
     byte_stream_close(t->user.stream);
     fx_expect_closed(t->f, fd);
-    assert_int_equal(t->user.closed, 0); /* the user has closed it */
+    assert_int_equal(t->user.closed, 0); /* no closed() after byte_stream_close() */
     close_taker(t);
 }
 
-/* The handler gets an endless body of records before its end, as the client sends it. */
+/* A RecordIO body can be endless. So the handler is called before the body ends, and gets
+ * the bytes exactly as the client sends them. */
 static void records_go_to_the_handler_that_takes_them(void **state)
 {
     (void)state;
@@ -103,7 +104,8 @@ static void records_go_to_the_handler_that_takes_them(void **state)
     close_taker(t);
 }
 
-/* Otherwise, a proxy and the server could see different requests. */
+/* If no handler takes a RecordIO body, the server must not parse the body as the next
+ * request. Otherwise, a proxy and the server could see different requests. */
 static void records_that_nobody_takes_are_no_requests(void **state)
 {
     (void)state;
@@ -121,7 +123,8 @@ static void records_that_nobody_takes_are_no_requests(void **state)
 }
 
 /* The server works on the next request while less than 256 KiB of the answers are
- * unsent. So a part of the last ones is unsent when the connection is taken over. */
+ * unsent. So a part of the last answers is still unsent when the connection is taken
+ * over. */
 static void answers_before_the_take_are_sent_first(void **state)
 {
     (void)state;
@@ -213,7 +216,7 @@ static void a_full_stream_refuses_until_there_is_room(void **state)
     assert_true(byte_stream_unsent(t->user.stream) <=
                 MU_STREAM_UNSENT_MAX + sizeof(piece));
     assert_int_equal(t->user.room, 0);
-    /* close() sends what is unsent. */
+    /* byte_stream_close() still sends the unsent bytes. */
     char *all = NULL;
     size_t len = 0;
     byte_stream_close(t->user.stream);
@@ -271,7 +274,8 @@ static void a_paused_stream_gets_no_data_and_loses_none(void **state)
     close_taker(t);
 }
 
-/* Its user may wait for something that will never come, such as a program that reads. */
+/* The owner of a paused stream may be waiting for something that never happens, for
+ * example for a program to read its input. */
 static void the_end_of_a_client_ends_a_paused_stream(void **state)
 {
     (void)state;
@@ -295,7 +299,8 @@ static void write_too_much(struct taker *t)
     }
 }
 
-/* For example, somebody has paused a terminal. */
+/* The send timeout does not apply until the owner closes the stream. A client may stop
+ * reading for a long time, for example because its terminal is paused. */
 static void a_client_may_pause_until_the_user_closes(void **state)
 {
     (void)state;
@@ -351,7 +356,7 @@ static void too_many_taken_connections_get_503(void **state)
     struct http_server_stats stats;
     fx_stats(t->f, &stats);
     assert_int_equal(stats.streams_open, 2);
-    /* The end of one makes room for another. */
+    /* When one stream ends, the server accepts a new stream. */
     byte_stream_close(first);
     fx_disconnect(t->f, t->f->clients[0]);
     do {
@@ -438,7 +443,7 @@ static void a_stream_can_carry_requests(void **state)
     fx_expect(t->f, fd, &a);
     assert_string_equal(a.body, "abc");
     fx_answer_release(&a);
-    /* Such a connection can be taken over again. */
+    /* An adopted connection can be taken over again. */
     fx_send(fd, "GET /take HTTP/1.1\r\n" HOST "\r\nx");
     expect_switch(t, fd);
     fx_stats(t->f, &stats);
@@ -491,7 +496,7 @@ static void a_waiting_stream_ends_if_the_taken_client_has_gone(void **state)
     assert_true(byte_stream_join(late.stream, t->user.stream) < 0);
     fx_until(t->f, &late.closed, 1);
     assert_int_equal(late.status, -ECONNRESET);
-    /* Nor can it carry requests. */
+    /* The server also cannot adopt the stream of a client that has gone. */
     take_from_nobody(t);
     assert_int_equal(http_server_adopt(t->f->server, "test", t->user.stream, "x", "", 0),
                      -ECONNRESET);
@@ -513,7 +518,7 @@ static void a_stream_can_be_ended_from_outside(void **state)
     size_t len = 0;
     free(fx_read_all(t->f, fd, &len));
     assert_int_equal(len, 0);
-    /* This does nothing when the user has closed the stream. */
+    /* byte_stream_fail() does nothing after byte_stream_close(). */
     fd = take(t);
     byte_stream_close(t->user.stream);
     byte_stream_fail(t->user.stream, -ENETDOWN, "because");

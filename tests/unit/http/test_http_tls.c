@@ -1,5 +1,5 @@
-/* A port that speaks TLS, and clients that do not. The other tests of this folder run
- * with TLS too. */
+/* A port that speaks TLS, and clients that do not. Many other tests of this folder also
+ * run a second time with TLS (see meson.build). */
 #include <signal.h>
 #include <stdio.h>
 
@@ -79,7 +79,8 @@ static void a_plain_client_too_many_is_told_so(void **state)
     int first = fx_connect(s.f);
     fx_send(first, "GET /hold HTTP/1.1\r\n" HOST "\r\n");
     fx_until(s.f, &s.f->calls, 1);
-    /* The answer waits until the client has shown what it speaks. */
+    /* The server sends the 503 only after the client's first bytes have shown whether the
+     * client uses TLS. */
     assert_int_equal(fx_status_of(s.f, "GET /hello HTTP/1.1\r\n" HOST "\r\n"), 503);
     fx_release(s.f);
     close_secure(&s);
@@ -103,7 +104,7 @@ static void nonsense_in_tls_ends_with_an_alert(void **state)
     close_secure(&s);
 }
 
-/* ---- members that do not speak TLS yet ---- */
+/* ---- masters and agents that do not speak TLS yet ---- */
 
 struct asked {
     int done, status;
@@ -124,7 +125,8 @@ static void on_client_closed(void *arg)
     (*(int *)arg)++;
 }
 
-/* Send a request to the plain port of the fixture, as to another member. */
+/* Send a request to the plain port of the fixture, as if that port belonged to another
+ * member of the cluster. */
 static void ask_plain_member(struct secure *s, struct asked *out)
 {
     struct http_client *client;

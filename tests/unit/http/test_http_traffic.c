@@ -1,5 +1,5 @@
-/* Both sides of a connection that was taken over send, read and pause at random. No byte
- * may be lost, repeated or out of order. */
+/* A handler takes over a connection. Then the server and the client send, read and pause
+ * at random. No byte may be lost, repeated or out of order. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -12,7 +12,8 @@
 
 enum { TOTAL = 1500000, PIECE_MAX = 100000 };
 
-/* The bytes of one direction follow from their position. */
+/* One direction of the connection. byte_at() computes each byte from its position, so two
+ * counters are enough to check the data. */
 struct flow {
     size_t sent, got;
 };
@@ -134,7 +135,7 @@ static void no_byte_is_lost_or_out_of_order(void **state)
         assert_int_equal(
             http_server_route(t.f->server, "test", "GET", "/take", on_take, &t, &err), 0);
         int fd = fx_connect(t.f);
-        /* The first bytes come together with the request. */
+        /* The first bytes arrive together with the request. */
         fx_send(fd, "GET /take HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n"
                     "Upgrade: x\r\n\r\n");
         size_t len = fill(&t.up, &t.random) % 1000;

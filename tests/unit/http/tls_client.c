@@ -24,7 +24,7 @@ struct client {
 
 static struct client clients[FD_MAX];
 
-/* Send as much as the socket takes. */
+/* Send as much as the socket accepts. Returns true if everything is sent. */
 static bool flush(int fd, struct client *c)
 {
     ssize_t n = 0;
@@ -51,7 +51,7 @@ void fx_tls_end(int fd)
     struct client *c = &clients[fd];
     struct linger linger = {0};
     socklen_t len = sizeof(linger);
-    /* A test that asks for a reset wants no goodbye. */
+    /* If the test has set SO_LINGER to cause a reset, do not send TLS's close_notify. */
     (void)getsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, &len);
     if (c->session != NULL && linger.l_onoff == 0) {
         tls_session_finish(c->session, &c->wire);
@@ -63,7 +63,7 @@ void fx_tls_end(int fd)
     *c = (struct client){0};
 }
 
-/* Returns what recv() has returned, and decrypts the bytes. */
+/* Receive bytes and decrypt them into c->plain. Returns the result of recv(). */
 static ssize_t pull(int fd, struct client *c)
 {
     static char data[256 * 1024];
@@ -81,8 +81,9 @@ static ssize_t pull(int fd, struct client *c)
 bool fx_tls_is_ready(int fd)
 {
     struct client *c = &clients[fd];
-    /* After the handshake, the server sends a ticket. Closing a socket with unread input
-     * would make the kernel send a reset, and the server could lose the last bytes. */
+    /* After the handshake, the server sends a session ticket. Wait for that ticket too,
+     * because closing a socket with unread input would make the kernel send a reset, and
+     * the server could lose the last bytes. */
     bool was_open = tls_session_state(c->session) == TLS_OPEN;
     return pull(fd, c) >= 0 && was_open;
 }

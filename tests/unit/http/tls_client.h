@@ -1,4 +1,5 @@
-/* The clients of the fixture speak TLS if test_tls() says so.
+/* The clients of the fixture speak TLS if test_tls() is not NULL, which is the case with
+ * MUSTER_TEST_TLS=1.
  *
  * fx_recv(), fx_send_some() and fx_shut() work like recv(), send() and shutdown() on a
  * socket that does not block. */

@@ -1,4 +1,5 @@
-/* Certificates of the cluster's own authority, checked by two TLS peers. */
+/* The certificates that the cluster's own certificate authority issues. A TLS client and
+ * a TLS server check them in a handshake. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,7 +42,7 @@ static void kit_close(struct kit *k)
     free(k);
 }
 
-/* Do a handshake in memory, with a client that knows the server as `host`. */
+/* Do a handshake in memory, with a client that expects the server's name to be `host`. */
 static bool can_connect(const struct kit *k, const char *cert, const char *host)
 {
     char dir[] = "/tmp/muster-test-XXXXXX";

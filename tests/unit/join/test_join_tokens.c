@@ -1,4 +1,5 @@
-/* A token works once, for one host, within a day. */
+/* A join token lets a host join the cluster. It works once, for one host, and expires
+ * after a day. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -60,7 +61,8 @@ static void works_once(void **state)
     kit_close(k);
 }
 
-/* A master may run as a user of its own, while root invites hosts. */
+/* Root may create the token, while the master that must read the token's file runs as
+ * another user. */
 static void belongs_to_the_owner_of_the_folder(void **state)
 {
     (void)state;

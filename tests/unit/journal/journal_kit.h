@@ -28,13 +28,13 @@ struct acks {
     size_t count;
 };
 void acks_add(void *arg, int status); /* a mu_journal_done_cb */
-/* Run the loop until count callbacks have come. */
+/* Run the loop until count callbacks have run. */
 void acks_wait(struct test_host *th, const struct acks *a, size_t count);
 
 /* Open the journal, or fail the test. r collects its records and may be NULL. */
 struct mu_journal *kit_open(struct test_host *th, const char *path, struct records *r);
 void kit_close(struct test_host *th, struct mu_journal *j);
-/* Append a text and wait until it is durable. */
+/* Append a string as one record and wait until it is durable. */
 void kit_append(struct test_host *th, struct mu_journal *j, const char *text);
 
 uint8_t *kit_read_file(const char *path, size_t *out_len); /* the caller frees it */

@@ -1,5 +1,7 @@
-/* The journal service on a real file: what is durable after an open, groups, order,
- * rewriting, locks and limits. */
+/* The journal on a real file: durability, groups, the order of callbacks, rewriting,
+ * locks and limits. A group is a set of records that the journal writes and syncs
+ * together. The seal is the empty frame that a clean close appends. See
+ * docs/protocols/journal.md. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -48,7 +50,7 @@ static void times_of_the_disk_are_told(void **state)
     struct mu_journal_stats s = {.struct_size = sizeof(s)};
     journal_stats(j, &s);
     assert_int_equal(s.groups + s.last_us + s.max_us + s.p50_us + s.p99_us, 0);
-    for (int i = 0; i < 600; i++) { /* more than the journal keeps times of */
+    for (int i = 0; i < 600; i++) { /* more than the samples that the journal keeps */
         kit_append(f->th, j, "x");
     }
     journal_stats(j, &s);
@@ -121,7 +123,7 @@ static size_t count_groups(const char *path)
     size_t groups = 0;
     uint64_t last = 0;
     size_t at = JOURNAL_HEADER_BYTES;
-    while (at < len && data[at] != 0) { /* zeros are reserved room */
+    while (at < len && data[at] != 0) { /* zeros are preallocated space */
         uint32_t payload;
         uint64_t group;
         memcpy(&payload, data + at + 4, sizeof(payload));
@@ -153,8 +155,8 @@ static void appends_that_wait_together_are_one_group(void **state)
     while (done < 1000) {
         uv_run(f->th->loop, UV_RUN_ONCE);
     }
-    /* The journal writes nothing before the turn of the loop has ended, so there is one
-     * group. */
+    /* The journal writes nothing before the current loop iteration has ended, so there is
+     * one group. */
     assert_int_equal(count_groups(f->path), 1);
     kit_close(f->th, j);
     struct records r = {0};
@@ -204,12 +206,12 @@ static void appends_of_one_turns_callbacks_are_one_group(void **state)
     struct follower follower = {.j = kit_open(f->th, f->path, NULL)};
     struct acks first = {.count = 0};
     assert_int_equal(journal_append(follower.j, "first", 5, acks_add, &first), 0);
-    for (int i = 0; i < 2; i++) { /* in one group with the first */
+    for (int i = 0; i < 2; i++) { /* in the same group as "first" */
         assert_int_equal(journal_append(follower.j, "a", 1, append_two, &follower), 0);
     }
     acks_wait(f->th, &follower.acks, 6);
     assert_int_equal(first.count, 1);
-    /* The second group has what both callbacks appended. */
+    /* The second group holds the records that both callbacks appended. */
     assert_int_equal(count_groups(f->path), 2);
     kit_close(f->th, follower.j);
 }
@@ -376,7 +378,7 @@ static void tail_cut_at_any_byte_keeps_what_is_whole_and_goes_on_from_there(void
     kit_close(f->th, j);
     size_t len;
     mu_auto_free uint8_t *data = kit_read_file(f->path, &len);
-    /* The seal stands behind the records. */
+    /* The seal follows the records. */
     assert_int_equal(len, after_third + JOURNAL_FRAME_BYTES);
 
     for (size_t cut = before_third; cut <= len; cut++) {
@@ -406,7 +408,7 @@ static void reserved_room_is_no_torn_write_and_gone_after_a_close(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
-    char *first = mu_xcalloc(1, 40000); /* a short file gets no room */
+    char *first = mu_xcalloc(1, 40000); /* only a long file is preallocated */
     memset(first, '1', 39999);
     kit_append(f->th, j, first);
     free(first);
@@ -434,7 +436,7 @@ static void reserved_room_is_no_torn_write_and_gone_after_a_close(void **state)
     assert_true(record_is(&r, 2, "third"));
     records_release(&r);
 
-    /* A write into the room was interrupted after its first byte. */
+    /* A write into the preallocated space was interrupted after its first byte. */
     data[end] = 'M';
     kit_write_file(f->path, data, len);
     j = kit_open(f->th, f->path, &r);
@@ -459,7 +461,8 @@ static void numbers_of_a_cut_first_group_are_not_used_again(void **state)
 
     j = kit_open(f->th, f->path, NULL);
     assert_int_equal(journal_torn_bytes(j), len - JOURNAL_HEADER_BYTES);
-    /* The journal has written the higher number before anything is appended. */
+    /* The open has already written a seal with the next sequence number, 2. So the number
+     * of the lost record is not used again. */
     size_t sealed_len;
     mu_auto_free uint8_t *sealed = kit_read_file(f->path, &sealed_len);
     assert_int_equal(sealed_len, JOURNAL_HEADER_BYTES + JOURNAL_FRAME_BYTES);
@@ -488,7 +491,7 @@ static void damage_before_the_tail_is_an_error_that_names_file_and_offset(void *
     assert_int_equal(r.count, 0);
     size_t after;
     mu_auto_free uint8_t *same = kit_read_file(f->path, &after);
-    /* The journal leaves the file as it is, so that somebody can repair it. */
+    /* The journal leaves the file as it is, so that an operator can repair it. */
     assert_int_equal(after, len);
     assert_memory_equal(same, data, len);
 }

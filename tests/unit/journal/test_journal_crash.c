@@ -2,10 +2,11 @@
  * continues with the same file.
  *
  * The child is this program with arguments. It appends the numbers 1, 2, 3, ... in
- * bursts, with payloads of many sizes. It writes each number to a pipe when the journal
- * has acknowledged it. With "rewrite" it sometimes replaces the file by one record that
- * stands for all numbers so far. After each kill, the file must contain every number
- * without a gap, at least up to the last one in the pipe. */
+ * bursts, with payloads of many sizes. When the journal has acknowledged a number, the
+ * child writes the number to a pipe. With the argument "rewrite", the child sometimes
+ * replaces the file by one record that stands for all numbers so far. After each kill,
+ * the file must contain every number without a gap, at least up to the last one in the
+ * pipe. */
 #include <errno.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -27,7 +28,7 @@
 #define PAYLOAD_MAX 70000
 
 struct entry {
-    uint64_t is_base; /* if true, stands for all numbers up to this one */
+    uint64_t is_base; /* if true, replaces all numbers up to `number` */
     uint64_t number;
 };
 

@@ -1,5 +1,5 @@
 /* The file format in memory: which records a reader accepts when bytes are missing,
- * flipped or old. */
+ * flipped or stale. docs/protocols/journal.md explains frames, groups and the seal. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,10 +16,10 @@
 
 static const struct journal_id test_id = {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12}};
 
-/* The frames of a file behind its header. The tests write them here. */
+/* The part of a journal file that follows the header. The tests build it in memory. */
 struct image {
     uint8_t data[1024];
-    /* Length of the frames. data[0] stands at offset JOURNAL_HEADER_BYTES of the file. */
+    /* Length of the frames. data[0] is at offset JOURNAL_HEADER_BYTES of the file. */
     size_t len;
     uint64_t next_seq;
     size_t ends[16]; /* where each record ends */
@@ -53,7 +53,8 @@ static void put_seal(struct image *m)
 static const char *const texts[] = {"one", "",    "three", "four is longer",
                                     "5",   "six", "7"};
 
-/* Write groups of 1, 2, 1 and 3 records. The texts are in order. */
+/* Write groups of 1, 2, 1 and 3 records. Their payloads are the entries of `texts`, in
+ * order. */
 static void four_groups(struct image *m)
 {
     *m = (struct image){.next_seq = 1};
@@ -251,8 +252,8 @@ static void bytes_of_a_cut_tail_never_come_back_behind_a_newer_record(void **sta
     assert_int_equal(r.count, 1);
     size_t whole_len = m.len;
 
-    /* Cut the tail and write a record as long as "torn". Then the old bytes appear again
-     * behind it, because the disk has not stored the cut. */
+    /* Cut the tail and write a record as long as "torn". Assume that the disk has lost
+     * the truncation, so that the old bytes appear again after the new record. */
     m.len = m.ends[0];
     m.next_seq = journal_scan_next_seq(&s, whole_len - m.len);
     const char *const newer[] = {"newr"};
@@ -285,7 +286,8 @@ static void frames_of_another_file_or_another_place_are_not_frames(void **state)
     records_release(&r);
 }
 
-/* The payload of a record may contain the bytes of a journal, even of this one. */
+/* The payload of a record may contain the bytes of a journal, even of the same
+ * journal. */
 static void record_that_holds_frames_is_no_proof_of_damage_when_torn(void **state)
 {
     (void)state;

@@ -1,8 +1,9 @@
 /* A full disk: every waiting and later call fails with the error's code, and the next
  * open finds everything that was acknowledged.
  *
- * The limit RLIMIT_FSIZE causes EFBIG in the middle of a write and works everywhere. The
- * small tmpfs causes ENOSPC and needs root. Its test is skipped otherwise. */
+ * Most tests use the limit RLIMIT_FSIZE, which causes EFBIG in the middle of a write and
+ * works everywhere. One test uses a small tmpfs, which causes ENOSPC. That test is
+ * skipped without root. */
 #include <errno.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -174,7 +175,7 @@ static void new_journal_that_does_not_fit_is_not_left_half_made(void **state)
     kit_close(f->th, kit_open(f->th, f->path, NULL));
 }
 
-/* When the disk takes nothing at all, the queue fills quickly. */
+/* When the disk accepts nothing at all, the queue fills quickly. */
 static void queue_is_bounded(void **state)
 {
     struct fixture *f = *state;

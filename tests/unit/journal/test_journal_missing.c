@@ -1,5 +1,5 @@
-/* Somebody deletes, replaces or cuts the file while the journal is open. The journal
- * acknowledges nothing that the next open would not find. */
+/* Another program deletes, replaces or truncates the file while the journal is open. The
+ * journal acknowledges nothing that the next open would not find. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -93,7 +93,7 @@ static void acknowledged_records_survive_the_removal_of_the_directory(void **sta
     kit_append(f->th, j, "after");
     assert_int_equal(f->told_count, 1);
     assert_int_equal(f->told[0], 0);
-    /* the file as a crash would leave it, without the close */
+    /* Read the file before the close, as a crash would leave it. */
     size_t len = 0;
     uint8_t *now = kit_read_file(f->path, &len);
     assert_int_equal(len, journal_size(j));
@@ -112,7 +112,7 @@ static void do_nothing(void *arg)
 static void an_idle_journal_notices_it_by_itself(void **state)
 {
     struct fixture *f = *state;
-    /* The journal alone does not keep the loop running, so a timer does it. */
+    /* The journal alone does not keep the loop running, so the test starts a timer. */
     struct mu_timer *busy =
         f->th->host->timer_start(f->th->host, 60000, do_nothing, NULL);
     struct mu_journal *j = open_watched(f);
@@ -132,7 +132,8 @@ static void a_file_deleted_just_before_the_close_is_there_afterwards(void **stat
     struct mu_journal *j = open_watched(f);
     kit_append(f->th, j, "one");
     kit_close(f->th, j);
-    /* The file has its seal already, so the close has nothing to write. */
+    /* The first close has written the seal (the last frame of a closed file), so the next
+     * close has nothing to write. */
     j = open_watched(f);
     test_remove_tree(f->above);
     kit_close(f->th, j);

@@ -25,7 +25,8 @@ struct fixture {
     char *path;
 };
 
-/* The file has three records of four bytes, each in its own group, and a seal. */
+/* The file has three records of four bytes, each written separately. It ends with a seal,
+ * the empty frame that a clean close appends. */
 static int setup(void **state)
 {
     struct fixture *f = MU_NEW(struct fixture);

@@ -1,5 +1,5 @@
-/* The pure part of the registry replicated_log: records, the state that they add up to,
- * and snapshots. */
+/* The part of the registry plugin replicated_log that does no I/O: records, the state
+ * that results from replaying them, and snapshots. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -122,7 +122,7 @@ static void what_is_of_an_earlier_epoch_changes_nothing(void **state)
     assert_int_equal(replay(&s, &batch), 0);
     assert_int_equal(s.map.count, 0);
     mu_buf_release(&batch);
-    some_batch(&batch, 6); /* of an epoch that has not begun */
+    some_batch(&batch, 6); /* epoch 6 has not begun */
     assert_int_equal(replay(&s, &batch), MU_E_CORRUPT);
     mu_buf_clear(&epoch);
     rlog_encode_epoch(&epoch, 4);

@@ -1,4 +1,4 @@
-# The runtime's own parts; its HTTP and journal have folders of their own beside this one.
+# The parts of the runtime. HTTP and the journal are tested in tests/unit/http and tests/unit/journal.
 if dep_cmocka.found()
     foreach name : ['timers', 'inbox', 'log', 'host_services', 'flags', 'options', 'leader_watch', 'permit_server', 'link_client', 'link_http', 'link_queue', 'scheduler_link', 'sandbox', 'cleaner', 'attacher',
         'clock_watch', 'detector', 'registry_store', 'secrets', 'settings', 'workers', 'default_dir', 'exec_calls', 'roster', 'channel_table', 'usage', 'task_defaults', 'framework_request', 'event_stream', 'volume_directories', 'nested', 'chunks']
@@ -9,7 +9,7 @@ if dep_cmocka.found()
         endif
     endforeach
 
-    # One broken plugin per check of the loader, each alone in what is wrong with it.
+    # One broken plugin for each check of the loader. Each plugin has exactly one fault.
     gone = shared_library('muster_gone', 'plugins/gone.c', gnu_symbol_visibility: 'hidden',
         link_args: '-Wl,-soname,libmuster_gone.so.9')
     broken_plugins = []
@@ -41,7 +41,7 @@ if dep_cmocka.found()
             c_args: '-DBROKEN_DIR="@0@"'.format(meson.current_build_dir())),
         suite: 'unit', timeout: 60, depends: broken_plugins)
 
-    # A whole master with its real plugins, all but the election.
+    # A whole master. All its plugins are real, except the election.
     reign_plugins = []
     foreach name : ['registry_in_memory', 'api_mesos', 'api_marathon']
         if name in plugin_targets
@@ -62,7 +62,7 @@ if dep_cmocka.found()
     endif
 endif
 
-# The executable from outside. Wants the template plugin, so not in a build of chosen plugins.
+# Test the executable from outside. The test needs the template plugin api_skeleton, which a build with selected plugins may lack.
 if 'api_skeleton' in plugin_targets
     test('process', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),

@@ -38,7 +38,7 @@ static int el_contend(void *instance, const struct mu_member *self, struct mu_er
 {
     (void)err;
     struct kit *k = instance;
-    assert_null(k->self.id); /* it was not a candidate already */
+    assert_null(k->self.id); /* the master is not a candidate yet */
     k->self = *self;
     k->contends++;
     return 0;
@@ -318,7 +318,7 @@ void kit_close(struct kit *k)
 
 void kit_elect(struct kit *k)
 {
-    assert_non_null(k->self.id); /* it is a candidate */
+    assert_non_null(k->self.id); /* the master is a candidate */
     k->events->elected(k->events_arg, ++k->epoch);
     struct mu_member self = k->self;
     self.znode = "json.info_0000000001";

@@ -1,5 +1,6 @@
 /* A whole master in a test. roles.c, its drivers, the API plugins and the in_memory
- * registry are real and run on a real loop. The test plays the election.
+ * registry are real and run on a real loop. The election plugin is a fake that the test
+ * controls.
  *
  *     struct kit *k = kit_open();
  *     kit_elect(k);
@@ -28,16 +29,18 @@ struct kit {
     int exit_code; /* of request_stop(); -1: not called */
     char reason[256];
 
-    /* What the master has told the election, and what the election answers. */
+    /* The master's calls to the fake election, and the answers that the election
+     * gives. */
     const struct mu_election_events *events;
     void *events_arg;
-    /* The master's own candidacy. id is NULL while it is not a candidate. The texts are
-     * borrowed. */
+    /* The master's own candidacy. id is NULL while the master is not a candidate. The
+     * strings are borrowed. */
     struct mu_member self;
     int contends, withdraws, deposes;
-    char deposed[64], proof[256]; /* id and proof of the last one */
+    char deposed[64], proof[256]; /* of the last depose() call */
     int depose_status;
-    /* The election answers a withdrawal only when the test calls kit_withdrawn(). */
+    /* If true, the election answers a withdrawal only when the test calls
+     * kit_withdrawn(). */
     bool holds_withdrawals;
     mu_cb withdrawn_cb;
     void *withdrawn_arg;
@@ -46,11 +49,11 @@ struct kit {
     /* If not 0: lease_ms() returns lease_end_ms this many times, and 0 after that. */
     int ends_lease_after;
 
-    const struct mu_core *core; /* what the API plugin `probe` got */
+    const struct mu_core *core; /* passed to the fake API plugin `probe` */
     /* With holds_withdrawals, the API plugin `probe` stops only when the test calls
      * kit_probe_stopped(). */
-    bool probe_stops; /* its stop() was called */
-    /* The value of `withdraws` at that time. */
+    bool probe_stops; /* probe's stop() was called */
+    /* The value of `withdraws` when the stop() of `probe` was called. */
     int withdraws_then;
     mu_cb probe_cb;
     void *probe_arg;
@@ -62,8 +65,8 @@ struct kit {
 
 struct kit *kit_open(void);
 void kit_close(struct kit *k);
-/* kit_close() calls these two. A test may call them itself to look at the master between
- * them. */
+/* kit_close() calls these two functions. A test may call them directly, to inspect the
+ * master while it stops. */
 void kit_stop(struct kit *k);
 bool kit_run_until(struct kit *k, const bool *flag);
 
@@ -76,7 +79,7 @@ void kit_name(struct kit *k, const char *id, uint16_t port);
 void kit_withdrawn(struct kit *k);
 void kit_probe_stopped(struct kit *k);
 
-/* Send an HTTP request and run the loop until the answer comes. Returns the status. */
+/* Send an HTTP request and run the loop until the answer arrives. Returns the status. */
 int kit_ask(
     struct kit *k, const char *method, uint16_t port, const char *path, const char *body);
 /* Repeat a GET until it is answered with that status. */

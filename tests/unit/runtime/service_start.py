@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""scripts/debian/start turns the configuration files of a host into flags: service_start.py START"""
+"""Tests scripts/debian/start, which turns the configuration files of a host into flags.
+
+Usage: service_start.py PATH_OF_THE_START_SCRIPT
+"""
 import os
 import pathlib
 import subprocess

@@ -1,6 +1,6 @@
-/* Runs of the program that attaches external volumes: what its answers mean, and what
- * happens when it hangs or outlives the agent. Mounts are made in a namespace that ends
- * with this process. */
+/* The attacher runs the program of --volume_program, which attaches external volumes. The
+ * tests check what the program's answers mean, and what happens when the program hangs or
+ * outlives the agent. All mounts are in a mount namespace that ends with this process. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -43,7 +43,8 @@ static void on_stopped(void *arg)
     has_stopped = true;
 }
 
-/* The program runs this text. $1 is the command, and $dir the work_dir. */
+/* Write the program as a shell script with this text. In the script, $1 is the command,
+ * and $dir is the work_dir. */
 static void write_program(const char *text)
 {
     (void)snprintf(program, sizeof(program), "%s/program", th->work_dir);
@@ -189,7 +190,7 @@ static void a_mounted_volume_is_attached(void **state)
                   "esac && echo '{}'");
     order(AGENT_FX_ATTACH);
     assert_int_equal(answer.status, 0);
-    order(AGENT_FX_ATTACH); /* by an agent that has lost its journal */
+    order(AGENT_FX_ATTACH); /* again, as if the agent had lost its journal */
     assert_int_equal(answer.status, -EEXIST);
     assert_true(answer.running);
     char path[512];

@@ -1,5 +1,6 @@
-/* The master's list of channels: who may have one, whose connection is whose, and when
- * the master stops waiting. */
+/* The master's table of channels. A channel is a connection that an agent opens so that
+ * the master can send requests to the agent (core/drivers/channels.h). The tests check
+ * the limits, how a secret finds its channel, and when the master stops waiting. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -44,7 +45,7 @@ static void a_channel_that_has_ended_cannot_be_opened(void **state)
     channel_table_init(&t, SIZE_MAX);
     add(&t, &c, 7, 100);
     channel_end(&c);
-    channel_end(&c); /* the link may end after the user */
+    channel_end(&c); /* a second end is allowed */
     assert_null(channel_table_claim(&t, c.secret));
     assert_null(channel_table_of_link(&t, 7));
     assert_int_equal(t.count, 1);
@@ -107,7 +108,7 @@ static void there_is_a_limit_for_each_agent_and_for_all(void **state)
     channel_table_init(&t, SIZE_MAX);
     assert_int_equal(add_many(&t, c, CHANNELS_PER_AGENT + 1, CHANNELS_MAX), MU_E_LIMIT);
     assert_int_equal(t.count, CHANNELS_PER_AGENT);
-    /* A channel counts until its connection is gone. */
+    /* A channel that has ended counts against the limit until it is removed. */
     channel_end(&c[0]);
     struct channel one;
     assert_int_equal(channel_table_add(&t, &one, "m-S0", 1, numbers, 0, NULL),

@@ -1,5 +1,6 @@
-/* Channels from end to end: the test is an API plugin that connects to an agent. The
- * master is real, and so are the agent's link, its dialer and its HTTP server. */
+/* Channels from end to end (see core/drivers/channels.h). The test acts as an API plugin
+ * that connects to an agent. The master is real, and so are the agent's link, its dialer
+ * and its HTTP server. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -203,7 +204,7 @@ static void requests_reach_the_agents_server(void **state)
     struct user u[3];
     for (size_t i = 0; i < MU_COUNT_OF(u); i++) {
         connect_user(a, &u[i]);
-        /* This waits for the connection. */
+        /* The stream buffers the request until it is connected. */
         assert_int_equal(a->host->stream_write(u[i].stream, request, strlen(request)), 0);
         assert_false(u[i].is_open);
     }
@@ -216,7 +217,7 @@ static void requests_reach_the_agents_server(void **state)
     close_agent(a);
 }
 
-/* The agent reads it together with the master's answer, in one piece. */
+/* The agent receives the request together with the master's answer 101, in one read. */
 static void a_long_request_follows_the_masters_answer_directly(void **state)
 {
     (void)state;
@@ -418,8 +419,9 @@ static void the_agent_serves_only_a_master_that_accepts(void **state)
     struct http_server_stats stats;
     http_server_stats(a->k->th->http, &stats);
     assert_int_equal(stats.adopted_open, 0);
-    /* The agent has a limit of its own, whatever the master asks for. It waits 5 s for
-     * each connection. On a busy machine, so many TLS handshakes take longer. */
+    /* The agent has at most 256 channels, however many the master asks for. This part
+     * does not run with TLS: the agent waits only 5 s for each connection, and on a busy
+     * machine so many handshakes take longer. */
     if (test_tls() == NULL) {
         m.answer = "";
         m.calls = 0;
@@ -430,7 +432,7 @@ static void the_agent_serves_only_a_master_that_accepts(void **state)
         test_host_turn(a->k->th, 50);
         assert_int_equal(m.calls, 256);
     }
-    /* None of these reaches a master. */
+    /* A malformed secret and a malformed address. Neither dial reaches a master. */
     channel_dialer_dial(a->dialer, address, "a HTTP/1.1\r\n\r\n");
     channel_dialer_dial(a->dialer, "nowhere", "00ff");
     close_agent(a);

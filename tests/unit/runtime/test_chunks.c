@@ -1,4 +1,4 @@
-/* The body of a request that arrives in pieces of every size. */
+/* Decoding the body of an HTTP request when it arrives in pieces of any size. */
 #include "operator/agent/chunks.h"
 
 #include <setjmp.h>

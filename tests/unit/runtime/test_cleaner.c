@@ -150,7 +150,7 @@ static void a_tree_deeper_than_any_path_is_removed(void **state)
 {
     struct fixture *x = *state;
     make(x, "box");
-    write_file(x, "box/muster-removes-0"); /* tasks may use this name, too */
+    write_file(x, "box/muster-removes-0"); /* the cleaner's own temporary name */
     mu_auto_free char *box = in(x, "box");
     int at = open(box, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     char name[128] = {0};
@@ -222,7 +222,8 @@ static void a_sweep_removes_what_older_versions_left_and_no_sandbox(void **state
     make(x, "slaves/S1/frameworks/F/executors/old/runs");
     cleaner_sweep(x->cleaner);
     cleaner_measure(x->cleaner);
-    /* The sweep runs on another worker, and reports nothing. */
+    /* The sweep runs on another worker thread and has no callback, so poll for its
+     * result. */
     uint64_t end_ms = x->th->host->now_ms(x->th->host) + WAIT_MS;
     while (is_there(x, "slaves/S1") && x->th->host->now_ms(x->th->host) < end_ms) {
         x->is_done = false;

@@ -1,4 +1,4 @@
-/* The warning that the wall clock was set, and that there is none without a reason. The
+/* The clock watch logs a warning when the wall clock jumps, and only in that case. The
  * test provides the clocks and the timer. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -131,8 +131,8 @@ static void a_process_that_was_held_up_tells_nothing(void **state)
     struct clock_watch *w = begin(&x, 5000);
     x.held_up_ms = 0;
     assert_string_equal(look(&x, 2000, 0), "");
-    assert_string_equal(look(&x, 3600000, 0), ""); /* frozen between two looks */
-    x.held_up_ms = 5000; /* frozen while it reads the two clocks */
+    assert_string_equal(look(&x, 3600000, 0), ""); /* frozen between two checks */
+    x.held_up_ms = 5000; /* frozen between reading the two clocks */
     assert_string_equal(look(&x, 2000, 0), "");
     x.held_up_ms = 0;
     assert_string_equal(look(&x, 2000, 0), "");

@@ -16,7 +16,7 @@
 
 struct fixture {
     char root[64];
-    /* old: the agent's directory below tmp. */
+    /* `old` is the agent's directory inside `tmp`. */
     char *system, *home, *tmp, *old;
     struct default_dir_env env;
 };

@@ -1,5 +1,5 @@
-/* The stream of events to a client that reads slowly. The host is a fake, which counts
- * what the HTTP server gets. */
+/* The stream of events to a client that reads slowly. A fake host counts the bytes that
+ * are passed to the HTTP server. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@
 struct fake {
     struct mu_host host;
     size_t written;
-    mu_cb drain, timer; /* the callbacks that wait */
+    mu_cb drain, timer; /* pending callbacks */
     void *drain_arg, *timer_arg;
     bool has_ended, was_cut, is_closed;
 };
@@ -117,7 +117,7 @@ static struct event_stream *open_stream(struct fake *f)
     return event_stream_open(&f->host, NULL, "s", true, on_closed, f);
 }
 
-/* An event with as many bytes. */
+/* Send an event with a payload of len bytes. */
 static void send_bytes(struct event_stream *s, size_t len)
 {
     Mesos__V1__UUID m = MESOS__V1__UUID__INIT;
@@ -141,7 +141,7 @@ static void a_slow_reader_gets_everything_in_parts(void **state)
     struct event_stream *s = open_stream(&f);
     send_bytes(s, 5 * MIB);
     send_bytes(s, 10);
-    assert_int_equal(f.written, MIB); /* the rest waits here */
+    assert_int_equal(f.written, MIB); /* the stream buffers the rest */
     event_stream_end(s);
     assert_false(f.has_ended);
     while (f.drain != NULL) {
@@ -149,7 +149,7 @@ static void a_slow_reader_gets_everything_in_parts(void **state)
     }
     assert_true(f.written > 5 * MIB);
     assert_true(f.has_ended);
-    assert_false(f.is_closed); /* the master has ended it */
+    assert_false(f.is_closed); /* no callback after event_stream_end() */
 }
 
 static void a_client_that_never_reads_is_cut_off(void **state)
@@ -161,7 +161,7 @@ static void a_client_that_never_reads_is_cut_off(void **state)
         send_bytes(s, 8 * MIB);
     }
     assert_non_null(f.timer);
-    assert_false(f.is_closed); /* not in the middle of a step */
+    assert_false(f.is_closed); /* never inside the call */
     send_bytes(s, 10);
     f.timer(f.timer_arg);
     assert_true(f.was_cut);

@@ -1,5 +1,6 @@
-/* Programs that API plugins run in containers: what reaches the containerizer, and what
- * the owner gets when the program ends, the agent stops, or the plugin is old. */
+/* An API plugin (the "owner") runs a program in a container. The tests check which calls
+ * reach the containerizer. They also check what the owner receives when the program ends,
+ * when the agent stops, and when the containerizer plugin is too old. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,7 +13,7 @@
 #include "base/alloc.h"
 #include "drivers/agent/exec_calls.h"
 
-/* A containerizer that runs one program and notes the calls. */
+/* A containerizer that runs one program and records the calls. */
 static struct {
     const struct mu_exec_events *events;
     void *arg;
@@ -25,7 +26,7 @@ static struct {
     unsigned begun, killed;
 } plugin;
 
-/* The owner's view. */
+/* What the owner has received. */
 static struct {
     char output[32];
     char message[64];
@@ -145,7 +146,7 @@ static void events_and_calls_pass_through(void **state)
     const struct mu_exec_spec spec = {.struct_size = sizeof(spec), .argv = argv};
     assert_int_equal(begin(&calls, &spec, &x), 0);
     plugin.events->output(plugin.arg, 1, "hello", 5);
-    plugin.events->writable(plugin.arg); /* the owner does not want it */
+    plugin.events->writable(plugin.arg); /* the owner has no callback for this */
     assert_string_equal(owner.output, "hello");
     assert_int_equal(exec_call_write(x, "abc", 3), 0);
     assert_int_equal(exec_call_write(x, "", 0), -EPIPE);
@@ -171,7 +172,7 @@ static void a_terminal_gets_a_type_and_a_size(void **state)
     assert_int_equal(plugin.rows, 24);
     assert_int_equal(plugin.columns, 80);
     exec_call_resize(x, 50, 132);
-    exec_call_resize(x, 0, 0); /* a hidden window */
+    exec_call_resize(x, 0, 0); /* ignored: the size of a hidden window */
     assert_int_equal(plugin.rows, 50);
     assert_int_equal(plugin.columns, 132);
     plugin_ends();
@@ -256,7 +257,7 @@ static void wrong_programs_are_refused(void **state)
     assert_null(calls.first);
 }
 
-/* The owner is gone after its last event, but the containerizer still reports. */
+/* The owner is gone after its last event, but the containerizer still sends events. */
 static void the_owner_hears_of_a_stop_once_and_at_once(void **state)
 {
     (void)state;

@@ -185,7 +185,8 @@ static void value_can_come_from_a_file(void **state)
     assert_int_equal(PARSE(&x, arg), MU_E_INVALID);
     assert_non_null(strstr(mu_buf_str(&x.errors), "--zk: file '/tmp/muster-flags-"));
     close_fixture(&x);
-    /* with two slashes, the path is relative to the current directory, as in Mesos */
+    /* Without a third slash, the path is relative to the current directory, as in
+     * Mesos. */
     x = open_fixture();
     assert_int_equal(PARSE(&x, "--zk=file://no-such-file"), MU_E_INVALID);
     assert_non_null(strstr(mu_buf_str(&x.errors), "--zk: file 'no-such-file': "));

@@ -1,5 +1,5 @@
-/* The checks of a request to POST /api/v1/scheduler. The statuses and texts are those
- * that a master of Mesos has given. */
+/* The checks of a request to POST /api/v1/scheduler. The statuses and texts are the ones
+ * that a real Mesos master returned. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

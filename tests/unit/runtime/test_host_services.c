@@ -1,5 +1,5 @@
-/* Smaller services of the host: metrics, random numbers, failures, views, and its
- * function table. */
+/* Smaller services that plugins get through struct mu_host: metrics, random numbers,
+ * reports of failures, HTTP requests, and the function table itself. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -228,8 +228,8 @@ static void only_the_answer_behind_a_redirect_is_seen(void **state)
     assert_false(t.has_location);
 }
 
-/* If the host followed the redirect, the change would be made at another address than the
- * caller named. */
+/* If the host followed the redirect of a POST, the change would happen at an address that
+ * the caller did not name. */
 static void redirects_of_changes_are_not_followed(void **state)
 {
     (void)state;

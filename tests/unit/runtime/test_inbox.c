@@ -1,4 +1,5 @@
-/* The inbox of a loop, with real threads. */
+/* The inbox, through which other threads pass items to the event loop. The tests use real
+ * threads. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -110,7 +111,7 @@ static void closing_drops_what_was_not_delivered(void **state)
     post(&b, 0, 0);
     post(&b, 0, 1);
     b.th->host->inbox_close(b.inbox, on_closed, &b);
-    /* The inbox is closed, but its closed callback has not come. */
+    /* The inbox is closed, but on_closed() has not run yet. */
     post(&b, 0, 2);
     assert_false(b.closed);
     assert_true(test_host_run_until(b.th, &b.closed, TEST_LIMIT_MS));

@@ -1,5 +1,6 @@
-/* Fast failover: which signs prove that the leader's process is gone, and which do not.
- * The leader is a socket of the test. */
+/* Fast failover. A standby keeps a stream open to the leader, and deposes the leader when
+ * it has proof that the leader's process is gone. The tests check which signs are such a
+ * proof. A socket of the test acts as the leader. */
 #include <errno.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -22,7 +23,7 @@
 #include "host/host.h"
 #include "lib/test_host.h"
 
-/* Waits end after so many turns of 10 ms each. */
+/* A wait gives up after this many calls of turn(), which take 10 ms each. */
 #define TURNS_MAX ((int)TEST_LIMIT_MS / 10)
 
 struct fixture {
@@ -70,7 +71,7 @@ static void leader_deaf(struct fixture *x)
     x->listener = -1;
 }
 
-/* Run the loop until something happens, 10 ms at most. */
+/* Run the loop for 10 ms. */
 static void turn(struct fixture *x)
 {
     bool never = false;
@@ -165,8 +166,9 @@ static void wait_for_state(struct fixture *x, const char *state)
     assert_string_equal(leader_watch_state(x->w), state);
 }
 
-/* Wait until the standby has read the leader's answer. On a busy machine the silence can
- * be over before this test looks at the state. Then the next connection is the sign. */
+/* Wait until the standby has read the leader's answer. On a busy machine, the standby's
+ * silence timeout can expire before the test sees the state "open". In that case, the
+ * standby's next connection shows that it has read the answer. */
 static void wait_until_open(struct fixture *x)
 {
     struct pollfd next = {.fd = x->listener, .events = POLLIN};
@@ -179,7 +181,8 @@ static void wait_until_open(struct fixture *x)
     assert_string_equal(leader_watch_state(x->w), "open");
 }
 
-/* Open a stream to the leader "it", which has answered. */
+/* Let the standby open a stream to the leader, whose id is "it". Answer the request, and
+ * return the leader's socket. */
 static int watched(struct fixture *x)
 {
     name(x, "it", "json.info_0000000007");
@@ -217,7 +220,7 @@ static void close_fixture(struct fixture *x)
     free(x);
 }
 
-/* ---- signs that prove it ---- */
+/* ---- signs that prove that the leader is gone ---- */
 
 static void a_stream_that_ends_and_a_refused_connection_depose(void **state)
 {
@@ -336,10 +339,10 @@ static void silence_proves_nothing_of_a_master_that_answers_or_is_frozen(void **
 {
     (void)state;
     struct fixture *x = open_fixture(100, 1500);
-    int silent = watched(x); /* it lives, but sends nothing more */
+    int silent = watched(x); /* the leader lives, but sends nothing more */
     int fd = leader_accept(x);
     leader_answer(fd, "it");
-    /* It is silent again, and now it does not answer new connections either. */
+    /* The leader is silent again, and now it does not answer new connections either. */
     int again = leader_accept(x);
     int frozen = leader_accept(x);
     assert_int_equal(x->deposes, 0);
@@ -489,7 +492,7 @@ static void whoever_watches_is_told_who_this_is_and_that_it_lives(void **state)
         assert_true(test_host_run_until(x->th, &heard[i].beat, TEST_LIMIT_MS));
         assert_string_equal(heard[i].id, "me");
     }
-    /* The client ends the first stream, and the master ends the other one. */
+    /* The client ends the first stream, and the master ends the second stream. */
     x->th->host->http_cancel(calls[0]);
     assert_true(test_host_run_until(x->th, &heard[0].ended, TEST_LIMIT_MS));
     bool stopped = false;

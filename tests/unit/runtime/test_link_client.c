@@ -20,20 +20,20 @@ struct fake_master {
     struct fixture *x;
     char address[32];
     const char *redirect; /* NULL: opens the stream */
-    bool is_frozen;       /* takes requests and does not answer */
+    bool is_frozen;       /* accepts requests and does not answer */
     struct mu_http_exchange *stream;
     int asked;
 };
 
 struct fixture {
     struct test_host *th;
-    struct mu_host host;  /* the host of th */
-    bool has_no_patience; /* its long time-outs are short */
+    struct mu_host host;  /* a copy of th->host */
+    bool has_no_patience; /* timers of 5 s or more fire after 100 ms */
     struct link_client *client;
     struct fake_master a, b;
     uint64_t link; /* from the last call of `up` */
     int ups, downs;
-    bool happened; /* a callback has come */
+    bool happened; /* a callback has run */
 };
 
 static void on_gone(void *arg)
@@ -179,7 +179,7 @@ static void a_refused_master_is_left_for_the_one_that_is_named(void **state)
     int ups = x->ups;
     link_client_set_master(x->client, x->b.address);
     wait_for_stream(x, &x->b);
-    /* It did not try the old address again. */
+    /* The client did not try the old address again. */
     assert_int_equal(x->ups, ups + 1);
     assert_int_equal(x->downs, 3);
     close_fixture(x);
@@ -222,7 +222,7 @@ static void a_redirect_is_followed_and_kept_when_the_election_confirms_it(void *
     test_host_turn(x->th, 10);
     assert_non_null(x->b.stream);
     assert_int_equal(x->b.asked, 1);
-    assert_int_equal(x->downs, 1); /* the redirected try ended */
+    assert_int_equal(x->downs, 1); /* the attempt that was redirected */
     close_fixture(x);
 }
 
@@ -257,7 +257,7 @@ static void a_named_leader_that_is_silent_is_left(void **state)
         x->happened = false;
         assert_true(test_host_run_until(x->th, &x->happened, TEST_LIMIT_MS));
     }
-    x->a.redirect = NULL; /* it leads at last */
+    x->a.redirect = NULL; /* master a is the leader now */
     wait_for_stream(x, &x->a);
     assert_true(x->downs >= 2);
     close_fixture(x);

@@ -1,5 +1,6 @@
-/* The HTTP client of links, against a server that sends scripted bytes. The server
- * answers each request with the next line of the script. */
+/* The HTTP client that an agent uses for its link to the master, tested against a server
+ * that sends scripted bytes. The server answers each request with the next entry of the
+ * script. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,8 +27,8 @@ struct fixture {
     struct link_http *http;
     uv_tcp_t listener;
     char url[64];
-    const char *const *answers; /* up to a NULL; "": close the connection */
-    bool closes;                /* after each answer */
+    const char *const *answers; /* ends with NULL; "" closes the connection */
+    bool closes;                /* close the connection after each answer */
     size_t connections, requests;
     char seen[1024]; /* the last request */
     /* the client's side */
@@ -82,7 +83,7 @@ static void on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *buf)
     p->len += (size_t)n;
     p->buf[p->len] = '\0';
     if (strstr(p->buf, REQUEST_END) == NULL) {
-        if (p->len == sizeof(p->buf) - 1) { /* make room, but keep a part of the end */
+        if (p->len == sizeof(p->buf) - 1) { /* full: keep only the last bytes */
             p->len = sizeof(REQUEST_END);
             memmove(p->buf, p->buf + sizeof(p->buf) - 1 - p->len, p->len);
         }
@@ -272,7 +273,7 @@ static void a_connection_is_used_again(void **state)
     post(x);
     post(x);
     assert_int_equal(x->connections, 1);
-    post(x); /* the server has asked for the end of the first */
+    post(x); /* the third answer closed the first connection */
     assert_int_equal(x->connections, 2);
     close_fixture(x);
 }
@@ -308,7 +309,8 @@ static void a_request_for_once_gets_a_new_connection(void **state)
 }
 
 /* An agent's first request can be long, and its answer lasts as long as the link. With
- * sanitizers, the C library does not know the memory, and this compares nothing. */
+ * sanitizers, mallinfo2() does not see the allocations, so the check of the memory proves
+ * nothing. */
 static void an_open_answer_does_not_keep_the_request(void **state)
 {
     (void)state;
@@ -336,7 +338,7 @@ static void a_call_can_be_cancelled_at_any_time(void **state)
     link_http_cancel(x->call);
     assert_true(test_host_run_until(x->th, &x->is_done, 5000));
     assert_int_equal(x->status, -ECANCELED);
-    x->cancels = true; /* inside its own event */
+    x->cancels = true; /* cancel inside on_data() */
     post(x);
     assert_int_equal(x->status, -ECANCELED);
     assert_string_equal(x->body, "part");

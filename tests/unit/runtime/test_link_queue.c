@@ -1,4 +1,6 @@
-/* Many agents that register at once. The server and the timer are the test's own. */
+/* The master's queue for agents that register at the same time. The queue handles only
+ * some of the agents in each loop iteration ("turn"). The HTTP server and the timer are
+ * fakes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,7 +18,7 @@ enum {
 
 struct mu_http_exchange {
     struct mu_http_request req;
-    int handled_as; /* 1: as the first one */
+    int handled_as; /* 1 if handled first, and so on; 0 if not handled */
     int status;
     mu_http_closed_cb on_close;
     void *arg;

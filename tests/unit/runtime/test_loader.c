@@ -1,5 +1,5 @@
-/* The plugin loader. For each of its checks there is a plugin that fails it, and a
- * message. */
+/* The plugin loader. For each of its checks there is a plugin that fails the check. The
+ * tests compare the error messages. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -161,7 +161,8 @@ static void first_directory_wins_and_scan_reports_every_file(void **state)
     struct scan scan = {0};
     loader_scan(l, on_found, &scan);
     assert_int_equal(scan.good, 0);
-    /* 16 broken plugins, the two above, and a library. */
+    /* 16 broken plugins, the two .so files written above, and the library of
+     * plugins/gone.c. */
     assert_int_equal(scan.refused, 16 + 3);
     assert_true(scan.saw_text);
     assert_true(scan.saw_odd);

@@ -1,5 +1,5 @@
-/* Nested containers: who gets an answer and when, if the program, its parent or the agent
- * ends at the worst moment. */
+/* Nested containers. The tests check which callers get an answer, and when, if the
+ * program, its parent or the agent ends at the worst moment. */
 #include "drivers/agent/nested.h"
 
 #include <errno.h>
@@ -22,7 +22,7 @@ enum { PROGRAMS_MAX = 8 };
 struct mu_exec {
     const struct mu_exec_events *events;
     void *arg;
-    char script[512], last[64]; /* of its arguments */
+    char script[512], last[64]; /* argv[2] and the last argument */
     char input[64];
     bool is_killed, is_paused, is_full, has_ended;
 };
@@ -162,7 +162,8 @@ static int teardown(void **state)
 {
     struct fixture *f = *state;
     nested_stop(f->n);
-    /* The containerizers stop after the agent, and report what the agent ignores. */
+    /* The containerizers stop after the agent, and report the ends of their programs. The
+     * agent ignores these reports. */
     for (size_t i = 0; i < f->count; i++) {
         if (!f->programs[i].has_ended) {
             end(&f->programs[i], SIGKILL);
@@ -233,7 +234,7 @@ static void a_kill_before_the_start_is_not_lost(void **state)
     assert_int_equal(f->count, 1);
     print(&f->programs[0], MARK);
     assert_string_equal(f->programs[1].script, "kill -15 -42");
-    /* Docker's form of an end by this signal. */
+    /* Docker reports a death by a signal as the exit status 128 + signal. */
     end(&f->programs[0], (128 + SIGTERM) << 8);
     assert_int_equal(wait_for(f, "root.a"), 0);
     assert_int_equal(f->ended.status, SIGTERM);
@@ -252,7 +253,7 @@ static void nested_containers_end_with_their_parent(void **state)
     end(&f->programs[0], 0);
     assert_true(f->programs[1].is_killed);
     assert_int_equal(wait_for(f, "root.a.b"), 0);
-    /* Now the task ends, before the program is reported. */
+    /* Now the task ends, before the containerizer has reported the end of the program. */
     nested_root_ended(f->n, "root");
     assert_int_equal(f->ended.count, 0);
     end(&f->programs[1], SIGKILL);

@@ -27,8 +27,8 @@ struct fixture {
 
 #define MAX_ARGS 16
 
-/* Parse and resolve the arguments up to the first NULL. In an argument's value, "%D"
- * stands for a directory of the test. */
+/* Parse and resolve the arguments up to the first NULL. The argument "--work_dir=%D" is
+ * replaced by a --work_dir inside the test's temporary directory. */
 static struct fixture resolve(uint32_t command, ...)
 {
     struct fixture x = {.dir = "/tmp/muster-options-XXXXXX"};
@@ -86,7 +86,7 @@ static void local_runs_without_any_flag(void **state)
     assert_int_equal(x.o.plugins.containerizer_count, 2);
     assert_string_equal(x.o.plugins.containerizers[0], "docker");
     assert_string_equal(x.o.plugins.apis[0],
-                        "mesos"); /* how many follow depends on the build */
+                        "mesos"); /* the number of APIs depends on the build */
     assert_string_equal(x.o.plugins.apis[1], "marathon");
     assert_string_equal(x.o.listen_ip, "127.0.0.1");
     assert_string_equal(x.o.advertise_ip, "127.0.0.1");
@@ -194,7 +194,7 @@ static void a_command_may_tell_the_address(void **state)
 }
 
 /* Marathon's flag --master names the ZooKeeper path of the masters' election. A master
- * accepts that. */
+ * accepts this flag with the same meaning. */
 static void a_masters_own_master_url_is_its_election(void **state)
 {
     (void)state;
@@ -289,7 +289,7 @@ static void a_log_of_several_masters_needs_their_quorum(void **state)
                                "--registry=replicated_log", "--quorum=2");
     assert_string_equal(mu_buf_str(&x.errors), "");
     end(&x);
-    /* --quorum=1 says that there is only one master. */
+    /* --quorum=1 means that there is only one master. */
     x = RESOLVE(OPTIONS_MASTER, "--zk=zk://h:2181/m", "--work_dir=%D",
                 "--registry=replicated_log", "--quorum=1");
     assert_string_equal(mu_buf_str(&x.errors), "");
@@ -327,7 +327,7 @@ static void one_source_tells_an_agent_who_its_master_is(void **state)
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_AGENT, "--zk=zk://h:2181/m", "--work_dir=%D");
     assert_string_equal(mu_buf_str(&x.errors), "");
-    assert_null(x.o.master); /* the user has not chosen the default address */
+    assert_null(x.o.master); /* the default of --master does not apply */
     assert_string_equal(x.o.plugins.election, "zk");
     end(&x);
     x = RESOLVE(OPTIONS_AGENT, "--zk=zk://h:2181/m", "--master=zk://h:2181/m",

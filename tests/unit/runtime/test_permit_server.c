@@ -1,5 +1,6 @@
-/* The questions of a standby and the answers of the leader, over real HTTP. The test
- * plays the election, and in the second half also the leader. */
+/* A standby asks the leader for permits, over real HTTP. A permit allows the standby to
+ * depose the leader after a given time of silence (core/election/permits.h). The election
+ * is a fake. In the second test, the leader is a fake too. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +32,7 @@ struct fixture {
     /* The leader's election. */
     uint64_t mark;
     int looks;
-    /* The questions that the leader of the test has not answered yet. */
+    /* The requests that the fake leader has not answered yet. */
     struct mu_http_exchange *open[256];
     size_t open_count;
 };
@@ -92,7 +93,7 @@ static void wait_a_little(struct fixture *x)
     (void)test_host_run_until(x->th, &never, 10);
 }
 
-/* ---- the leader of the product ---- */
+/* ---- the real leader ---- */
 
 static int el_change_mark(void *instance, mu_mark_cb cb, void *arg, struct mu_error *err)
 {
@@ -137,7 +138,8 @@ static void a_leader_leads_as_long_as_its_standbys_ask(void **state)
         wait_a_little(x);
     }
     assert_true(x->looks > 0);
-    /* The standby has gone. Its permit becomes invalid, and the leader leads on. */
+    /* The standby has gone. Its permit becomes invalid, and the leader continues to
+     * lead. */
     permit_client_set(x->client, NULL);
     uint64_t mark = x->mark;
     while (permit_server_lease_ms(s) != MU_NEVER_MS) {

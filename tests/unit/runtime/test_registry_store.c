@@ -1,5 +1,6 @@
-/* How the store of a master's state recovers from a registry that has no room. The
- * same for one with many entries. The registry and the timers are the test's own. */
+/* The registry store, through which a master reads and writes its state. The tests check
+ * how the store recovers when the registry has no space, and how it delivers a large
+ * number of entries. The registry and the timers are fakes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,11 +21,11 @@ struct world {
         void *arg;
     } timers[8]; /* in the order of their start */
     size_t timer_count;
-    int next_status; /* of the next commits, as the registry answers them */
+    int next_status; /* the registry's answer to the next commits */
     unsigned opened, closed, commits;
     int committed[8]; /* the answers, by token */
     struct registry_store *store;
-    size_t stored, got; /* entries in the registry, and those that the owner has got */
+    size_t stored, got; /* entries in the registry, and entries delivered so far */
     size_t drops_at;    /* the owner ends its leadership at this entry; 0: never */
     unsigned recovered;
 };
@@ -68,7 +69,7 @@ static void run_timer(struct world *x)
     cb(arg);
 }
 
-/* Run all timers, also those that the first ones start. */
+/* Run all timers, including timers that the callbacks start. */
 static void run_timers(struct world *x)
 {
     while (x->timer_count > 0) {
@@ -194,7 +195,7 @@ static void no_room(int status)
     x.next_status = status;
     registry_store_commit(x.store, NULL, 0, 2);
     assert_int_equal(x.committed[2], status);
-    /* Until the store was opened again, the registry is not asked. */
+    /* The store sends no commit to the registry until the store has been reopened. */
     x.next_status = 0;
     registry_store_commit(x.store, NULL, 0, 3);
     assert_int_equal(x.commits, 2);

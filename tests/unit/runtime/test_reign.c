@@ -1,6 +1,6 @@
 /* A master's reigns, which are its periods of leadership: when they begin and end, what
- * the master serves in them, and that nothing is left of them. The test plays the
- * election. Everything else is real. */
+ * the master serves in them, and that a reign leaves nothing behind. The election is a
+ * fake that the test controls. Everything else is real. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -51,7 +51,7 @@ static void raw_send(int fd, const char *text)
     assert_int_equal(send(fd, text, strlen(text), MSG_NOSIGNAL), (int)strlen(text));
 }
 
-/* The status of the answer. Runs the loop until its first bytes come. */
+/* Run the loop until the first bytes of the answer arrive. Returns the HTTP status. */
 static int raw_status(struct kit *k, int fd)
 {
     char text[4096];
@@ -133,7 +133,8 @@ static void what_is_decided_after_the_lease_is_neither_done_nor_acknowledged(voi
              "Content-Length: %zu\r\n\r\n%s",
              strlen(app_body), app_body);
     raw_send(fd, request);
-    /* The lease is checked once before the command is made, and still holds then. */
+    /* The lease is checked once before the command is created, and is still valid at that
+     * check. */
     k->ends_lease_after = 1;
     assert_int_equal(raw_status(k, fd), 503);
     close(fd);
@@ -145,9 +146,9 @@ static void what_is_decided_after_the_lease_is_neither_done_nor_acknowledged(voi
     kit_close(k);
 }
 
-/* The process was suspended longer than the lease. When it wakes up, the election renews
- * its lease before its own timer can report the loss. The master has given up its reign
- * by then. */
+/* The process was suspended longer than the lease. When the process wakes up, the
+ * election renews the lease before the election's timer can report the loss. But the
+ * master has already given up its reign. */
 static void
 an_election_that_says_nothing_after_the_lease_is_made_to_begin_anew(void **state)
 {
@@ -295,7 +296,7 @@ static void a_stop_withdraws_before_anything_else_is_waited_for(void **state)
     /* The master has stopped serving. */
     assert_int_equal(kit_ask(k, "GET", k->port, "/state", NULL), 503);
     kit_name(k, "next", 4711);
-    /* It still redirects clients to the next leader. */
+    /* The master still redirects clients to the next leader. */
     assert_int_equal(kit_ask(k, "GET", k->port, "/state", NULL), 307);
     kit_withdrawn(k);
     kit_probe_stopped(k);
@@ -313,7 +314,8 @@ static void a_stop_does_not_wait_for_ever_for_the_election(void **state)
     assert_true(kit_run_until(k, &k->probe_stops));
     kit_probe_stopped(k);
     assert_true(kit_run_until(k, &k->is_stopped));
-    /* This comes late, but before the election plugin has stopped. */
+    /* The answer to the withdrawal arrives late, but before the election plugin has
+     * stopped. */
     kit_withdrawn(k);
     kit_close(k);
 }
@@ -475,7 +477,8 @@ static void leading_lost_and_leading_again_leaves_nothing_behind(void **state)
         wait_for(&a, &a.downs, downs + 1);
         assert_int_equal(kit_ask(k, "GET", k->app_port, "/v2/apps", NULL), 503);
         assert_int_equal(kit_ask(k, "GET", k->port, "/state", NULL), 503);
-        /* One timer may still run. A reign that leaks one leaves a second. */
+        /* One timer may still run. A timer that a reign has leaked would be a second
+         * one. */
         assert_in_range(rt_host_timer_count(k->th->rt), 0, 1);
     }
     bool stopped = false;
@@ -488,7 +491,7 @@ static void leading_lost_and_leading_again_leaves_nothing_behind(void **state)
 
 /* ---- large values ---- */
 
-/* Write a body with a text of this length in the middle. The caller frees it. */
+/* Return `before`, followed by len times 'x' and `after`. The caller frees the result. */
 static char *make_body(const char *before, size_t len, const char *after)
 {
     struct mu_buf body;
@@ -528,8 +531,9 @@ static void a_value_that_the_registry_cannot_hold_is_refused(void **state)
 
 /* ---- long answers ---- */
 
-/* Run the loop until the connection has bytes for us, or has ended. A full connection
- * goes on after a timer of the kernel, so some turns of the loop are not enough. */
+/* Run the loop until the connection has bytes for us, or has ended. After its buffers
+ * were full, a connection resumes only when a timer of the kernel fires. So a fixed
+ * number of loop iterations is not enough. */
 static void wait_for_bytes(struct kit *k, int fd)
 {
     char byte;
@@ -558,7 +562,7 @@ static int subscribe(struct kit *k, const char *body)
         ssize_t n = send(fd, body + at, len - at, MSG_NOSIGNAL | MSG_DONTWAIT);
         assert_true(n > 0 || errno == EAGAIN);
         at += n > 0 ? (size_t)n : 0;
-        /* The master reads in this thread. */
+        /* The master runs in this thread, so let it read. */
         test_host_turn(k->th, 1);
     }
     wait_for_bytes(k, fd);
@@ -571,7 +575,7 @@ static bool is_cut(struct kit *k, int fd)
 {
     static const char last_chunk[] = "0\r\n\r\n";
     const size_t len = strlen(last_chunk);
-    /* The last bytes that were read stand at the beginning. */
+    /* The first `len` bytes of this buffer hold the last bytes that were read. */
     char text[8 + 4096] = "";
     for (;;) {
         wait_for_bytes(k, fd);
@@ -586,8 +590,9 @@ static bool is_cut(struct kit *k, int fd)
     }
 }
 
-/* The client reads slowly. The master forgets its frameworks meanwhile, so the rest of
- * the list would be missing. */
+/* The leadership ends while a client slowly reads the list of frameworks. The master then
+ * forgets its frameworks. It must cut the answer, because a list without the remaining
+ * frameworks would look complete. */
 static void a_long_answer_is_cut_when_the_leadership_ends(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* The list of all masters, and how long it remembers those that have left. The test
- * provides the clock and the election. */
+/* The roster is the list of all masters. It remembers for some time the masters that have
+ * left. The clock and the election are fakes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -49,7 +49,8 @@ watch_members(void *instance, mu_members_cb cb, void *arg, struct mu_error *err)
     return 0;
 }
 
-/* "b2": the second process at the address of b. */
+/* The first letter of the id is the host name. So "b2" is a second process at the address
+ * of "b". */
 static struct mu_member member(const char *id)
 {
     static char hostnames[8][2];
@@ -96,7 +97,8 @@ static void on_row(void *arg, const void *data)
     (void)snprintf(x->rows + len, sizeof(x->rows) - len, ";");
 }
 
-/* What people see while this master leads. id NULL: nobody leads. */
+/* The roster's rows as text, while the master `leader_id` leads. NULL means that no
+ * master leads. */
 static const char *rows(struct world *x, const char *leader_id)
 {
     const struct mu_member leader = member(leader_id != NULL ? leader_id : "-");

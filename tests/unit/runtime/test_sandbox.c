@@ -1,5 +1,5 @@
-/* Downloads into a sandbox, from servers and through a proxy. All of them run in the
- * test's loop and have loopback addresses. */
+/* Downloads into a sandbox, from servers and through a proxy. The servers and the proxy
+ * run in the test's loop and have loopback addresses. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +21,7 @@
 enum { WAIT_MS = TEST_LIMIT_MS, STALL_MS = 200, PIECES = 40, PIECE_MS = 20 };
 
 /* The requests that a server got. `last` is "METHOD HOST AUTHORIZATION" of the newest
- * one. */
+ * request. */
 struct seen {
     unsigned count;
     char last[256];
@@ -35,7 +35,7 @@ struct fixture {
     char location[256];              /* of /moved */
     struct mu_http_exchange *stream; /* of /slow and /stuck */
     unsigned pieces;                 /* number of pieces sent */
-    uint64_t piece_ms, pause_ms;     /* when the last one was, and the longest pause */
+    uint64_t piece_ms, pause_ms;     /* time of the last piece; longest pause */
     uint64_t stall_ms;
     struct sandbox_job *job;
     bool is_done;
@@ -311,7 +311,8 @@ static void a_slow_download_is_not_cut_off(void **state)
         x = *state;
         x->stall_ms = STALL_MS;
         fetch(x, "http://127.0.0.1", "/slow");
-        /* A busy machine can pause this process, and the server with it. */
+        /* A busy machine can pause this process, including the server. In that case,
+         * repeat the test. */
         has_stalled = x->pause_ms >= STALL_MS / 2;
         if (has_stalled) {
             assert_int_equal(teardown(state), 0);
@@ -332,7 +333,7 @@ static void a_download_that_stalls_fails_and_is_named(void **state)
     assert_refused(x, "after 1 bytes");
 }
 
-/* What the download is doing, in the words of the agent's messages. */
+/* The progress of a download, as sandbox_progress() reports it. */
 struct look {
     struct fixture *x;
     uint64_t mark;
@@ -407,7 +408,7 @@ static void hosts_in_no_proxy_are_asked_directly(void **state)
     assert_fetched(x, "moved", "proxy");
 }
 
-/* The test's proxy refuses CONNECT. It is enough to see that the client asked for it. */
+/* The test's proxy refuses CONNECT. It is enough to see that the client sent CONNECT. */
 static void https_has_a_proxy_of_its_own(void **state)
 {
     static const char *const names[] = {"https_proxy", "HTTPS_PROXY"};
@@ -430,7 +431,7 @@ static struct {
     void *arg;
 } late;
 
-/* The worker has ended before the caller continues. */
+/* Run the work at once, as a worker thread that ends before the caller continues. */
 static int work_at_once(const struct mu_host *host, mu_cb work, mu_cb done, void *arg)
 {
     (void)host;
@@ -463,7 +464,8 @@ static void an_error_that_comes_at_once_is_reported(void **state)
     assert_int_equal(x->status, -ENOENT);
 }
 
-/* If somebody has unmounted the disk, a task would start without its data. */
+/* The volume's disk may be unmounted. With a new, empty directory, the task would start
+ * without its data. */
 static void a_missing_volume_is_not_replaced_by_an_empty_one(void **state)
 {
     struct fixture *x = *state;
@@ -486,7 +488,8 @@ static void a_missing_volume_is_not_replaced_by_an_empty_one(void **state)
 
 int main(int argc, char **argv)
 {
-    /* The fetcher is the agent's own executable, which is this test. */
+    /* The agent starts its own executable as the fetcher. Here, that executable is this
+     * test program. */
     if (fetcher_is_called(argc, argv)) {
         return fetcher_run();
     }

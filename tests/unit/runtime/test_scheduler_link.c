@@ -1,5 +1,5 @@
-/* How an app scheduler without a master sends its calls. The master is a listener of this
- * process. */
+/* How an app scheduler sends its calls to a master in another process. A listener of this
+ * process acts as that master. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +22,7 @@ struct fixture {
     bool happened;
 };
 
-/* SUBSCRIBE opens the stream. The other calls name it. */
+/* SUBSCRIBE opens the stream. The other calls carry the stream's id. */
 static void
 on_call(void *arg, struct mu_http_exchange *e, const struct mu_http_request *req)
 {
@@ -93,7 +93,7 @@ static void calls_that_must_not_be_repeated_get_a_new_connection(void **state)
         x.happened = false;
         assert_true(test_host_run_until(x.th, &x.happened, TEST_LIMIT_MS));
     }
-    assert_string_equal(x.used, "abcc"); /* a: the stream */
+    assert_string_equal(x.used, "abcc"); /* 'a' is the connection of the stream */
     bool stopped = false;
     scheduler_client_stop(x.client, set_flag, &stopped);
     assert_true(test_host_run_until(x.th, &stopped, TEST_LIMIT_MS));

@@ -1,5 +1,5 @@
-/* The tasks' secrets: the values that files give, which files are allowed, and the error
- * texts. */
+/* The tasks' secrets: the values that are read from files, which files are allowed, and
+ * the error texts. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -45,15 +45,15 @@ static int teardown(void **state)
                                         "dir/out", "dir/pipe", "dir/sub/f"};
     for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
         mu_auto_free char *path = mu_xasprintf("%s/%s", base, files[i]);
-        (void)unlink(path); /* most tests make only some of them */
+        (void)unlink(path); /* most tests create only some of these files */
     }
     (void)rmdir(sub);
     (void)rmdir(dir);
     return rmdir(base);
 }
 
-/* The value that variable V gets from this source. On failure, NULL and the reason in
- * err. */
+/* The value that variable V gets from this source. On failure, returns NULL and writes
+ * the reason to err. */
 static char *value_of(const char *source, struct mu_error *err)
 {
     struct mu_pairs wanted = {0}, env = {0};

@@ -264,7 +264,8 @@ static void what_protects_nothing_is_accepted(void **state)
     end(&x);
 }
 
-/* Muster would never use such a row, and the row would hide that the feature exists. */
+/* foreign_table.c has a row for each flag of Mesos or Marathon that Muster lacks. A row
+ * for a flag that works would never be used, and would hide that the feature exists. */
 static void no_row_is_about_a_flag_that_works(void **state)
 {
     (void)state;
@@ -361,7 +362,8 @@ static void resources_may_be_json(void **state)
     }
 }
 
-/* Disks with a root of their own have no text form. */
+/* A disk with its own root directory can be given only in the JSON form of
+ * --resources. */
 static void disks_come_from_the_json_form(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* What an agent's flags change in the tasks that it gets. */
+/* How an agent's flags change the tasks that the agent receives. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@ static void a_task_runs_as_its_own_user_else_as_its_frameworks(void **state)
     static const struct {
         const char *task, *framework;
         bool keep_user;
-        const char *want; /* NULL: the agent's own */
+        const char *want; /* NULL: the agent's own user */
     } cases[] = {
         {"alice", "bob", false, "alice"}, {NULL, "bob", false, "bob"},
         {NULL, NULL, false, NULL},        {NULL, "", false, NULL},

@@ -71,8 +71,8 @@ static void timers_fire_by_due_time_then_by_start(void **state)
         took_ms = th->host->now_ms(th->host) - begin_ms;
         start(th, 31, set_done, &seen);
         assert_true(test_host_run_until(th, &seen.done, TEST_LIMIT_MS));
-        /* If the machine paused this process between the first and the last of them, the
-         * last one is not due before the first. */
+        /* If the machine paused this process for 15 ms while it started the timers, the
+         * 15 ms timer is not due before the 30 ms timer. In that case, try again. */
     } while (took_ms >= 15);
     assert_int_equal(seen.count, 4);
     for (int i = 0; i < 4; i++) {
@@ -144,8 +144,8 @@ static void spin(void *arg)
     }
 }
 
-/* With libuv 1.44 alone, such a timer would run again and again in the same turn of the
- * loop. */
+/* A plain timer of libuv 1.44 that restarts itself with delay 0 would run again and again
+ * in the same loop iteration. */
 static void timer_that_rearms_itself_with_zero_lets_the_loop_turn(void **state)
 {
     (void)state;

@@ -1,5 +1,6 @@
-/* The agent's measurements of CPU and memory: figures from readings, the last hour, and
- * questions to containerizers that are slow, fail or never answer. */
+/* The agent's measurements of CPU and memory: how samples are computed from readings, the
+ * history of the last hour, and requests to containerizers that are slow or never
+ * answer. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -39,7 +40,7 @@ static void a_sample_tells_how_many_cores_were_busy(void **state)
     usage_history_begin(&h, -5000);
     add(&h, 5000, 5000000);   /* half a core for 10 s */
     add(&h, 20000, 35000000); /* two cores for 15 s */
-    add(&h, 35000, 1000000);  /* a process has ended and took its time with it */
+    add(&h, 35000, 1000000);  /* the total falls when a process ends */
     add(&h, 35000, 1002000);  /* no time has passed */
     assert_int_equal(h.count, 4);
     assert_int_equal(h.samples[0].cpu_milli, 500);
@@ -109,9 +110,9 @@ struct fixture {
     struct mu_container_id ids[TASKS];
     size_t running;
     size_t open, open_max;
-    /* The containerizer never answers for these first tasks. */
+    /* The containerizer never answers for the first `silent` tasks. */
     size_t silent;
-    /* Questions that have no answer yet. */
+    /* Requests that have no answer yet. */
     MU_VEC(struct held {
         mu_usage_cb cb;
         void *arg;
@@ -228,7 +229,7 @@ static void end(struct fixture *f)
     while (f->open > 0) {
         test_host_turn(f->th, 1);
     }
-    /* A reading of the host may be on its way. */
+    /* A reading of the host may still run on a worker thread. */
     bool is_idle = false;
     rt_host_wait_for_work(f->th->rt, set_flag, &is_idle);
     assert_true(test_host_run_until(f->th, &is_idle, TEST_LIMIT_MS));
@@ -263,10 +264,11 @@ static struct seen look(struct fixture *f, const char *task_id)
     return seen;
 }
 
-/* A task has figures after two answers. */
+/* Wait until this many tasks have a sample. A task has its first sample after two answers
+ * of the containerizer. */
 static void wait_for_samples(struct fixture *f, size_t tasks)
 {
-    /* The suite's time limit ends the test if they never come. */
+    /* The suite's time limit ends the test if the samples never arrive. */
     while (look(f, NULL).samples < tasks) {
         wait_for(f, 1);
     }
@@ -283,12 +285,12 @@ static void every_running_task_is_measured(void **state)
     assert_true(f.open_max <= 4);
     assert_int_equal(look(&f, "t7").tasks, 1);
     assert_int_equal(look(&f, "t7").hosts, 0);
-    /* The row of an ended task goes at once. */
+    /* The row of an ended task disappears at once. */
     f.running = 2;
     assert_int_equal(look(&f, NULL).tasks, 2);
     wait_for(&f, 8);
     f.running = TASKS;
-    /* Its history has gone, too. */
+    /* The histories of the ended tasks were removed, too. */
     assert_true(look(&f, NULL).tasks < TASKS);
     end(&f);
 }
@@ -299,7 +301,8 @@ static void a_silent_containerizer_does_not_stop_the_others(void **state)
     struct fixture f;
     begin(&f, TASKS, 10);
     wait_for_samples(&f, TASKS - 10);
-    /* Each silent task has one question, not one more in each round. */
+    /* Each silent task has one open request. The sampler does not add another in each
+     * round. */
     assert_int_equal(f.held.count, 10);
     end(&f);
 }

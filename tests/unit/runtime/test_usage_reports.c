@@ -1,5 +1,6 @@
-/* Usage that agents report to the leading master: who is asked, and which reports count.
- * The master is whole, and the test plays the agent. */
+/* Agents report the usage of their tasks to the leading master. The tests check which
+ * agents the master asks, and which reports it accepts. The master is real (reign_kit.h),
+ * and the test acts as the agent. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -135,7 +136,7 @@ static int look(struct agent *a, const char *agent_id)
 
 static void wait_for_rows(struct agent *a, int rows)
 {
-    /* The suite's time limit ends the test if they never come. */
+    /* The suite's time limit ends the test if the rows never arrive. */
     while (look(a, NULL) != rows) {
         bool never = false;
         (void)test_host_run_until(a->k->th, &never, 5);
@@ -157,7 +158,7 @@ static void a_question_makes_the_agents_report(void **state)
     /* The next report leaves out a task that has ended. */
     report(a, a->id.s, 1);
     wait_for_rows(a, 1);
-    /* The link is lost, and its rows go with it. */
+    /* When the link is lost, the master removes the agent's rows. */
     link_client_set_master(a->link, NULL);
     wait_for_rows(a, 0);
     close_agent(a);

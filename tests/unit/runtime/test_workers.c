@@ -1,4 +1,4 @@
-/* Slow work delays neither other work nor the journal. */
+/* Slow work on the worker threads delays neither other work nor the journal. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -108,7 +108,8 @@ static void slow_work_does_not_hold_up_a_journal(void **state)
     test_host_close(th);
 }
 
-/* Owners of work are destroyed only after that. */
+/* The process must wait for all work before it destroys the objects that the work
+ * uses. */
 static void the_end_of_all_work_can_be_waited_for(void **state)
 {
     (void)state;
@@ -124,7 +125,7 @@ static void the_end_of_all_work_can_be_waited_for(void **state)
     end_slow(th, &slow);
     assert_true(is_idle);
     rt_host_wait_for_work(th->rt, set, &is_idle);
-    is_idle = false; /* the callback never comes inside the call */
+    is_idle = false; /* only a later callback can set it again */
     assert_true(test_host_run_until(th, &is_idle, TEST_LIMIT_MS));
     test_host_close(th);
 }

@@ -59,7 +59,7 @@ static void write_file(const char *path, const void *data, size_t len)
     assert_int_equal(fclose(f), 0);
 }
 
-/* Returns whether a client that trusts f's CA accepts the server's certificate. */
+/* Returns whether the client accepts the server's certificate. */
 static bool can_talk(const struct tls_context *server, const struct tls_context *client)
 {
     struct mu_buf wire[2], plain;
@@ -91,7 +91,7 @@ static void a_renewed_certificate_is_used_and_a_broken_one_is_not(void **state)
     struct tls_context *server, *client;
     struct mu_error err;
     assert_int_equal(tls_context_create(&f.settings, &client, &err), 0);
-    /* The server's certificate says nothing of 127.0.0.1 yet. */
+    /* The server's certificate does not name 127.0.0.1 yet. */
     certs_make(&(struct certs_ask){
         .dir = f.dir, .name = "server", .ca = "ca", .hosts = "DNS:elsewhere"});
     assert_int_equal(tls_context_create(&f.settings, &server, &err), 0);
@@ -101,7 +101,8 @@ static void a_renewed_certificate_is_used_and_a_broken_one_is_not(void **state)
 
     certs_make(&(struct certs_ask){
         .dir = f.dir, .name = "server", .ca = "ca", .hosts = "IP:127.0.0.1"});
-    /* The first call notices the change. The second one sees that it is complete. */
+    /* The first call notices the change. The second call sees that the files have stopped
+     * changing, and loads them. */
     tls_context_refresh(server, WALL_MS);
     assert_false(can_talk(server, client));
     tls_context_refresh(server, WALL_MS);
@@ -116,7 +117,7 @@ static void a_renewed_certificate_is_used_and_a_broken_one_is_not(void **state)
     assert_true(can_talk(server, client));
     assert_non_null(strstr(f.log.data, "keeping the old ones: reason='"));
     assert_non_null(strstr(f.log.data, "server.key' holds no private key"));
-    /* It says so once. */
+    /* The log reports the broken file only once. */
     assert_ptr_equal(strchr(f.log.data, '\n'), f.log.data + f.log.len - 1);
     tls_context_destroy(server);
     tls_context_destroy(client);

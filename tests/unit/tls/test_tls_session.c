@@ -1,4 +1,4 @@
-/* Two sessions without a network: all bytes go through buffers. */
+/* A TLS client and a TLS server without a network. All bytes pass through buffers. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -111,7 +111,7 @@ static void bytes_arrive_in_both_directions_however_they_are_cut(void **state)
     open_pair(&p);
     for (size_t piece = 1; piece < 1200; piece += piece < 40 ? 1 : 97) {
         begin(&p, p.context, "127.0.0.1");
-        /* The client does not wait for the handshake. */
+        /* The client sends before the handshake is complete. */
         assert_int_equal(tls_session_send(p.client, "GET /", 5, &p.to_server), 0);
         assert_int_equal(tls_session_waiting(p.client), 5);
         deliver(&p, piece);
@@ -214,15 +214,15 @@ static void no_changed_byte_is_taken_for_a_good_one(void **state)
                                       &p.to_server);
             mu_buf_release(&in);
         }
-        /* Some bytes of the first message mean nothing to the server. Then the whole text
-         * arrives. */
+        /* The server ignores some bytes of the first message. If such a byte is changed,
+         * the text arrives intact. Otherwise, nothing arrives. */
         assert_true(p.at_server.len == 0 || strcmp(p.at_server.data, "secret") == 0);
         end(&p);
     }
     close_pair(&p);
 }
 
-/* ---- who is refused ---- */
+/* ---- peers that are refused ---- */
 
 static void assert_refused(const struct tls_session *s, const char *word)
 {

@@ -1,4 +1,4 @@
-# The sockets of the web page, between streams in memory.
+# The WebSockets of the web page, tested with streams in memory.
 if dep_cmocka.found() and has_ui
     foreach name : ['news', 'terminals']
         test('ui_' + name, executable('test_ui_' + name, 'test_' + name + '.c',

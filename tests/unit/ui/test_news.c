@@ -1,4 +1,5 @@
-/* The news that pages get: the test plays the browsers and the app scheduler. */
+/* The notifications ("news") that the web page receives over a WebSocket when apps
+ * change. The test acts as the browsers and as the app scheduler. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -41,13 +42,15 @@ static void open_page(struct rig *r, size_t i, const char *principal)
     char *name = mu_xstrdup(principal);
     r->pages[i].request.principal = name;
     news_on_request(r->news, &r->pages[i], &r->pages[i].request);
-    /* The request has ended, and its texts are gone. */
+    /* The request has ended, so its strings are invalid. Overwrite the name, to check
+     * that the plugin has copied it. */
     memset(name, '?', strlen(name));
     free(name);
     assert_true(relay_kit_hear(&r->pages[i].client, text, sizeof(text)) > 0);
 }
 
-/* Tell that an app has changed, and wait until the pages have heard it. */
+/* Report that an app has changed, and advance the clock until the plugin has notified the
+ * pages. */
 static void change(struct rig *r, const char *app_id)
 {
     const struct mu_event ev = {.type = MU_EV_APP_TERMINATED, .app_id = app_id};
@@ -60,7 +63,7 @@ static const char *hear(struct rig *r, size_t page)
     static char text[1024];
     size_t len = relay_kit_hear(&r->pages[page].client, text, sizeof(text) - 1);
     text[len] = '\0';
-    /* A frame begins with two bytes that are no text. */
+    /* Skip the two bytes of the WebSocket frame's header. */
     return len > 2 ? text + 2 : "";
 }
 

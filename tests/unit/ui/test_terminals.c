@@ -1,4 +1,5 @@
-/* A terminal of the web page: the test plays the browser and the agent. */
+/* The terminal in the web page. The master relays it between the browser's WebSocket and
+ * the agent. The test acts as the browser and as the agent. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,7 +52,7 @@ static int agent_connect(const struct mu_core *c,
 
 /* ---- the browser ---- */
 
-/* Send one frame. Its mask is zero, so the data stays readable. */
+/* Send one WebSocket frame. Its mask is zero, so the data stays readable. */
 static void say_frame(struct rig *r, int opcode, const char *data, size_t len)
 {
     char frame[6 + 125] = {(char)(0x80 | opcode), (char)(0x80 | len)};
@@ -109,7 +110,8 @@ static void a_terminal_needs_a_permission(void **state)
         struct rig r = {0};
         relay_kit_open(&r.kit);
         r.kit.host.http_reply = take_status;
-        /* Without agent_connect(), a wrong decision would crash. */
+        /* agent_connect is NULL, so the test crashes if the plugin wrongly allows the
+         * terminal. */
         r.core =
             (struct mu_core){.struct_size = sizeof(r.core), .impl = &r, .query = query};
         r.terminals = terminals_create(&r.kit.host);
@@ -131,7 +133,7 @@ static void close_rig(struct rig *r)
     relay_kit_close(&r->kit);
 }
 
-/* Take all that the page has got. Returns the number of bytes. */
+/* Read all bytes that the page has received. Returns the number of bytes. */
 static size_t hear_page(struct rig *r, char *out, size_t cap)
 {
     size_t len = relay_kit_hear(&r->x.client, out, cap - 1);
@@ -148,7 +150,7 @@ static void input_and_output_pass(void **state)
     char text[1024];
     open_rig(&r);
     assert_true(hear_page(&r, text, sizeof(text)) > 0);
-    /* The key and its proof are those of RFC 6455, section 1.3. */
+    /* The key and the accept value are the example of RFC 6455, section 1.3. */
     assert_non_null(strstr(text, "Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"));
     text[relay_kit_hear(r.agent, text, sizeof(text) - 1)] = '\0';
     assert_non_null(strstr(text, "GET /muster/tasks/clock.1/exec?tty=true&arg=sh HTTP"));
@@ -161,7 +163,8 @@ static void input_and_output_pass(void **state)
     close_rig(&r);
 }
 
-/* The master may read it together with the agent's answer, in one piece. */
+/* The master may receive the program's output together with the agent's answer 101, in
+ * one read. */
 static void long_output_follows_the_answer_directly(void **state)
 {
     (void)state;
@@ -171,7 +174,7 @@ static void long_output_follows_the_answer_directly(void **state)
     (void)hear_page(&r, got, sizeof(got));
     memset(text, 'x', sizeof(text));
     memcpy(text, accepted, strlen(accepted));
-    relay_kit_say(r.agent, text, 10); /* the head may come in parts */
+    relay_kit_say(r.agent, text, 10); /* the headers may arrive in parts */
     relay_kit_say(r.agent, text + 10, sizeof(text) - 10);
     assert_int_equal(hear_page(&r, got, sizeof(got)),
                      4 + sizeof(text) - strlen(accepted));
@@ -191,13 +194,13 @@ static void a_refusal_reaches_the_page_as_whole_characters(void **state)
     int len = snprintf(text, sizeof(text),
                        "HTTP/1.1 404 Not Found\r\n\r\n{\"message\":\"%s\"}", reason);
     relay_kit_say(r.agent, text, (size_t)len);
-    /* The code has two bytes. */
+    /* A close frame: 2 bytes of header, 2 bytes of status code, and the reason. */
     assert_int_equal(hear_page(&r, text, sizeof(text)), 2 + 2 + 122);
     assert_int_equal((unsigned char)text[0], 0x88);
     close_rig(&r);
 }
 
-/* Each ping needs an answer, which waits here until the client reads it. */
+/* Each ping needs an answer, which the master buffers until the client reads it. */
 static void a_client_that_only_pings_is_cut_off(void **state)
 {
     (void)state;
