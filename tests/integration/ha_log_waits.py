@@ -2,7 +2,9 @@
 alone, and masters that are named in more than one way.
 
 Run below with-zookeeper 3."""
+import json
 import os
+import shutil
 import time
 
 import cluster
@@ -191,7 +193,29 @@ def a_log_that_cannot_be_opened_is_told_of_once():
         wait(lambda: registry(node)["apps"]["votes"], "it votes")
 
 
+def fields(node, message):
+    """The fields of each line with this message, from a log with --log_format=json."""
+    lines = [json.loads(line) for line in node.log.read_text().split("\n")[:-1]]
+    return [{k: v for k, v in line.items() if k not in ("time", "level", "message", "plugin")} for line in lines if line["message"] == message]
+
+
+def each_value_of_a_log_line_is_a_field():
+    with HaCluster(masters=3, docker="", agents=0, registry=REGISTRY, flags=("--log_format=json",)) as c:
+        got = [line for m in c.masters for line in fields(m, "a new log begins")]
+        check({"log": "apps", "replicas": 3, "quorum": 2} in got, "numbers are numbers", got)
+        node = c.standbys()[0]
+        for m in c.masters:
+            m.kill()
+        shutil.rmtree(c.dir / node.name / "replicated_log")  # it waits for the others to begin a new log
+        node.start()
+
+        def waits():
+            return [line for line in fields(node, "the log waits") if " --quorum=2 " in line.get("reason", "")]
+        wait(waits, "a reason with blanks and '=' is logged")
+        check(waits()[0].keys() == {"log", "reason"}, "the reason is one field", waits())
+
+
 if __name__ == "__main__":
     cluster.main(health_is_seen_on_every_master, without_a_quorum_everybody_is_told_why, an_elected_master_that_cannot_recover_says_why,
                  one_master_alone_keeps_its_log_beside_zookeeper, a_second_master_with_a_log_of_its_own_is_told_of,
-                 names_of_one_master_make_one_connection, a_log_that_cannot_be_opened_is_told_of_once)
+                 names_of_one_master_make_one_connection, a_log_that_cannot_be_opened_is_told_of_once, each_value_of_a_log_line_is_a_field)

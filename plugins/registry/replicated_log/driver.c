@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -115,18 +114,18 @@ static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
     }
 }
 
-/* The machine's lines have the form "message: key=value ...". */
-static void log_line(const struct rlog_driver *d, int level, const char *line)
+static void log_line(const struct rlog_driver *d, const struct paxos_effect *fx)
 {
-    char message[256];
-    const char *details = strstr(line, ": ");
-    int len = details == NULL ? (int)strlen(line) : (int)(details - line);
-    (void)snprintf(message, sizeof(message), "%.*s", len, line);
-    if (details == NULL) {
-        d->host->log(d->host, level, message, "log=%s", d->name);
-    } else {
-        d->host->log(d->host, level, message, "log=%s details=%s", d->name, details + 2);
-    }
+    const char *pairs = fx->bytes.len > 0 ? strstr(fx->text, ": ") : NULL;
+    char *message = plug_copy(fx->text, pairs != NULL ? (size_t)(pairs - fx->text)
+                                                      : strlen(fx->text));
+    char *format = plug_format("log=%%s%s", mu_buf_str(&fx->bytes));
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral" /* paxos_log() doubles each % */
+    d->host->log(d->host, fx->level, message, format, d->name);
+#pragma GCC diagnostic pop
+    free(format);
+    free(message);
 }
 
 static void apply(struct rlog_driver *d, const struct paxos_effect *fx)
@@ -155,7 +154,7 @@ static void apply(struct rlog_driver *d, const struct paxos_effect *fx)
         if (d->is_opening && fx->level == MU_ERROR) {
             break; /* rlog_driver_open() returns this error, and its caller logs it */
         }
-        log_line(d, fx->level, fx->text);
+        log_line(d, fx);
         break;
     }
 }

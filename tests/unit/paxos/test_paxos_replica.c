@@ -2,7 +2,11 @@
  * the others. */
 #include "kit.h"
 
+#include <inttypes.h>
+
 #include <muster/error.h>
+
+#include "base/log_fields.h"
 
 static const struct paxos_ballot b2 = {2, 1, 1}, b3 = {3, 1, 2};
 
@@ -339,6 +343,47 @@ static void bytes_that_are_no_message_are_dropped(void **state)
     kit_release(&k);
 }
 
+static void on_field(void *arg, const struct log_field *f)
+{
+    mu_buf_printf(arg, "%.*s %s <%s>;", (int)f->key_len, f->key,
+                  f->is_number ? "number" : "text", f->value);
+}
+
+/* Split the format into fields, as host->log does. */
+static void read_fields(struct mu_buf *out, const char *format, ...)
+{
+    va_list ap;
+    va_start(ap, format);
+    log_fields_each(format, ap, on_field, out);
+    va_end(ap);
+}
+
+static void logged_value_is_one_field_whatever_it_contains(void **state)
+{
+    (void)state;
+    static const char *const values[] = {
+        "",         "7",     "a b=1",         "\" forged=\"1", "\\",
+        "\\\" a=1", "%s%n%", "\\x41\n\t\xff", "a: b",
+    };
+    for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
+        struct paxos_effects fx = {0};
+        static struct paxos p; /* too large for the stack */
+        p.fx = &fx;
+        paxos_log(&p, MU_WARN, "a line: error=%s position=%" PRIu64 " id=%016" PRIx64,
+                  values[i], UINT64_C(12), UINT64_C(0x1000000000000000));
+        char want[128];
+        snprintf(want, sizeof(want),
+                 "error text <%s>;position number <12>;id text <1000000000000000>;",
+                 values[i]);
+        struct mu_buf got;
+        mu_buf_init(&got, 1024);
+        read_fields(&got, mu_buf_str(&fx.v[0].bytes));
+        assert_string_equal(mu_buf_str(&got), want);
+        mu_buf_release(&got);
+        paxos_effects_release(&fx);
+    }
+}
+
 /* ---- the journal ---- */
 
 static void journal_is_put_down_anew(void **state)
@@ -507,6 +552,7 @@ int main(void)
         cmocka_unit_test(hint_of_another_ballot_is_not_believed),
         cmocka_unit_test(positions_far_ahead_are_not_remembered),
         cmocka_unit_test(bytes_that_are_no_message_are_dropped),
+        cmocka_unit_test(logged_value_is_one_field_whatever_it_contains),
         cmocka_unit_test(journal_is_put_down_anew),
         cmocka_unit_test(damaged_entry_is_refused),
         cmocka_unit_test(entry_at_a_wrong_place_is_refused),

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/alloc.h"
 #include "machine.h"
@@ -27,14 +28,70 @@ struct paxos_effect *paxos_emit(struct paxos *p, enum paxos_effect_type type)
     return e;
 }
 
+/* Return how many bytes the format prints before `end`. ap remains unused. */
+static size_t printed_before(const char *fmt, const char *end, va_list ap)
+{
+    char *start = plug_copy(fmt, (size_t)(end - fmt));
+    va_list copy;
+    va_copy(copy, ap);
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral" /* checked at paxos_log() */
+    int len = vsnprintf(NULL, 0, start, copy);
+#pragma GCC diagnostic pop
+    va_end(copy);
+    free(start);
+    return len < 0 ? 0 : (size_t)len;
+}
+
+/* Append a text in the syntax of host->log's format, so that no byte can end the value or
+ * begin a conversion. */
+static void put_quoted(struct mu_buf *out, const char *text, size_t len)
+{
+    mu_buf_putc(out, '"');
+    for (size_t i = 0; i < len; i++) {
+        if (text[i] == '"' || text[i] == '\\' || text[i] == '%') {
+            mu_buf_putc(out, text[i] == '%' ? '%' : '\\');
+        }
+        mu_buf_putc(out, text[i]);
+    }
+    mu_buf_putc(out, '"');
+}
+
+/* Append the pairs of the line, each after a blank. Only the format says where a value
+ * begins and ends, because the value itself may contain blanks and '='. */
+static void put_fields(struct mu_buf *out, const char *line, const char *fmt, va_list ap)
+{
+    for (const char *pair = strchr(fmt, ' '); pair != NULL;
+         pair = strchr(pair + 1, ' ')) {
+        const char *end = pair + 1 + strcspn(pair + 1, " ");
+        const char *equals = memchr(pair, '=', (size_t)(end - pair));
+        if (equals == NULL) {
+            continue; /* a word of the message */
+        }
+        size_t from = printed_before(fmt, equals + 1, ap);
+        size_t len = printed_before(fmt, end, ap) - from;
+        mu_buf_append(out, pair, (size_t)(equals + 1 - pair));
+        if (end[-1] == 'u' || end[-1] == 'd') {
+            mu_buf_append(out, line + from, len); /* without quotes, it stays a number */
+        } else {
+            put_quoted(out, line + from, len);
+        }
+    }
+}
+
 void paxos_log(struct paxos *p, int level, const char *fmt, ...)
 {
-    char text[512];
-    va_list ap;
-    va_start(ap, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, ap); /* a longer text is cut off */
-    va_end(ap);
     struct paxos_effect *e = paxos_emit(p, PAXOS_FX_LOG);
     e->level = level;
-    e->text = plug_strdup(text);
+    va_list ap, copy;
+    va_start(ap, fmt);
+    va_copy(copy, ap);
+    if (vasprintf(&e->text, fmt, copy) < 0) {
+        abort(); /* out of memory */
+    }
+    va_end(copy);
+    /* The quotes and escapes at most double the length. */
+    mu_buf_init(&e->bytes, 2 * strlen(e->text) + 1);
+    put_fields(&e->bytes, e->text, fmt, ap);
+    va_end(ap);
 }

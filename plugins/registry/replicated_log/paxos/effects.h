@@ -25,7 +25,9 @@ enum paxos_effect_type {
     /* Another coordinator leads. The machine emits this effect only after a PAXOS_FX_LED
      * with status 0. */
     PAXOS_FX_FENCED,
-    /* level (enum mu_log_level), text */
+    /* level (enum mu_log_level), text, bytes: text is the whole line, for people. bytes
+     * has its pairs as a format for host->log that takes no arguments, such as `
+     * position=7 error="100%% full"`. */
     PAXOS_FX_LOG,
 };
 
@@ -46,7 +48,9 @@ void paxos_effects_release(struct paxos_effects *fx);
 
 /* Add an effect to the current step. The caller fills in the rest of it. */
 struct paxos_effect *paxos_emit(struct paxos *p, enum paxos_effect_type type);
-/* Add a log line. */
+/* Add a log line. fmt is "message" or "message: key=%s other=%u". The message is constant
+ * and has no '='. If pairs follow, it has no ": " either. Each value is one conversion.
+ */
 void paxos_log(struct paxos *p, int level, const char *fmt, ...) MU_PRINTF(3, 4);
 
 #endif
