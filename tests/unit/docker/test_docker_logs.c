@@ -19,6 +19,7 @@
 #define T1 "2026-11-24T06:18:11.000000001Z"
 #define T2 "2026-11-24T06:18:12.000000001Z"
 #define T3 "2026-11-24T06:18:13.000000001Z"
+#define T9 "2026-11-24T06:18:19.000000001Z"
 
 struct fixture {
     struct fake_host host;
@@ -253,9 +254,9 @@ static void an_unreadable_log_driver_is_told_to_the_user(void **state)
 }
 
 /* A directory takes the place of the file. Nobody can write to it, not even root. */
-static void block_stdout(const struct fixture *x, bool is_blocked)
+static void block_file(const struct fixture *x, const char *name, bool is_blocked)
 {
-    mu_auto_free char *path = mu_xasprintf("%s/stdout", x->sandbox);
+    mu_auto_free char *path = mu_xasprintf("%s/%s", x->sandbox, name);
     mu_auto_free char *aside = mu_xasprintf("%s/aside", x->sandbox);
     if (is_blocked) {
         assert_int_equal(rename(path, aside), 0);
@@ -273,13 +274,13 @@ static void what_could_not_be_written_is_written_later(void **state)
     struct mu_http_call *call = begin(x, FOLLOW);
     send_frame(call, DKR_STDOUT, T1, "one\n");
     fake_turn(&x->host);
-    block_stdout(x, true);
+    block_file(x, "stdout", true);
     send_frame(call, DKR_STDOUT, T2, "two\n");
     fake_turn(&x->host);
     assert_int_equal(x->host.warnings, 1);
     /* The plugin has closed the stream, because it must not keep the output in memory. */
     assert_int_equal(fake_pending(&x->host), 0);
-    block_stdout(x, false);
+    block_file(x, "stdout", false);
     fake_advance(&x->host, 500);
     call = begin(x, FOLLOW "&since=1795501089.000000001");
     send_frame(call, DKR_STDOUT, T1, "one\n");
@@ -288,12 +289,37 @@ static void what_could_not_be_written_is_written_later(void **state)
     assert_file(x, "stdout", "one\ntwo\n");
 }
 
+/* One job holds seven seconds of the log, and only its stdout reaches the disk. */
+static void a_failed_stderr_is_read_again_although_stdout_was_written(void **state)
+{
+    struct fixture *x = *state;
+    follow(x);
+    struct mu_http_call *call = begin(x, FOLLOW);
+    /* The next two messages arrive while the first is written, so they share a job. */
+    send_frame(call, DKR_STDOUT, T1, "one\n");
+    block_file(x, "stderr", true);
+    send_frame(call, DKR_STDERR, T2, "error\n");
+    send_frame(call, DKR_STDOUT, T9, "two\n");
+    fake_turn(&x->host);
+    assert_file(x, "stdout", "one\ntwo\n");
+    block_file(x, "stderr", false);
+    fake_advance(&x->host, 500);
+    call = begin(x, FOLLOW "&since=1795501089.000000001"); /* two seconds before T1 */
+    send_frame(call, DKR_STDOUT, T1, "one\n");
+    send_frame(call, DKR_STDERR, T2, "error\n");
+    send_frame(call, DKR_STDOUT, T9, "two\n");
+    send_frame(call, DKR_STDOUT, T9, "three\n");
+    fake_turn(&x->host);
+    assert_file(x, "stdout", "one\ntwo\nthree\n");
+    assert_file(x, "stderr", "error\n");
+}
+
 static void draining_gives_up_on_files_that_cannot_be_written(void **state)
 {
     struct fixture *x = *state;
     follow(x);
     (void)begin(x, FOLLOW);
-    block_stdout(x, true);
+    block_file(x, "stdout", true);
     drain(x);
     fake_advance(&x->host, 3100);
     for (int i = 0; i < 10 && x->drained == 0; i++) {
@@ -306,7 +332,7 @@ static void draining_gives_up_on_files_that_cannot_be_written(void **state)
         fake_advance(&x->host, 5000);
     }
     assert_int_equal(x->drained, 1);
-    block_stdout(x, false);
+    block_file(x, "stdout", false);
 }
 
 static void a_disk_that_is_slower_than_the_output_stops_the_stream(void **state)
@@ -388,6 +414,7 @@ int main(void)
         TEST(draining_gives_up_on_an_engine_without_answers),
         TEST(an_unreadable_log_driver_is_told_to_the_user),
         TEST(what_could_not_be_written_is_written_later),
+        TEST(a_failed_stderr_is_read_again_although_stdout_was_written),
         TEST(draining_gives_up_on_files_that_cannot_be_written),
         TEST(a_disk_that_is_slower_than_the_output_stops_the_stream),
         TEST(garbage_is_read_again),

@@ -194,11 +194,16 @@ static void fall_back(struct dkr_logs *logs)
 static void write_failed(struct dkr_logs *logs)
 {
     struct job *job = &logs->job;
+    /* If only the note has failed, all output is in the files. */
+    bool is_all_written = job->written[DKR_STDOUT] == job->data[DKR_STDOUT].len &&
+                          job->written[DKR_STDERR] == job->data[DKR_STDERR].len;
 
     for (int i = 0; i < DKR_STREAMS; i++) {
-        /* A part of the data may be in the file already. Count it, so that it is not
-         * written twice. */
-        if (job->written[i] == job->data[i].len) {
+        /* The times of the two positions advance together or not at all. dkr_since()
+         * starts near the later time, so it would pass over the unwritten messages of the
+         * other stream. Bytes that are in a file already are counted instead, so that
+         * they are not written twice. */
+        if (is_all_written) {
             logs->committed[i] = job->pos[i];
         } else {
             logs->committed[i].extra += job->written[i];
