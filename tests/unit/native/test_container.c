@@ -275,6 +275,21 @@ static void recovery_of_a_living_container(void **state)
          .type = NAT_EV_ENDED, .status = &exit_1);
 }
 
+/* The supervisor is still setting the container up when adopt_ms is over. */
+static void a_start_that_fails_after_the_recovery_ends_the_container(void **state)
+{
+    (void)state;
+    const struct nat_status left = {.leftover = true};
+    struct story s = begin();
+    STEP("timer ", .type = NAT_EV_RECOVER, .found = NAT_FOUND_ALIVE);
+    STEP("recovered(running) ", .type = NAT_EV_TIMER);
+    STEP("exited(execute 'x': no such file) ", .type = NAT_EV_FAILED, .code = -ENOENT,
+         .text = "execute 'x': no such file", .status = &left);
+    assert_false(s.c.exit.has_status);
+    STEP("clean+remove+force ", .type = NAT_EV_DESTROY);
+    STEP("destroyed(0) forget ", .type = NAT_EV_CLEANED);
+}
+
 static void recovery_of_a_dead_container(void **state)
 {
     (void)state;
@@ -435,6 +450,7 @@ int main(void)
         cmocka_unit_test(supervisor_dies_while_starting),
         cmocka_unit_test(supervisor_dies_while_running),
         cmocka_unit_test(recovery_of_a_living_container),
+        cmocka_unit_test(a_start_that_fails_after_the_recovery_ends_the_container),
         cmocka_unit_test(recovery_of_a_dead_container),
         cmocka_unit_test(orphans_go_silently),
         cmocka_unit_test(out_of_memory_has_its_sentence),

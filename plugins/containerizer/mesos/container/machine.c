@@ -315,11 +315,29 @@ static void on_started(struct nat_machine *m, struct nat_effects *out)
     }
 }
 
+/* The start has failed after on_timer() reported the container as running. The agent
+ * waits for the container's end, so report an end without an exit status. */
+static void
+failed_late(struct nat_machine *m, const struct nat_event *ev, struct nat_effects *out)
+{
+    const struct nat_status none = {0};
+    keep_failure(m, ev->code, ev->text);
+    keep_exit(m, &none);
+    m->exit.message = m->fail_text;
+    m->has_leftover = ev->status != NULL && ev->status->leftover;
+    move_to(m, NAT_IS_EXITED);
+    report_exit(m, out);
+}
+
 /* The supervisor could not be started, or it reports that the command could not be
  * started. */
 static void
 on_failed(struct nat_machine *m, const struct nat_event *ev, struct nat_effects *out)
 {
+    if (m->state == NAT_IS_RUNNING) {
+        failed_late(m, ev, out);
+        return;
+    }
     bool is_waiting = m->state == NAT_IS_STARTING || m->state == NAT_IS_ADOPTING ||
                       m->state == NAT_IS_STOPPING;
     if (!is_waiting) {
@@ -463,8 +481,8 @@ on_cleaned(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
 static void on_timer(struct nat_machine *m, struct nat_effects *out)
 {
     if (m->state == NAT_IS_ADOPTING) {
-        /* The supervisor lives but does not answer. It may be suspended by SIGSTOP. Treat
-         * the container as running. */
+        /* The supervisor lives but does not answer. It may be suspended by SIGSTOP, or
+         * still set the container up. Treat the container as running. */
         move_to(m, NAT_IS_RUNNING);
         report_started(m, out);
     } else if (m->state == NAT_IS_STOPPING) {
