@@ -495,6 +495,62 @@ static void deleted_files_are_pulled_again(void **state)
     assert_true(exists(a.rootfs));
 }
 
+/* Delete a file or directory in the image's directory. */
+static void delete_part(const struct answer *a, const char *name)
+{
+    mu_auto_free char *image = mu_xstrdup(a->rootfs);
+    *strrchr(image, '/') = '\0';
+    mu_auto_free char *path = mu_xasprintf("%s/%s", image, name);
+    assert_int_equal(remove(path), 0);
+}
+
+/* Launch twice. Only the first launch may download the image. */
+static void assert_repaired_by_one_pull(struct fixture *x)
+{
+    struct answer a;
+    (void)take_log(x);
+    get_now(x, "c2", &a);
+    get_now(x, "c3", &a);
+    assert_string_equal(take_log(x), "inspect copy unpack ");
+    mu_auto_free char *file = mu_xasprintf("%s/file", a.rootfs);
+    assert_true(exists(file));
+    wait_for_clean_work(x);
+}
+
+static void a_half_deleted_image_is_replaced(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a;
+    get_now(x, "c1", &a);
+    release(x, "c1");
+    delete_part(&a, "config.json");
+    delete_part(&a, "rootfs/file");
+    assert_repaired_by_one_pull(x);
+}
+
+static void a_repair_keeps_the_files_that_a_container_uses(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a;
+    struct stat before;
+    struct stat after;
+    get_now(x, "c1", &a);
+    assert_int_equal(stat(a.rootfs, &before), 0);
+    delete_part(&a, "config.json");
+    assert_repaired_by_one_pull(x);
+    assert_int_equal(stat(a.rootfs, &after), 0);
+    assert_int_equal(after.st_ino, before.st_ino);
+}
+
+static void a_deleted_rootfs_is_pulled_again(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a;
+    get_now(x, "c1", &a);
+    test_remove_tree(a.rootfs);
+    assert_repaired_by_one_pull(x);
+}
+
 static void after_a_restart_containers_keep_their_images(void **state)
 {
     struct fixture *x = *state;
@@ -577,6 +633,9 @@ int main(void)
         TEST(a_wait_can_be_cancelled_at_every_moment),
         TEST(images_that_nobody_uses_can_be_removed),
         TEST(deleted_files_are_pulled_again),
+        TEST(a_half_deleted_image_is_replaced),
+        TEST(a_repair_keeps_the_files_that_a_container_uses),
+        TEST(a_deleted_rootfs_is_pulled_again),
         TEST(after_a_restart_containers_keep_their_images),
         TEST(a_stop_in_each_step_leaves_nothing_behind),
         TEST(leftovers_of_a_crash_are_not_taken_for_images),

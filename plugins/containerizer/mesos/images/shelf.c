@@ -260,19 +260,68 @@ static int sync_folder(const char *path, struct mu_error *err)
     return rc;
 }
 
+/* The entries of a complete image's directory. config.json is restored last, so that an
+ * image never has its configuration before its files. */
+static const char *const parts[] = {"rootfs", "config.json"};
+
+/* Returns -ENOENT if a part of the image in `path` was deleted. */
+static int check_parts(const char *path, struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < PLUG_COUNT_OF(parts) && rc == 0; i++) {
+        char *part = plug_format("%s/%s", path, parts[i]);
+        rc = access(part, F_OK) < 0 ? fail("read", part, err) : 0;
+        free(part);
+    }
+    return rc;
+}
+
+/* Move the parts that the image in `path` lacks from the new copy in `dir`. */
+static int restore_parts(const char *dir, const char *path, struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < PLUG_COUNT_OF(parts) && rc == 0; i++) {
+        char *from = plug_format("%s/%s", dir, parts[i]);
+        char *to = plug_format("%s/%s", path, parts[i]);
+        if (access(to, F_OK) < 0 && rename(from, to) < 0) {
+            rc = fail("make", to, err);
+        }
+        free(from);
+        free(to);
+    }
+    return rc == 0 ? sync_folder(path, err) : rc;
+}
+
+/* Replace the image in `path` by the new copy in `dir`. The old files end up beside
+ * `dir`. */
+static int replace(const char *dir, const char *path, struct mu_error *err)
+{
+    char *old = plug_format("%s.old", dir);
+    int rc =
+        rename(path, old) < 0 || rename(dir, path) < 0 ? fail("replace", path, err) : 0;
+    free(old);
+    return rc;
+}
+
 int nat_shelf_add(const struct nat_shelf *shelf,
                   const char *dir,
                   const char *digest,
+                  bool is_used,
                   struct mu_error *err)
 {
     char *path = path_of(shelf, "images", digest);
     char *folder = path_of(shelf, "images", "");
     int rc = 0;
-    /* Another pull may have added the same image. That copy is complete, too, so keep
-     * it. */
-    if (rename(dir, path) < 0 && errno != EEXIST && errno != ENOTEMPTY) {
+    if (rename(dir, path) == 0) {
+        /* the image is new */
+    } else if (errno != EEXIST && errno != ENOTEMPTY) {
         rc = fail("make", path, err);
+    } else if (check_parts(path, NULL) == -ENOENT) {
+        /* A part of the old copy was deleted, so files in its rootfs/ may be missing,
+         * too. But a running container must not lose the files that it has mounted. */
+        rc = is_used ? restore_parts(dir, path, err) : replace(dir, path, err);
     }
+    /* In the remaining case, another pull has added a complete copy, which stays. */
     if (rc == 0) {
         rc = sync_folder(folder, err);
     }
@@ -397,11 +446,15 @@ int nat_shelf_use(const struct nat_shelf *shelf,
                   struct nat_image_config *out,
                   struct mu_error *err)
 {
-    char *file = plug_format("%s/images/%s/config.json", shelf->dir, digest);
+    char *image = path_of(shelf, "images", digest);
+    char *file = plug_format("%s/config.json", image);
     char *path = path_of(shelf, "uses", container);
     char *text = NULL;
     size_t len = 0;
-    int rc = nat_shelf_read(file, &text, &len, err);
+    int rc = check_parts(image, err);
+    if (rc == 0) {
+        rc = nat_shelf_read(file, &text, &len, err);
+    }
     if (rc == 0) {
         rc = nat_decode_config(text, len, out, err);
     }
@@ -415,6 +468,7 @@ int nat_shelf_use(const struct nat_shelf *shelf,
     free(text);
     free(path);
     free(file);
+    free(image);
     return rc;
 }
 

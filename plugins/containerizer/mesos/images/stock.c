@@ -139,17 +139,17 @@ void nat_stock_unuse(struct nat_stock *s, const char *container)
     }
 }
 
-/* ---- choosing an image to remove ---- */
-
-static bool is_in_use(const struct nat_stock *s, const struct nat_stock_image *image)
+bool nat_stock_is_used(const struct nat_stock *s, const char *digest)
 {
     for (size_t i = 0; i < s->use_count; i++) {
-        if (strcmp(s->uses[i].digest, image->digest) == 0) {
+        if (strcmp(s->uses[i].digest, digest) == 0) {
             return true;
         }
     }
-    return image->pins > 0;
+    return false;
 }
+
+/* ---- choosing an image to remove ---- */
 
 struct nat_stock_image *nat_stock_oldest(const struct nat_stock *s,
                                          bool (*is_excluded)(void *arg, const char *name),
@@ -158,7 +158,7 @@ struct nat_stock_image *nat_stock_oldest(const struct nat_stock *s,
     struct nat_stock_image *oldest = NULL;
     for (size_t i = 0; i < s->image_count; i++) {
         struct nat_stock_image *image = &s->images[i];
-        bool must_stay = is_in_use(s, image);
+        bool must_stay = image->pins > 0 || nat_stock_is_used(s, image->digest);
         for (size_t k = 0; k < s->name_count && !must_stay; k++) {
             must_stay = strcmp(s->names[k].digest, image->digest) == 0 &&
                         is_excluded(arg, s->names[k].name);

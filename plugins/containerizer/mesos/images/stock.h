@@ -60,6 +60,8 @@ void nat_stock_use(struct nat_stock *s,
                    bool is_kept);
 struct nat_stock_use *nat_stock_use_of(const struct nat_stock *s, const char *container);
 void nat_stock_unuse(struct nat_stock *s, const char *container);
+/* Return true if a container uses the image. The image need not be in the list. */
+bool nat_stock_is_used(const struct nat_stock *s, const char *digest);
 
 /* Return the least recently used image that may be removed, or NULL. An image must stay
  * if a container or a pull uses it, or if one of its names is excluded. */

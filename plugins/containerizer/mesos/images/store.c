@@ -16,6 +16,7 @@ struct nat_turn {
 
     char digest[NAT_DIGEST_SIZE];
     char *dir, *names[2];
+    bool is_used; /* a container uses the image */
     struct mu_container_id container;
     struct nat_image_config config;
     int code;
@@ -127,7 +128,8 @@ static void add(void *arg)
 {
     struct nat_turn *t = arg;
     const struct nat_shelf *shelf = &t->s->shelf;
-    t->code = t->dir == NULL ? 0 : nat_shelf_add(shelf, t->dir, t->digest, &t->err);
+    t->code =
+        t->dir == NULL ? 0 : nat_shelf_add(shelf, t->dir, t->digest, t->is_used, &t->err);
     for (size_t i = 0; i < PLUG_COUNT_OF(t->names); i++) {
         if (t->code == 0 && t->names[i] != NULL) {
             t->code = nat_shelf_name(shelf, t->names[i], t->digest, &t->err);
@@ -158,6 +160,7 @@ void nat_store_add(struct nat_store *s,
 {
     struct nat_turn *t = turn_create(s, image->digest, add, on_added);
     t->dir = plug_strdup(image->dir);
+    t->is_used = nat_stock_is_used(&s->stock, image->digest);
     t->names[0] = plug_strdup(image->names[0]);
     t->names[1] = plug_strdup(image->names[1]);
     t->cb = cb;
