@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,6 +231,51 @@ static void old_kernels_find_the_same_files(void **state)
     close(root);
 }
 
+struct swapper {
+    int root;
+    atomic_bool is_over;
+};
+
+/* Exchange the directory `dev` and the link `link`, again and again. */
+static void keep_swapping(void *arg)
+{
+    struct swapper *s = arg;
+    while (!atomic_load(&s->is_over)) {
+        (void)renameat2(s->root, "dev", s->root, "link", RENAME_EXCHANGE);
+    }
+}
+
+/* siblings.c opens /dev/shm of a container that runs, and that may change its files. */
+static void old_kernels_stay_inside_while_the_files_change(void **state)
+{
+    const char *dir = *state;
+    sub_dir(dir, "outside");
+    sub_dir(dir, "outside/shm");
+    sub_dir(dir, "root");
+    sub_dir(dir, "root/dev");
+    sub_dir(dir, "root/dev/shm");
+    link_in(dir, "root/link", "../outside");
+    mu_auto_free char *root = mu_xasprintf("%s/root", dir);
+    struct swapper s = {.root = open(root, O_PATH | O_DIRECTORY)};
+    struct stat outside;
+    assert_int_equal(fstatat(s.root, "../outside/shm", &outside, 0), 0);
+    uv_thread_t thread;
+    assert_int_equal(uv_thread_create(&thread, keep_swapping, &s), 0);
+    bool has_left = false;
+    for (int i = 0; i < 50000 && !has_left; i++) {
+        struct stat st;
+        int fd = nat_inside_walk(s.root, "/dev/shm");
+        if (fd >= 0) {
+            has_left = fstat(fd, &st) == 0 && st.st_ino == outside.st_ino;
+            close(fd);
+        }
+    }
+    atomic_store(&s.is_over, true);
+    assert_int_equal(uv_thread_join(&thread), 0);
+    close(s.root);
+    assert_false(has_left);
+}
+
 static void trees_of_any_depth_are_removed(void **state)
 {
     const char *dir = *state;
@@ -269,6 +315,7 @@ int main(void)
         DIR_TEST(user_is_found_in_the_image),
         DIR_TEST(links_of_the_image_do_not_lead_to_the_host),
         DIR_TEST(old_kernels_find_the_same_files),
+        DIR_TEST(old_kernels_stay_inside_while_the_files_change),
         DIR_TEST(trees_of_any_depth_are_removed),
     };
     return cmocka_run_group_tests_name("native rootfs", tests, NULL, NULL);

@@ -84,8 +84,28 @@ static int step(struct walk *w, int root_fd)
     return 0;
 }
 
-/* Resolve the path component by component. This would be unsafe if another process
- * changed the files meanwhile. But no process of the container runs yet. */
+/* Open a path in which step() has found no link. A running container may have replaced a
+ * directory by a link since then. So open one component at a time and follow no link.
+ * This function overwrites the slashes in path. */
+static int open_without_links(int root_fd, char *path)
+{
+    int at = openat(root_fd, ".", O_PATH | O_CLOEXEC);
+    char *rest = NULL;
+    const char *name = strtok_r(path, "/", &rest);
+    while (at >= 0 && name != NULL) {
+        /* For a link, fd is the link itself, and the next openat() fails with ENOTDIR. */
+        int fd = openat(at, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        if (fd < 0) {
+            return give_up(at, errno);
+        }
+        close(at);
+        at = fd;
+        name = strtok_r(NULL, "/", &rest);
+    }
+    return at;
+}
+
+/* First resolve the links and ".." in the text of the path, then open the result. */
 int nat_inside_walk(int root_fd, const char *path)
 {
     size_t len = strlen(path);
@@ -101,8 +121,7 @@ int nat_inside_walk(int root_fd, const char *path)
     }
     int fd = -1;
     if (err == 0) {
-        fd = openat(root_fd, w->done[0] != '\0' ? w->done : ".",
-                    O_PATH | O_NOFOLLOW | O_CLOEXEC);
+        fd = open_without_links(root_fd, w->done);
         err = errno;
     }
     free(w);

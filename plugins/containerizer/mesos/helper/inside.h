@@ -3,8 +3,9 @@
  *
  * The image's author controls the symbolic links in that directory. A link such as "/etc
  * -> /" must not lead out of the container, so every path is resolved as a process in the
- * container would see it. Call these functions only while no process of the container
- * runs. */
+ * container would see it. The container may run meanwhile (siblings.h). If it changes the
+ * path during a call, the call may fail or return another of the container's files, but
+ * never a file outside. */
 #ifndef NAT_HELPER_INSIDE_H
 #define NAT_HELPER_INSIDE_H
 
