@@ -6,7 +6,7 @@
 
 /* A file with a hole has the length of all output that was ever written. But file systems
  * limit the length of a file (ext4: 16 TiB). So a file that gets this long is emptied. */
-#define SEEMING_MAX ((off_t)1 << 40)
+#define APPARENT_SIZE_MAX ((off_t)1 << 40)
 
 /* Readers must notice that output is missing. So one marker is written into the first
  * block of the file, which is never removed, and a second marker where the kept output
@@ -31,7 +31,7 @@ off_t plug_output_cut(int fd, off_t size, uint64_t max)
 {
     const int hole = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
     off_t from = (size - (off_t)(max / 2)) / PLUG_OUTPUT_BLOCK * PLUG_OUTPUT_BLOCK;
-    if (from > PLUG_OUTPUT_BLOCK && size <= SEEMING_MAX &&
+    if (from > PLUG_OUTPUT_BLOCK && size <= APPARENT_SIZE_MAX &&
         fallocate(fd, hole, PLUG_OUTPUT_BLOCK, from - PLUG_OUTPUT_BLOCK) == 0) {
         mark_begin(fd, from);
         mark_cut(fd, from);

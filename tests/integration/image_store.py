@@ -179,7 +179,7 @@ def a_disk_without_room_is_named():
         try:
             with Cluster([f"--docker_registry={folder}", f"--docker_store_dir={disk}/store"], docker="") as c:
                 text = failure_of(c, "big", "big")
-                check("the disk has no room for it" in text or "no space left on device" in text, "the reason", text)
+                check("the disk is almost full" in text or "no space left on device" in text, "the reason", text)
                 check(run(c, "small", "small") == "from the image\n", "what fits can still be pulled")
         finally:
             subprocess.run(["umount", "--lazy", disk], check=True)

@@ -47,14 +47,14 @@ struct mu_exec {
 
     const struct mu_exec_events *events;
     void *arg;
-    bool has_stdin, is_told;
+    bool has_stdin, has_reported_end;
 
     struct dkr_call *call; /* the create call or a status lookup */
     struct dkr_attach *attach;
     struct mu_timer *timer;
-    /* Delivers `wish` (a kill or a stop) in the next loop iteration. */
-    struct mu_timer *wish_timer;
-    enum dkr_run_event_type wish;
+    /* Delivers `request` (a kill or a stop) in the next loop iteration. */
+    struct mu_timer *request_timer;
+    enum dkr_run_event_type request;
     /* The number of kills and closing handles under way. They cannot be cancelled. */
     unsigned pending;
 
@@ -125,7 +125,7 @@ static void close_attach(struct mu_exec *x)
 
 static void pass_on(struct mu_exec *x, int stream, const char *data, size_t len)
 {
-    if (x->is_told) {
+    if (x->has_reported_end) {
         /* The callback ended() was the last event, so the owner must not get more
          * output. */
         return;
@@ -148,7 +148,7 @@ static void pass_waiting(struct mu_exec *x)
 {
     while (x->waiting != NULL && !x->run.is_paused) {
         struct piece *piece = x->waiting;
-        if (!x->is_told) {
+        if (!x->has_reported_end) {
             x->events->output(x->arg, piece->stream == DKR_STDOUT ? 1 : 2, piece->data,
                               piece->len);
         }
@@ -345,7 +345,7 @@ static void tell(struct mu_exec *x)
                          "engine_id=%.12s pid=%lld reason=%s", x->tree.engine_id,
                          (long long)x->run.pid, x->run.exit.message);
     }
-    x->is_told = true;
+    x->has_reported_end = true;
     x->events->ended(x->arg, &x->run.exit);
     close_attach(x); /* the owner wants no more output */
 }
@@ -385,8 +385,8 @@ static void let_go(struct mu_exec *x)
     dkr_engine_cancel(x->call);
     x->call = NULL;
     dkr_resize_stop(&x->resize);
-    host->timer_cancel(host, x->wish_timer);
-    x->wish_timer = NULL;
+    host->timer_cancel(host, x->request_timer);
+    x->request_timer = NULL;
     /* The owner may have paused in its last callback, and dkr_exec_pause() sets the
      * timer. */
     set_timer(x, 0);
@@ -565,29 +565,29 @@ int dkr_exec_write(struct mu_exec *x, const void *data, size_t len)
     return dkr_attach_write(x->attach, data, len);
 }
 
-static void on_wish_due(void *arg)
+static void on_request_due(void *arg)
 {
     struct mu_exec *x = arg;
-    x->wish_timer = NULL;
-    step(x, (struct dkr_run_event){.type = x->wish});
+    x->request_timer = NULL;
+    step(x, (struct dkr_run_event){.type = x->request});
 }
 
 /* Events from the owner are delivered in the next loop iteration, because the callback
  * ended() must not run inside the owner's call. */
-static void wish(struct mu_exec *x, enum dkr_run_event_type what)
+static void step_later(struct mu_exec *x, enum dkr_run_event_type what)
 {
     /* A stop replaces a kill that was not delivered yet, because a stop allows the
      * program less time to end. */
-    x->wish = what;
-    if (x->wish_timer == NULL && x->run.state != DKR_RUN_OVER) {
-        x->wish_timer = x->in->host->timer_start(x->in->host, 0, on_wish_due, x);
+    x->request = what;
+    if (x->request_timer == NULL && x->run.state != DKR_RUN_OVER) {
+        x->request_timer = x->in->host->timer_start(x->in->host, 0, on_request_due, x);
     }
 }
 
 void dkr_exec_kill(struct mu_exec *x)
 {
     if (!x->in->is_stopping) { /* dkr_execs_stop() kills it already */
-        wish(x, DKR_RUN_EV_KILL);
+        step_later(x, DKR_RUN_EV_KILL);
     }
 }
 
@@ -614,7 +614,7 @@ void dkr_exec_resize(struct mu_exec *x, uint16_t rows, uint16_t columns)
 void dkr_execs_stop(struct dkr_instance *in, mu_cb stopped_cb, void *arg)
 {
     for (struct mu_exec *x = in->execs; x != NULL; x = x->next) {
-        wish(x, DKR_RUN_EV_STOP);
+        step_later(x, DKR_RUN_EV_STOP);
     }
     plug_jobs_wait(&in->exec_jobs, stopped_cb, arg);
 }

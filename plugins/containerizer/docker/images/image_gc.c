@@ -40,7 +40,7 @@ struct dkr_image_gc {
     bool was_short;
     /* A warning was already logged that the disk is short of space and that no image can
      * be removed. */
-    bool is_told;
+    bool has_warned;
     struct dkr_stock stock;
     char removing[DKR_ENGINE_ID_SIZE];
 };
@@ -121,7 +121,7 @@ static void remove_one(struct dkr_image_gc *gc)
     const struct dkr_pulled *image =
         dkr_pulled_oldest(&gc->file.list, &gc->stock, is_needed, gc);
     if (image == NULL) {
-        if (!gc->is_told) {
+        if (!gc->has_warned) {
             /* Log this once, not at every measurement. */
             host->log(
                 host, MU_WARN,
@@ -129,7 +129,7 @@ static void remove_one(struct dkr_image_gc *gc)
                 "pulled can be removed",
                 "disk=%s", gc->root_dir);
         }
-        gc->is_told = true;
+        gc->has_warned = true;
         end_round(gc);
         return;
     }
@@ -198,7 +198,7 @@ static void take_measure(struct dkr_image_gc *gc, const struct look *l)
                   "disk=%s error=%s", l->dir, mu_strerror(l->status));
     }
     gc->was_short = is_short;
-    gc->is_told = gc->is_told && is_short;
+    gc->has_warned = gc->has_warned && is_short;
     if (may_remove && !gc->in->is_stopping) {
         ask(gc, "GET", "/containers/json?all=1", on_containers);
     } else {

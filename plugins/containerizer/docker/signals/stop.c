@@ -191,17 +191,17 @@ static bool read_children(const struct dkr_stop *s, int64_t pid, struct processe
     char path[64];
     char file[288];
     char text[STATUS_MAX];
-    bool is_told = true;
+    bool has_lists = true;
     (void)snprintf(path, sizeof(path), "/proc/%lld/task", (long long)pid); /* fits */
     DIR *dir = opendir(path);
     const struct dirent *e;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): a stream of its own */
-    while (dir != NULL && is_told && (e = readdir(dir)) != NULL) {
+    while (dir != NULL && has_lists && (e = readdir(dir)) != NULL) {
         if (e->d_name[0] == '.') {
             continue;
         }
         (void)snprintf(file, sizeof(file), "task/%s/children", e->d_name); /* fits */
-        is_told = dkr_proc_read(pid, file, text, sizeof(text)) != -ENOENT;
+        has_lists = dkr_proc_read(pid, file, text, sizeof(text)) != -ENOENT;
         char *rest = text;
         for (char *end; (end = strchr(rest, ' ')) != NULL; rest = end + 1) {
             int64_t child = 0;
@@ -214,7 +214,7 @@ static bool read_children(const struct dkr_stop *s, int64_t pid, struct processe
     if (dir != NULL) {
         closedir(dir);
     }
-    return is_told;
+    return has_lists;
 }
 
 static void read_all(const struct dkr_stop *s, struct processes *all)

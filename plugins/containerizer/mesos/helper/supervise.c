@@ -63,7 +63,7 @@ struct supervisor {
     bool is_empty;   /* no process is left */
     /* A stop signal was sent. So wait until the last process has exited, or until
      * NAT_DESTROY arrives. See is_over(). */
-    bool has_time;
+    bool is_in_grace_period;
     /* A signal that arrived before the command was executed. 0: none. */
     int pending_signal;
 };
@@ -104,7 +104,7 @@ static void signal_all(struct supervisor *s, int signal_number)
 
 static void kill_all(struct supervisor *s)
 {
-    s->has_time = false;
+    s->is_in_grace_period = false;
     signal_all(s, SIGKILL);
 }
 
@@ -118,7 +118,7 @@ static bool is_stop_signal(int signal_number)
 
 static void pass_on(struct supervisor *s, int signal_number)
 {
-    s->has_time = s->has_time || is_stop_signal(signal_number);
+    s->is_in_grace_period = s->is_in_grace_period || is_stop_signal(signal_number);
     signal_all(s, signal_number);
 }
 
@@ -239,7 +239,7 @@ static void on_child(struct supervisor *s)
  * NAT_DESTROY when it is over. */
 static bool is_over(const struct supervisor *s)
 {
-    return s->start_fd < 0 && s->has_ended && (s->is_empty || !s->has_time);
+    return s->start_fd < 0 && s->has_ended && (s->is_empty || !s->is_in_grace_period);
 }
 
 /* When the container is out of memory, the kernel kills one of its processes. The others
@@ -389,7 +389,7 @@ static int make_mounts(struct supervisor *s)
     }
     int rc = nat_network_enter(&s->spec, &s->fault);
     if (rc == 0) {
-        rc = nat_mounts_private(&s->fault);
+        rc = nat_mounts_make_slave(&s->fault);
     }
     if (rc == 0) {
         /* Mount the network's files in /etc before the volumes, so that a volume can

@@ -15,10 +15,10 @@
 
 /* Hide our mounts from the host. But mounts that the operator adds on the host later are
  * still visible in the container. */
-int nat_mounts_private(struct nat_fault *fault)
+int nat_mounts_make_slave(struct nat_fault *fault)
 {
     if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) {
-        return nat_fault_set(fault, errno, "make the mounts private");
+        return nat_fault_set(fault, errno, "hide the container's mounts from the host");
     }
     return 0;
 }

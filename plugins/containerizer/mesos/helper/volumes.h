@@ -13,10 +13,10 @@
 
 #include "spec.h"
 
-/* Call both functions in a new mount namespace. nat_mounts_private() keeps the host's
+/* Call both functions in a new mount namespace. nat_mounts_make_slave() keeps the host's
  * mounts visible, but hides the container's new mounts from the host. nat_mounts_proc()
  * mounts the /proc of the PID namespace. */
-int nat_mounts_private(struct nat_fault *fault);
+int nat_mounts_make_slave(struct nat_fault *fault);
 int nat_mounts_proc(struct nat_fault *fault);
 /* Create the volumes of a container. If the container has an image, call this function
  * twice. The call before nat_root_make(), with root_fd -1, creates the volumes in the

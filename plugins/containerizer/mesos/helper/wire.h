@@ -53,6 +53,8 @@ enum nat_key {
     NAT_KEY_ID = 1,
     NAT_KEY_STATE_DIR,
     NAT_KEY_SANDBOX,
+    /* The agent's label. The supervisor only copies it into the record. The plugin must
+     * still send it, because released versions of muster-container crash without it. */
     NAT_KEY_LABEL,
     NAT_KEY_FLAGS,   /* enum nat_spec_flags */
     NAT_KEY_PROGRAM, /* without a slash: looked up in the PATH of ENV */

@@ -19,7 +19,7 @@ struct nat_collector {
     bool was_short;
     /* The warning that the disk is almost full and no image can be removed was logged
      * already. */
-    bool is_told;
+    bool has_warned;
     struct plug_disk disk;
     int disk_status;
     char removing[NAT_DIGEST_SIZE];
@@ -98,13 +98,13 @@ static void remove_one(struct nat_collector *c)
         nat_store_remove(c->s, c->removing, on_removed, c);
         return;
     }
-    if (!c->is_told && nat_store_may_remove(c->s)) {
+    if (!c->has_warned && nat_store_may_remove(c->s)) {
         /* Log this once, not at every measurement. */
         host->log(host, MU_WARN,
                   "disk with the images of native containers is almost full, and all "
                   "images are in use",
                   "disk=%s", c->s->shelf.dir);
-        c->is_told = true;
+        c->has_warned = true;
     }
     end_round(c);
 }
@@ -124,7 +124,7 @@ static void on_looked(void *arg)
      * next measurement. */
     bool may_remove = is_short && c->was_short && !c->s->n->is_stopping;
     c->was_short = is_short;
-    c->is_told = c->is_told && is_short;
+    c->has_warned = c->has_warned && is_short;
     if (may_remove) {
         remove_one(c);
     } else {

@@ -172,12 +172,10 @@ static void compose(const char *registry,
     bool is_official = strcmp(host, HUB) == 0 && strchr(p->path, '/') == NULL;
     out->repository =
         plug_format("%s/%s%s", host, is_official ? "library/" : "", p->path);
-    out->has_digest = p->digest != NULL;
+    bool has_digest = p->digest != NULL;
     /* With a digest, the tag has no meaning. */
-    const char *mark = out->has_digest ? "@" : ":";
-    const char *version = out->has_digest  ? p->digest
-                          : p->tag != NULL ? p->tag
-                                           : "latest";
+    const char *mark = has_digest ? "@" : ":";
+    const char *version = has_digest ? p->digest : p->tag != NULL ? p->tag : "latest";
     out->full = plug_format("%s%s%s", out->repository, mark, version);
     out->given = plug_format("%s%s%s%s%s", registry, registry[0] != '\0' ? "/" : "",
                              p->path, mark, version);

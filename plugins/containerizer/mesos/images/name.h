@@ -29,7 +29,6 @@ struct nat_image_name {
     char *repository;
     /* The name as it was given, with a tag: "busybox:latest". */
     char *given;
-    bool has_digest;
     /* The registry may speak HTTP without TLS: it is on loopback, or --docker_registry
      * names it with http://. */
     bool is_plain;

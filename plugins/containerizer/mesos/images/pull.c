@@ -472,7 +472,7 @@ static void on_measured(void *arg)
     if (is_disk_short(p)) {
         char text[sizeof(p->verdict)];
         (void)snprintf(text, sizeof(text),
-                       "the disk has no room for it: only %.0f MB are free in '%.128s'",
+                       "the disk is almost full: only %.0f MB are free in '%.128s'",
                        p->disk.free_bytes / 1e6, p->s->shelf.dir);
         give_up(p, text);
     }
@@ -539,7 +539,6 @@ struct nat_pull *nat_pull_start(struct nat_store *s,
     p->name = (struct nat_image_name){.full = plug_strdup(ask->name->full),
                                       .repository = plug_strdup(ask->name->repository),
                                       .given = plug_strdup(ask->name->given),
-                                      .has_digest = ask->name->has_digest,
                                       .is_plain = ask->name->is_plain};
     p->moved_ms = p->logged_ms = p->started_ms;
     host->log(host, MU_INFO, "pulling image", "image=%s credentials=%s", p->name.full,

@@ -9,8 +9,8 @@
 #include "tool.h"
 
 /* One change of the directories. */
-struct nat_turn {
-    struct nat_turn *next;
+struct nat_store_change {
+    struct nat_store_change *next;
     struct nat_store *s;
     mu_cb work, done;
 
@@ -27,63 +27,63 @@ struct nat_turn {
     void *arg;
 };
 
-/* ---- the queue of changes ("turns") ---- */
+/* ---- the queue of changes ---- */
 
-static struct nat_turn *
-turn_create(struct nat_store *s, const char *digest, mu_cb work, mu_cb done)
+static struct nat_store_change *
+change_create(struct nat_store *s, const char *digest, mu_cb work, mu_cb done)
 {
-    struct nat_turn *t = PLUG_NEW(struct nat_turn);
-    t->s = s;
-    t->work = work;
-    t->done = done;
-    memcpy(t->digest, digest, sizeof(t->digest));
-    return t;
+    struct nat_store_change *c = PLUG_NEW(struct nat_store_change);
+    c->s = s;
+    c->work = work;
+    c->done = done;
+    memcpy(c->digest, digest, sizeof(c->digest));
+    return c;
 }
 
-static void turn_free(struct nat_turn *t)
+static void change_free(struct nat_store_change *c)
 {
-    nat_image_config_release(&t->config);
-    free(t->dir);
-    free(t->names[0]);
-    free(t->names[1]);
-    free(t);
+    nat_image_config_release(&c->config);
+    free(c->dir);
+    free(c->names[0]);
+    free(c->names[1]);
+    free(c);
 }
 
-static void start_turn(struct nat_store *s);
+static void start_change(struct nat_store *s);
 
-static void on_turn_over(void *arg)
+static void on_change_over(void *arg)
 {
     struct nat_store *s = arg;
-    struct nat_turn *t = s->first_turn;
-    s->first_turn = t->next;
-    if (s->first_turn != NULL) {
-        start_turn(s);
+    struct nat_store_change *c = s->first_change;
+    s->first_change = c->next;
+    if (s->first_change != NULL) {
+        start_change(s);
     }
-    t->done(t);
-    turn_free(t);
+    c->done(c);
+    change_free(c);
 }
 
-static void on_turn(void *arg)
+static void on_change(void *arg)
 {
     struct nat_store *s = arg;
-    /* first_turn does not change until on_turn_over(). */
-    s->first_turn->work(s->first_turn);
+    /* first_change does not change until on_change_over(). */
+    s->first_change->work(s->first_change);
 }
 
-static void start_turn(struct nat_store *s)
+static void start_change(struct nat_store *s)
 {
-    plug_jobs_work(&s->n->jobs, on_turn, on_turn_over, s);
+    plug_jobs_work(&s->n->jobs, on_change, on_change_over, s);
 }
 
-static void turn_begin(struct nat_turn *t)
+static void change_begin(struct nat_store_change *c)
 {
-    struct nat_store *s = t->s;
-    if (s->first_turn == NULL) {
-        s->first_turn = s->last_turn = t;
-        start_turn(s);
+    struct nat_store *s = c->s;
+    if (s->first_change == NULL) {
+        s->first_change = s->last_change = c;
+        start_change(s);
     } else {
-        s->last_turn->next = t;
-        s->last_turn = t;
+        s->last_change->next = c;
+        s->last_change = c;
     }
 }
 
@@ -126,31 +126,31 @@ void nat_store_close(struct nat_store *s)
 
 static void add(void *arg)
 {
-    struct nat_turn *t = arg;
-    const struct nat_shelf *shelf = &t->s->shelf;
-    t->code =
-        t->dir == NULL ? 0 : nat_shelf_add(shelf, t->dir, t->digest, t->is_used, &t->err);
-    for (size_t i = 0; i < PLUG_COUNT_OF(t->names); i++) {
-        if (t->code == 0 && t->names[i] != NULL) {
-            t->code = nat_shelf_name(shelf, t->names[i], t->digest, &t->err);
+    struct nat_store_change *c = arg;
+    const struct nat_shelf *shelf = &c->s->shelf;
+    c->code =
+        c->dir == NULL ? 0 : nat_shelf_add(shelf, c->dir, c->digest, c->is_used, &c->err);
+    for (size_t i = 0; i < PLUG_COUNT_OF(c->names); i++) {
+        if (c->code == 0 && c->names[i] != NULL) {
+            c->code = nat_shelf_name(shelf, c->names[i], c->digest, &c->err);
         }
     }
 }
 
 static void on_added(void *arg)
 {
-    struct nat_turn *t = arg;
-    struct nat_store *s = t->s;
+    struct nat_store_change *c = arg;
+    struct nat_store *s = c->s;
     s->adding--;
-    if (t->code == 0) {
-        nat_stock_add(&s->stock, t->digest, s->n->host->wall_ms(s->n->host));
-        for (size_t i = 0; i < PLUG_COUNT_OF(t->names); i++) {
-            if (t->names[i] != NULL) {
-                nat_stock_name(&s->stock, t->names[i], t->digest);
+    if (c->code == 0) {
+        nat_stock_add(&s->stock, c->digest, s->n->host->wall_ms(s->n->host));
+        for (size_t i = 0; i < PLUG_COUNT_OF(c->names); i++) {
+            if (c->names[i] != NULL) {
+                nat_stock_name(&s->stock, c->names[i], c->digest);
             }
         }
     }
-    t->cb(t->arg, t->code, t->code < 0 ? t->err.text : "");
+    c->cb(c->arg, c->code, c->code < 0 ? c->err.text : "");
 }
 
 void nat_store_add(struct nat_store *s,
@@ -158,15 +158,15 @@ void nat_store_add(struct nat_store *s,
                    nat_store_cb cb,
                    void *arg)
 {
-    struct nat_turn *t = turn_create(s, image->digest, add, on_added);
-    t->dir = plug_strdup(image->dir);
-    t->is_used = nat_stock_is_used(&s->stock, image->digest);
-    t->names[0] = plug_strdup(image->names[0]);
-    t->names[1] = plug_strdup(image->names[1]);
-    t->cb = cb;
-    t->arg = arg;
+    struct nat_store_change *c = change_create(s, image->digest, add, on_added);
+    c->dir = plug_strdup(image->dir);
+    c->is_used = nat_stock_is_used(&s->stock, image->digest);
+    c->names[0] = plug_strdup(image->names[0]);
+    c->names[1] = plug_strdup(image->names[1]);
+    c->cb = cb;
+    c->arg = arg;
     s->adding++;
-    turn_begin(t);
+    change_begin(c);
 }
 
 bool nat_store_pin(struct nat_store *s, const char *digest)
@@ -192,26 +192,26 @@ void nat_store_unpin(struct nat_store *s, const char *digest)
 
 static void use(void *arg)
 {
-    struct nat_turn *t = arg;
-    t->code = nat_shelf_use(&t->s->shelf, t->container.s, t->digest, &t->config, &t->err);
+    struct nat_store_change *c = arg;
+    c->code = nat_shelf_use(&c->s->shelf, c->container.s, c->digest, &c->config, &c->err);
 }
 
 static void on_used(void *arg)
 {
-    struct nat_turn *t = arg;
-    struct nat_store *s = t->s;
-    if (t->code < 0) {
-        nat_stock_unuse(&s->stock, t->container.s);
-        if (t->code == -ENOENT) {
+    struct nat_store_change *c = arg;
+    struct nat_store *s = c->s;
+    if (c->code < 0) {
+        nat_stock_unuse(&s->stock, c->container.s);
+        if (c->code == -ENOENT) {
             s->n->host->log(s->n->host, MU_WARN, "files of an image were deleted",
-                            "image=%s store=%s", t->digest, s->shelf.dir);
-            nat_stock_drop(&s->stock, t->digest);
+                            "image=%s store=%s", c->digest, s->shelf.dir);
+            nat_stock_drop(&s->stock, c->digest);
         }
-        t->used_cb(t->arg, t->code, t->err.text, NULL, NULL);
+        c->used_cb(c->arg, c->code, c->err.text, NULL, NULL);
         return;
     }
-    char *rootfs = plug_format("%s/images/%s/rootfs", s->shelf.dir, t->digest);
-    t->used_cb(t->arg, 0, "", rootfs, &t->config);
+    char *rootfs = plug_format("%s/images/%s/rootfs", s->shelf.dir, c->digest);
+    c->used_cb(c->arg, 0, "", rootfs, &c->config);
     free(rootfs);
 }
 
@@ -221,20 +221,20 @@ void nat_store_use(struct nat_store *s,
                    nat_store_used_cb cb,
                    void *arg)
 {
-    struct nat_turn *t = turn_create(s, digest, use, on_used);
-    t->container = *container;
-    t->used_cb = cb;
-    t->arg = arg;
+    struct nat_store_change *c = change_create(s, digest, use, on_used);
+    c->container = *container;
+    c->used_cb = cb;
+    c->arg = arg;
     /* Record the use at once, so that nothing removes the image. */
     nat_stock_use(&s->stock, container, digest, true);
-    nat_stock_touch(&s->stock, t->digest, s->n->host->wall_ms(s->n->host));
-    turn_begin(t);
+    nat_stock_touch(&s->stock, c->digest, s->n->host->wall_ms(s->n->host));
+    change_begin(c);
 }
 
 static void unuse(void *arg)
 {
-    const struct nat_turn *t = arg;
-    nat_shelf_unuse(&t->s->shelf, t->container.s, t->digest);
+    const struct nat_store_change *c = arg;
+    nat_shelf_unuse(&c->s->shelf, c->container.s, c->digest);
 }
 
 static void on_unused(void *arg)
@@ -248,11 +248,11 @@ void nat_store_unuse(struct nat_store *s, const struct mu_container_id *containe
     if (found == NULL) {
         return;
     }
-    struct nat_turn *t = turn_create(s, found->digest, unuse, on_unused);
-    t->container = *container;
-    nat_stock_unuse(&s->stock, t->container.s);
-    nat_stock_touch(&s->stock, t->digest, s->n->host->wall_ms(s->n->host));
-    turn_begin(t);
+    struct nat_store_change *c = change_create(s, found->digest, unuse, on_unused);
+    c->container = *container;
+    nat_stock_unuse(&s->stock, c->container.s);
+    nat_stock_touch(&s->stock, c->digest, s->n->host->wall_ms(s->n->host));
+    change_begin(c);
 }
 
 void nat_store_keep(struct nat_store *s, const struct mu_container_id *container)
@@ -286,59 +286,60 @@ bool nat_store_may_remove(const struct nat_store *s)
 
 static void on_discarded(void *arg, int status, const char *text)
 {
-    struct nat_turn *t = arg;
-    const struct mu_host *host = t->s->n->host;
-    if (status < 0 && !t->s->n->is_stopping) {
+    struct nat_store_change *c = arg;
+    const struct mu_host *host = c->s->n->host;
+    if (status < 0 && !c->s->n->is_stopping) {
         host->log(host, MU_WARN, "files of an image cannot be removed", "dir=%s error=%s",
-                  t->dir, text);
+                  c->dir, text);
     }
-    if (t->cb != NULL) {
-        t->cb(t->arg, status, text);
+    if (c->cb != NULL) {
+        c->cb(c->arg, status, text);
     }
-    turn_free(t);
+    change_free(c);
 }
 
-/* Remove a directory in work/ with rm, which copes with every tree. t is not put into the
- * queue of turns. It only holds the callback's data. */
-static void discard(struct nat_turn *t)
+/* Remove a directory in work/ with rm, which copes with every tree. c is not put into the
+ * queue of changes. It only holds the callback's data. */
+static void discard(struct nat_store_change *c)
 {
-    const char *const argv[] = {"rm", "-rf", "--one-file-system", "--", t->dir, NULL};
-    const struct nat_tool_ask ask = {.dir = t->s->shelf.dir, .argv = argv};
-    (void)nat_tool_start(t->s->n, &ask, on_discarded, t);
+    const char *const argv[] = {"rm", "-rf", "--one-file-system", "--", c->dir, NULL};
+    const struct nat_tool_ask ask = {.dir = c->s->shelf.dir, .argv = argv};
+    (void)nat_tool_start(c->s->n, &ask, on_discarded, c);
 }
 
 void nat_store_discard(struct nat_store *s, const char *dir)
 {
-    struct nat_turn *t = PLUG_NEW(struct nat_turn);
-    t->s = s;
-    t->dir = plug_strdup(dir);
-    discard(t);
+    struct nat_store_change *c = PLUG_NEW(struct nat_store_change);
+    c->s = s;
+    c->dir = plug_strdup(dir);
+    discard(c);
 }
 
 static void take(void *arg)
 {
-    struct nat_turn *t = arg;
-    t->code = nat_shelf_take(&t->s->shelf, t->digest, &t->dir, &t->err);
+    struct nat_store_change *c = arg;
+    c->code = nat_shelf_take(&c->s->shelf, c->digest, &c->dir, &c->err);
 }
 
 static void on_taken(void *arg)
 {
-    struct nat_turn *t = arg;
-    if (t->dir == NULL) {
-        t->cb(t->arg, t->code, t->err.text);
+    struct nat_store_change *c = arg;
+    if (c->dir == NULL) {
+        c->cb(c->arg, c->code, c->err.text);
         return;
     }
-    struct nat_turn *rest = PLUG_NEW(struct nat_turn);
-    *rest = (struct nat_turn){.s = t->s, .dir = t->dir, .cb = t->cb, .arg = t->arg};
-    t->dir = NULL;
+    struct nat_store_change *rest = PLUG_NEW(struct nat_store_change);
+    *rest =
+        (struct nat_store_change){.s = c->s, .dir = c->dir, .cb = c->cb, .arg = c->arg};
+    c->dir = NULL;
     discard(rest);
 }
 
 void nat_store_remove(struct nat_store *s, const char *digest, nat_store_cb cb, void *arg)
 {
-    struct nat_turn *t = turn_create(s, digest, take, on_taken);
-    t->cb = cb;
-    t->arg = arg;
-    nat_stock_drop(&s->stock, t->digest);
-    turn_begin(t);
+    struct nat_store_change *c = change_create(s, digest, take, on_taken);
+    c->cb = cb;
+    c->arg = arg;
+    nat_stock_drop(&s->stock, c->digest);
+    change_begin(c);
 }

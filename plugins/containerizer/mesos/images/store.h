@@ -2,9 +2,9 @@
  * (shelf.h) consistent.
  *
  * The list changes at once, on the loop thread. A worker thread then applies the changes
- * to the directories, one at a time and in the same order. Each such change is called a
- * "turn". A new image is the exception: it enters the list only after its directory is in
- * place. Call these functions on the loop thread only. */
+ * to the directories, one at a time and in the same order. A new image is the
+ * exception: it enters the list only after its directory is in place. Call these
+ * functions on the loop thread only. */
 #ifndef NAT_IMAGES_STORE_H
 #define NAT_IMAGES_STORE_H
 
@@ -12,14 +12,14 @@
 #include "shelf.h"
 #include "stock.h"
 
-struct nat_turn;
+struct nat_store_change;
 
 struct nat_store { /* zeroed: closed */
     struct nat_instance *n;
     struct nat_shelf shelf;
     struct nat_stock stock; /* callers only read it */
     /* The queue of changes to the directories. The first change is running. */
-    struct nat_turn *first_turn, *last_turn;
+    struct nat_store_change *first_change, *last_change;
     size_t adding; /* number of unfinished calls of nat_store_add() */
     /* The recovery is over, so the store knows which containers have survived the restart
      * of the agent. */
