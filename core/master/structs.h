@@ -186,6 +186,7 @@ struct master_update {
      * but data_len is not 0. In that case only the agent can repeat the update. */
     char *data;
     size_t data_len;
+    uint64_t passed_ms; /* mono time at which the master last passed the update on */
 };
 
 /* A description that similar tasks share: tasks/descriptions.h. */

@@ -12,6 +12,7 @@
 #include "master/agents/unreachable.h"
 #include "master/effects.h"
 #include "master/structs.h"
+#include "master/tasks/updates.h"
 #include "master/timers.h"
 
 void master_agent_start_pings(struct master *m, struct master_agent *a)
@@ -57,6 +58,7 @@ void master_agent_on_ping_timer(struct master *m, struct master_agent *a, uint64
     mu_msg_init(&ping, MU_MSG_PING);
     master_send(m, a->peer.link, &ping);
     master_timer_set(m, &a->timer, TIMER_PING, m->cfg.agent_ping_timeout_ms);
+    master_repeat_unkept_updates(m, a);
     /* The registry may have failed to store that the agent is drained. Try again. */
     master_leaving_note(m, a);
 }

@@ -14,6 +14,9 @@
 
 /* The longest TaskStatus of an executor that the master passes on. */
 #define DATA_MAX (1024u * 1024u)
+/* The shortest pause before the master repeats an update that the agent does not repeat.
+ */
+#define REPEAT_MS 10000u
 
 void master_acknowledge_update(struct master *m,
                                const struct master_agent *a,
@@ -180,7 +183,8 @@ void master_on_status_update(struct master *m,
         settle_update(m, a, t, msg);
         return;
     }
-    const struct master_update u = update_of(a, msg);
+    struct master_update u = update_of(a, msg);
+    u.passed_ms = m->now.mono_ms;
     if (t != NULL) {
         take_update(m, t, msg, &u);
     }
@@ -229,6 +233,27 @@ void master_resend_updates(struct master *m, struct master_framework *f)
         bool is_whole = u != NULL && (u->data != NULL || u->data_len == 0);
         if (is_whole && t->agent->state == AGENT_ACTIVE) {
             master_pass_update(m, f, t, u);
+        }
+    }
+}
+
+/* Does u report the end of a task that the agent has refused or never knew? Such a task
+ * has no container. */
+static bool is_unkept(const struct master_update *u)
+{
+    return mu_task_state_is_terminal(u->status.state) &&
+           u->status.source == MU_SOURCE_AGENT && MU_ID_EMPTY(u->status.container_id) &&
+           u->data_len == 0;
+}
+
+void master_repeat_unkept_updates(struct master *m, struct master_agent *a)
+{
+    mu_list_foreach (node, &a->tasks) {
+        struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+        struct master_update *u = t->unacknowledged;
+        if (u != NULL && is_unkept(u) && m->now.mono_ms - u->passed_ms >= REPEAT_MS) {
+            u->passed_ms = m->now.mono_ms;
+            master_pass_update(m, t->framework, t, u);
         }
     }
 }

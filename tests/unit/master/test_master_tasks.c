@@ -149,6 +149,34 @@ static void repeated_update_after_its_acknowledgement_is_acknowledged_again(void
     kit_destroy(&k);
 }
 
+/* The agent sends such an update only once. */
+static void
+end_of_a_task_that_the_agent_lacks_is_repeated_until_acknowledged(void **state)
+{
+    (void)state;
+    struct kit k;
+    lead(&k);
+    struct scene s = kit_running_task(&k);
+    struct mu_task_status status = {.state = MU_TASK_GONE, .source = MU_SOURCE_AGENT};
+    (void)snprintf(status.task_id.s, sizeof(status.task_id.s), "t1");
+    (void)snprintf(status.framework_id.s, sizeof(status.framework_id.s), "%s",
+                   s.framework_id);
+    (void)snprintf(status.uuid.s, sizeof(status.uuid.s), "u-end");
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_STATUS_UPDATE);
+    mu_msg_add_status(&msg, &status);
+    kit_message(&k, s.agent, &msg);
+    kit_forget(&k); /* the framework misses the update */
+    kit_wait(&k, 25000);
+    assert_int_equal(kit_count(&k, s.framework, MU_MSG_UPDATE), 1);
+    assert_string_equal(kit_status(&k, s.framework, "t1")->uuid.s, "u-end");
+    kit_ack(&k, s.framework, S0, "t1", "u-end");
+    kit_forget(&k);
+    kit_wait(&k, 25000);
+    assert_int_equal(kit_count(&k, s.framework, MU_MSG_UPDATE), 0);
+    kit_destroy(&k);
+}
+
 static void terminal_state_is_never_replaced(void **state)
 {
     (void)state;
@@ -652,6 +680,8 @@ int main(void)
         cmocka_unit_test(latest_state_runs_ahead_of_the_update_being_delivered),
         cmocka_unit_test(repeated_update_is_passed_on_again_and_counted_once),
         cmocka_unit_test(repeated_update_after_its_acknowledgement_is_acknowledged_again),
+        cmocka_unit_test(
+            end_of_a_task_that_the_agent_lacks_is_repeated_until_acknowledged),
         cmocka_unit_test(terminal_state_is_never_replaced),
         cmocka_unit_test(unusable_updates_are_ignored),
         cmocka_unit_test(refusal_the_agent_does_not_keep_ends_the_task_at_once),
