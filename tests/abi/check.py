@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The public headers: each compiles alone, as C11 and as C++, without a warning; the layout
-of their structs is the frozen one. And the frozen headers of older minors, with which
-tests/plugin_oot builds plugins, are those that were released.
+"""Check the public headers. Each header must compile alone, as C11 and as C++, without a warning.
+Their structs must have the frozen layout. The frozen headers of older minor versions must be
+exactly the released ones, because tests/plugin_oot builds plugins with them.
 
 Usage: check.py INCLUDE_DIR ABI_DIR CC [CXX]
 """
@@ -20,7 +20,7 @@ def compile_only(what, command):
     return True
 
 
-# Of each older minor: git's id of core/include in the last commit that had it.
+# For each older minor version: git's tree id of core/include, in the last commit of that version.
 RELEASED = {
     "headers_0_1": "b3f9621e6b9b89a07504a00f01f9baba54b7a017",  # 9420823
     "headers_0_2": "bb5198dd88bdcc0f32854956431073a09c37c68c",  # 5b289aa

@@ -3,9 +3,9 @@
 
 Usage: freeze.py INCLUDE_DIR > frozen_X_Y.h      (needs clang, for the list of structs)
 
-To be run once per released minor; the file is then never edited. While 0.x is being made, an
-intended change of a layout is made by running this again, in the commit that changes the
-header and raises MU_ABI_MINOR with a line in the changelog of muster/abi.h.
+Run this once for each released minor version, and never edit the output. To change a layout on
+purpose while the major version is 0, run it again in the commit that changes the header. That
+commit must also raise MU_ABI_MINOR and add a line to the changelog in muster/abi.h.
 """
 import json
 import pathlib

@@ -3,14 +3,15 @@
  *   agents --count=N --master=HOST:PORT[,HOST:PORT...] [--first=N]
  *          [--forget]
  *
- * The hosts have the numbers from --first on. Two programs for one master need different
- * numbers.
+ * The simulated hosts are numbered, beginning with --first. Two copies of this program
+ * that use the same master need different numbers.
  *
  * Each agent registers over its own connection and answers pings. When it gets a task, it
  * reports at once that the task runs, but starts nothing. A kill ends the task at once,
  * too. When its connection breaks, it registers again with its tasks, at the next master
  * of the list or where a redirect sends it. With --forget, the agents need little memory,
- * but know no tasks to kill or to come back with.
+ * because they do not store their tasks. So they cannot kill a task, or report it when
+ * they register again.
  *
  * The program prints a line when all agents are registered, and when the first of them is
  * cut off. SIGTERM ends it.
@@ -112,8 +113,9 @@ static void on_down(void *arg, uint64_t link, const char *why)
             tell(w, "cut");
         }
     }
-    /* A master that asks for patience is alive. A real agent waits longer each time then,
-     * and a change of the master would make it hurry. */
+    /* A master that answers 503 is alive. After such answers, a real agent waits longer
+     * before each new attempt. Stay with this master, because a change of the master
+     * would reset that delay. */
     if (strstr(why, "503") != NULL) {
         w->host->timer_cancel(w->host, a->turn);
         a->turn = NULL;

@@ -3,8 +3,8 @@
  *   disk    a write with fdatasync
  *   trip    a round trip to another process over loopback
  *   quorum  both, as for three servers that share a disk: send the record to two other
- *           processes, let all three sync it, and wait until two of the three have done
- * so
+ *           processes, let all three sync it, and wait until two of the three have
+ *           done so
  */
 #ifndef BENCH_BARE_H
 #define BENCH_BARE_H

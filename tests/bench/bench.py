@@ -1,4 +1,4 @@
-"""All benchmarks, as one table: scripts/bench calls this (see there)."""
+"""Run the benchmarks and print one table. scripts/bench calls this program and describes its arguments."""
 import importlib
 import os
 import pathlib
@@ -10,7 +10,7 @@ INTEGRATION = HERE.parent / "integration"
 sys.path[:0] = [str(HERE), str(INTEGRATION)]
 
 SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failover", "ui", "views", "scale")
-BESIDE = {  # sections that need a server: what runs it, and what to say when it cannot
+BESIDE = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
     "failover": (["with-zookeeper", "3"], "no ZooKeeper servers can be started here (needs root and zookeeper)"),
 }
@@ -27,7 +27,7 @@ def measure(table, name, quick):
 
 
 def measure_beside(table, name, arguments):
-    """Beside servers of its own, in namespaces of its own."""
+    """Run a section under its wrapper, which gives it private servers and namespaces."""
     (wrapper, *words), excuse = BESIDE[name.partition(".")[0]]
     done = subprocess.run([INTEGRATION / wrapper, *words, sys.executable, __file__, INSIDE + name, *arguments], check=False)
     if done.returncode != 0:
@@ -35,9 +35,9 @@ def measure_beside(table, name, arguments):
 
 
 def main(arguments):
-    import meter  # when the paths are set
+    import meter  # needs the changed sys.path
     quick = "--quick" in arguments
-    wanted = [name for name in arguments if not name.startswith("--")] or [name for name in SECTIONS if name != "scale"]  # it repeats rows of the others
+    wanted = [name for name in arguments if not name.startswith("--")] or [name for name in SECTIONS if name != "scale"]  # "scale" repeats rows of other sections
     unknown = set(wanted) - set(SECTIONS)
     if unknown:
         sys.exit(f"bench: '{unknown.pop()}' is none of: {', '.join(SECTIONS)}")
@@ -45,7 +45,7 @@ def main(arguments):
     if inside:
         measure(meter.Table(is_part=True), inside[0], quick)
         return
-    if "--short" in arguments:  # a test: errors end it
+    if "--short" in arguments:  # this form is a test, so errors are not caught
         importlib.import_module("scale").run_short(meter.Table())
         return
     one, five, fifteen = os.getloadavg()

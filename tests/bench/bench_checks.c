@@ -2,21 +2,21 @@
  *
  *     bench_checks TASKS CHECKS INTERVAL_S ROUNDS
  *
- * is a simple master for the agent (lone_master.h), and also the HTTP server that the
- * checks ask. It prints "port N", where the agent must connect, and runs TASKS tasks with
- * CHECKS checks each. It prints "begin" when the agent has spread the checks over the
- * interval. After ROUNDS intervals it prints "late MEDIAN P99 MAX" in ms, "attempts SEEN
- * EXPECTED" and "server N", the port of the HTTP server. It answers requests until it is
- * killed.
+ * In this form, the program is a simple master for the agent (lone_master.h), and also
+ * the HTTP server that the checks connect to. It prints "port N", where the agent must
+ * connect, and runs TASKS tasks with CHECKS checks each. It prints "begin" when the agent
+ * has spread the checks over the interval. After ROUNDS intervals it prints "late MEDIAN
+ * P99 MAX" in ms, "attempts SEEN EXPECTED" and "server N", the port of the HTTP server.
+ * It answers requests until it is killed.
  *
- * The attempts of a check are due at fixed distances. The first moment is not known, so
- * report() takes the latest one for which no attempt comes too early.
+ * The attempts of a check are due at fixed intervals. The due time of the first attempt
+ * is not known, so report() assumes the latest time for which no attempt is early.
  *
  *     bench_checks bare PORT PER_SECOND SECONDS
  *
- * sends as many requests to that server with a bare loop. It prints the processor time
- * that it has used, in ms, so that the agent's can be compared with it.
- */
+ * In this form, the program sends the same number of requests to that server from a
+ * simple loop, without an agent. It prints the processor time that it has used, in ms,
+ * for comparison with the agent's processor time. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

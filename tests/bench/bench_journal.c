@@ -7,10 +7,9 @@
  * fdatasync(). The two take turns several times, so that other work on the machine slows
  * down both.
  *
- * Each number takes SECONDS, or less if TURN_COMMITS is reached. For each one the program
- * prints a line: commits in flight, the journal's commits per second, and those of the
- * bare loop. It creates its files in DIR and removes them.
- */
+ * The measurement for each number takes SECONDS, or less if TURN_COMMITS is reached. For
+ * each number the program prints a line: commits in flight, the journal's commits per
+ * second, and those of the bare loop. It creates its files in DIR and removes them. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>

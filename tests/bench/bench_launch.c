@@ -7,8 +7,7 @@
  * TASK_RUNNING. First it starts SINGLE tasks one after the other, and prints "single
  * MEDIAN MIN MAX" in ms. Then it starts AT_ONCE tasks together, ROUNDS times, and prints
  * "rate BEST MEDIAN" in launches per second. Before each measurement, the tasks of the
- * last one have ended.
- */
+ * previous measurement have ended. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -78,8 +78,8 @@ static uint64_t cpu_ns(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-/* The kernel needs longer to read this clock than the machines need for a small event. So
- * this is subtracted from each measurement. */
+/* Reading the clock in cpu_ns() takes longer than the state machines need for a small
+ * event. So the time of one reading, clock_ns, is subtracted from each measurement. */
 static uint64_t clock_ns;
 
 static void measure_clock(void)

@@ -5,7 +5,8 @@
  *
  *   write      write COUNT entries into the log of one replica in DIR, one per commit
  *   overwrite  write the same entries again, many per commit, until the plugin has
- * rewritten the file to make it shorter. It is an error if the plugin never does that.
+ *              rewritten the file to make it shorter. It is an error if the plugin
+ *              never does that.
  *   open       start the replica, with its file on the disk and not in the page cache
  *
  * "open" prints the milliseconds until recover() has returned all entries, the highest

@@ -1,4 +1,4 @@
-"""5,000 health checks on one agent, every 10 s: processor time, memory, and how late they come."""
+"""5,000 health checks on one agent, every 10 s: processor time, memory, and how late the checks are."""
 import os
 import subprocess
 
@@ -10,7 +10,7 @@ INTERVAL = 10  # seconds
 
 
 def measure(tasks, checks, rounds):
-    """{word: its values}, the agent's processor seconds in the measured time, and its memory before and after in kB."""
+    """Return the output of bench_checks as {first word of a line: values}, the share of a core that the agent used, the share that a bare loop used, and the agent's memory in kB."""
     program = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/bench_checks")
     said = {}
     with subprocess.Popen([program, *map(str, (tasks, checks, INTERVAL, rounds))], stdout=subprocess.PIPE, text=True) as master:
@@ -28,7 +28,7 @@ def measure(tasks, checks, rounds):
                 seconds = rounds * INTERVAL
                 bare = subprocess.run([program, "bare", said["server"][0], str(tasks * checks // INTERVAL), str(seconds)],
                                       stdout=subprocess.PIPE, text=True, check=True)
-                master.kill()  # it complains when the agent goes first
+                master.kill()  # bench_checks reports an error if the agent ends first
         finally:
             master.kill()
     return said, used / seconds, int(bare.stdout) / 1000 / seconds, memory

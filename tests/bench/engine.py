@@ -1,4 +1,4 @@
-"""50 containers from one app beside 50 bare Engine API launches. Runs inside `tests/integration/with-dockerd`."""
+"""Compare the start of 50 containers of one app with 50 direct launches through Docker's Engine API. Runs inside `tests/integration/with-dockerd`."""
 import concurrent.futures
 import statistics
 import tempfile
@@ -15,7 +15,7 @@ APP = {"id": "/fifty", "cmd": "exec sleep 1000", "instances": COUNT, "cpus": 0.0
 
 
 def through_muster():
-    """(seconds from the request to all running, muster's processor seconds meanwhile, one container as the engine has it)"""
+    """(seconds from the request to all running, muster's processor seconds meanwhile, the engine's description of one container)"""
     with cluster.Cluster() as c, meter.Events(c.api) as events:
         pid = c.processes[0].popen.pid
         busy = meter.processor_seconds(pid)
@@ -32,7 +32,7 @@ def through_muster():
 
 
 def body_like(sample, directory):
-    """What to POST for a container like this one, so that the engine has the same work. Mounted is directory: the sandbox is gone."""
+    """The request body for a container like `sample`, so that the engine has the same work. It mounts `directory`, because the sandbox is gone."""
     config, host = sample["Config"], sample["HostConfig"]
     for mount in host.get("Mounts") or ():
         mount["Source"] = directory
@@ -53,7 +53,7 @@ def remove(container):
 
 
 def bare(body, parallel):
-    """Seconds for COUNT launches, so many at a time."""
+    """Seconds for COUNT launches, `parallel` of them at a time."""
     with concurrent.futures.ThreadPoolExecutor(parallel) as pool:
         begin = time.monotonic()
         made = list(pool.map(launch, [body] * COUNT))
@@ -63,7 +63,7 @@ def bare(body, parallel):
 
 
 def run(table, quick):
-    """The best parallelism first, then by turns: what drifts meanwhile falls on both alike."""
+    """Find the best parallelism for the direct launches. Then measure both ways alternately, so that changes of the machine's load affect both alike."""
     first, busy, sample = through_muster()
     mine, others = [first], []
     with tempfile.TemporaryDirectory(prefix="muster-bench-") as directory:

@@ -1,4 +1,6 @@
-"""An etcd cluster of three members on loopback, for a benchmark: free ports, directories of its own, its defaults (so each put is on a majority's disks)."""
+"""An etcd cluster of three members on loopback, for a benchmark. It uses free ports and private directories.
+
+All other settings are etcd's defaults, so each put is stored on the disks of a majority."""
 import contextlib
 import os
 import pathlib
@@ -8,7 +10,7 @@ import subprocess
 import cluster
 
 MEMBERS = 3
-# Members end with the benchmark, however that ends.
+# The kernel kills the members when the benchmark ends, also after a crash.
 WITH_PARENT = ["setpriv", "--pdeathsig=KILL"]
 
 
@@ -29,7 +31,7 @@ def member_command(directory, n, client, peers):
 
 
 def leads(port):
-    """Whether the member there is the leader; none leads while there is no quorum."""
+    """Whether the member at this port is the leader. No member leads while there is no quorum."""
     try:
         status, _, answer = cluster.request(port, "POST", "/v3/maintenance/status", "{}", timeout=5)
     except OSError:
@@ -43,7 +45,7 @@ def end_of_log(directory, n):
 
 @contextlib.contextmanager
 def leader(directory):
-    """The client port of the leader; all end with the block."""
+    """Start the members, and yield the client port of the leader. All members are killed at the end of the `with` block."""
     ports = cluster.free_ports(2 * MEMBERS)
     clients, peers = ports[:MEMBERS], ports[MEMBERS:]
     environment = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}

@@ -1,6 +1,6 @@
-"""How long nobody takes writes after a fault, and how long until all agents are back. Runs inside `tests/integration/with-zookeeper 3`.
+"""How long the cluster accepts no writes after a fault, and how long until all agents are back. Runs inside `tests/integration/with-zookeeper 3`.
 
-Ten rounds of each fault; the write is asked of every master that still lives, again and again, until one acknowledges it."""
+Each fault is repeated ten times. The write is sent to every living master, again and again, until a master acknowledges it."""
 import os
 import statistics
 import subprocess
@@ -19,7 +19,7 @@ def figure(values):
 
 
 def first_write(c, victims=()):
-    """When the first write is acknowledged by a master that is none of the victims."""
+    """Return the time at which a master other than the victims first acknowledges a write."""
     while True:
         for m in c.masters:
             if m not in victims and m.usable() and c.try_ask("PUT", "/v2/apps/probe", WRITE, master=m, timeout=5)[0] in (200, 201):
@@ -27,7 +27,7 @@ def first_write(c, victims=()):
 
 
 def agents_back(c, count, victims=()):
-    """When a master other than the victims has all agents."""
+    """Return the time at which a master other than the victims has all agents."""
     while True:
         for m in c.masters:
             if m not in victims and m.usable() and c.state(m).get("activated_slaves") == count:
@@ -35,7 +35,7 @@ def agents_back(c, count, victims=()):
 
 
 def one(c, fault, count):
-    """(seconds to the first write, seconds to all agents back) of one round; all is well again afterwards."""
+    """(seconds to the first write, seconds to all agents back) of one round; the cluster is repaired afterwards."""
     c.wait_leader()
     victims, heal = fault(c)
     begin = one.began
@@ -108,7 +108,7 @@ def lost_host(table, quick):
 
 
 def simulated(table, faults, rounds, count=200):
-    """The same with many agents that only speak: tests/bench/agents."""
+    """Measure the faults with many simulated agents (tests/bench/agents.c)."""
     tool = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/agents")
     if not os.path.exists(tool):
         table.skip(f"failover with {count} simulated agents", f"{tool} is not built")

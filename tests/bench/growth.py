@@ -1,6 +1,6 @@
 """How the cost of usual operations grows: the master's processor time for each unit of work, in clusters of 1, 10 and 100 times the usual size.
 
-Each size is a story with one master and simulated agents: apps start, all of them are upgraded, a host with many tasks dies, event clients watch, and the
+For each size, one scenario runs with one master and simulated agents: apps start, all of them are upgraded, a host with many tasks dies, event clients watch, and the
 master starts again with a full registry. Each step checks its result. No step has a goal in seconds."""
 import contextlib
 import os
@@ -111,7 +111,7 @@ def upgrade_all_apps(w):
 
 
 def lose_a_host(w):
-    """The first agents process is one host with the app /on-one-host."""
+    """Kill the first process of simulated agents. It simulates one host, which runs the app /on-one-host."""
     tasks = w.running()
     before = {task["id"] for task in w.ask("GET", "/v2/apps//on-one-host/tasks")["tasks"]}
     w.started[0].kill()
@@ -126,7 +126,7 @@ def lose_a_host(w):
 
 @contextlib.contextmanager
 def event_clients(w, count):
-    """So many clients of the event stream. A thread reads and counts what they get."""
+    """Connect `count` clients to the event stream. A thread reads and counts their status updates."""
     sockets, got, is_over = [], [0], threading.Event()
 
     def read():
@@ -154,7 +154,7 @@ def event_clients(w, count):
 
 
 def tell_event_clients(w):
-    """As many clients as the size says. The unit is one event for one client."""
+    """Send events to w.size clients. The unit is one event for one client."""
     tasks, instances = w.running(), 20
     with event_clients(w, w.size) as got:
         w.ask("PUT", "/v2/apps//watched", app("/watched", instances))
@@ -206,7 +206,7 @@ def story(size):
 
 
 def more_agents(table, counts):
-    """The same 100 tasks, but ever more agents: what a change and a ping cost."""
+    """Measure what a change and a ping cost with 100 tasks and a growing number of agents."""
     changes, pings = [], []
     for count in counts:
         with tempfile.TemporaryDirectory(prefix="muster-it-") as directory, World(1, directory) as w:

@@ -1,6 +1,6 @@
 """A failover in a large cluster: three masters with the replicated log, ZooKeeper, and simulated agents with real connections.
 
-It runs below `tests/integration/with-zookeeper 3`. The leader is killed. The story notes how long clients wait meanwhile, and how many masters lead until all tasks are back."""
+It runs under `tests/integration/with-zookeeper 3`. The leader is killed. The benchmark records how long clients wait meanwhile, and how many masters lead until all tasks are back."""
 import contextlib
 import os
 import subprocess
@@ -66,7 +66,7 @@ def run(table, quick, agents=5000, tasks=400_000):
                 simulated.kill()
                 for m in c.masters:
                     if m.alive():
-                        m.kill()  # they need not part from their agents one by one
+                        m.kill()  # a clean stop would disconnect the agents one by one
     table.row(f"failover with {tasks} tasks on {agents} agents: all back", f"{back:.1f} s", "",
               f"first write after {write:.1f} s; another client waited {wait:.1f} s at most; {elected} election(s); "
               f"{used:.1f} s of the masters' processor time, and {theirs:.1f} s of the one program that plays all agents")

@@ -1,7 +1,7 @@
-"""The replicated log: commits beside bare fdatasync, a bare round trip, etcd and ZooKeeper, all of the same run and on the same disk; and its start when
-it holds many entries.
+"""Compare commits of the replicated log with a bare fdatasync, a bare round trip, etcd and ZooKeeper, all in the same run and on the same disk.
+Also measure the start of a replica with many entries.
 
-As a program (below with-zookeeper): measures the ZooKeeper servers there."""
+When this file runs as a program under with-zookeeper, it measures the ZooKeeper servers of that wrapper."""
 import os
 import pathlib
 import subprocess
@@ -13,7 +13,7 @@ BUILD = os.environ["MUSTER_BENCH_BUILD"]
 PLUGIN = f"{BUILD}/plugins/registry_replicated_log.so"
 ALONE_GOAL = 1.5  # times (a round trip + fdatasync)
 MANY, MANY_GOAL = 1000, 40000
-# The servers' heap of the tests is small, and their compiler is told to save time.
+# with-zookeeper normally gives the servers a small heap and a JIT compiler that optimizes little. These flags replace those settings.
 JVM_FLAGS = "-Xmx1g"
 
 
@@ -22,7 +22,7 @@ def numbers(text):
 
 
 def program(name, *arguments, prefix=()):
-    """The numbers of its lines; fails with what it says."""
+    """Run a benchmark program, and return the numbers in each line of its output. If it fails, raise an error with its message."""
     done = subprocess.run([*prefix, f"{BUILD}/tests/bench/{name}", *map(str, arguments)], capture_output=True, text=True, timeout=240, check=False)
     if done.returncode != 0:
         raise AssertionError(f"{name}: {done.stderr.strip()[-600:] or done.returncode}")
@@ -34,14 +34,14 @@ def file_system(directory):
 
 
 class Runs:
-    """What each of those measured has done: {name: {width: (rate, us, p99)}}"""
+    """The results of each measured system: {name: {writes in flight: (rate, us)}}"""
 
     def __init__(self, table, seconds):
         self.table, self.seconds = table, seconds
         self.by_name = {}
 
     def add(self, name, lines, goals=False, trips=1):
-        """Lines as rate_run_all prints them; trips: round trips that no such log can do without."""
+        """Add the lines that rate_run_all() has printed. `trips` is the least number of round trips that a write to such a log needs."""
         disk, trip, quorum = lines[0][4:]
         bare = disk + trips * trip
         what = f"fdatasync {disk:.0f} us" + (f" + round trip {trip:.0f} us" if trips else "")

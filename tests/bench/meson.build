@@ -1,4 +1,4 @@
-# Built with the tests so that it does not rot. scripts/bench runs it on a release build.
+# The benchmarks are built with the tests, so that they keep compiling. scripts/bench runs them on a release build.
 bench_journal = executable('bench_journal', 'bench_journal.c', include_directories: test_inc, c_args: busy_args,
     link_with: mu_runtime, dependencies: dep_uv)
 bench_machines = executable('bench_machines', 'bench_machines.c', include_directories: test_inc, c_args: busy_args,
@@ -12,8 +12,8 @@ bench_checks = executable('bench_checks', 'bench_checks.c', 'lone_master.c', inc
 bench_agents = executable('agents', 'agents.c', include_directories: test_inc, c_args: busy_args,
     link_with: [mu_runtime, mu_codec, mu_base], dependencies: [dep_uv, dep_jansson, dep_m])
 bench_needs = [bench_agents, muster, muster_container, bench_allocator, bench_checks, bench_journal, bench_launch, bench_machines]
-# scripts/bench log: ours, and what stands beside it. ZooKeeper is measured through its own client, where that is installed.
-# No pkg-config file comes with it; THREADED chooses the declarations of its multi-threaded form.
+# The programs of `scripts/bench log`, for Muster, etcd and ZooKeeper. ZooKeeper is measured through its own client library, if installed.
+# That library has no pkg-config file. THREADED chooses the declarations of its multi-threaded form.
 lib_zookeeper = cc.find_library('zookeeper_mt', has_headers: 'zookeeper/zookeeper.h', required: false)
 dep_zookeeper = declare_dependency(compile_args: '-DTHREADED', dependencies: lib_zookeeper)
 bench_logs = {'bench_log': 'log_replica.c', 'bench_recovery': 'log_replica.c', 'bench_etcd': []}
@@ -29,6 +29,6 @@ foreach name, target : plugin_targets
     bench_needs += target
 endforeach
 alias_target('bench', bench_needs)
-# Small clusters with the stories of `scripts/bench scale`. It fails if a story does not end or has a wrong result, and not for a time.
+# Run the scenarios of `scripts/bench scale` in small clusters. The test fails if a scenario does not end or has a wrong result. Speed does not matter.
 test('scale', python, args: [files('bench.py'), '--short'], suite: 'integration', timeout: 600, depends: bench_needs,
     env: ['MUSTER_BENCH_BUILD=' + meson.project_build_root(), 'MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'])

@@ -1,4 +1,4 @@
-"""What the benchmarks measure with: event stream, load generator, memory and processor time from /proc, and the table."""
+"""Tools for the benchmarks: event stream, load generator, memory and processor time from /proc, and the table."""
 import http.client
 import json
 import os
@@ -42,7 +42,7 @@ def middle(values):
 
 
 class Events:
-    """Marathon's event stream, read by a thread of its own: notes when which task was first seen running."""
+    """Marathon's event stream, read by a thread of its own: records when each task was first seen running."""
 
     def __init__(self, port):
         self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
@@ -70,7 +70,7 @@ class Events:
                 self.changed.notify_all()
 
     def wait_running(self, app_id, count, seconds=120):
-        """When the last of count tasks was running."""
+        """Wait until `count` tasks run. Return the time at which the last of them was seen running."""
         with self.changed:
             in_time = self.changed.wait_for(lambda: len(self.running.get(app_id, ())) >= count, seconds)
             cluster.check(in_time, f"{count} tasks of {app_id} run", len(self.running.get(app_id, ())))
@@ -95,13 +95,13 @@ def processor_seconds(pid):
 
 
 def processor_seconds_of_ended(pid):
-    """The same of the children that it has waited for, and of theirs."""
+    """User and system time of the children that the process has waited for, and of their children."""
     fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     return (int(fields[13]) + int(fields[14])) / TICKS
 
 
 def processor_ns(pid):
-    """The same in nanoseconds, for short work. Threads that have ended do not count."""
+    """Processor time of a process in nanoseconds, for short work. Threads that have ended do not count."""
     return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat"))
 
 
@@ -112,7 +112,7 @@ def memory(pid):
 
 
 def load(pid, port, path, connections, seconds, scheme="http"):
-    """Ask for path as fast as it goes: (requests/s, requests per second of the server's processor time)."""
+    """Request `path` as fast as possible. Return (requests/s, requests per second of the server's processor time)."""
     before = processor_seconds(pid)
     done = subprocess.run(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", f"{scheme}://127.0.0.1:{port}{path}"],
                           capture_output=True, text=True, timeout=seconds + 30, check=True).stdout

@@ -20,11 +20,11 @@ if __name__ == "__main__":
     os.environ.setdefault("MUSTER_TEST_BINARY", str(build_dir / "muster"))
     sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
-import cluster  # noqa: E402  the lines above say where it is
+import cluster  # noqa: E402  the lines above add its folder to sys.path
 import meter  # noqa: E402
 
 APPS = 1000
-# Until all tasks run, of which the master used so many processor seconds; the most memory that it had; the longest wait of the client.
+# The time until all tasks run, the master's processor time in that period, the master's peak memory, and the longest wait of the client.
 Story = collections.namedtuple("Story", "seconds processor_seconds memory_mb longest_wait_seconds")
 
 
@@ -80,12 +80,12 @@ def running(port):
     try:
         status, _, answer = cluster.request(port, "GET", "/muster/status", timeout=60)
     except OSError:
-        return -1  # it has only begun to start
+        return -1  # the master does not listen yet
     return answer["instances"]["running"] if status == 200 else -1
 
 
 def running_for_master(port):
-    """This costs the master no time for each task, unlike running(). So asking again and again hardly changes the figures."""
+    """The number of running tasks, from the master's metrics. Unlike running(), the cost does not grow with the number of tasks. So asking again and again hardly changes the figures."""
     status, _, answer = cluster.request(port, "GET", "/metrics/snapshot", timeout=60)
     if status == 503 and "connections" in answer:  # see Client.is_answered()
         return -1
@@ -99,7 +99,7 @@ def peak_mb(pid):
 
 
 def run(pid, master_port, port, tasks, are_registered, limit):
-    """The story from the first definition on. pid is the master, which serves Marathon's API at port."""
+    """Define the apps, scale them up, and measure. `pid` is the process of the master, which serves Marathon's API at port."""
     apps = min(APPS, tasks)
     definitions = [dict(app(n, apps, tasks), instances=0) for n in range(apps)]
     status, _, answer = cluster.request(port, "PUT", "/v2/apps", definitions, timeout=60)
@@ -116,7 +116,7 @@ def run(pid, master_port, port, tasks, are_registered, limit):
 
 
 def story(agents=10000, tasks=1000000, limit=1800):
-    """Start a master and its agents, and 1,000 apps with so many tasks together. Fails after `limit` seconds."""
+    """Start a master and its agents, and 1,000 apps with `tasks` tasks in total. Fails after `limit` seconds."""
     port, marathon_port = cluster.free_ports(2)
     program = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/agents")
     with tempfile.TemporaryDirectory(prefix="muster-it-") as work:
@@ -131,7 +131,7 @@ def story(agents=10000, tasks=1000000, limit=1800):
             return run(master.popen.pid, port, marathon_port, tasks, lambda: said.read_text().startswith("all"), limit)
         finally:
             if simulated is not None:
-                simulated.kill()  # it has nothing to lose, and master and agents need not part one by one
+                simulated.kill()  # the agents store nothing, and a clean stop would disconnect them one by one
                 simulated.wait()
             master.kill()
 

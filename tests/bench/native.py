@@ -20,7 +20,7 @@ def task_app(app_id, instances=1):
 
 
 def until_accepted(c, app, seconds=20):
-    """POST the app again and again, from before the port is open until it is taken."""
+    """POST the app again and again until the master accepts it. The port need not be open yet."""
     end = time.monotonic() + seconds
     while time.monotonic() < end:
         try:
@@ -33,7 +33,7 @@ def until_accepted(c, app, seconds=20):
 
 
 def commands(table, runs):
-    """The start of a command that sends no request: shells run such a one for each Tab."""
+    """Measure the start of a command that sends no request. Shell completion runs such a command for each Tab."""
     def times(*argv):
         seconds = []
         for _ in range(runs):
@@ -45,7 +45,7 @@ def commands(table, runs):
 
 
 def cold_start(table, runs):
-    """From the start of the process, work_dir empty, to the first task running."""
+    """Measure the time from the start of the process with an empty work_dir until the first task runs."""
     answering, running = [], []
     for _ in range(runs):
         c = cluster.Cluster(docker="")
@@ -88,7 +88,7 @@ class LoneAgent:
 
 
 def agent_launches(table, where, name, quick):
-    """RUN_TASK to TASK_RUNNING, seen from the agent's link: what a task's ACCEPT waits for."""
+    """Measure the time from RUN_TASK to TASK_RUNNING on the agent's link. A framework waits this long after its ACCEPT."""
     program = os.path.join(os.environ["MUSTER_BENCH_BUILD"], "tests/bench/bench_launch")
     arguments = ("10", "100", "1") if quick else ("40", "100", "5")
     with subprocess.Popen([program, *arguments], stdout=subprocess.PIPE, text=True) as master:
@@ -163,8 +163,8 @@ def supervisors_of(pid):
 
 
 def supervisor_memory(table, c, events):
-    """What one running task costs beside itself."""
-    seconds = "1234567.5"  # finds the task
+    """Measure the memory of the processes that supervise one running task."""
+    seconds = "1234567.5"  # a unique argument, to find the task's process
     c.accepted("POST", "/v2/apps", {**task_app("/pss"), "cmd": f"exec sleep {seconds}"})
     events.wait_running("/pss", 1)
     task = cluster.wait(lambda: [pid for pid in cluster.processes_with(f"sleep\0{seconds}") if supervisors_of(pid)],
@@ -193,7 +193,7 @@ def requests(table, c, path, what, goal, seconds):
 
 
 def requests_with_tls(table, rounds):
-    """Encrypted requests beside plain ones. They take turns, because other programs use the processors, too. The handshakes are a small part of 3 s."""
+    """Compare encrypted requests with plain requests. The two kinds alternate, because other programs use the processors, too. The handshakes are a small part of 3 s."""
     with tempfile.TemporaryDirectory() as directory:
         ours = authority.Authority(directory + "/ca")
         with cluster.Cluster(docker="") as plain:
@@ -224,7 +224,7 @@ def run(table, quick):
             return
         requests(table, c, "/health", "/health", "> 40000 req/s", seconds)
     requests_with_tls(table, 1 if quick else 4)
-    with cluster.Cluster(docker="") as c, meter.Events(c.api) as events:  # no finished tasks beside them
+    with cluster.Cluster(docker="") as c, meter.Events(c.api) as events:  # a new cluster, so that /state has no finished tasks
         c.accepted("POST", "/v2/apps", task_app("/hundred", 100))
         events.wait_running("/hundred", 100)
         requests(table, c, "/state", "/state, 100 running tasks", "> 5000 req/s", seconds)

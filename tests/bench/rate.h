@@ -44,9 +44,10 @@ bool rate_is_over(const struct rate *r);
  * QUORUM".
  *
  * For a width of 1, the times are in microseconds, and all but P99 are medians. The last
- * three come from bare.h, and are taken in turns with the writes, many times per second,
- * because other work changes the speed of the disk. For the other widths, MICROSECONDS is
- * the time divided by the number of writes, and the columns after it are 0. */
+ * three come from bare.h, and are measured alternately with the writes, many times per
+ * second, because other work changes the speed of the disk. For the other widths,
+ * MICROSECONDS is the time divided by the number of writes, and the columns after it are
+ * 0. */
 void rate_run_all(
     struct rate *r, double seconds, struct bare *bare, rate_run_cb run, void *arg);
 /* Sort the samples and return their median in microseconds. */

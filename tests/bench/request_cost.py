@@ -23,7 +23,7 @@ def small(c, i):
 
 
 def count(c, name, request):
-    """Instructions for each of REPEAT requests, and for all that follows from them."""
+    """The average number of instructions of REPEAT requests, including all work that the requests cause."""
     pid = c.processes[0].popen.pid
     subprocess.run(["callgrind_control", "--zero", str(pid)], check=True, capture_output=True)
     for i in range(REPEAT):

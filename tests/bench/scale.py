@@ -1,8 +1,8 @@
-"""Large clusters and the figures that Muster promises for them, with the programs that can stand beside them: the same measurements as in the other
-sections, but only the rows that count here.
+"""The figures that Muster promises for large clusters, compared with other programs where possible. The measurements are those of the other
+sections, but only the rows about large clusters are printed.
 
-The short form (bench.py --short) is a test. It prints the same kind of table for small sizes, and fails if a story does not end or its result is wrong.
-No time makes it fail."""
+The short form (bench.py --short) is a test. It prints the same kind of table for small sizes, and fails if a scenario does not end or its result is wrong.
+It never fails for being slow."""
 import importlib
 import os
 import subprocess
@@ -13,7 +13,7 @@ import native
 
 
 class Rows:
-    """Passes those rows on whose names begin in one of these ways."""
+    """A filter for a table. It passes a row on only if the row's name begins with one of `names`."""
 
     def __init__(self, table, *names):
         self.table, self.names = table, names
@@ -32,7 +32,7 @@ def program(name, *arguments):
 
 
 def returning_agents(table, agents):
-    """The first part of what bench_machines prints: the registry names the agents."""
+    """Report the first run of bench_machines, in which the registry lists the agents."""
     said = program("bench_machines", agents, 10)
     total = next(line for line in said.splitlines() if "all, on one core" in line)
     if f"{agents} agents answered, {agents * 10} tasks running" not in total:
@@ -50,7 +50,7 @@ def many_tasks(table, quick):
 
 
 def sections(table, quick):
-    """Each is called by itself, so that the others go on if one fails."""
+    """Yield (name, function) for each measurement. run() calls them separately, so that one failure does not stop the rest."""
     yield "lost host", lambda: importlib.import_module("bench").measure_beside(table, "failover.lost_host", ["--quick"] if quick else [])
     yield "many tasks", lambda: many_tasks(table, quick)
     yield "large answers", lambda: importlib.import_module("views").run(table, quick)

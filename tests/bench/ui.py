@@ -24,7 +24,7 @@ def answers(port):
     try:
         return cluster.request(port, "GET", "/v2/apps")[0] == 200
     except OSError:
-        return False  # it has only begun to start
+        return False  # the master does not listen yet
 
 
 def measure(port):
@@ -34,7 +34,7 @@ def measure(port):
 
 
 def quiet_seconds(pid, seconds):
-    """The processor time of the master in some seconds without a page. Simulated agents keep it busy, too."""
+    """The processor time of the master in some seconds without a page. The simulated agents cause some work even without a page."""
     before = meter.processor_seconds(pid)
     time.sleep(seconds)
     return meter.processor_seconds(pid) - before

@@ -25,7 +25,7 @@ VIEWS = (  # name, port, path, the body of a POST
 
 
 class Waits:
-    """A client that asks for a short answer all the time, and notes its longest wait."""
+    """A client that asks for a short answer all the time, and records its longest wait."""
 
     def __init__(self, port, path="/health"):
         self.socket, self.path = cluster.connect(port), path
@@ -39,7 +39,7 @@ class Waits:
             answer = self.socket.recv(4096)
             cluster.check(answer.startswith(b"HTTP/1.1 200"), f"GET {self.path}", answer)
             self.longest = max(self.longest, time.monotonic() - begun)
-            time.sleep(0.0005)  # the processors have more to do than to answer this client
+            time.sleep(0.0005)  # leave processor time for the large answer
 
     def __enter__(self):
         self.thread.start()
@@ -61,7 +61,7 @@ def apps(tasks):
 
 @contextlib.contextmanager
 def tasks_running(tasks):
-    """A master with so many tasks: its ports by name, and its process id."""
+    """Start a master with `tasks` running tasks. Yield its ports by name, and its process id."""
     master_port, marathon_port = cluster.free_ports(2)
     with tempfile.TemporaryDirectory(prefix="muster-it-") as work:
         master = cluster.Process(["master", "--ip=127.0.0.1", f"--port={master_port}", f"--marathon_port={marathon_port}", "--registry=in_memory",

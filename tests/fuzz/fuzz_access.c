@@ -1,5 +1,5 @@
 /* Fuzzes credentials files, --acls, JSON web tokens and headers. The first byte chooses
- * one of them. What was accepted is also used. */
+ * one of them. If a parser accepts the input, the target also uses the result. */
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -38,7 +38,7 @@ static void try_acls(const char *text)
     int action = acls_action("view_apps");
     static const char *const apps[] = {"/a", "/a/b", "a"};
     for (size_t i = 0; i < 3; i++) {
-        /* Whoever may see one app may see the list of apps. */
+        /* A user who may see one app may see the list of apps. */
         assert(!acls_may(a, action, "ann", apps[i]) || acls_may_some(a, action, "ann"));
     }
     acls_destroy(a);

@@ -1,6 +1,6 @@
 /* Fuzzes what the containerizer `docker` reads: answers and streams of the Docker engine,
- * the users' parameters and credentials, and its own note about log files, which may be
- * damaged. The first byte chooses the decoder. */
+ * the users' parameters and credentials, and its own record of how far it has written the
+ * log files, which may be damaged. The first byte chooses the decoder. */
 #include <stdlib.h>
 #include <string.h>
 

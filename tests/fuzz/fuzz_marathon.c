@@ -1,10 +1,10 @@
 /* Fuzzes what the API plugin `marathon` reads: definitions of apps, pods and groups,
  * selectors, ids, and the header Accept. The first byte chooses one of them.
  *
- * An app is either new, or an update of another app that stands before the first zero
- * byte. If the plugin accepts the app, it must write it as JSON and accept that JSON as
- * an update without a change. Clients rely on this when they read an app, change it and
- * send it back. */
+ * An app is either new, or an update. For an update, the input holds the old app, a zero
+ * byte, and the update. If the plugin accepts the app, it must write it as JSON and
+ * accept that JSON as an update without a change. Clients rely on this when they read an
+ * app, change it and send it back. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
-/* The messages of Mesos' v1 APIs, in JSON and in the binary form. The first byte chooses
- * the message and the form: 'm' and 'M' are calls to a master. A message that was
- * accepted can be written in both forms. If it came as JSON, reading what was written
- * gives the same text. */
+/* Fuzzes the messages of Mesos' v1 APIs, in JSON and in the binary form. The first byte
+ * chooses the message and the form: 'm' and 'M' are calls to a master. A message that was
+ * accepted can be written in both forms. If the input was JSON, the written JSON must
+ * stay the same when it is read and written again. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

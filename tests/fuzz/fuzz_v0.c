@@ -1,7 +1,6 @@
-/* What drivers of Mesos' v0 protocol send. The first byte chooses the type of the
- * message.
- * '@' means the address of a sender, which must stay harmless in the head of a request.
- */
+/* Fuzzes the messages that drivers of Mesos' v0 protocol send. The first byte chooses the
+ * type of the message. '@' means the address of a sender, which must stay harmless in the
+ * head of a request. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +43,7 @@ static void read_call(const ProtobufCMessage *m, const char *principal)
     struct v0_call call;
     struct mu_error err;
     int status = v0_call_read(m, principal, &call, &err);
-    /* The master's side relies on the info in these two. */
+    /* The master relies on a FrameworkInfo in these two message types. */
     bool has_info =
         call.msg.type == MU_MSG_SUBSCRIBE || call.msg.type == MU_MSG_UPDATE_FRAMEWORK;
     if (status == 0 && has_info && call.msg.framework == NULL) {

@@ -1,5 +1,5 @@
 /* Fuzzes the decoder of ZooKeeper's answers. Whatever the server sends, each request must
- * get one answer, and all texts in it must end with a zero byte.
+ * get one answer, and all strings in the answer must end with a zero byte.
  *
  * The input is a list of: request (one byte), length (one byte), the bytes of an answer.
  */

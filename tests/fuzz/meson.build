@@ -1,11 +1,11 @@
 # libFuzzer targets, with clang: CC=clang meson setup build-fuzz -Dfuzz=true -Db_sanitize=address,undefined -Db_lundef=false
-# Each is fuzz_<name>.c. `meson test -C build-fuzz --suite fuzz` runs each for 10 s; what it learns goes to the build
-# directory, its seeds are corpus/<name>/ where that exists.
+# Each target is built from fuzz_<name>.c. `meson test -C build-fuzz --suite fuzz` runs each target for 10 s.
+# A target starts with the inputs in corpus/<name>/, if that folder exists, and writes new inputs to the build directory.
 if get_option('fuzz')
     fuzz_kwargs = {'include_directories': [test_inc, inc_plugins, include_directories('../../plugins/containerizer/docker', '../../plugins/api/marathon')], 'c_args': [busy_args, '-fsanitize=fuzzer'],
         'link_args': '-fsanitize=fuzzer',
         'dependencies': [dep_common, dep_uv, dep_llhttp, dep_jansson, dep_mesos]}
-    fuzz_targets = { # and the plugin whose parts they call
+    fuzz_targets = { # target: the plugin whose code it calls
         'access': '',
         'docker': 'containerizer_docker',
         'http_client': '',
@@ -23,7 +23,7 @@ if get_option('fuzz')
         'rlog_survey': 'registry_replicated_log',
         'text': '',
         'v0': '',
-        'zk': '', # it has a session of its own, and takes the rest from the sources
+        'zk': '', # it has stubs for the connection, and is compiled with the decoder's sources
     }
     foreach name, plugin : fuzz_targets
         fuzz_dir = meson.current_build_dir() / 'found' / name

@@ -1,4 +1,4 @@
-"""Who may use which route of which port. The routes come from the log of the processes, so the test knows each new one."""
+"""Test the access rules of every route on every port. The test reads the routes from the logs of the processes, so it also covers new routes."""
 import base64
 import contextlib
 import http.client
@@ -13,7 +13,7 @@ from cluster import Cluster, check, main, request, wait
 
 OPEN, READ, CHANGE, MEMBERS = "open", "read", "change", "members"
 FRAMEWORKS = "frameworks"  # the master decides by the roles in the call: frameworks.py tests it
-# enum mu_action: what a person may do who only reads
+# For each value of enum mu_action: the kind of permission that its routes need.
 REALMS = {1: OPEN, 2: READ, 3: CHANGE, 4: READ, 5: CHANGE, 6: READ, 7: READ, 8: READ, 9: CHANGE, 10: READ, 11: READ, 12: READ, 13: MEMBERS, 14: MEMBERS, 16: FRAMEWORKS,
           22: READ, 24: READ, 26: CHANGE}
 USERS = "agent a-secret\nops o-secret\nreader r-secret\n"
@@ -73,7 +73,7 @@ def routes(c):
     ports = {"master": c.port, "marathon": c.api, "agent": c.agent_port}
     text = "".join(p.log.read_text(errors="replace") for p in c.processes)
     found = re.findall(r"listener=(\w+) method=(\w+) pattern=(\S+) action=(\d+)", text)
-    # A name that nothing has, so that an allowed request changes nothing. Ids of tasks have no slash.
+    # Fill the patterns with a name that does not exist, so that an allowed request changes nothing. Ids of tasks have no slash.
     return [(ports[listener], method, re.sub(r"\{[^}]*\}", "no-such-thing", pattern), int(action)) for listener, method, pattern, action in found]
 
 
@@ -94,10 +94,10 @@ def every_route_asks_who_you_are():
             check(sum(row[0] == port for row in table) > 10, "the log shows the routes of each port", port, len(table))
         wrong = []
         for port, method, path, action in table:
-            if method == "OPTIONS":  # browsers ask with it before they sign in
+            if method == "OPTIONS":  # browsers send OPTIONS without credentials
                 continue
             realm = REALMS[action]
-            # One wrong secret, again and again, is no guess.
+            # Muster does not count repetitions of one wrong secret as password guessing, so it does not block this client.
             for who, headers in ("nobody", {}), ("a wrong password", basic("ops", "wrong")):
                 status = status_of(port, method, path, headers)
                 if (status == 401) != (realm != OPEN):
@@ -107,7 +107,7 @@ def every_route_asks_who_you_are():
             if (status == 403) != (realm in (CHANGE, MEMBERS)) or status == 401:
                 wrong.append(("reader", port, method, path, realm, status))
         check(not wrong, f"{len(wrong)} answers are not as the action of the route says", *wrong[:20])
-        # The operator last, because he is allowed to make the master resign.
+        # Test the operator last, because one of the operator's requests makes the master resign.
         for port, method, path, action in table:
             status = status_of(port, method, path, basic("ops", "o-secret"))
             if status in (401, 403):
@@ -143,7 +143,7 @@ def only_who_sends_too_much_is_refused():
         _, headers, value = answers[-1]
         check(0 < int(headers["Retry-After"]) <= 1000 and "--rate_limits allows reader" in value["message"], "the answer says when to try again", headers, value)
         check(request(c.port, "GET", "/health", headers=reader)[0] == 200, "health checks have no limit")
-        # The operator has none, and the agent's messages do not count.
+        # The operator has no limit, and the agent's messages do not count against the agent's limit.
         c.accepted("POST", "/v2/apps", {"id": "/a", "cmd": "sleep 1000", "cpus": 0.1, "mem": 32})
         c.wait_running("a", 1)
         status, _, metrics = request(c.port, "GET", "/metrics/snapshot")

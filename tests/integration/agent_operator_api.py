@@ -1,4 +1,4 @@
-"""Mesos' operator API on an agent, as its documentation describes it: what runs there, and containers inside the container of a task."""
+"""Mesos' operator API on an agent, as its documentation describes it: the state of the agent, and containers inside the container of a task."""
 import base64
 import http.client
 import json

@@ -46,7 +46,7 @@ class Authority:
         return [f"--ssl_cert_file={self.dir}/{name}.pem", f"--ssl_key_file={self.dir}/{name}.key", f"--ssl_ca_file={self.ca}"]
 
     def client(self, name=None):
-        """The settings of a client that trusts this CA. name: its own certificate."""
+        """The settings of a client that trusts this CA. `name` selects a certificate for the client."""
         context = ssl.create_default_context(cafile=self.ca)
         if name:
             context.load_cert_chain(self.dir / f"{name}.pem", self.dir / f"{name}.key")

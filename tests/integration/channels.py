@@ -1,6 +1,6 @@
-"""Connections from the leading master to an agent that the agent makes: the agent listens on 127.0.0.1 of its own host only.
+"""Channels: the agent opens these connections, and the leading master sends requests through them. The agent listens only on 127.0.0.1 of its host.
 
-Run below with-zookeeper 3. The test plugin `tunnel` connects a client of the master with the agent's HTTP server."""
+Run under with-zookeeper 3. The test plugin `tunnel` connects a client of the master with the agent's HTTP server."""
 import contextlib
 import hashlib
 import http.client
@@ -60,7 +60,7 @@ def memory_kb(node):
 
 
 def works(c):
-    """The leader reads from the agent. Just after a failover, it may have to wait for it."""
+    """The leader reads from the agent. Just after a failover, the leader may have to wait for the agent."""
     def ok():
         try:
             leader = c.leader()
@@ -194,7 +194,7 @@ def a_dead_master_ends_its_connections():
         c.wait_leader(not_=old)
         works(c)
         old.start()
-        # A leader that steps down says so to those who wait.
+        # A leader that steps down closes the connections of waiting clients.
         with tunnel(c.leader(), agent_id(c)) as s:
             s.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
             answer(s).read()

@@ -15,7 +15,7 @@ TLS = """openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=elsewhere -days 1 -
 exec openssl s_server -www -accept $PORT0 -cert cert.pem -key key.pem"""
 IN_DOCKER = SERVER + "exec httpd -f -p 8081"
 TIMES = {"gracePeriodSeconds": 30, "intervalSeconds": 1, "timeoutSeconds": 1, "delaySeconds": 0, "maxConsecutiveFailures": 0}
-SLEEP = "97531.5"  # finds the processes of a check that hangs
+SLEEP = "97531.5"  # a unique argument, to find the processes of a check that hangs
 
 GOOD = {
     "http": {"protocol": "HTTP", "path": "/health", "portIndex": 0},
@@ -41,7 +41,7 @@ def app(app_id, health, **more):
 
 
 def health(c, app_id):
-    """As the agent has it: True, False, or None while it is not known."""
+    """The health of the app's task, as the agent reports it: True, False, or None while it is not known."""
     _, _, state = request(c.agent_port, "GET", "/state")
     for framework in state["frameworks"]:
         for executor in framework["executors"]:
@@ -52,7 +52,7 @@ def health(c, app_id):
 
 
 def causes(c, app_id):
-    """Of the newest failures, as a client sees them."""
+    """The causes of the newest failures, as a client sees them."""
     return [result.get("lastFailureCause") for task in c.tasks(app_id) for result in task.get("healthCheckResults") or []]
 
 
@@ -118,7 +118,7 @@ def an_engine_that_hangs_ends_no_task():
 
 
 def a_restarted_agent_knows_the_health_of_its_tasks():
-    # A second attempt fails. An agent that has forgotten the first one makes another within 5 seconds.
+    # A second attempt fails. An agent that has forgotten the first attempt makes a second attempt within 5 seconds.
     once = {"protocol": "COMMAND", "command": {"value": "mkdir tried"}, "intervalSeconds": 10_000_000, "gracePeriodSeconds": 0, "timeoutSeconds": 60}
     with Cluster(docker="", two_processes=True) as c:
         agent = c.processes[1]

@@ -1,7 +1,7 @@
-"""A cluster for a test: starts `muster` from the build tree on free ports in a directory of its own, speaks to it over HTTP, ends it.
+"""A cluster for a test. It starts `muster` from the build tree, on free ports and in a private directory, sends it HTTP requests, and stops it.
 
-Waits for conditions, never for a time. Time limits only end tests that fail, so they are long enough for a busy machine.
-Everything that was started is ended by its process id, whatever the test does."""
+The helpers wait for conditions, never for a fixed time. A time limit only serves to end a test that has failed, so it is long enough for a busy machine.
+Every process that was started is ended by its process id, even if the test fails."""
 import contextlib
 import fnmatch
 import glob
@@ -21,7 +21,7 @@ import time
 
 MUSTER = os.environ.get("MUSTER_TEST_BINARY", "build/muster")
 DOCKER_SOCKET = os.environ.get("MUSTER_TEST_DOCKER_SOCKET")
-STORY = {  # from 2014, to the letter
+STORY = {  # an app definition for the Marathon of 2014, unchanged
     "container": {"image": "docker:///libmesos/ubuntu", "options": []},
     "id": "ubuntu", "instances": "1", "cpus": ".3", "mem": "200", "uris": [],
     "cmd": "while sleep 10; do date -u +%T; done",
@@ -42,7 +42,7 @@ def check(condition, text, *values):
 
 
 def wait(condition, text, seconds=60, every=0.02):
-    """The first true value of condition(); fails with text when it does not come."""
+    """Poll condition(), and return its first true value. After `seconds`, fail with `text`."""
     end = time.monotonic() + seconds
     last = None
     while time.monotonic() < end:
@@ -57,7 +57,7 @@ PORTS = itertools.cycle(random.sample(range(10000, 20000), 10000))
 
 
 def free_ports(count):
-    """Ports for servers that begin later, or begin again. The kernel takes the ports of clients from 32768 on, so no connection gets one of these meanwhile."""
+    """Ports for servers that start later, or restart. The kernel gives clients ports from 32768 on, so no connection takes one of these ports meanwhile."""
     found = []
     while len(found) < count:
         port = next(PORTS)
@@ -117,7 +117,7 @@ class Process:
 
 
 def when_unlocked(change):
-    """The answer to a change of an app. As users do, wait while a deployment locks the app: it is over only after the tasks run."""
+    """Call change() and return its answer. Repeat the call while a deployment locks the app, as users do. A deployment ends only after its tasks run."""
     def answer():
         status, headers, value = change()
         is_locked = status == 409 and isinstance(value, dict) and value.get("deployments")
@@ -171,7 +171,7 @@ class Cluster:
             for log in sorted(self.dir.glob("*.log")):
                 print(f"--- the end of {log.name}", file=sys.stderr)
                 print("\n".join(log.read_text(errors="replace").splitlines()[-60:]), file=sys.stderr)
-        kill(processes_with(str(self.dir)))  # tasks of a test that failed half-way: nobody else ends them
+        kill(processes_with(str(self.dir)))  # the tasks of a test that failed half-way would otherwise keep running
         remove_cgroups(self.dir.name)
         shutil.rmtree(self.dir, ignore_errors=True)
 
@@ -248,7 +248,7 @@ class Cluster:
         return value["data"] if status == 200 else ""
 
 
-# ---- what a host would show when something was left behind ----
+# ---- finding what a test has left behind on the host ----
 
 def processes_with(text):
     """Process ids whose command line or environment has text (a marker that a test puts into its app)."""
@@ -272,12 +272,12 @@ def kill(pids):
 
 
 def paths(directory, pattern):
-    """The paths of this pattern in a directory that others change meanwhile. Path.glob() fails when a directory disappears, and glob.glob() goes on."""
+    """The paths that match the pattern, in a directory that other processes may be changing. Path.glob() fails when a directory disappears, and glob.glob() goes on."""
     return [pathlib.Path(p) for p in glob.glob(f"{glob.escape(str(directory))}/{pattern}")]
 
 
 def files_below(directory, name="*"):
-    """The files with such a name in a directory that others change meanwhile. rglob() fails when a directory disappears, and os.walk() goes on."""
+    """The files that match `name`, below a directory that other processes may be changing. rglob() fails when a directory disappears, and os.walk() goes on."""
     return [pathlib.Path(root, n) for root, _, names in os.walk(directory) for n in fnmatch.filter(names, name)]
 
 
@@ -287,13 +287,13 @@ def cgroup_roots(name):
 
 
 def cgroups_of(c):
-    """The containers' cgroups below the root that this cluster alone uses. The supervisors have one of their own, which stays."""
+    """The containers' cgroups below the root that this cluster alone uses. The cgroup of the supervisors is left out, because it always stays."""
     # os.walk() goes on when a directory disappears, and glob() does not.
     return sorted(f"{root}/{name}" for root in cgroup_roots(c.dir.name) for name in next(os.walk(root), (root, [], []))[1] if name != "supervisors")
 
 
 def remove_cgroups(name):
-    """Remove the groups whose names begin like this. A killed process counts for a moment, and supervisors that end remove groups, too."""
+    """Remove the cgroups whose names begin with `name`. This needs retries: a killed process stays in its cgroup for a moment, and ending supervisors remove cgroups, too."""
     def are_gone():
         for root in cgroup_roots(f"{name}*"):
             for group, _, _ in os.walk(root, topdown=False):
@@ -338,7 +338,7 @@ def docker_containers(running_only=True):
 
 
 def main(*tests):
-    """Run the tests (functions) one after another; the name says the behaviour."""
+    """Run the tests (functions) one after another. Arguments on the command line select tests by name."""
     wanted = sys.argv[1:]
     failed = 0
     for test in tests:
@@ -348,7 +348,7 @@ def main(*tests):
         try:
             test()
             print(f"ok   {test.__name__} ({time.monotonic() - begin:.1f} s)", flush=True)
-        except Exception as error:  # each test is told apart; the rest still runs
+        except Exception as error:  # report this test, and go on with the next test
             failed += 1
             print(f"FAIL {test.__name__}: {error}", flush=True)
     sys.exit(1 if failed else 0)

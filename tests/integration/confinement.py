@@ -22,7 +22,7 @@ def rights(text):
 
 
 def rights_of(c, user, setup="", linux=None):
-    """What a task with this user has, and what a program beside it has."""
+    """Return the rights of a task of this user, and check that its health check has the same rights."""
     app_id = user or "own"
     app = {"id": app_id, "cpus": 0.1, "mem": 32, "cmd": f"{setup}{SHOW} > mine; exec sleep 1000", "backoffSeconds": 3600,
            "healthChecks": [{"protocol": "COMMAND", "command": {"value": f"{SHOW} > new && mv new beside"}, "delaySeconds": 0, "intervalSeconds": 1,
@@ -59,7 +59,7 @@ def tasks_have_the_capabilities_of_the_flags():
 
 
 def refusal(c, linux, user="nobody"):
-    """Why the agent does not start a task with these wishes."""
+    """The message with which the agent refuses a task that has this linuxInfo."""
     c.accepted("POST", "/v2/apps", {"id": "greedy", "cpus": 0.1, "mem": 32, "cmd": "sleep 1000", "backoffSeconds": 3600, "user": user,
                                     "container": {"type": "MESOS", "linuxInfo": linux}})
     message = wait(lambda: (c.app("greedy") or {}).get("lastTaskFailure"), "the agent refuses it")["message"]

@@ -1,4 +1,6 @@
-"""kill -9 at random moments of the story: no acknowledged app is lost, no running container is restarted, nothing is left behind at the end.
+"""Kill Muster with SIGKILL at random moments while a client changes apps.
+
+No acknowledged app may be lost, no running container may be restarted, and nothing may be left behind at the end.
 
 Usage: crashes.py [ROUNDS [SEED]]"""
 import random
@@ -17,7 +19,7 @@ class Client(threading.Thread):
         super().__init__(daemon=True)
         self.c, self.rng, self.apps = c, rng, apps
         self.acknowledged = {}  # app id -> instances, or None when its deletion was acknowledged
-        self.unsure = set()     # a request was made whose answer never came
+        self.unsure = set()     # ids of the apps whose last change has an unknown result
         self.stopping = False
 
     def change(self, app_id):
@@ -44,12 +46,12 @@ class Client(threading.Thread):
     def run(self):
         while not self.stopping:
             app_id = self.rng.choice(sorted(self.apps))
-            if app_id in self.unsure:  # find out which of the two it became
+            if app_id in self.unsure:  # find out whether the change took effect
                 try:
                     status, _, value = self.c.ask("GET", f"/v2/apps/{app_id}")
                 except (OSError, cluster.http.client.HTTPException):
                     status = 0
-                if status in (200, 404):  # a master that has just begun says 503
+                if status in (200, 404):  # a master that has just started answers 503
                     self.acknowledged[app_id] = value["app"]["instances"] if status == 200 else None
                     self.unsure.discard(app_id)
                 else:

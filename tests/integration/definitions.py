@@ -1,4 +1,4 @@
-"""A user's own definitions, posted as they are: checked, replaced and upgraded as the checks say; with secrets, limits and gpus."""
+"""App definitions as users write them, posted unchanged. The tests cover health and readiness checks, upgrades, secrets, limits and GPUs."""
 import contextlib
 import http.client
 import json
@@ -12,7 +12,7 @@ PASSWORD = "open sesame: 1"
 SMALL = {"cpus": "0.1", "mem": 32}
 SERVER = "exec python3 -u -m http.server $PORT0"
 SOON = {"gracePeriodSeconds": 60, "intervalSeconds": 1, "timeoutSeconds": 10}
-# As people write them, each in the form of its time.
+# Definitions in the forms of different versions of Marathon.
 DEFINITIONS = [
     {**SMALL, "id": "old/web", "cmd": SERVER, "ports": [0], "instances": "2", "constraints": [],
      "healthChecks": [{"protocol": "HTTP", "path": "/", "portIndex": 0, "gracePeriodSeconds": 60, "intervalSeconds": "1", "timeoutSeconds": 10,
@@ -31,7 +31,7 @@ def failure_of(c, name):
 
 @contextlib.contextmanager
 def events(c, *names):
-    """The events of these names, as they come."""
+    """Yield a list to which a thread appends the events of these types."""
     seen = []
     connection = http.client.HTTPConnection("127.0.0.1", c.api, timeout=120)
     connection.request("GET", "/v2/events?" + "&".join(f"event_type={n}" for n in names), headers={"Accept": "text/event-stream"})
@@ -125,7 +125,7 @@ def a_deployment_waits_until_its_instance_is_ready():
 
 
 def content(path):
-    """Of a regular file. Processes may replace it meanwhile."""
+    """The content of a regular file, or b"" for anything else. Other processes may replace the file meanwhile."""
     try:
         return path.read_bytes() if path.is_file() and not path.is_symlink() else b""
     except FileNotFoundError:
@@ -133,7 +133,7 @@ def content(path):
 
 
 def places_with(c, text):
-    """Files of the cluster, but for what the task wrote itself, and answers of its APIs that have the text."""
+    """The files of the cluster and the API answers that contain `text`. The file "got", which the task itself writes, is left out."""
     found = [str(p) for p in files_below(c.dir) if p.name != "got" and text.encode() in content(p)]
     for port, where in ((c.port, ("/state", "/flags")), (c.agent_port, ("/state", "/flags")),
                         (c.api, ("/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure", "/v2/queue", "/v2/tasks", "/config"))):

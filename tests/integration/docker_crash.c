@@ -4,8 +4,8 @@
  * of it.
  *
  * A child process plays the agent and runs the plugin. A real agent keeps the state of
- * its containers in a journal. This one keeps it in memory that it shares with the test,
- * so that the state survives the kill. */
+ * its containers in a journal. The child keeps that state in memory that it shares with
+ * the test, so that the state survives the kill. */
 #include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -230,7 +230,7 @@ static pid_t start_agent(void)
 }
 
 /* Return true if the agent ends by itself within this time. The test fails if the agent
- * does. */
+ * ends with an error. */
 static bool ends_within(pid_t pid, int ms)
 {
     int status = 0;

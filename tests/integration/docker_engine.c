@@ -1,6 +1,6 @@
 /* Tests the containerizer `docker` where the result depends on a real Docker engine.
- * with-dockerd must run this program. It also restarts the engine when a test kills it.
- */
+ * with-dockerd must run this program. That script also restarts the engine when a test
+ * kills it. */
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -413,7 +413,7 @@ static void lines_longer_than_the_engines_pieces_stay_whole(void **state)
  * answer that, so the plugin reads the control groups itself. */
 static void usage_is_read_without_the_engine(void **state)
 {
-    /* The second process says that it is there. */
+    /* The second process prints "up" when it has started. */
     struct run *r = run_launch(*state, "x=$(head -c 8000000 /dev/zero | tr '\\0' a); "
                                        "sh -c 'echo up; exec sleep 1000'; echo $x");
     run_wait_for_text(r, "stdout", "up");

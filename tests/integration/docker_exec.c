@@ -1,6 +1,6 @@
 /* Tests `exec` of the containerizer `docker` where the result depends on a real Docker
- * engine. with-dockerd must run this program. It also restarts the engine when a test
- * kills it. */
+ * engine. with-dockerd must run this program. That script also restarts the engine when a
+ * test kills it. */
 #include <errno.h>
 #include <setjmp.h>
 #include <signal.h>

@@ -1,6 +1,6 @@
-"""An operator drains a host while clients use the apps, and the leading master dies in the middle. Run below with-zookeeper 3.
+"""An operator drains a host while clients use the apps, and the leading master dies in the middle. Run under with-zookeeper 3.
 
-No request fails, no app has fewer healthy instances than it may have, and at the end no task is on the host."""
+No request fails, no app falls below its minimum of healthy instances, and at the end no task is on the host."""
 import collections
 import http.client
 import json
@@ -14,7 +14,7 @@ import cluster
 from cluster import check, request, wait
 from ha_cluster import HaCluster
 
-# Like any good server behind a load balancer, it goes on after SIGTERM until nobody has sent it a request for 4 seconds.
+# Like any good server behind a load balancer, this server keeps running after SIGTERM until it has had no request for 4 seconds.
 SERVER = """exec python3 -c '
 import http.server, os, signal, threading, time
 last = 0
@@ -48,7 +48,7 @@ APPS = {  # each with the number of instances that must always be healthy
 
 
 class Balancer(threading.Thread):
-    """Follows the events like a load balancer: a task gets requests from its first good health check until it is told to end."""
+    """Follows the events like a load balancer: a task gets requests from its first good health check until the event stream reports that the task is being killed or has ended."""
 
     def __init__(self, c):
         super().__init__(daemon=True)
@@ -90,7 +90,7 @@ class Balancer(threading.Thread):
             if status != 200:
                 raise ValueError(status)
             tasks = value["app"]["tasks"]
-            # After a failover, a task counts as healthy until its agent says something else.
+            # After a failover, a task counts as healthy until its agent reports otherwise.
             good = {t["id"]: t["ports"][0] for t in tasks if t["state"] == "TASK_RUNNING" and all(r["alive"] for r in t.get("healthCheckResults", [{"alive": False}]))}
             self.set(app, good)
 

@@ -44,7 +44,7 @@ def a_drain_goes_on_after_the_master_was_killed():
 
 
 def muster_scheduler_moves_its_tasks_too():
-    """It is a framework in another process. An old task must not end before a new one runs."""
+    """`muster scheduler` is a framework in another process. An old task must not end before a new one runs."""
     with Cluster(docker="", two_processes=True) as c, Scheduler(f"127.0.0.1:{c.port}") as s:
         s.create({"id": "web", "cmd": "sleep 1000", "cpus": 0.1, "mem": 32, "instances": 1})
         (old,) = s.wait_running(1)
@@ -83,7 +83,7 @@ def a_machine_is_down_until_its_maintenance_is_over():
 
 
 def a_framework_is_asked_to_leave_and_answers():
-    """With the calls and events of Mesos. Then the agent is drained, which ends the task."""
+    """The framework gets an inverse offer and declines it, through Mesos' API. Then the agent is drained, which ends the task."""
     with Cluster(docker="") as c:
         s = V1Scheduler(f"127.0.0.1:{c.port}")
         s.subscribe()

@@ -1,4 +1,4 @@
-"""Executors of frameworks and groups of tasks on a real agent. The test is the master, so that it can order everything."""
+"""Executors of frameworks and groups of tasks on a real agent. The test plays the master, so that it can send the agent any command."""
 import base64
 import http.server
 import json
@@ -83,7 +83,7 @@ class Master:
         return list(found.values())
 
     def states(self, task_id):
-        """Without the update that tells of a launch which takes long."""
+        """The states of the task's updates, without the update that reports a slow launch."""
         return [STATES[s.get("state", 0)] for s in self.statuses(task_id) if s.get("message") != "The container is being prepared"]
 
     def wait_states(self, task_id, *expected):
@@ -168,7 +168,7 @@ def encode(*fields):
 
 
 def processes_of(a, executor_id):
-    """Executors of other agents may have the same id."""
+    """The processes of an executor on agent `a`. Executors of other agents may have the same id."""
     return set(cluster.processes_with(str(a.dir))) & set(cluster.processes_with(f"MESOS_EXECUTOR_ID={executor_id}"))
 
 

@@ -1,4 +1,4 @@
-"""A Marathon with the app /web, as far as a move sees it. Its answers have Marathon's form: they leave out empty members, and refuse changes during a deployment.
+"""A mock of Marathon with the app /web, for tests of migrations. Like Marathon, it leaves out empty members and refuses changes during a deployment.
 
 Tasks do not run, they only have states. Killed tasks look healthy for a while, as they do in Marathon during their grace period."""
 import http.server
@@ -16,10 +16,10 @@ class Marathon:
         self.numbers = itertools.count()
         self.tasks, self.dying = [], []
         self.scale(self.app["instances"])
-        self.deployment = None  # its action
+        self.deployment = None  # the action of the running deployment, or None
         self.looks = 0  # how often a client has read the app
         self.scalings = []
-        self.versions = [LONG_AGO]  # it cannot show the definitions of further ones
+        self.versions = [LONG_AGO]  # a test may add versions, but the mock cannot show their definitions
         # Called before and after each change. It returns None to go on, a status to answer with, or "drop" to close the connection.
         self.on_change = lambda moment: None
         self.lock = threading.RLock()

@@ -1,7 +1,7 @@
-"""A master of Mesos with one agent, as far as a scheduler sees them: POST /api/v1/scheduler with JSON and RecordIO.
+"""A mock of a Mesos master with one agent. It serves only the scheduler API: POST /api/v1/scheduler with JSON and RecordIO.
 
-Its answers have the form of those of a real Mesos. Tasks do not run, they only have states. A test can make the master do what masters do on a bad
-day: lose tasks, withdraw offers, end the stream, name a dead leader, or send each byte alone."""
+Its answers have the form of those of a real Mesos. Tasks do not run, they only have states. A test can make the master misbehave: lose tasks, withdraw offers,
+end the stream, name a dead leader, or send each byte alone."""
 import base64
 import http.server
 import itertools
@@ -73,7 +73,7 @@ class FakeMesos:
         self.leader = None  # "host:port": this master does not lead, and redirects there
         self.is_mute = False  # it sends no heartbeats
         self.refusal = None  # the text of the ERROR that answers each SUBSCRIBE
-        self.cut_off = None  # "taken" or "lost": what becomes of the next launch, whose connection breaks before the answer
+        self.cut_off = None  # "taken" or "lost": break the connection of the next launch, after or before the master has applied it
         self.calls = []  # every call, in order
         self.frameworks = {}  # id -> FrameworkInfo
         self.removed = set()  # ids
@@ -116,7 +116,7 @@ class FakeMesos:
             self._update(task_id, state, **more)
 
     def rescind(self):
-        """Withdraw all offers. They are made anew a moment later."""
+        """Withdraw all offers. The master sends new offers a moment later."""
         with self.lock:
             for offer in self.offers:
                 self._send({"type": "RESCIND", "rescind": {"offer_id": {"value": offer}}})
@@ -149,7 +149,7 @@ class FakeMesos:
             self.stream.send(event)
 
     def _run(self):
-        """Heartbeats, offers, and updates that nobody has acknowledged."""
+        """Send heartbeats and offers, and repeat updates that are not acknowledged."""
         next_beat = 0.0
         while not self.is_closed:
             time.sleep(0.05)
@@ -253,7 +253,7 @@ class FakeMesos:
         return None
 
     def _refusal(self, handler, call):
-        """The reason why this call is not taken, with Mesos' status, or None."""
+        """Return (HTTP status, text) if Mesos would refuse this call, otherwise None."""
         framework = call.get("framework_id", {}).get("value")
         if framework not in self.frameworks:
             return 400, "Framework cannot be found"

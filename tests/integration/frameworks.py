@@ -85,7 +85,7 @@ def reconcile(s):
 
 
 def bad_calls(s):
-    """Each gets the answer of Mesos, and changes nothing."""
+    """Each bad call gets the answer that Mesos gives, and changes nothing."""
     port = int(s.address.split(":")[1])
     path = "/api/v1/scheduler"
     stream = {"Mesos-Stream-Id": s.stream_id}
@@ -176,7 +176,7 @@ def subscribed(s):
 
 
 def keep_data(address):
-    """A persistent volume keeps the files of a task for the next one."""
+    """A persistent volume keeps the files of a task for the next task."""
     s = Scheduler(address, roles=["data"], capabilities=[{"type": t} for t in ("PARTITION_AWARE", "MULTI_ROLE", "RESERVATION_REFINEMENT")])
     s.subscribe()
     reserved = {**scalar("disk", 64), "reservations": [{"type": "DYNAMIC", "role": "data"}]}
@@ -219,7 +219,7 @@ def teardown(s):
 
 
 def groups_and_health(address):
-    """Tasks of a group start together, and an executor's end is told. A task that fails its health check is killed."""
+    """Tasks of a group start together, and the scheduler is notified when an executor ends. A task that fails its health check is killed."""
     s = Scheduler(address, capabilities=[{"type": "PARTITION_AWARE"}, {"type": "TASK_KILLING_STATE"}])
     s.subscribe()
     offer = s.offer()
@@ -239,7 +239,7 @@ def groups_and_health(address):
 
 
 def first_scheduler(port):
-    """The program of docs/writing-a-scheduler.md runs as it stands there."""
+    """The program of docs/writing-a-scheduler.md runs as it is written there."""
     page = (pathlib.Path(__file__).parents[2] / "docs" / "writing-a-scheduler.md").read_text()
     program = page.split("```python\n")[1].split("```")[0].replace("5050", str(port))
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
@@ -247,7 +247,7 @@ def first_scheduler(port):
 
 
 def sign_in():
-    """In a cluster that is closed to strangers, a framework needs a name, and --acls limits its roles."""
+    """In a cluster that demands authentication, a framework needs a principal, and --acls limits its roles."""
     users = {"credentials": [{"principal": "ann", "secret": "a"}, {"principal": "bob", "secret": "b"}]}
     rules = {"permissive": True, "register_frameworks": [{"principals": {"values": ["ann"]}, "roles": {"values": ["dev"]}},
                                                          {"principals": {"values": ["ann"]}, "roles": {"type": "NONE"}}]}

@@ -1,6 +1,6 @@
-"""A cluster of three masters with a replicated log is closed while it runs: first every process gets credentials, then the masters ask for them.
+"""Turn on authentication in a running cluster of three masters with a replicated log. First every process gets credentials, then the masters demand them.
 
-Run below with-zookeeper 3."""
+Run under with-zookeeper 3."""
 from access import basic, files, signed_in
 from cluster import check, main, request
 from ha_cluster import NATIVE, wait_identities
@@ -10,7 +10,7 @@ CLOSED = ["--authenticate_agents", "--authenticate_http_readonly", "--authentica
 
 
 def restart_all(c, nodes, *flags):
-    """One after another, as an operator does it."""
+    """Restart the nodes with more flags, one after another, as an operator does it."""
     for node in nodes:
         node.stop()
         node.args += flags
@@ -25,7 +25,7 @@ def a_cluster_is_closed_host_by_host():
         before = begin(c)
         restart_all(c, c.masters, f"--credentials={f['users']}")
         restart_all(c, c.agents, f"--credential={f['agent']}")
-        # From here on, clients sign in. Masters that do not ask yet ignore that.
+        # From here on, clients sign in. A master that does not yet demand credentials ignores them.
         with signed_in("ops", "o-secret"):
             restart_all(c, c.masters, *CLOSED)
             wait_identities(c, before, "steady")

@@ -1,8 +1,8 @@
 """A seeded random sequence of faults while a client creates, scales, changes and deletes apps and records what was acknowledged.
 
-At the end: every acknowledged state is there, no task was restarted that nobody asked for, nothing is left behind, one master leads.
+At the end: every acknowledged state is there, no task was restarted without a request, nothing is left behind, one master leads.
 
-Usage: ha_chaos.py [SECONDS [SEED [MASTERS [AGENTS [REGISTRY]]]]]; replicated_log wants three masters"""
+Usage: ha_chaos.py [SECONDS [SEED [MASTERS [AGENTS [REGISTRY]]]]]; replicated_log needs three masters"""
 import random
 import sys
 import threading
@@ -12,7 +12,7 @@ import cluster
 from cluster import check, wait
 from ha_cluster import NATIVE, HaCluster, identities, wait_identities
 
-ASK_TIMEOUT_S = 15  # above what a frozen leader may still answer after it is resumed: its lease is over by then
+ASK_TIMEOUT_S = 15  # longer than the lease, so a leader that was frozen for this long no longer leads when it resumes
 
 
 class Client(threading.Thread):
@@ -22,7 +22,7 @@ class Client(threading.Thread):
         super().__init__(daemon=True)
         self.c, self.rng, self.apps = c, rng, apps
         self.acknowledged = {}  # app id -> (instances, command), or None when its deletion was acknowledged
-        self.unsure = set()     # the last change of these has no answer: it is made again until it has one
+        self.unsure = set()     # ids of the apps whose last change has an unknown result
         self.counts = {"acknowledged": 0, "refused": 0, "unanswered": 0}
         self.errors = []
         self.stopping = False
@@ -53,7 +53,7 @@ class Client(threading.Thread):
             time.sleep(self.rng.random() * 0.3)
 
     def settle(self):
-        """What has no answer yet is asked for until it has one."""
+        """Change each app whose state is unknown, until a change is acknowledged."""
         for app_id in sorted(self.unsure):
             def answered():
                 self.change(app_id)
@@ -62,7 +62,7 @@ class Client(threading.Thread):
 
 
 class Faults:
-    """One fault at a time; each is healed before the next, but for the process that may stay away for a while."""
+    """Causes one fault at a time. Each fault is undone before the next begins, but the cluster may not have recovered by then."""
 
     def __init__(self, c, rng):
         self.c, self.rng = c, rng

@@ -1,7 +1,7 @@
-"""Wall clocks that jump by a day, on real processes: nothing waits by them, so nothing but the time stamps may show it.
+"""The wall clocks of real processes jump by a day. No timer uses the wall clock, so a jump may change only time stamps.
 
-Run below with-zookeeper 3. Each process has a wall clock of its own (libfaketime, which reads how far it is off from a file); the clocks that time-outs go
-by are the machine's."""
+Run under with-zookeeper 3. Each process has its own wall clock: libfaketime reads the offset from a file.
+The monotonic clock, which time-outs use, is not changed."""
 import email.utils
 import os
 import pathlib
@@ -14,7 +14,7 @@ from ha_cluster import NATIVE, HaCluster, identities, wait_identities
 from ha_story import logged, processor_ticks
 
 DAY_S = 86400
-LOOK_S = 3  # how long processes are watched for work that nobody asked for
+LOOK_S = 3  # how long processes are watched for needless use of the processor
 LIBRARY = next(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 # The app that is scaled to two and back: the first of its tasks must not be touched, whatever the agents' clocks say.
 APP = "stays"
@@ -36,7 +36,7 @@ class ClockCluster(HaCluster):
 
 
 def remove_shared_memory(node):
-    """The library leaves it behind when its process is killed."""
+    """libfaketime leaves its shared memory behind when its process is killed."""
     if node.popen:
         for left in pathlib.Path("/dev/shm").glob(f"*faketime_*_{node.popen.pid}"):
             left.unlink()
@@ -53,7 +53,7 @@ def set_clock(c, node, offset_s):
 
 
 def off_by_s(node):
-    """How far its clock is off, as its answers say."""
+    """The offset of the node's clock in seconds, taken from the Date header of an answer."""
     _, headers, _ = request(node.port, "GET", "/health")
     return email.utils.parsedate_to_datetime(headers["Date"]).timestamp() - time.time()
 
@@ -90,7 +90,7 @@ def version_of(c, app):
 
 
 def scales(c):
-    """To two and back; each change is newer than all before it."""
+    """Scale the app to two instances and back. Each new version must be newer than all earlier versions."""
     for count in (2, 1):
         before = c.get(f"/v2/apps/{APP}/versions")["versions"]
         check(version_of(c, APP) == max(before), "the newest version is the app's", before)
@@ -103,7 +103,7 @@ def scales(c):
 
 def nobody_is_busy(c):
     before = {n.name: processor_ticks(n) for n in c.nodes if n.alive()}
-    time.sleep(LOOK_S)  # measured, not waited for
+    time.sleep(LOOK_S)  # the period of the measurement
     used = {n.name: processor_ticks(n) - before[n.name] for n in c.nodes if n.alive()}
     print(f"     hundredths of a second of CPU in {LOOK_S} s: {used}")
     check(max(used.values()) < 20 * LOOK_S, "no process turns in a circle", used)
@@ -129,7 +129,7 @@ def a_clock_that_jumps_is_told_of_and_disturbs_nothing():
 
 
 def the_leader_is_killed_while_clocks_disagree():
-    """First the one that is a day ahead dies, then the one whose clock is right, and one that is a day behind takes over."""
+    """First a leader dies whose clock is a day ahead. Then its successor dies, whose clock is right, and a master that is a day behind takes over."""
     with ClockCluster() as c:
         want = begin(c)
         for dead_s, next_s in ((DAY_S, 0), (0, -DAY_S)):
@@ -137,7 +137,7 @@ def the_leader_is_killed_while_clocks_disagree():
             other = next(m for m in c.masters if m is not old)
             jump(c, old, dead_s)
             jump(c, other, next_s)
-            scales(c)  # leaves versions of the dead one's time
+            scales(c)  # creates versions with the time of the old leader
             clock = time.monotonic()
             old.kill()
             remove_shared_memory(old)

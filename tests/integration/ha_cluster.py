@@ -1,4 +1,4 @@
-"""A cluster of several masters and agents beside real ZooKeeper servers (run below with-zookeeper), and the ways to hurt it.
+"""A cluster of several masters and agents beside real ZooKeeper servers (run under with-zookeeper), and the faults that a test can cause in it.
 
 Every process is a cluster.Process of its own; stop() is SIGTERM, kill() is kill -9, freeze() is SIGSTOP. Clients may ask any master."""
 import http.client
@@ -17,7 +17,7 @@ from zookeepers import ZooKeepers
 
 NATIVE = {"cmd": "while sleep 1; do :; done", "cpus": 0.05, "mem": 32, "backoffSeconds": 1}
 SESSION_TIMEOUT_S = 10  # the default of --zk_session_timeout
-# What happens within 30 s has not waited for the end of such a session.
+# With this flag, a failover that takes less than 30 s cannot have been caused by an expired session.
 LONG_SESSION = "--zk_session_timeout=40secs"
 
 
@@ -52,8 +52,9 @@ class Node(cluster.Process):
 
 class HaCluster:
     def __init__(self, masters=2, agents=1, docker=None, flags=(), agent_flags=(), ports=None, hosts_=False, auths=(), servers=None, registry=("in_memory", 1)):
-        """auths: each master's "user:password" for ZooKeeper. hosts_: each in a network namespace of its own, so that the network between them can be hurt.
-        servers: where the nodes look for ZooKeeper ("host:port,..."). registry: its name, and the quorum."""
+        """auths: each master's "user:password" for ZooKeeper.
+        hosts_: give each node its own network namespace, so that a test can break the network between the nodes.
+        servers: the ZooKeeper servers that the nodes use ("host:port,..."). registry: the name of the registry, and the quorum."""
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="muster-ha-"))
         self.zk = ZooKeepers()
         self.path = "/muster-" + self.dir.name  # one path for each cluster: servers are shared by the tests of a run
@@ -108,7 +109,7 @@ class HaCluster:
             if n.alive():
                 try:
                     n.stop()
-                except Exception:  # whatever it is, the process must go
+                except Exception:  # the process must end, whatever went wrong
                     n.kill()
         if kind is not None:
             print(f"--- {kind.__name__}: {value}", file=sys.stderr)
@@ -125,7 +126,7 @@ class HaCluster:
     # ---- asking ----
 
     def ask(self, method, path, body=None, master=None, timeout=60):
-        """Marathon's port of the given master, or of any. One that has just been started may not listen yet: then of the next."""
+        """Send a request to Marathon's port of `master`, or of a random master. If a random master does not listen yet, try the next master."""
         usable = [m for m in self.masters if m.usable()]
         nodes = [master] if master else random.sample(usable, len(usable))
         for node in nodes[:-1]:
@@ -143,7 +144,7 @@ class HaCluster:
             return 0, {}, None
 
     def get(self, path, master=None):
-        """The value, asked until a leader answers (bounded)."""
+        """Repeat a GET until the status is 200, for at most a minute. Return the body."""
         def ok():
             status, _, value = self.try_ask("GET", path, master=master)
             return (value,) if status == 200 else None
@@ -155,7 +156,7 @@ class HaCluster:
         return value
 
     def state(self, node, seconds=5):
-        """Nothing if there is no answer in this time. Some nodes cannot answer, because they are cut off."""
+        """The node's /state, or {} if the node does not answer in this time. Some nodes cannot answer, because they are cut off."""
         try:
             status, _, value = request(node.port, "GET", "/state", timeout=seconds, host=node.ip)
         except (OSError, http.client.HTTPException):
@@ -163,7 +164,7 @@ class HaCluster:
         return value if status == 200 and isinstance(value, dict) else {}
 
     def named_leader(self, node):
-        """The port of the master that this one takes for the leader, or None."""
+        """The port of the master that `node` names as the leader, or None."""
         try:
             status, headers, _ = request(node.port, "GET", "/redirect", timeout=5, host=node.ip)
         except (OSError, http.client.HTTPException):
@@ -171,10 +172,10 @@ class HaCluster:
         return int(headers["Location"].rsplit(":", 1)[1].strip("/")) if status == 307 else None
 
     def leader(self):
-        """The one master that says it leads, or None; two are a failure."""
+        """The master that reports that it leads, or None. The test fails if two masters lead."""
         found = [m for m in self.masters if m.usable() and self.state(m).get("elected_time")]
         if len(found) > 1:
-            # They were asked one after another, so the first one may have handed over meanwhile. If it still leads, it led together with the last one.
+            # The masters were asked one after another, so the first may have handed over meanwhile. If it still leads, two masters led at the same time.
             check(not self.state(found[0]).get("elected_time"), "at most one master leads", [m.name for m in found])
         return found[-1] if found else None
 
@@ -189,7 +190,7 @@ class HaCluster:
         return wait(one, "a master leads" + (f", not {not_.name}" if not_ else ""), seconds)
 
     def wait_ready(self, seconds=60):
-        """A leader, all living agents with it, and the app scheduler subscribed."""
+        """Wait until a master leads, all living agents are registered with it, and the app scheduler has subscribed."""
         def ready():
             leader = self.leader()
             if leader is None or self.state(leader).get("activated_slaves") != sum(a.usable() for a in self.agents):
@@ -201,7 +202,7 @@ class HaCluster:
     # ---- apps ----
 
     def app(self, app_id):
-        """Its definition, or None when a leader says that it is not there."""
+        """The app's definition, or None if a leader answers that the app does not exist."""
         def known():
             status, _, value = self.try_ask("GET", f"/v2/apps/{app_id}")
             return (value["app"],) if status == 200 else (None,) if status == 404 else None
@@ -222,7 +223,7 @@ class HaCluster:
         wait(lambda: self.get("/v2/deployments") == [], "all deployments are done", seconds)
 
     def wait_write(self, seconds=60):
-        """Seconds until a write is accepted again, asked of every usable master in turn."""
+        """Send a write to every usable master in turn. Return the seconds until a master accepts it."""
         begin = time.monotonic()
         name = f"/write-{random.randrange(1 << 48):x}"
         body = {"id": name, "cmd": "true", "instances": 0, "cpus": 0.01, "mem": 8}
@@ -238,7 +239,7 @@ class HaCluster:
         return took
 
     def clean_up(self):
-        """Delete every app and see that nothing is left of any."""
+        """Delete every app and check that no process, mount or container is left."""
         for app in self.get("/v2/apps")["apps"]:
             wait(lambda: self.try_ask("DELETE", f"/v2/apps{app['id']}?force=true")[0] in (200, 404), f"{app['id']} is deleted")
         wait(lambda: self.get("/v2/apps")["apps"] == [], "all apps are gone", 90)
@@ -250,7 +251,7 @@ class HaCluster:
 
 
 def identities(c, *app_ids):
-    """What a failover must not change: task ids with their start times, and the Docker containers with theirs."""
+    """What a failover must not change: the ids and start times of tasks and of Docker containers."""
     tasks = {t["id"]: t["startedAt"] for a in app_ids for t in c.running(a)}
     containers = {}
     if cluster.DOCKER_SOCKET:
@@ -262,7 +263,7 @@ def identities(c, *app_ids):
 
 
 def wait_identities(c, want, *app_ids, seconds=60):
-    """The same tasks and containers are seen (again): views may need the agents to come back first."""
+    """Wait until identities() shows the tasks and containers of `want`. A new leader shows them only after the agents have registered again."""
     def same():
         tasks, containers = identities(c, *app_ids)
         return tasks == want[0] and all(containers.get(k) == v for k, v in want[1].items())

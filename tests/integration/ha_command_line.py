@@ -1,4 +1,4 @@
-"""The commands for users while masters come and go. Run below with-zookeeper 3."""
+"""The commands for users while masters come and go. Run under with-zookeeper 3."""
 import os
 import re
 import subprocess

@@ -1,4 +1,4 @@
-"""A framework and two masters: the standby sends it to the leader, and its task survives the leader. Run below with-zookeeper."""
+"""A framework and two masters: the standby redirects the framework to the leader, and the framework's task survives the leader's death. Run under with-zookeeper."""
 import http.client
 
 from cluster import check, request, wait
@@ -7,7 +7,7 @@ from v1_scheduler import Refused, Scheduler
 
 
 def subscribed(s, masters):
-    """Ask each master that lives, as a client does that knows all addresses."""
+    """Try to subscribe at each master, like a client that knows all addresses."""
     for master in masters:
         s.address = f"127.0.0.1:{master.port}"
         try:

@@ -1,6 +1,6 @@
 """The health of tasks over a failover: no client may see a healthy task as unhealthy or unknown because a master died.
 
-Run below with-zookeeper 3."""
+Run under with-zookeeper 3."""
 import threading
 
 import cluster
@@ -12,7 +12,7 @@ CHECKED = {"id": "checked", "cmd": "exec python3 -m http.server $PORT0", "cpus":
 
 
 class Watcher(threading.Thread):
-    """A load balancer's view: asks for the app again and again, and keeps what it was told."""
+    """A load balancer's view: asks for the app again and again, and records the answers."""
 
     def __init__(self, c):
         super().__init__(daemon=True)

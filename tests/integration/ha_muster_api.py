@@ -62,7 +62,7 @@ def all_masters_are_shown_and_one_that_is_missing_is_noticed():
         check(f"Away         127.0.0.1:{standby.port}, for " in done.stdout and "Standby      127.0.0.1:" in done.stdout, "muster status shows it", done)
         standby.start()
         wait_shown()
-        leader.kill()  # the next leader has known the last one
+        leader.kill()  # the next leader must remember this master
         wait_shown(away=[leader])
 
 

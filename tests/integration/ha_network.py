@@ -1,6 +1,6 @@
 """Masters and agents on hosts of their own, and a network that fails between them: at no moment do two masters both accept a write.
 
-Run below with-zookeeper 3. Containers are native here: one Docker engine cannot be in several hosts."""
+Run under with-zookeeper 3. Containers are native here: one Docker engine cannot be in several hosts."""
 import threading
 import time
 
@@ -13,7 +13,7 @@ from zookeepers import PORT
 
 
 class Writers:
-    """One client per master, each asking that one only; all that was acknowledged is recorded with its time and master."""
+    """One client for each master. Every acknowledged write is recorded with its time and its master."""
 
     def __init__(self, c):
         self.c, self.acknowledged, self.stopping = c, [], False
@@ -96,7 +96,7 @@ def the_leader_is_cut_off_from_everybody():
 
 
 def a_lost_host_had_a_zookeeper_server():
-    """The sessions last for 40 s here. So only its silence can cost the leader its place in time, and the standby must leave the lost server for that."""
+    """The sessions last for 40 s here. So the standby can lead in time only if it deposes the silent leader. To do that, it must first leave the lost ZooKeeper server."""
     with HaCluster(masters=2, agents=1, docker="", hosts_=True, flags=["--zk_session_timeout=40secs"]) as c:
         want = begin(c)
         old, standby = c.wait_leader(), c.standbys()[0]
@@ -122,7 +122,7 @@ def an_agent_is_cut_off_and_comes_back():
         old.kill()
         c.wait_leader(not_=old)
         c.wait_write()
-        time.sleep(3)  # a while during which the new leader knows no agent: it must not act on that
+        time.sleep(3)  # the new leader has no agents during this time, and must not replace their tasks
         for a in c.agents:
             a.host.heal()
         old.start()
@@ -137,13 +137,13 @@ def masters_cannot_see_each_other():
         leader = c.wait_leader()
         for m in c.masters:
             m.host.cut_off(*[o.ip for o in c.masters if o is not m])
-        time.sleep(3)  # a time-out is no proof: nobody may be deposed meanwhile
+        time.sleep(3)  # a time-out does not prove that the leader is dead, so the standbys must not depose it
         check(c.leader() is leader, "the leader leads on: that it cannot be reached proves nothing")
         ends_well(c, writers, want)
 
 
 def masters_reject_each_other():
-    """A firewall refuses connections as the system of a dead leader does. Only the latter costs the leadership."""
+    """A firewall refuses connections as the kernel of a dead leader's host does. A standby may depose the leader only if the leader is really dead."""
     unsure, gone = "which proves nothing", "the leading master is gone"
     for answer in ("tcp-reset", "icmp-port-unreachable"):
         with HaCluster(masters=2, agents=1, docker="", hosts_=True) as c:
@@ -172,7 +172,7 @@ def a_lossy_network_is_no_failover():
         for h in c.hosts:
             h.lose(10)
         writers = Writers(c)
-        time.sleep(8)  # under load, not a wait
+        time.sleep(8)  # the writers run for this time
         check(c.leader() is leader, "the same master leads")
         ends_well(c, writers, want)
 

@@ -1,4 +1,4 @@
-"""Several `muster scheduler` and two masters of Mesos (fake_mesos.py), with elections in real ZooKeeper servers. Run below with-zookeeper."""
+"""Several `muster scheduler` and two masters of Mesos (fake_mesos.py), with elections in real ZooKeeper servers. Run under with-zookeeper."""
 import contextlib
 import json
 import socket
@@ -58,7 +58,7 @@ def schedulers_and_masters_take_over():
         a, b = (stack.enter_context(Scheduler(*flags)) for _ in range(2))
         wait(lambda: first.calls_of("SUBSCRIBE"), "the leading scheduler finds the leading master")
         leader, standby = (a, b) if "elected as the leading scheduler" in a.log() else (b, a)
-        standby.create(APP)  # which passes it on
+        standby.create(APP)  # the standby passes the request on to the leader
         (task,) = leader.wait_running(1)
         check([t["id"] for t in standby.wait_running(1)] == [task["id"]], "both show the same task")
         framework = leader.framework()
@@ -69,7 +69,7 @@ def schedulers_and_masters_take_over():
         check(list(first.frameworks) == [framework], "it has the same framework id")
         check([t["id"] for t in standby.wait_running(1)] == [task["id"]], "the same task runs")
 
-        second.tasks = first.tasks  # its agents come to the next master
+        second.tasks = first.tasks  # as if the agents had registered with the second master
         seat.end()
         first.close()
         wait(lambda: second.calls_of("SUBSCRIBE"), "the scheduler follows the election of the masters")

@@ -1,6 +1,6 @@
-"""The story of several masters on a secure cluster: a second master and an agent join with tokens, the leader dies, the container stays.
+"""A failover in a secure cluster: a second master and an agent join with tokens, the leader dies, the container stays.
 
-Run below with-zookeeper 3, and with-dockerd where containers are wanted."""
+Run under with-zookeeper 3, and with-dockerd where containers are wanted."""
 import json
 import os
 import pathlib
@@ -13,7 +13,7 @@ from cluster import check, free_ports, wait
 
 
 def old_client(c, method, path, body=None):
-    """A client of 2014: one master, basic authentication, JSON."""
+    """A client like those of 2014: one master, basic authentication, JSON."""
     text = json.dumps(body) if body else None
     for port in c.ports:
         try:

@@ -1,6 +1,6 @@
-"""What ZooKeeper does with sessions, znodes, answers and names of its servers, and what masters and agents make of it; with real servers.
+"""How masters and agents cope with ZooKeeper's expired sessions, deleted znodes, lost answers and changing server addresses. The servers are real.
 
-Run below with-zookeeper 3. Which trap is covered where: tests/unit/zk/README.md."""
+Run under with-zookeeper 3. tests/unit/zk/README.md lists ZooKeeper's traps and the tests that cover them."""
 import json
 import pathlib
 import re
@@ -36,7 +36,7 @@ def goes_on(c, want):
 
 
 def session_of(node):
-    """The last session of its election, as its log names it."""
+    """The id of the latest session of the node's election plugin, from the node's log."""
     return int(re.findall(r"connected to ZooKeeper plugin=election_zk session=([0-9a-f]+)", node.log.read_text())[-1], 16)
 
 
@@ -53,7 +53,7 @@ def wait_candidates(c, count=2):
 
 
 def expire(c, node):
-    """Servers end its session while it is in touch with them."""
+    """Make the servers end the node's session while the node is connected."""
     old = session_of(node)
 
     def ended():
@@ -65,7 +65,7 @@ def expire(c, node):
 
 
 def wait_handed_over(c, old, new):
-    """Asked one after another, both may say that they lead without ever having led together: so each is asked alone."""
+    """Wait for each master separately. If both were asked in a row, both could report that they lead, without ever having led at the same time."""
     wait(lambda: c.state(new).get("elected_time"), f"{new.name} leads")
     wait(lambda: c.named_leader(old) == new.port, f"{old.name} stands by, in place")
     wait_candidates(c)
@@ -99,7 +99,7 @@ def sessions_that_servers_end():
 
 
 def a_session_that_moves_between_servers_is_no_failover():
-    """As after a partition that only the client's server has felt: it comes back at another one, and the old one lets it go."""
+    """Each session moves to another server, and the old server closes its connection. This happens after a partition that affects only the client's server."""
     with HaCluster(masters=2, agents=1, docker="") as c:
         want = begin(c)
         leader, standby = c.wait_leader(), c.standbys()[0]
@@ -109,7 +109,7 @@ def a_session_that_moves_between_servers_is_no_failover():
             for n in c.zk.numbers():
                 check(c.zk.take_over(n, sessions[node.name]), "the session lives on", node.name)
         wait(lambda: all(logged(n, "ZooKeeper session resumed") for n in c.nodes), "all have come back to it")
-        end = time.monotonic() + SESSION_TIMEOUT_S  # as long as a lease could last that nobody renews
+        end = time.monotonic() + SESSION_TIMEOUT_S  # the longest time that a lease lasts without renewal
         while time.monotonic() < end:
             leads_on(c, leader, elected)
             time.sleep(0.1)
@@ -118,7 +118,8 @@ def a_session_that_moves_between_servers_is_no_failover():
 
 
 def follower_of(c, node):
-    """The ZooKeeper server that the node's election is connected to. The one that leads does not count: without it, the others are busy at first."""
+    """The ZooKeeper server that the node's election is connected to. Return None if that server is ZooKeeper's leader, because a fault of the leader would make
+    the other servers hold an election."""
     leading = c.zk.leader()
     if leading is None:  # it is too busy to answer
         return None
@@ -126,12 +127,12 @@ def follower_of(c, node):
     found = next((n for n in c.zk.numbers() if f"sid=0x{session:x}," in word(PORT + n, b"cons")), leading)
     if found != leading:
         return found
-    c.zk.take_over(next(n for n in c.zk.numbers() if n != leading), session)  # its client goes elsewhere
+    c.zk.take_over(next(n for n in c.zk.numbers() if n != leading), session)  # this makes the node connect to another server
     return None
 
 
 def a_frozen_server_takes_no_leader_away():
-    """Its system goes on taking connections, and nothing is ever said on them. A host that is lost looks much the same."""
+    """The kernel still accepts connections for a frozen server, but the server never answers. A lost host looks much the same."""
     with HaCluster(masters=2, agents=1, docker="") as c:
         want = begin(c)
         leader = c.wait_leader()
@@ -168,7 +169,7 @@ def a_create_whose_answer_is_lost_leaves_one_znode():
     lost = []
 
     def lose_first_create(answer):
-        if b"/json.info_" in answer and not lost:  # a whole path: of no other answer
+        if b"/json.info_" in answer and not lost:  # only the answer to a create contains the whole path
             lost.append(answer)
             return CUT
         return PASS
@@ -184,7 +185,7 @@ def a_create_whose_answer_is_lost_leaves_one_znode():
 
 
 def watches_that_never_fire_delay_a_failover_only():
-    """MESOS-9426: nobody may wait for ever for a change that he was not told of."""
+    """MESOS-9426: a process must not wait for ever when the notification of a watch is lost."""
     silent = []
 
     def lose_watches(answer):
@@ -211,7 +212,7 @@ def watches_that_never_fire_delay_a_failover_only():
 
 
 class Names:
-    """The host's names, for this test's namespace alone."""
+    """A private /etc/hosts, which only this test's mount namespace sees."""
 
     def __init__(self, directory):
         self.file = pathlib.Path(directory) / "hosts"
@@ -262,7 +263,7 @@ def servers_are_found_by_name_when_it_comes_and_when_it_moves():
 
 
 class NameServer:
-    """It knows one name, and falls silent on demand. This test's namespace alone asks it."""
+    """A DNS server for one name. It stops answering when `silent` is set. Only this test's namespace uses it."""
 
     def __init__(self, directory, name, ip):
         self.name, self.ip, self.silent, self.asked = name, ip, False, 0
@@ -305,11 +306,11 @@ def a_name_server_that_falls_silent_takes_no_leader_away():
                 leader = c.wait_leader()
                 elected = c.state(leader)["elected_time"]
                 names.silent = True
-                time.sleep(16)  # longer than a session, and than any look-up is repeated
+                time.sleep(16)  # longer than a session, and longer than a DNS look-up with its retries
                 leads_on(c, leader, elected)
                 asked = names.asked
                 for _ in c.zk.numbers():
-                    # Without their leader, the ZooKeeper servers may take longer to elect another than a session allows.
+                    # Without their leader, the ZooKeeper servers may take longer than the session timeout to elect a new leader.
                     server = wait(lambda: follower_of(c, leader), "the leader is at a follower", every=0.5)
                     c.zk.kill(server)
                     c.wait_write()
@@ -323,7 +324,7 @@ def a_name_server_that_falls_silent_takes_no_leader_away():
 
 
 def znodes_of_masters_that_are_gone_block_nobody():
-    """A tree that was copied or restored has them, and no session ever takes them along."""
+    """A copied or restored tree contains znodes of old masters. They belong to no session, so ZooKeeper never removes them."""
     c = HaCluster(masters=3, agents=1, docker="", registry=("replicated_log", 2))
     gone = {"id": "gone", "hostname": "gone", "ip": 16777343, "port": 5999, "pid": "master@127.0.0.1:5999", "version": "1.9.0",
             "address": {"hostname": "gone", "ip": "127.0.0.1", "port": 5999}}

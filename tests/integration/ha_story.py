@@ -1,6 +1,6 @@
-"""The story of several masters: whichever service stops, in whatever way, what runs is not disturbed and scaling goes on.
+"""A cluster with several masters. Whichever service stops, and in whatever way, running tasks are not disturbed and scaling still works.
 
-Run below with-zookeeper 3, and with-dockerd where containers are wanted. The first argument replicated_log: three masters that keep the registry on their log."""
+Run under with-zookeeper 3, and with-dockerd where containers are wanted. With the first argument replicated_log, three masters keep the registry in their replicated log."""
 import json
 import socket
 import subprocess
@@ -16,14 +16,14 @@ REGISTRY = "in_memory"
 
 
 def story_cluster(masters=2, **kw):
-    """Of as many masters as the registry wants."""
+    """A cluster with as many masters as the registry needs."""
     if REGISTRY == "replicated_log":
         return HaCluster(masters=3, registry=(REGISTRY, 2), **kw)
     return HaCluster(masters=masters, **kw)
 
 
 def begin(c):
-    """The app of the story, one task of it running."""
+    """Create the test's app, and wait until its one task runs."""
     definition = cluster.STORY if cluster.DOCKER_SOCKET else {**NATIVE, "id": STORY_APP, "instances": "1"}
     status, _, value = c.ask("POST", "/v2/apps", definition)
     check(status == 201, "the definition of 2014 is taken", status, value)
@@ -33,7 +33,7 @@ def begin(c):
 
 
 def goes_on(c, want):
-    """App and task are listed, the container is the same, scaling to 3 and back works and keeps the first."""
+    """Check that app and task are listed, that the container is the same, and that scaling to 3 and back keeps the first task."""
     app = c.app(STORY_APP)
     check(app is not None and app["instances"] == 1, "the app is listed", app)
     c.wait_ready()
@@ -54,7 +54,7 @@ def logged(node, text):
 
 
 def processor_ticks(node):
-    """Hundredths of a second that it has had a processor for."""
+    """The node's processor time, in hundredths of a second."""
     return sum(map(int, open(f"/proc/{node.popen.pid}/stat").read().rsplit(")", 1)[1].split()[11:13]))
 
 
@@ -89,7 +89,7 @@ def status_of(connection):
 
 
 def a_frozen_leader_wakes_up_as_a_standby():
-    """Requests that wait in its sockets, on old connections and new ones, are the first thing that it reads."""
+    """When the old leader wakes up, it first reads the requests that wait on its old and new connections."""
     with story_cluster() as c:
         leader = c.wait_leader()
         body = json.dumps({"id": "/too-late", "cmd": "true", "instances": 0, "cpus": 0.01, "mem": 8})
@@ -109,7 +109,7 @@ def a_frozen_leader_wakes_up_as_a_standby():
         other = c.wait_leader(not_=leader)
         leader.resume()
         for connection, (_, text) in zip(old + new, texts + texts):
-            status = status_of(connection)  # the app's definition may be passed on to the leader, which then has it
+            status = status_of(connection)  # the app's definition may be passed on to the new leader, which then creates the app
             check(status in (307, 503) or (status in (201, 409) and c.app("too-late") is not None), "nothing is answered as the leader", text, status)
             connection.close()
         check(c.leader() is other, "the other master leads on")
@@ -133,7 +133,7 @@ def three_masters_and_three_agents():
 
 
 def a_zookeeper_server_goes():
-    """The others first elect a leader of their own. On a busy machine, that takes as long as a session usually lasts."""
+    """If ZooKeeper's leader is killed, the other servers first elect a new leader. On a busy machine, that takes as long as a session usually lasts."""
     with story_cluster(flags=[LONG_SESSION]) as c:
         want = begin(c)
         leader = c.wait_leader()
@@ -249,7 +249,7 @@ def an_ensemble_that_comes_up_later_is_found():
         status = wait(lambda: c.try_ask("GET", "/v2/apps")[0], "the master answers without ZooKeeper")
         check(status == 503, "and says that nobody leads", status)
         before = processor_ticks(c.masters[0])
-        time.sleep(3)  # measured, not waited for: the CPU time of three idle seconds
+        time.sleep(3)  # measure the CPU time of three idle seconds
         used = processor_ticks(c.masters[0]) - before
         check(used < 60, "it does not turn in a circle (hundredths of a second of CPU in 3 s)", used)
         for n in c.zk.numbers():
@@ -263,12 +263,12 @@ def an_ensemble_that_comes_up_later_is_found():
 
 
 def nodes_with_a_password_are_kept_from_others():
-    with HaCluster(masters=2, auths=("cluster:secret", "cluster:guessed")) as c:  # agents read without one
-        leader = c.wait_leader()  # who comes first owns the nodes
+    with HaCluster(masters=2, auths=("cluster:secret", "cluster:guessed")) as c:  # agents read without a password
+        leader = c.wait_leader()  # the master that starts first owns the znodes
         other = next(m for m in c.masters if m is not leader)
         wait(lambda: logged(other, "denies access"), "the other says why it cannot stand")
         before = processor_ticks(other)
-        time.sleep(3)  # measured, not waited for
+        time.sleep(3)  # the period of the measurement
         check(processor_ticks(other) - before < 60, "and does not turn in a circle")
         check(other.alive() and "secret" not in other.log.read_text() and "guessed" not in other.log.read_text(), "the password is in no log")
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "guarded"})
@@ -285,7 +285,7 @@ def wrong_urls_are_refused():
 
 ON_ANY_REGISTRY = (the_leader_is_ended_in_every_way, a_frozen_leader_wakes_up_as_a_standby, three_masters_and_three_agents, a_zookeeper_server_goes,
                    the_agent_goes_during_a_failover, a_deployment_goes_on_through_a_failover, standbys_pass_on_and_redirect)
-# What ZooKeeper alone decides, and what ha_log.py has of its own.
+# These tests run only with the registry in_memory. They either depend on ZooKeeper alone, or ha_log.py has its own version of them.
 ON_THE_FIRST_ONLY = (all_zookeeper_servers_go_and_come_back, all_masters_go, other_tools_find_the_znodes, an_ensemble_that_comes_up_later_is_found,
                      nodes_with_a_password_are_kept_from_others, wrong_urls_are_refused)
 

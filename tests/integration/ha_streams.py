@@ -1,6 +1,6 @@
 """Standbys pass requests and upgraded connections on to the leader, also while the leader dies.
 
-Run below with-zookeeper 3. The test plugin `echo` sends everything back."""
+Run under with-zookeeper 3. The test plugin `echo` sends everything back."""
 import contextlib
 import os
 import random

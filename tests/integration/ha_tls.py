@@ -1,6 +1,6 @@
-"""Clusters whose members speak TLS: they elect, fail over and take new certificates, and they refuse strangers.
+"""Clusters whose members speak TLS: they elect, fail over and load new certificates, and they refuse untrusted peers.
 
-Run below with-zookeeper 3."""
+Run under with-zookeeper 3."""
 import contextlib
 import os
 import pathlib
@@ -20,7 +20,7 @@ from muster_api import Exec
 
 @contextlib.contextmanager
 def authorities(*names):
-    """A CA for each name, in a directory that goes away."""
+    """A CA for each name, in a temporary directory."""
     directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-tls-"))
     try:
         yield [Authority(directory / name, name) for name in names]
@@ -29,7 +29,7 @@ def authorities(*names):
 
 
 class WebSocket:
-    """As a browser opens it for the web page (RFC 6455)."""
+    """A WebSocket as a browser opens it for the web page (RFC 6455)."""
 
     def __init__(self, master, path):
         self.socket = cluster.connect(master.port)
@@ -126,7 +126,7 @@ def a_running_cluster_is_switched_host_by_host():
         for node in c.nodes:
             status, _, value = request(node.port, "GET", "/health")
             check(status == 400 and "use https://" in str(value), "plain requests are refused now", node.name, status, value)
-        with secure(client):  # the end of the cluster asks it, too
+        with secure(client):  # clean_up() sends requests, too
             c.clean_up()
 
 
@@ -191,7 +191,7 @@ def marathons_flags_replace_its_plain_port():
         store = ours.keystore("secret")
         for master in [*c.standbys(), c.leader()]:
             master.stop()
-            # The port for https gets the number of the plain one, which stays closed.
+            # The port for https gets the number of the port for http, which --disable_http closes.
             master.args += [f"--ssl_keystore_path={store}", "--ssl_keystore_password=secret", f"--https_port={master.api}", "--disable_http"]
             master.start()
             c.wait_leader()

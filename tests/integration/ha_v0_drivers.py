@@ -1,4 +1,5 @@
-"""Drivers of schedulers and several masters. One of the drivers is that of Debian's golang-github-mesos-mesos-go-dev, which others wrote. Run below with-zookeeper."""
+"""Schedulers that use a driver library, in clusters with several masters. One of the drivers is that of Debian's golang-github-mesos-mesos-go-dev, which others
+wrote. Run under with-zookeeper."""
 import os
 import pathlib
 import queue
@@ -38,7 +39,7 @@ class GoScheduler:
         print(*words, file=self.popen.stdin, flush=True)
 
     def hears(self, text):
-        """Take the oldest line that begins like this, and return its other words."""
+        """Take the oldest line that begins with `text`, and return its other words."""
         words = text.split()
         while not (found := next((line for line in self.seen if line[:len(words)] == words), None)):
             try:

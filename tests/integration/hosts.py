@@ -1,7 +1,7 @@
-"""Hosts of their own on one machine: network namespaces on a bridge, and faults of the network between them.
+"""Simulated hosts on one machine: network namespaces on a bridge, and faults of the network between them.
 
-Only below with-zookeeper (or with-dockerd): its namespaces end with the test, and these with them. The base, where the ZooKeeper servers and the test itself are,
-is 10.77.0.1; host n (from 2) is 10.77.0.n."""
+Use this module only under with-zookeeper. The namespaces of that wrapper end with the test, and remove these hosts too.
+The ZooKeeper servers and the test itself have the address 10.77.0.1. Host n (from 2) has 10.77.0.n."""
 import os
 import pathlib
 import subprocess
@@ -30,7 +30,7 @@ class Host:
         run(*self.prefix, *words)
 
     def cut_off(self, *others):
-        """No packet to or from these addresses passes (none given: any, but its own)."""
+        """Drop all packets to and from these addresses. Without addresses, cut the host off from all other hosts."""
         for ip in others or ("10.77.0.0/24",):
             self.run("iptables", "-w", "-I", "OUTPUT", "!", "-o", "lo", "-d", ip, "-j", "DROP")
             self.run("iptables", "-w", "-I", "INPUT", "!", "-i", "lo", "-s", ip, "-j", "DROP")
@@ -42,12 +42,12 @@ class Host:
             self.run("iptables", "-w", "-I", "INPUT", "-p", "tcp", "-s", ip, "--sport", str(port), "-j", "DROP")
 
     def reject(self, *others, answer):
-        """TCP connections from these addresses are refused, and packets of those that are open get the same answer."""
+        """TCP connections from these addresses are refused, and packets of open connections get the same answer."""
         for ip in others:
             self.run("iptables", "-w", "-I", "INPUT", "-p", "tcp", "-s", ip, "-j", "REJECT", "--reject-with", answer)
 
     def lose(self, percent):
-        """So many of the packets that come in are lost."""
+        """Drop this percentage of the incoming packets."""
         self.run("iptables", "-w", "-I", "INPUT", "!", "-i", "lo", "-m", "statistic", "--mode", "random", "--probability", str(percent / 100), "-j", "DROP")
 
     def heal(self):
@@ -59,7 +59,7 @@ class Host:
 
 
 def make(count):
-    """Hosts 2 to count + 1. Refuses outside of a namespace made for the test: it would change the machine's own network."""
+    """Create the hosts 2 to count + 1. Fail outside of with-zookeeper, because this would change the machine's own network."""
     if not os.environ.get("MUSTER_TEST_ZK"):
         raise RuntimeError("hosts are made below with-zookeeper only")
     if not pathlib.Path("/run/netns/.muster").exists():

@@ -22,7 +22,7 @@ def split(address):
 
 
 def request(sender, to, kind, data):
-    """The bytes of one message. An empty one has no header about its body."""
+    """The bytes of one message. A message without data has no Transfer-Encoding and no Content-Length."""
     name, ip, port = split(to)
     head = f"POST /{name}/{full_name(kind)} HTTP/1.1\r\nUser-Agent: libprocess/{sender}\r\nLibprocess-From: {sender}\r\nConnection: Keep-Alive\r\nHost: {ip}:{port}\r\n"
     if not data:
@@ -57,7 +57,7 @@ class Process:
         """tls: two ssl.SSLContext, for the server and for the client."""
         self.listener = socket.create_server((ip, port))
         self.ip, self.port, self.tls = ip, self.listener.getsockname()[1], tls
-        self.names = {name}  # all others get 404
+        self.names = {name}  # messages to other names get 404
         self.address = self.address_of(name)
         self.inbox = queue.Queue()
         self.links, self.accepted = {}, []
@@ -120,12 +120,12 @@ class Process:
         connection.close()
 
     def send(self, to, kind, body, sender=None):
-        """Send on the lasting connection to that process. body is a dict, or bytes. Like the library, lose the message if nobody listens."""
+        """Send on the lasting connection to that process. body is a dict, or bytes. Like the library, drop the message if the connection fails."""
         data = request(sender or self.address, to, kind, body if isinstance(body, bytes) else encode(kind, body))
         with self.lock, contextlib.suppress(OSError):
             if split(to)[1:] not in self.links:
                 self.links[split(to)[1:]] = connection = self.connect(to)
-                # Two threads may not use one TLS connection. So its answers stay unread, and nobody notices its end.
+                # Two threads may not use one TLS connection. So its answers stay unread, and this process does not notice its end.
                 if not self.tls:
                     threading.Thread(target=self.watch, args=(to, connection), daemon=True).start()
             self.links[split(to)[1:]].sendall(data)
@@ -136,7 +136,7 @@ class Process:
             connection.sendall(request(sender or self.address, to, kind, encode(kind, body)))
 
     def close(self):
-        """What the end of the process does."""
+        """Close all sockets, as the end of a real process does."""
         end(self.listener)
         with self.lock:
             links, self.links = list(self.links.values()), {}

@@ -1,5 +1,5 @@
-"""What tasks need before they start: slow downloads and pulls are waited for, stuck ones fail, and images that nobody uses go when the
-disk is short of room. Images come from a registry of the test's own to a real engine."""
+"""Downloads and pulls before a task starts: Muster waits for slow transfers, fails stuck transfers, and removes unused images when
+disk space is short. A real Docker engine pulls the images from the test's own registry."""
 import contextlib
 import http.server
 import json
@@ -32,7 +32,7 @@ class Registry:
         self.log.close()
 
     def pulls(self, name):
-        """How often the layer of an image was asked for."""
+        """How often the manifest of an image was requested."""
         return pathlib.Path(self.log.name).read_text().count(f"/v2/{name}/manifests/1")
 
 
@@ -45,7 +45,7 @@ def post(c, name, image, cmd="sleep 1000"):
 
 
 class Files(http.server.ThreadingHTTPServer):
-    """/slow comes for 10 s, a byte at a time. /stuck brings one byte."""
+    """Sends /slow byte by byte for 10 s. For /stuck, it sends one byte and then nothing."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def log_message(self, *_):
@@ -56,7 +56,7 @@ class Files(http.server.ThreadingHTTPServer):
             self.send_response(200)
             self.send_header("Content-Length", "100")
             self.end_headers()
-            with contextlib.suppress(OSError):  # whoever went away in the middle
+            with contextlib.suppress(OSError):  # the client may disconnect in the middle
                 for _ in range(100 if self.path == "/slow" else 1):
                     self.wfile.write(b"x")
                     self.wfile.flush()
@@ -88,7 +88,7 @@ def slow_downloads_are_waited_for_and_stuck_ones_fail():
 
 
 def a_new_leader_lets_a_download_go_on():
-    """It has not heard of the download before, which takes longer than a launch may."""
+    """The restarted master knows nothing of the download, and the download takes longer than --task_launch_timeout."""
     with Files() as files, Cluster(flags=["--task_launch_timeout=4000"], two_processes=True) as c:
         c.accepted("POST", "/v2/apps", {"id": "slow", "cpus": 0.1, "mem": 32, "cmd": "sleep 1000",
                                         "uris": [f"http://127.0.0.1:{files.server_port}/slow"]})
@@ -112,7 +112,7 @@ def a_stuck_pull_fails_with_the_name_of_its_image():
 
 
 def a_slow_pull_is_not_given_up():
-    """It takes a minute, and the launch time-out is a tenth of that."""
+    """The pull takes a minute, and the launch time-out is a tenth of that."""
     with Registry() as r, Cluster(flags=["--task_launch_timeout=6000"]) as c:
         post(c, "slow", f"{r.host}/slow:1")
 
@@ -131,7 +131,7 @@ def images_go_when_nobody_uses_them():
         image = f"{r.host}/plain:1"
         post(c, "app", image)
         c.wait_running("app", 1, 60)
-        # A stopped container of somebody else keeps the image, too.
+        # A stopped container of another program keeps the image, too.
         status, answer = docker("POST", "/containers/create?name=foreign", {"Image": image, "Cmd": ["true"]})
         check(status == 201, "make a container", answer)
         c.accepted("DELETE", "/v2/apps/app")

@@ -1,7 +1,8 @@
-# Three tests run at the same time, because they mostly wait. Each is in namespaces of its own, so it sees only its own ports, processes and mounts. The longest begin first, so that all lanes end together.
+# Three tests run at the same time, because they mostly wait. Each test has its own namespaces, so it sees only its own ports,
+# processes and mounts. The longest tests begin first, so that no long test runs alone at the end.
 long_tests = ['versions', 'crashes', 'loading', 'ha_story', 'ha_story_log', 'ha_log', 'ha_log_waits', 'ha_log_network', 'ha_network', 'ha_sessions']
 
-# Against the real thing. Without it a test is skipped (77), or fails when MU_REQUIRE names what is missing.
+# Tests with a real Docker engine. Without an engine a test is skipped (77), or fails when MU_REQUIRE names what is missing.
 if dep_cmocka.found() and 'docker' in get_option('integration') and 'containerizer_docker' in plugin_targets
     docker_engine = executable('docker_engine', 'docker_engine.c', 'dockerd.c', link_with: contract_world, dependencies: [test_dep, dep_dl])
     docker_crash = executable('docker_crash', 'docker_crash.c', link_with: contract_world, dependencies: [test_dep, dep_dl])
@@ -31,7 +32,7 @@ endif
 
 own_network = find_program('with-own-network')
 
-# The executable as its user runs it. Without an engine the same runs natively only.
+# These tests run the executable as a user does. When run by hand without with-dockerd, the scripts test only native tasks.
 python = find_program('python3')
 all_plugins = []
 foreach name, target : plugin_targets
@@ -44,7 +45,7 @@ foreach script, timeout_s : {'story': 600, 'checks': 300, 'definitions': 600, 'r
         depends: [muster, muster_container, all_plugins])
 endforeach
 
-# These need no engine. `command_line` has the commands for users, and `scheduler` runs beside a master of Mesos.
+# These tests need no engine. `command_line` tests the commands for users, and `scheduler` runs beside a mock of a Mesos master.
 foreach script : ['command_line', 'confinement', 'draining', 'executors', 'external', 'fetching', 'frameworks', 'image_store', 'migration_faults', 'native_images', 'operator_api', 'operator_events', 'pods', 'scheduler',
                   'v0_access', 'v0_drivers', 'v0_executors', 'v0_executors_secure', 'v0_framework_messages']
     test(script, own_network, args: [python.full_path(), meson.current_source_dir() / script + '.py'], suite: 'integration', timeout: 300,
@@ -69,7 +70,7 @@ test('pods_api', own_network, args: [python.full_path(), meson.current_source_di
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
     depends: [muster, muster_container, all_plugins])
 
-# External volumes, natively and in Docker. The namespaces end all mounts of the test.
+# External volumes, natively and in Docker. All mounts of the test disappear with its namespaces.
 foreach run : [['external_volumes', 'with-own-network', []], ['external_volumes_docker', 'with-dockerd', ['a_docker_container_has_the_volume']]]
     test(run[0], find_program(run[1]), suite: 'integration', timeout: 300,
         args: [python.full_path(), meson.current_source_dir() / 'external_volumes.py', run[2]],
@@ -83,7 +84,7 @@ test('networks', own_network, suite: 'integration', timeout: 300,
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
     depends: [muster, muster_container, all_plugins])
 
-# `muster init`, and what a stranger can do. In a network of its own, with the default ports.
+# `muster init`, and what an untrusted client can do. The test runs in its own network, with the default ports.
 test('secure', own_network, suite: 'integration', timeout: 300,
     args: [python.full_path(), meson.current_source_dir() / 'secure.py'],
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
@@ -98,7 +99,7 @@ if 'containerizer_docker' in plugin_targets
     endforeach
 endif
 
-# API plugins for tests: one connects them with agents through the leading master, the other sends everything back.
+# API plugins for tests: `tunnel` connects a test with an agent through the leading master, and `echo` sends everything back.
 tunnel = []
 echo = []
 if not get_option('static_plugins')
@@ -109,7 +110,7 @@ if not get_option('static_plugins')
 endif
 
 if 'registry_replicated_log' in plugin_targets
-    # Beside the released version, which is built once into the build directory.
+    # `versions` also runs the released version, which is built once into the build directory.
     test('versions', own_network, suite: 'integration', timeout: 1200, priority: 1,
         args: ['sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1") && export MUSTER_TEST_OLD_BINARY && exec "$2" "$3"',
             files('released'), meson.project_build_root(), python.full_path(), meson.current_source_dir() / 'versions.py'],
@@ -124,7 +125,7 @@ if 'registry_replicated_log' in plugin_targets
         depends: [muster, all_plugins])
 endif
 
-# Several masters, beside real ZooKeeper servers; with a Docker engine where containers are wanted. The chaos is a short one: by hand it runs as long as one likes.
+# Several masters, beside real ZooKeeper servers; some tests also have a Docker engine. ha_chaos runs only briefly here. Its first argument sets the duration.
 zookeeper = files('with-zookeeper')
 ha_env = ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'MUSTER_TEST_PLUGINS=' + meson.current_build_dir(),
     'PYTHONDONTWRITEBYTECODE=1']

@@ -1,7 +1,7 @@
-"""docs/migration.md from the first step to the last one, with each way back, on three simulated hosts.
+"""Run all steps of docs/migration.md, and the rollback of each step, on three simulated hosts.
 
 The files and commands come from the page itself, and the package's start script starts the services. The old cluster is a second Muster with the ports and paths
-of Mesos and Marathon. So this shows nothing about their code. The rules by which an agent of Mesos removes containers are in mesos_would_remove()."""
+of Mesos and Marathon. So this test does not run the code of Mesos or Marathon. The rules by which an agent of Mesos removes containers are in mesos_would_remove()."""
 import os
 import pathlib
 import re
@@ -20,7 +20,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BLOCKS = re.findall(r"^```\w*\n(.*?)^```$", (ROOT / "docs/migration.md").read_text(), re.S | re.M)
 WHOLE_HOST = "cpus:4;mem:8192;disk:20000;ports:[31000-32000]"
 SPREAD = [["hostname", "GROUP_BY", "2"]]
-# Nobody answers a question here, and no load balancer needs time.
+# The test cannot answer a prompt (--yes), and has no load balancer to wait for (--settle=0s).
 MUSTER = """muster() {
     case "$*" in
     import*--move*) set -- "$@" --yes --settle=0s ;;
@@ -79,7 +79,7 @@ class Service(cluster.Process):
         super().__init__([role, f"--ip={host.ip}", f"--hostname={host.ip}", *flags], root / f"{role}.log", host.prefix)
         self.root = root
         self.write("usr/lib/muster/beside-mesos", "")
-        # These files of Mesos must not count.
+        # The service must ignore these files of Mesos.
         self.write("etc/mesos-slave/work_dir", str(root / "mesos"))
         self.write("etc/mesos-master/zk", "zk://127.0.0.1:1/mesos")
 
@@ -164,14 +164,14 @@ class Site:
         return self.end(self.begin(commands, **variables), code)
 
     def set_share(self, shares):
-        """Give each agent of Muster so many times the share on the page."""
+        """Give each agent of Muster `shares` times the resources that the page shows."""
         for agent in self.agents:
             agent.configure("etc/muster/agent.conf", lambda text: re.sub(r"(cpus|mem|disk):(\d+)", lambda m: f"{m[1]}:{int(m[2]) * shares}", text))
             agent.restart()
         self.new.wait_cpus(shares, shares)
 
     def reserve(self, verb, shares):
-        """Change the reservation on each host by one share, to so many."""
+        """Change the reservation on each host by one share, so that `shares` shares are reserved."""
         def all_have(test):
             agents = self.old.agents().values()
             return len(agents) == 2 and all(test(a, a["reserved_resources"].get("moved", {}).get("cpus", 0)) for a in agents)
@@ -181,7 +181,7 @@ class Site:
         wait(lambda: all_have(lambda a, moved: moved == shares), "Mesos shows the reservation")
 
     def web_levels(self):
-        """The number of web servers after each start and end. They write it down themselves, so no moment is missed."""
+        """The number of web servers after each start and end. The servers record their own starts and ends, so no moment is missed."""
         levels = [0]
         for change in (self.dir / "web").read_text().split():
             levels.append(levels[-1] + int(change))
@@ -192,7 +192,7 @@ class Site:
 
 
 def start_the_old_cluster(s):
-    """One CPU has room for one web server, the pod and the database. So it does not matter on which host the last two are."""
+    """One CPU is enough for one web server, the pod and the database together. So it does not matter on which host the pod and the database run."""
     for p in s.mesos:
         p.start()
     s.old.wait_scheduler()
@@ -209,7 +209,7 @@ def start_the_old_cluster(s):
 
 
 def muster_starts_beside_mesos_and_leaves_again(s):
-    """The steps 1 and 2, their ways back, and both steps again."""
+    """The steps 1 and 2, their rollbacks, and both steps again."""
     before = s.old.tasks()
     s.master.configure("etc/muster/master.conf")
     s.master.start()
@@ -227,7 +227,7 @@ def muster_starts_beside_mesos_and_leaves_again(s):
 
 
 def a_group_moves_as_its_resources_do(s):
-    """Step 3. Muster has room for half of the web servers."""
+    """Step 3. At first, Muster has resources for only half of the web servers."""
     move, back = block('--move --group=/shop "'), block("--move-back")
     plan = s.run(block("--dry-run"))
     check("move     /shop/web (4 instances)" in plan and "move     /shop/cart" in plan and "wiki" not in plan, "the plan has the group only", plan)
@@ -256,7 +256,7 @@ def a_group_moves_as_its_resources_do(s):
 
 
 def mesos_would_remove(container):
-    """When an agent of Mesos starts, it removes the containers with such a name that it does not know."""
+    """When an agent of Mesos starts, it removes each unknown container whose name matches this pattern."""
     return any(re.fullmatch(r"/mesos-([^.]*\.)?[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.executor)?", name) for name in container["Names"])
 
 
@@ -267,7 +267,7 @@ def neither_agent_removes_what_the_other_has(s):
     ours = [c for c in cluster.docker_containers() if c["Labels"]["muster.agent"].endswith("/agent")]
     check(len(ours) == 2 and not any(map(mesos_would_remove, ours)), "Mesos would leave Muster's containers alone", ours)
 
-    # These are things as a real agent of Mesos has them: a container without labels, and an empty cgroup and directories in the middle of a launch.
+    # Create what a real agent of Mesos would have: a container without labels, and an empty cgroup and directories in the middle of a launch.
     name = str(uuid.uuid4())
     status, made = cluster.docker("POST", f"/containers/create?name=mesos-{name}", {"Image": "busybox", "Cmd": ["true"]})
     check(status == 201, "the engine makes a container", made)
@@ -275,7 +275,7 @@ def neither_agent_removes_what_the_other_has(s):
     places += [s.dir / h.name / "mesos" / d / name for h in s.workers for d in ("slaves", "containers")]
     for place in places:
         place.mkdir()
-    # The agent removes this one, which shows that it has looked for orphans.
+    # Muster's agent removes this container, which shows that it has looked for orphans.
     label = {"muster.agent": ours[0]["Labels"]["muster.agent"], "muster.container_id": str(uuid.uuid4())}
     orphan = cluster.docker("POST", "/containers/create", {"Image": "busybox", "Cmd": ["true"], "Labels": label})[1]["Id"]
     tasks = s.new.tasks()
@@ -291,7 +291,7 @@ def neither_agent_removes_what_the_other_has(s):
 
 
 def an_app_with_data_moves_by_hand(s):
-    """Step 4, its way back, and the step again."""
+    """Step 4, its rollback, and the step again."""
     def start(where, work_dir, lines):
         s.run(block("muster app scale /db 1").replace("scale", f"scale --url=http://{where.ip}:{where.api}"))
         wait(lambda: len(s.volume(work_dir).read_text().split()) == lines, "the database goes on with its data")
@@ -312,7 +312,7 @@ def an_app_with_data_moves_by_hand(s):
 
 
 def mesos_stops_and_comes_back(s):
-    """Step 5, and the way back from there."""
+    """Step 5, and its rollback."""
     check(s.old.tasks() == set(), "Mesos is empty", s.old.tasks())
     tasks, containers = s.new.tasks(), {c["Id"] for c in cluster.docker_containers()}
     for p in reversed(s.mesos):
@@ -320,7 +320,7 @@ def mesos_stops_and_comes_back(s):
     s.master.configure("etc/muster/master.conf", lambda text: re.sub(r"(?m)^(marathon_)?port=.*\n", "", text))
     s.master.restart()
     for agent in s.agents:
-        # The usual package has the names of Mesos for new containers.
+        # The usual package names new containers as Mesos does.
         agent.write("etc/muster/agent.conf", block("resources=cpus:4") + "docker_name_prefix=mesos-\n")
         agent.restart()
     s.old.wait_cpus(4, 4)
@@ -334,7 +334,7 @@ def mesos_stops_and_comes_back(s):
         p.start()
     s.old.wait_scheduler()
     s.old.wait_cpus(4, 4)
-    # Mesos has room for half of the web servers, until Muster gives up a share.
+    # Mesos has resources for only half of the web servers, until Muster gives up a share.
     command = s.begin(block("--move-back"))
     wait(lambda: s.new.instances("/shop/web") == 2, "half of the instances have moved back")
     s.set_share(2)

@@ -1,4 +1,4 @@
-"""`muster import --move` on a bad day, beside a mock of Marathon. migration.py has the whole story."""
+"""`muster import --move` with faults, against a mock of Marathon. migration.py tests a whole migration."""
 import contextlib
 import json
 import signal
@@ -31,7 +31,7 @@ def end(command, code):
 
 
 def wait_looks(old):
-    """The command has made a decision from answers that it has read after this call."""
+    """Wait until the command has polled Marathon twice. By then it has made a decision that is based on the current state."""
     looks = old.looks
     wait(lambda: old.looks >= looks + 2, "the command looks again")
 
@@ -81,7 +81,7 @@ def failed_requests_are_repeated_and_refused_ones_are_not():
         old.on_change = lambda now: 403
         err = user.error(*MOVE, old.url, code=1)
         check("/web does not move on: it cannot be scaled there" in err and "Not now" in err, "a refusal ends the move", err)
-        faults = [503, "drop", 409, None, "drop"]  # the last one loses the answer to a change that was made
+        faults = [503, "drop", 409, None, "drop"]  # the last fault loses the answer to a change that was made
         old.on_change = lambda now: faults.pop(0) if faults else None
         check(user.json(*MOVE, old.url)["moved"] == ["/web"] and not faults, "the move outlasts the faults", faults)
         check((old.app["instances"], len(c.running("web"))) == (0, 3), "the app has moved")
@@ -126,7 +126,7 @@ def two_opposite_moves_leave_the_app_running():
         wait(lambda: len(c.running("web")) == 3 and not c.get("/v2/deployments"), "the app runs in both clusters")
 
         def move_back(moment):
-            """The other move has seen the same instances, and scales down at the same moment."""
+            """Simulate a move in the opposite direction, which has seen the same instances and scales down at the same moment."""
             old.on_change = lambda now: None
             c.accepted("PUT", "/v2/apps/web", {"instances": 0})
         old.on_change = move_back

@@ -230,7 +230,7 @@ def the_sandbox_can_be_read():
 
 
 def mesos_paths_stay_in_the_sandbox(port, sandbox):
-    """The same files through Mesos' API."""
+    """Read the sandbox through Mesos' API."""
     listed = json.loads(raw(port, f"/files/browse?path={sandbox}/in")[2])
     check([e["path"] for e in listed] == [sandbox + "/in/a b", sandbox + '/in/x "1".html'], "a directory", listed)
     check(json.loads(raw(port, f"/files/browse?path={sandbox}/stdout")[2]) == [], "a file has no entries")
@@ -285,7 +285,7 @@ def programs_run_in_the_container_of_a_task():
         e = Exec(port, task, ["cat"], stdin="true")
         data = os.urandom(3_000_000)
         sender = threading.Thread(target=lambda: [e.send(0, data[at:at + 65536]) for at in range(0, len(data), 65536)] + [e.send(0)])
-        sender.start()  # nobody could read the output if this thread waited for room
+        sender.start()  # send from another thread, because this thread must read the output while the send blocks
         check(e.rest()[0] == data, "much input and output")
         sender.join()
         e = Exec(port, task, ["sh", "-c", "stty+size;read+x;stty+size"], tty="true", rows=40, columns=100)

@@ -1,4 +1,4 @@
-"""Apps in images without a Docker engine: files, user, volumes, shells and checks in a container, and what it leaves behind."""
+"""Apps in images without a Docker engine: files, user, volumes, shells and checks in a container, and the clean-up after it."""
 import contextlib
 import hashlib
 import io
@@ -162,7 +162,7 @@ def dead_processes_leave_nothing():
 
 
 def containers_of_a_pod_share_memory():
-    """Many instances, because both containers of each start at the same time."""
+    """The pod has many instances, to provoke a race: both containers of an instance start at the same time."""
     def container(name, command):
         return {"name": name, "image": {"kind": "DOCKER", "id": "busybox"}, "resources": {"cpus": 0.1, "mem": 16},
                 "exec": {"command": {"shell": f"{command}; exec sleep 1000"}}}

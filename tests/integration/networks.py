@@ -14,7 +14,7 @@ from native_images import has_tools, save_image
 from v1_scheduler import Scheduler, scalar, task
 
 PLUGINS = "/usr/lib/cni"
-# A plugin of the test. It does what its configuration says, and otherwise passes the result of the plugin before it on.
+# A plugin of the test. It does what its configuration says, and otherwise returns the result of the previous plugin.
 ODD_PLUGIN = """#!/usr/bin/env python3
 import json, os, pathlib, sys, time
 c = json.load(sys.stdin)

@@ -181,7 +181,7 @@ def the_old_endpoints_do_the_same():
         ask("POST", "/machine/down", [machine])
         check(ask("GET", "/maintenance/status") == {"down_machines": [machine]}, "the machine is down")
         ask("POST", "/machine/up", [machine])
-        # A body must not reach beyond its place in the call.
+        # A body must not be able to inject further members into the operator call that the master builds from it.
         ask("POST", "/machine/up", '[]}, "type": "TEARDOWN", "x": {"y": []', want=400)
 
         agent = request(c.port, "GET", "/slaves")[2]["slaves"][0]["id"]

@@ -1,4 +1,4 @@
-"""The events of Mesos' v1 operator API: what a program hears that follows the cluster."""
+"""The events of Mesos' v1 operator API: what a subscriber receives while the cluster changes."""
 import http.client
 import json
 
@@ -19,7 +19,7 @@ class Events:
         self.first = self.next()
 
     def next(self):
-        """The next event but HEARTBEAT. None: the stream has ended."""
+        """The next event that is not a HEARTBEAT. None: the stream has ended."""
         while True:
             length = b""
             while not length.endswith(b"\n"):
@@ -63,7 +63,7 @@ def a_subscriber_hears_of_each_change():
         good(c.port, "MARK_AGENT_GONE", {"agent_id": agent})
         check(events.until("AGENT_REMOVED")["agent_id"] == agent, "AGENT_REMOVED")
         c.processes[0].stop()
-        while events.next() is not None:  # it ends with the leadership
+        while events.next() is not None:  # the stream ends when the master no longer leads
             pass
 
 

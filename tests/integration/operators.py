@@ -61,7 +61,7 @@ def tasks_with(marker):
 
 
 def a_retired_agent_gives_its_tasks_to_others():
-    """With a task that needs a second to stop: it must never run twice."""
+    """The task needs a second to stop. Its replacement must not start before it has ended."""
     with Cluster(docker="", two_processes=True) as c:
         first, marker = c.processes[1], f"marker-{c.port}"
         c.accepted("POST", "/v2/apps", {"id": "one", "cpus": 0.1, "mem": 32, "backoffSeconds": 60, "upgradeStrategy": {"minimumHealthCapacity": 0},
@@ -87,14 +87,14 @@ def a_retired_agent_gives_its_tasks_to_others():
 def tasks_may_run_as_the_agents_own_user():
     for flags, user in (["--switch_user"], "nobody"), (["--no-switch_user"], "root"):
         with Cluster(flags, docker="") as c:
-            c.dir.chmod(0o755)  # for the way to the sandbox
+            c.dir.chmod(0o755)  # so that the task's user can reach the sandbox
             c.accepted("POST", "/v2/apps", {"id": "who", "cpus": 0.1, "mem": 32, "user": "nobody", "cmd": "id -un > who; exec sleep 1000"})
             task = c.wait_running("who", 1)[0]["id"]
             wait(lambda: c.read_sandbox(task, "who").strip() == user, f"with {flags} it runs as {user}")
 
 
 def docker_tasks_get_the_agents_time_to_stop():
-    """This one ignores SIGTERM, and its app names no grace period. The default is 3 s."""
+    """The task ignores SIGTERM, and its app names no grace period. The default is 3 s."""
     if not cluster.DOCKER_SOCKET:
         return
     marker = "ignores-sigterm-7"

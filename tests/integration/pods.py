@@ -40,7 +40,7 @@ def processes(instance):
 
 
 def fail(c):
-    """The reader of the only instance ends with an error."""
+    """Make the reader of the only instance end with an error."""
     (c.dir / "pipe").write_text("now\n")
 
 
@@ -63,7 +63,7 @@ def a_pod_lives_through_failures_and_upgrades():
         c.wait_quiet()
         check(seen(c, third) == "good day" and instances(c) == [third], "the upgrade replaces the instance", instances(c))
 
-        # The program that has written the file may still end.
+        # The program that has written the file may not have ended yet.
         before = wait(lambda: (lambda found: found if len(found) == 2 else None)(processes(third)), "both containers run, each with one process")
         agent.kill()
         agent.start()

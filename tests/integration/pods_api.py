@@ -1,4 +1,4 @@
-"""Pods as their users meet them: through Marathon's API and the commands, on a real agent."""
+"""Pods as users use them: through Marathon's API and the commands, on a real agent."""
 
 import cluster
 from cluster import Cluster, check, request, wait

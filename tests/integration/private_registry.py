@@ -13,10 +13,10 @@ SLOW = {"cpus": 0.1, "mem": 32, "cmd": "sleep 1000", "backoffSeconds": 600}  # o
 
 
 class EngineRegistry(Registry):
-    """Its images come from the engine."""
+    """A registry whose images the Docker engine pushes."""
 
     def image(self, name):
-        """A new image in the registry that the engine has no longer."""
+        """Push a new image to the registry, remove it from the engine, and return its name."""
         repo = f"{self.host}/team/{name}"
         check(docker("POST", f"/images/busybox/tag?repo={repo}&tag=1")[0] == 201, "tag the image")
         auth = base64.urlsafe_b64encode(json.dumps({"username": "reader", "password": PASSWORD}).encode()).decode()
@@ -41,7 +41,7 @@ def failure_of(c, name):
 
 
 def check_no_secret(c):
-    """Neither the password nor a form of it is where people look."""
+    """Check that no log and no API answer contains a password, in plain or encoded form."""
     places = {log.name: log.read_text(errors="replace") for log in c.dir.glob("*.log")}
     for port in (c.port, c.agent_port):
         for path in ("/flags", "/state"):
@@ -77,9 +77,9 @@ def an_app_brings_the_credentials_of_its_image():
         post(c, "old", r.image("old"), f"file://{old}")
         c.wait_running("old", 1, 60)
 
-        post(c, "there", private)  # as with Mesos: an image that is there is for all
+        post(c, "there", private)  # as with Mesos: every app may use an image that the engine already has
         c.wait_running("there", 1)
-        post(c, "forced", private, forcePullImage=True)  # unless the registry has to be asked
+        post(c, "forced", private, forcePullImage=True)  # but a forced pull needs credentials
         check("no basic auth credentials" in failure_of(c, "forced"), "the registry decides", failure_of(c, "forced"))
         check_no_secret(c)
 

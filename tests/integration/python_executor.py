@@ -1,6 +1,6 @@
 """An executor in plain Python, as an author of a framework would write it: it speaks Mesos' v1 executor API over HTTP.
 
-A task whose data is "finish" ends by itself. All others run until they are killed. The message "exit" ends the executor, and all others come back."""
+A task whose data is "finish" ends by itself. All other tasks run until they are killed. The message "exit" ends the executor. It sends all other messages back."""
 import base64
 import http.client
 import json

@@ -194,7 +194,7 @@ def fill(path):
 
 
 def says_full(text):
-    """The agent rewrites its journal after a second, and the new file may just fit: then only the disk is to blame."""
+    """Both messages are right. The agent rewrites its journal after a second, and the new file may just fit. After that, the agent reports only the full disk."""
     return "journal cannot be written (No space left" in text or "the disk of --work_dir is full" in text
 
 
@@ -210,7 +210,7 @@ def an_agent_with_a_full_disk_fails_new_tasks_by_name():
             c.accepted("POST", "/v2/apps", GOOD)
             task = c.wait_running("good", 1)[0]
             fill(directory / "filler")
-            for app in ("first", "second"):  # one finds out, one is told
+            for app in ("first", "second"):  # the first launch discovers the full disk, and the agent refuses the second
                 c.accepted("POST", "/v2/apps", {**GOOD, "id": app, "backoffSeconds": 1})
                 failure = wait(lambda: c.app(app).get("lastTaskFailure"), "a task that cannot be journalled ends")
                 check(says_full(failure["message"]), "and says why", failure)
@@ -219,7 +219,7 @@ def an_agent_with_a_full_disk_fails_new_tasks_by_name():
             status, _, text = request(c.agent_port, "GET", "/health")
             check(status == 503 and says_full(str(text)), "the agent says that it is unwell", status, text)
             (directory / "filler").unlink()
-            for app in ("first", "second"):  # by itself
+            for app in ("first", "second"):  # the agent recovers without a restart
                 c.wait_running(app, 1)
             check(request(c.agent_port, "GET", "/health")[0] == 200, "it is well again")
             c.processes[1].kill()

@@ -1,4 +1,4 @@
-"""A registry for tests: Debian's docker-registry on the loopback, open or with a password. Also images for it, without an engine."""
+"""A registry for tests: Debian's docker-registry on the loopback, open or with a password. This module also builds images without a Docker engine."""
 import base64
 import contextlib
 import hashlib
@@ -15,7 +15,7 @@ import cluster
 from cluster import check, request, wait
 
 PASSWORD = "open sesame: 1"
-HTPASSWD = "reader:$2b$05$TBXo/xzN1rFFSx4Y4rDQAODL.qhngqUX4AcXp.4pBNfJsq7PGuoc6\n"  # bcrypt of PASSWORD, the only form that docker-registry takes
+HTPASSWD = "reader:$2b$05$TBXo/xzN1rFFSx4Y4rDQAODL.qhngqUX4AcXp.4pBNfJsq7PGuoc6\n"  # bcrypt of PASSWORD, the only form that docker-registry accepts
 
 
 def login(password):
@@ -23,7 +23,7 @@ def login(password):
 
 
 class Registry:
-    """A registry of its own. With a password, it knows one user."""
+    """A private registry process. With has_password, it has one user, "reader"."""
 
     def __init__(self, has_password=True):
         self.has_password = has_password
@@ -60,7 +60,7 @@ class Registry:
         return False
 
     def archive(self, name, config):
-        """docker.tar.gz as people make it: `tar -czf docker.tar.gz .docker` at home."""
+        """docker.tar.gz as people make it: `tar -czf docker.tar.gz .docker` in the home directory."""
         path = self.dir / name / "docker.tar.gz"
         path.parent.mkdir()
         text = json.dumps(config).encode()

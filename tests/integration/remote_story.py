@@ -1,4 +1,4 @@
-"""`muster scheduler` as a framework of a Muster cluster: the story of an app from 2014, while each process is killed and comes back."""
+"""`muster scheduler` as a framework of a Muster cluster: the life of an app with a definition from 2014, while each process is killed and comes back."""
 import sys
 
 import cluster
@@ -10,7 +10,7 @@ SERVED = {"id": "web", "cmd": f"exec {sys.executable} -m http.server $PORT0", "c
 
 
 def frameworks(c):
-    """By id. There are none while no master leads."""
+    """The master's frameworks by id. The result is empty while no master leads."""
     try:
         status, _, state = request(c.port, "GET", "/state")
     except OSError:

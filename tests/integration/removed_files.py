@@ -1,4 +1,4 @@
-"""Somebody deletes files of a work_dir that is in use: nothing that was acknowledged gets lost, and new tasks run."""
+"""The files of a work_dir are deleted while it is in use. No acknowledged change may be lost, and new tasks must run."""
 import errno
 
 import cluster
@@ -8,7 +8,7 @@ APP = {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32}
 
 
 def remove_tree(path):
-    """Delete all files below path. A process that writes a deleted file anew meanwhile keeps its directory."""
+    """Delete all files below path. A directory stays if Muster writes a deleted file again in the meantime."""
     for entry in path.iterdir():
         if entry.is_dir():
             remove_tree(entry)
@@ -34,11 +34,11 @@ def a_master_keeps_its_apps():
         create(c, "before")
         remove_tree(c.dir / "master")
         create(c, "after")
-        master.kill()  # at once: what was answered 201 is on the disk
+        master.kill()  # kill at once: after the answer 201, the app must be on the disk
         master.start()
         c.wait_ready()
         check(apps(c) == ["/after", "/before"], "both apps are there", apps(c))
-        remove_tree(c.dir / "master")  # nobody changes anything now, and the master notices all the same
+        remove_tree(c.dir / "master")  # the master must notice this even without a new change
         wait(lambda: all((c.dir / "master/replicated_log" / f"{name}.log").exists() for name in ("apps", "master")), "the logs are back")
 
 

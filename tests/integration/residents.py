@@ -1,4 +1,4 @@
-"""Apps with persistent volumes keep their data, whatever dies. Run below with-zookeeper 3. An argument is the seed of an earlier run.
+"""Apps with persistent volumes keep their data, whatever dies. Run under with-zookeeper 3. To repeat a run, give its seed as the argument.
 
 Each instance appends numbers to a file in its volume. Meanwhile the app is scaled, restarted, moved off a host and back, and wiped. At random moments the leading
 master, an agent or a task is killed. No number may be missing, and the deleted app leaves nothing behind."""
@@ -12,7 +12,7 @@ import cluster
 from cluster import check, wait
 from ha_cluster import HaCluster
 
-# The next number is that of the line. So the file shows a second task that writes to it, and a task that began with an empty volume.
+# Each line contains its own line number. So the file reveals a second task that writes to it, or a task that began with an empty volume.
 COUNT = "n=$(cat data/log 2>/dev/null | wc -l); while :; do n=$((n+1)); echo $n >> data/log; sleep 0.05; done"
 APP = {"id": "/db", "cmd": COUNT, "cpus": 0.1, "mem": 32, "instances": 3, "backoffSeconds": 1, "backoffFactor": 1, "taskKillGracePeriodSeconds": 1,
        "upgradeStrategy": {"minimumHealthCapacity": 0, "maximumOverCapacity": 0},
@@ -22,7 +22,7 @@ NOT_FOUND = 4  # exit status of the command line
 
 
 class Volumes:
-    """What the disks of all agents have, and what they had."""
+    """The volumes on the disks of all agents, and the number of lines that each had at the last check."""
 
     def __init__(self, c):
         self.c, self.seen, self.wiped = c, {}, set()
@@ -31,7 +31,7 @@ class Volumes:
         return {p.name: p for p in cluster.paths(self.c.dir, "agent*/volumes/roles/*/*")}
 
     def look(self):
-        """Every number that was ever seen is still there."""
+        """Check that every number that was ever seen is still there."""
         found = self.all()
         for name in self.seen.keys() - self.wiped:
             check(name in found, "a volume is lost", name, self.seen[name])

@@ -1,4 +1,4 @@
-"""`muster scheduler` beside a master of Mesos (fake_mesos.py): the life of an app, restarts of the scheduler, and masters on a bad day."""
+"""`muster scheduler` beside a mock of a Mesos master (fake_mesos.py): the life of an app, restarts of the scheduler, and masters that misbehave."""
 import base64
 import contextlib
 import http.server
@@ -48,7 +48,7 @@ class Scheduler:
     def ask(self, method, path, body=None):
         try:
             return request(self.port, method, path, body)
-        except OSError:  # it starts
+        except OSError:  # the process does not listen yet
             return 0, {}, None
 
     def change(self, method, path, body=None):

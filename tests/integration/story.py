@@ -1,4 +1,4 @@
-"""The story of one machine: an app is posted, runs, is scaled, healed, changed and stopped; in Docker and natively."""
+"""The life of an app on one machine, in Docker and natively: it is posted, runs, is scaled, has a killed task replaced, is changed and is stopped."""
 import os
 import signal
 import socket
@@ -67,7 +67,7 @@ def the_story_of_2014_in_docker():
 def the_same_story_natively():
     with Cluster(docker="") as c:
         def shells():
-            """The tasks' shells: not what they have just forked and not yet made into something else."""
+            """The tasks' shells, without their children that have been forked but have not called exec yet."""
             found = {}
             for pid in cluster.processes_with("MARATHON_APP_ID=/clock"):
                 try:
@@ -134,11 +134,11 @@ def a_download_that_is_broken_off_leaves_nothing_open():
         def position(n):
             try:
                 return open(f"{own}/fdinfo/{n}").readline()
-            except FileNotFoundError:  # the file of the last reader is closed at this moment
+            except FileNotFoundError:  # the server has just closed the file of the previous download
                 return None
 
         def stands_still():
-            """The reader takes nothing: the server has read as far as it may, and waits."""
+            """Return true if the server has stopped reading the file, because the client does not read the answer."""
             places.append([position(n) for n in open_files()])
             return places[-1] and places[-1] == places[-2]
         for _ in range(3):

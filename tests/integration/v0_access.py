@@ -1,4 +1,4 @@
-"""Drivers of schedulers in a closed cluster: sign-in, rules, rate limits and TLS hold for them too."""
+"""Schedulers with the driver library in a cluster that demands authentication: sign-in, ACLs, rate limits and TLS apply to them too."""
 import contextlib
 import json
 import ssl
@@ -19,7 +19,7 @@ USERS = "ops o-secret\njoe j-secret\nann a-secret\n"
 
 @contextlib.contextmanager
 def closed(*flags, **kw):
-    """People must sign in to change anything. No flag speaks of frameworks."""
+    """A cluster in which users must sign in to change anything. It has no flag for the authentication of frameworks."""
     with files(users=USERS) as f, signed_in("ops", "o-secret"):
         with Cluster(docker=False, flags=[f"--credentials={f['users']}", "--authenticate_http_readwrite", *flags], **kw) as c:
             yield c
@@ -50,7 +50,7 @@ def only_a_driver_with_the_right_secret_registers():
             with Driver(c.port, id=d.info["id"]) as thief:
                 thief.sign_in("ann", "a-secret")
                 check("principal" in thief.register(), "another principal cannot take over", thief.error)
-            # Agents cannot know who has signed in, so the data goes through the master.
+            # An agent cannot know which driver has signed in, so the data goes through the master.
             d.launch("custom", executor=EXECUTOR)
             d.state("custom", "TASK_RUNNING")
             (agent, address), = d.agent_addresses.items()
@@ -78,7 +78,7 @@ def the_address_of_a_driver_is_no_password():
         check(d.error is None and list(frameworks(c)) == [d.info["id"]["value"]] and framework(c, d)["active"], "the framework goes on", d.error)
         check(d.process.address not in c.processes[0].log.read_text(), "the log does not tell the address")
 
-        # A pass counts only for messages from the IP address that has signed in.
+        # A sign-in is valid only for messages from the IP address that has signed in.
         with joe(c) as e:
             far.process.send(e.master, "Call", calls[2], sender=e.process.address)
             check("not authenticated" in e.until(lambda: e.error, "an error"), "a stranger cannot use the pass", e.error)

@@ -1,17 +1,17 @@
-"""What schedulers with Mesos' driver library and a master of Mesos 1.12 said to each other. v0_drivers.py plays the schedulers' part against Muster.
+"""Recorded conversations between schedulers with Mesos' driver library and a master of Mesos 1.12. v0_drivers.py plays the schedulers' part against Muster.
 
-A step is who, what, and its arguments:
+A step is a tuple: the name of a scheduler, one of these actions, and the action's arguments.
 
     starts   the process of this scheduler begins
     sends    a message to the master
     tells    data for an executor, to the agent
-    gets     the next message of its lane, which must contain the pattern. Each task is a lane, and so is each other type of message
+    gets     the next message of its lane, which must contain the pattern. A lane is the updates of one task, or the messages of one other type
     has_no   no message of this type is left, after the master has handled all calls
     dies     its process ends
-    finds_running  it acknowledges what the agent repeats, and reconciles until these tasks are running
+    finds_running  the scheduler acknowledges repeated updates, and reconciles until these tasks are running
     sees     the cluster does something, or comes into a state: see v0_drivers.py
 
-A text with $ is a variable. It gets its value where it is first in a pattern. None in a pattern means that the field is absent."""
+A string that begins with $ is a variable. It gets its value from the first pattern that contains it. None in a pattern means that the field is absent."""
 import sys
 from pathlib import Path
 
@@ -59,7 +59,7 @@ def launches(who, *tasks):
 
 
 def update(who, name, state, **more):
-    """From the agent, and to be acknowledged."""
+    """A status update from the agent, which the scheduler must acknowledge."""
     uuid = f"${name}_{state}"
     status = {"task_id": {"value": name}, "state": state, "slave_id": "$agent", "uuid": uuid, **more}
     return who, "gets", "StatusUpdateMessage", {"update": {"framework_id": "$framework", "slave_id": "$agent", "status": status, "uuid": uuid}, "pid": "$pid"}
@@ -74,13 +74,13 @@ def reaches(who, name, *states):
 
 
 def answer(who, name, state, message, **more):
-    """From the master itself."""
+    """A status update that the master itself creates."""
     status = {"task_id": {"value": name}, "state": state, "message": message, "source": "SOURCE_MASTER", "reason": "REASON_RECONCILIATION", "uuid": None}
     return who, "gets", "StatusUpdateMessage", {"update": {"framework_id": "$framework", "status": status, "uuid": None, **more}, "pid": None}
 
 
 def echoes(who):
-    """Through the master, and then directly. The first answer shows that the agent has heard of this scheduler."""
+    """Send data to the executor through the master, and then directly. The first answer shows that the agent knows the address of this scheduler."""
     def back(data):
         return who, "gets", "ExecutorToFrameworkMessage", {"slave_id": "$agent", "framework_id": "$framework", "executor_id": {"value": "echo"}, "data": data}
     return [call(who, "MESSAGE", slave_id="$agent", executor_id={"value": "echo"}, data=b"first"), back(b"first"), (who, "tells", "echo", b"hello"), back(b"hello")]
@@ -192,7 +192,7 @@ CONVERSATIONS = {
         ("b", "starts"), comes_back("b", force=False), error("b", "Framework failed over"), ("a", "has_no", "FrameworkErrorMessage"),
         *stops("a"),
     ],
-    # Mesos does the same only for a framework with checkpointing. In Muster, all tasks survive their agent.
+    # In Mesos, tasks survive a restart of the agent only for a framework with checkpointing. In Muster, all tasks survive their agent.
     "the agent restarts": [
         *runs_both("a"), call("a", "REVIVE"), offered("a", "$offer2"),
         ("a", "sees", "agent_restart"), ("a", "gets", "RescindResourceOfferMessage", {"offer_id": "$offer2"}), offered("a", "$offer3"),

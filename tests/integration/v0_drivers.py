@@ -194,7 +194,7 @@ def an_unreachable_driver_changes_nothing_and_is_in_the_log():
 
 
 def the_master_answers_under_the_address_that_the_driver_uses():
-    """A driver ignores all other senders. This host has many loopback addresses."""
+    """A driver ignores messages whose sender is not the address that it uses for the master. This host has many loopback addresses."""
     with Cluster(docker=False, two_processes=True, flags=["--advertise_ip=127.0.0.7"]) as c, Driver(c.port) as d:
         check(d.register() is None and d.seen[0].body["master_info"]["pid"] != d.master, "the master calls itself otherwise", d.seen)
 
@@ -337,7 +337,7 @@ def stalled_book(c):
 
 
 def a_restarted_master_takes_back_no_driver_that_has_got_an_error():
-    """Such a driver may still send TEARDOWN, which would end the tasks of its successor."""
+    """A driver that has received an error may still send TEARDOWN, which would end the tasks of its successor."""
     with Cluster(docker=False, two_processes=True) as c, Driver(c.port) as old:
         master = c.processes[0]
         old.register()
@@ -383,7 +383,7 @@ def connections_schedulers_and_agents_die_and_each_task_runs_once():
         d.offers.clear()
         d.until(lambda: any(offer["id"] != old["id"] for offer in d.offers.values()), "the master connects again")
 
-        # The scheduler dies before it hears of its task.
+        # The scheduler dies before it receives an update of its task.
         d.launch("first", **counted(c, "first"))
         wait(lambda: starts(c, "first"), "the task runs")
         d.process.close()

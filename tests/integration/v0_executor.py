@@ -5,7 +5,7 @@ The executor answers each framework message with the same data, except for these
     exit N        exit with this status
     finish all    report the end of all tasks, and exit at once
 
-A task whose data is "finish" ends by itself. All others run until they are killed. The file `address` in the sandbox has the executor's address."""
+A task whose data is "finish" ends by itself. All other tasks run until they are killed. The file `address` in the sandbox has the executor's address."""
 import os
 import pathlib
 import ssl
@@ -51,7 +51,7 @@ class Driver:
             libprocess.end(connection)
 
     def handle(self, m):
-        """Do the driver's part. Returns what the executor hears of it, or None."""
+        """Do the driver's part. Returns the event that the driver passes on to the executor, or None."""
         if m.kind in ("ExecutorRegisteredMessage", "ExecutorReregisteredMessage"):
             self.is_connected = True
         elif m.kind == "ReconnectExecutorMessage":

@@ -11,7 +11,7 @@ from v1_scheduler import Scheduler, scalar
 
 HERE = pathlib.Path(__file__).parent
 PROGRAM = f"exec {sys.executable} -B {HERE / 'v0_executor.py'}"
-# The container only shows its environment. The test runs the driver, so that it can stop at any point of a conversation.
+# The container only writes its environment to a file. The test runs the driver, so that it can stop at any point of a conversation.
 PUPPET = "env > env.new && mv env.new env && exec sleep 1000"
 
 
@@ -37,7 +37,7 @@ class Stage:
         self.scheduler.accept(offer, {"type": "LAUNCH", "launch": {"task_infos": tasks}})
 
     def file(self, executor, name):
-        """The text of a file in the sandbox, when it has one."""
+        """Wait until this file in the executor's sandbox is not empty, and return its text."""
         pattern = f"agent/slaves/*/frameworks/*/executors/{executor}/runs/*/{name}"
         return wait(lambda: "".join(p.read_text() for p in cluster.paths(self.cluster.dir, pattern)[:1]), f"{executor} has written {name}")
 
@@ -61,7 +61,7 @@ class Stage:
         return p
 
     def updates(self, name):
-        """The updates that the scheduler has got. One that came again with the same uuid counts once."""
+        """The updates that the scheduler has got. A repeated update with the same uuid is listed once."""
         statuses = [e["update"]["status"] for e in self.scheduler.seen if e["type"] == "UPDATE"]
         return list({s["uuid"]: s for s in statuses if s["task_id"]["value"] == name and "uuid" in s}.values())
 
@@ -120,7 +120,7 @@ class Puppet(Driver):
         return m
 
     def come_back(self):
-        """Answer the agent's call. Returns the types of the messages that the agent sends before it confirms the return."""
+        """Answer the agent's ReconnectExecutorMessage. Returns the types of the messages that the agent sends before ExecutorReregisteredMessage."""
         self.expect("ReconnectExecutorMessage")
         before = []
         while (m := self.take()).kind != "ExecutorReregisteredMessage":
@@ -132,7 +132,7 @@ class Puppet(Driver):
 
 @contextlib.contextmanager
 def stage(*agent_flags, flags=(), scheduler=Scheduler, **info):
-    """A busy machine must not end an executor that comes back."""
+    """Yield a Stage. The re-registration timeout is long, so that the agent does not end a returning executor on a busy machine."""
     with Cluster(docker=False, two_processes=True, flags=flags, agent_flags=["--executor_reregistration_timeout=1mins", *agent_flags]) as c:
         s = Stage(c, scheduler(f"127.0.0.1:{c.port}", **info))
         s.scheduler.subscribe()

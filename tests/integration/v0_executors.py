@@ -72,7 +72,7 @@ def the_exit_of_an_executor_fails_its_tasks():
 
 
 def the_last_updates_of_an_executor_count():
-    """The agent finds the exit and the updates at the same time, and nobody takes its answers any more."""
+    """The agent finds the exit and the updates at the same time, and its acknowledgements cannot be delivered."""
     with stage() as s:
         names = [f"t{i}" for i in range(8)]
         s.launch(*names)
@@ -162,7 +162,7 @@ def a_restart_of_the_agent_loses_and_doubles_nothing():
         for state in ("TASK_FINISHED", "TASK_RUNNING", "TASK_STARTING"):
             p.make_update("ended", state)
         s.start_agent()
-        # An update must not overtake those that the agent has missed.
+        # An update must not overtake earlier updates that the agent has missed.
         p.hang_up()
         p.send("StatusUpdateMessage", update=next(u for u in p.updates.values() if u["status"]["state"] == "TASK_FINISHED"))
         p.tell(b"read up to here")
@@ -187,7 +187,7 @@ def a_restart_of_the_agent_loses_and_doubles_nothing():
 def the_agent_may_die_in_each_step_of_a_registration():
     with stage() as s:
         p = s.puppet("a")
-        s.restart_agent()  # before the executor has said a word
+        s.restart_agent()  # before the executor has sent anything
         p.register()
         p.expect("ExecutorRegisteredMessage")
         s.history("a", "TASK_DROPPED")  # the agent cannot know that it has not sent the task
@@ -195,10 +195,10 @@ def the_agent_may_die_in_each_step_of_a_registration():
         p.expect("RunTaskMessage")
         s.restart_agent()  # before the first update
         check(p.take().kind == "ReconnectExecutorMessage", "the agent calls")
-        s.restart_agent()  # before the answer to its call
+        s.restart_agent()  # before the answer to ReconnectExecutorMessage
         p.expect("ReconnectExecutorMessage")
         check(p.take().kind == "ExecutorReregisteredMessage", "the agent confirms")
-        s.restart_agent()  # before the executor knows that
+        s.restart_agent()  # before the executor has handled the confirmation
         p.come_back()
         p.update("b", "TASK_FINISHED")
         s.history("b", "TASK_FINISHED")

@@ -1,4 +1,4 @@
-"""Nobody gets around the rules of an agent with the v0 protocol, and bad messages change nothing."""
+"""The v0 protocol offers no way around the access rules of an agent, and bad messages change nothing."""
 import http.client
 import pathlib
 import socket
@@ -24,7 +24,7 @@ def post(s, to, kind, body, sender):
 
 
 def claims(p, task):
-    """All that an executor can say after its registration."""
+    """One message of each type that an executor can send after its registration."""
     update = p.make_update(task, "TASK_FAILED")
     del p.updates[update["uuid"]]
     return [("StatusUpdateMessage", {"update": update}), ("ReregisterExecutorMessage", {**p.ids, "updates": [update]}),
@@ -32,7 +32,7 @@ def claims(p, task):
 
 
 def is_untouched(s, p, task):
-    """Each way keeps its order, so earlier messages would arrive before these."""
+    """Check that no forged message has got through. Each direction keeps its order, so a forged message would arrive before the genuine messages of this check."""
     p.tell(b"genuine")
     check(s.heard() == b"genuine", "the scheduler has got no other message")
     s.tell(b"genuine", p.ids["executor_id"]["value"])
@@ -119,7 +119,7 @@ def each_executor_needs_its_own_key_if_the_agent_asks_for_passwords():
         for executor, task in ((p, "a"), (old, "old")):
             executor.come_back()
             is_untouched(s, executor, task)
-        # Mesos' library for the v1 API also begins its paths with that name. The key is no password there.
+        # Mesos' library for the v1 API also begins its paths with that name. The key in that name does not replace the token there.
         name, port = p.agent.split("@")[0], s.cluster.agent_port
         call = {"type": "MESSAGE", **p.ids, "message": {"data": ""}}
         check(request(port, "POST", f"/{name}/api/v1/executor", call)[0] == 401, "the v1 API needs the token")
@@ -176,7 +176,7 @@ def malformed_messages_change_nothing():
 
 
 def an_oversized_message_costs_the_executor_nothing_else():
-    """The server ends the connection, and the driver then waits for a call."""
+    """The server ends the connection, and the driver then waits for ReconnectExecutorMessage."""
     with stage() as s:
         p = s.running_puppet("a")
         p.tell(bytes(9 << 20))
@@ -198,7 +198,7 @@ def both_directions_use_tls():
             s.restart_agent()
             s.kill("a")
             s.history("a", "TASK_RUNNING", "TASK_KILLED")
-            # The agent neither takes plain messages nor sends any.
+            # The agent neither accepts plain messages nor sends any.
             s.launch("b", executor="plain", command=PUPPET)
             p = s.puppet_of("plain")
             with socket.create_connection(("127.0.0.1", s.cluster.agent_port), timeout=60) as plain:

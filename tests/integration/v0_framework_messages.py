@@ -1,4 +1,4 @@
-"""A scheduler and an executor that both speak the v0 protocol: the ways of their messages while other parts die."""
+"""A scheduler and an executor that both speak the v0 protocol: the routes of their messages while other parts die."""
 import contextlib
 
 import cluster

@@ -1,4 +1,4 @@
-"""The driver of a scheduler in plain Python. It follows the rules of Mesos' driver library, also those that make a master's life hard:
+"""The driver of a scheduler in plain Python. It follows the rules of Mesos' driver library, including the rules that are inconvenient for a master:
 it ignores messages from any other master than its own, and it never notices that a connection has ended."""
 import hashlib
 import hmac
@@ -29,7 +29,7 @@ class Driver:
         self.info = {"user": "root", "name": "v0 test", "failover_timeout": 600, "checkpoint": True, **info}
         self.force = "id" in info
         self.acknowledges = True
-        self.seen = []  # all messages that it has taken
+        self.seen = []  # all messages that it has accepted
         self.offers, self.agent_addresses = {}, {}
         self.states = {}  # of each task, the newest last
         self.is_registered, self.error = False, None
@@ -134,13 +134,13 @@ class Driver:
         self.until(lambda: self.states.get(name, [])[-1:] == [wanted], f"{name} is {wanted}")
 
     def offer(self):
-        """A large one. Resources that a task has just released may come as an offer of their own."""
+        """Wait for an offer with more than one CPU. Resources that a task has just released may come as an offer of their own."""
         def is_large(offer):
             return any(r["name"] == "cpus" and r["scalar"]["value"] > 1 for r in offer["resources"])
         return self.until(lambda: next(filter(is_large, self.offers.values()), None), "a large offer")
 
     def catch_up(self):
-        """Wait until the master has handled all calls so far, and take what it has sent until then."""
+        """Wait until the master has handled all calls so far, and receive all messages that it has sent until then."""
         name = f"nobody-{uuid.uuid4()}"
         self.call("KILL", task_id={"value": name})
         self.until(lambda: self.states.pop(name, None), "the answer about an unknown task")

@@ -149,7 +149,7 @@ class Scheduler:
     # ---- tasks ----
 
     def offer(self):
-        """A large one. Resources that a task has just released may come as an offer of their own."""
+        """Wait for an offer with more than one CPU. Resources that a task has just released may come as an offer of their own."""
         def is_large(offer):
             return any(r["name"] == "cpus" and r["scalar"]["value"] > 1 for r in offer["resources"])
         return self.until(lambda: next((o for o in self.offers.values() if is_large(o)), None), "a large offer")
@@ -159,7 +159,7 @@ class Scheduler:
         return self.call("ACCEPT", offer_ids=[offer["id"]], operations=list(operations), filters={"refuse_seconds": refuse_seconds})
 
     def step_back(self):
-        """Leave all resources to others, until it subscribes again."""
+        """Leave all resources to other frameworks, until this scheduler subscribes again."""
         self.call("SUPPRESS")
         if self.offers:
             self.call("DECLINE", offer_ids=[o["id"] for o in self.offers.values()])

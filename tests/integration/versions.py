@@ -1,4 +1,4 @@
-"""A cluster that is upgraded host by host: processes of commit 9420823 beside today's, either master leading, no task touched.
+"""A cluster that is upgraded host by host: processes of commit 9420823 run beside current processes. Either version may lead, and no task may be restarted.
 
 MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
 import os
@@ -11,7 +11,7 @@ import cluster
 from cluster import Process, check, free_ports, request, wait
 
 OLD = os.environ["MUSTER_TEST_OLD_BINARY"]
-# `meson test` names today's libraries here, and the old executable would load them instead of its own.
+# `meson test` names the current libraries here, and the old executable would load them instead of its own.
 os.environ.pop("LD_LIBRARY_PATH", None)
 PLAIN = {"id": "plain", "cmd": "while sleep 1; do :; done", "cpus": 0.1, "mem": 16}
 CHECKED = {"id": "checked", "cmd": "touch well; while sleep 1; do :; done", "cpus": 0.1, "mem": 16,
@@ -107,7 +107,7 @@ def a_new_master_leads_an_old_agent_which_is_then_upgraded():
         c.wait_back({"plain": plain})
         c.scale_works("plain")
         plain = c.running("plain")
-        # Checks wait until the agent can do them. The app runs, its deployment ends, and it says why nothing is healthy.
+        # Checks wait until the agent can do them. Until then the app runs and its deployment ends, but no task counts as healthy.
         c.post(CHECKED)
         checked = c.wait_running("checked")
         wait(lambda: c.ask("GET", "/v2/deployments")[2] == [], "the deployment ends without checks")
@@ -138,7 +138,7 @@ def an_old_master_leads_again_and_keeps_what_it_does_not_know():
 
 def plugins_that_were_compiled_for_the_old_version_work():
     with Mixed() as c:
-        # As after an upgrade: the plugins stay, and libmuster.so is today's. They look for it beside their folder.
+        # As after an upgrade: the plugins stay, and libmuster.so is the current version. The plugins look for that library beside their folder.
         for old in (pathlib.Path(OLD).parent / "plugins").glob("*.so"):
             (c.dir / "plugins").mkdir(exist_ok=True)
             shutil.copy(old, c.dir / "plugins")
@@ -154,7 +154,7 @@ def plugins_that_were_compiled_for_the_old_version_work():
 
 
 def an_old_agent_is_not_asked_to_connect():
-    """It would close its link, because it does not know the message."""
+    """An old agent would close its link, because it does not know the message OPEN_CHANNEL."""
     with Mixed() as c:
         c.master.run(cluster.MUSTER, f"--plugin_dir={os.environ['MUSTER_TEST_PLUGINS']}", "--api=mesos,marathon,tunnel")
         c.agent.run(OLD)
@@ -175,7 +175,7 @@ def an_old_agent_is_not_asked_to_connect():
             ask(timeout=2)
             check(False, "the agent waits for a request")
         except TimeoutError:
-            pass  # connected: the agent's server says nothing before it is asked
+            pass  # connected: the agent's server sends nothing before it gets a request
 
 
 def an_old_master_stops_pods_and_keeps_their_definitions():

@@ -1,4 +1,4 @@
-"""What people see who may not see all apps, with real rules and processes. Team b's things have `team-b` in their names."""
+"""The answers to users who may see only some apps, with real ACLs and processes. Everything that belongs to team b has `team-b` in its name."""
 import contextlib
 import http.client
 import json
@@ -16,7 +16,7 @@ def rule(names, **what):
     return {"principals": {"values": names.split()}, **{key: value if isinstance(value, dict) else {"values": [value]} for key, value in what.items()}}
 
 
-# Each team sees its own apps. Ann may change them, and Ben may only look. Eva sees the apps but nothing of the hosts.
+# Each team sees its own apps. Ann may change them, and Ben may only read them. Eva sees the apps but nothing of the hosts.
 TEAMS = {
     "permissive": False,
     "view_apps": [rule("ops", apps=ANY), rule("ann ben eva", apps="/team-a/%")],
@@ -41,7 +41,7 @@ def app(app_id, **more):
 
 @contextlib.contextmanager
 def company():
-    """A closed cluster with an app of each team."""
+    """A cluster that demands authentication, with an app of each team."""
     with files(users=USERS, agent="agent agent-secret", acls=json.dumps(TEAMS)) as f, signed_in("ops", "ops-secret"):
         common = ["--authenticate_http_readonly", "--authenticate_http_readwrite", f"--acls={f['acls']}", "--logging_level=TRACE"]
         with Cluster(two_processes=True, docker="", flags=[f"--credentials={f['users']}", "--authenticate_agents", *common],
@@ -70,7 +70,7 @@ class Company:
         text = "".join(p.log.read_text(errors="replace") for p in self.cluster.processes)
         node = self.cluster.get("/muster/nodes")["nodes"][0]["id"]
         for listener, pattern in re.findall(r"listener=(\w+) method=GET pattern=(\S+) action", text):
-            if "/api/v1/" in pattern:  # these are for members, and their answers may never end
+            if "/api/v1/" in pattern:  # these routes are for agents and masters, and their answers may never end
                 continue
             for team in "ab":
                 filled = pattern.replace("{task}", self.tasks[team])
@@ -79,7 +79,7 @@ class Company:
 
 
 def reads(c, name, word):
-    """Where the person finds the word, although it is not in the question."""
+    """The paths whose answer to this user contains `word`, although the path itself does not contain it."""
     found = []
     for port, path in c.paths():
         if word not in path:
@@ -111,7 +111,7 @@ def people_change_only_what_they_may():
                 ("ann", "DELETE", "/v2/groups/team-b", None, 404),
                 ("ann", "GET", f"/muster/tasks/{other}/exec?arg=id", None, 404),
                 ("ben", "GET", f"/muster/tasks/{own}/exec?arg=id", None, 403),
-                ("ann", "GET", f"/muster/tasks/{own}/exec?arg=id", None, 426),  # the agent misses the header Upgrade
+                ("ann", "GET", f"/muster/tasks/{own}/exec?arg=id", None, 426),  # allowed, but the request has no header Upgrade
                 ("ann", "PUT", "/v2/apps/team-a/web", {"instances": 2}, 200)):
             status, text = c.ask(name, method, path, body)
             check(status == wanted, f"{name}: {method} {path}", status, text)

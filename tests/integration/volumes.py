@@ -1,4 +1,4 @@
-"""A persistent volume that a framework makes: its data outlives the task, the agent, the master and the scheduler, until DESTROY."""
+"""A persistent volume that a framework creates: its data outlives the task, the agent, the master and the scheduler, until DESTROY."""
 import json
 import os
 import random

@@ -15,14 +15,14 @@ APP = {"id": "one", "cpus": 0.1, "mem": 32, "cmd": "sleep 1000"}
 
 
 def give(path):
-    """Make nobody the owner of a master's files, as `chown -R` does."""
+    """Make the user `nobody` the owner of a master's files, as `chown -R` does."""
     path.mkdir(exist_ok=True)
     for one in [path, *path.rglob("*")]:
         os.chown(one, NOBODY.pw_uid, NOBODY.pw_gid)
 
 
 def clusters():
-    """Name and flags of each kind."""
+    """Yield the name and the flags of each combination of election and registry."""
     zk = os.environ["MUSTER_TEST_ZK"]
     yield "alone", ["--registry=in_memory"]
     yield "alone_log", ["--registry=replicated_log"]
@@ -67,7 +67,7 @@ def a_master_that_was_root_goes_on_as_an_ordinary_user():
 
 
 def the_service_gives_up_root_if_the_user_can_read_all_files():
-    """The script that starts the master of the Debian package, with a program that shows its user and its capabilities."""
+    """Run the script that starts the master in the Debian package. In place of Muster, it starts a program that shows its user and its capabilities."""
     script = pathlib.Path(__file__).parents[2] / "scripts/debian/unprivileged"
     with tempfile.TemporaryDirectory() as directory:
         root = pathlib.Path(directory)

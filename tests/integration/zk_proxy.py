@@ -1,6 +1,6 @@
-"""A way to ZooKeeper that can lose single answers: between a client and the servers, and it knows where one answer ends.
+"""A proxy between a client and the ZooKeeper servers that can lose single answers.
 
-    proxy = Proxy(servers, judge=...)      judge(answer) says PASS, DROP (the client never hears it) or CUT (the connection ends instead)
+    proxy = Proxy(servers, judge=...)      judge(answer) returns PASS, DROP (the client never receives the answer) or CUT (the connection ends instead)
 
 An answer begins with its number (-1: a watch has fired, -2: a ping), as bytes of ZooKeeper's protocol."""
 import itertools
@@ -18,7 +18,7 @@ def pass_all(answer):
 
 class Proxy:
     def __init__(self, servers, judge=pass_all, ip="127.0.0.1", port=0):
-        """servers: ports on 127.0.0.1, taken in turn."""
+        """servers: ports on 127.0.0.1, used in turn."""
         self.servers, self.judge = itertools.cycle(servers), judge
         self.connections, self.lock, self.closed = [], threading.Lock(), False
         self.listener = socket.create_server((ip, port))
@@ -84,7 +84,7 @@ class Proxy:
 def end(*sockets):
     for s in sockets:
         try:
-            s.shutdown(socket.SHUT_RDWR)  # wakes up whoever reads from it
+            s.shutdown(socket.SHUT_RDWR)  # wakes up a thread that reads from the socket
         except OSError:
             pass
         s.close()

@@ -1,8 +1,8 @@
-"""Real ZooKeeper servers for a test, and the ways to hurt them. As a program it does one of these from outside (C tests use it so):
+"""Real ZooKeeper servers for a test, and the faults that a test can cause in them. C tests run this file as a program:
 
-    zookeepers.py start|kill|stop|freeze|resume|wait|leader [NUMBER ...]     all servers without a number
+    zookeepers.py start|kill|stop|freeze|resume|wait|leader [NUMBER ...]     without a number: all servers
 
-with-zookeeper starts them and sets MUSTER_TEST_ZK_DIR (one folder per server, with its pid file) and MUSTER_TEST_ZK ("127.0.0.1:2181,...")."""
+with-zookeeper starts the servers and sets MUSTER_TEST_ZK_DIR (one folder per server, with its pid file) and MUSTER_TEST_ZK ("127.0.0.1:2181,...")."""
 import json
 import os
 import pathlib
@@ -16,7 +16,7 @@ import time
 PORT, PEER_PORT, ELECTION_PORT = 2180, 2880, 3880  # plus the server's number
 SERVER = "/usr/share/zookeeper/bin/zkServer.sh"
 CONNECT_MS = 5000
-JVM_FLAGS = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"  # small and soon there; who wants speed says so
+JVM_FLAGS = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"  # little memory and a quick start; MUSTER_TEST_ZK_JVMFLAGS overrides this
 OP_CREATE, OP_DELETE, OP_GET_DATA, OP_GET_CHILDREN, OP_CLOSE = 1, 2, 4, 8, -11
 
 
@@ -48,7 +48,7 @@ class ZooKeepers:
             (home / "zoo.cfg").write_text("\n".join(lines) + "\n")
 
     def pid(self, n):
-        """Its process id, or None when it does not run."""
+        """The process id of server n, or None if the server does not run."""
         try:
             pid = int((self.dir / str(n) / "pid").read_text())
             return pid if "zoo.cfg" in pathlib.Path(f"/proc/{pid}/cmdline").read_text() else None
@@ -94,13 +94,13 @@ class ZooKeepers:
         self.signal(n, signal.SIGCONT)
 
     def heal(self):
-        """All run, whatever was done to them."""
+        """Resume or start every server, and wait until all serve."""
         for n in self.numbers():
             self.resume(n)
             self.start(n)
         self.wait_serving()
 
-    # ---- what they say ----
+    # ---- queries ----
 
     def mode(self, n):
         """leader, follower, standalone, or None while it does not serve."""
@@ -116,7 +116,7 @@ class ZooKeepers:
         return self.leaders.get(n, False)
 
     def wait_serving(self, seconds=240):
-        """All of them serve and one leads."""
+        """Wait until all servers serve and one of them leads."""
         end = time.monotonic() + seconds
         while True:
             modes = [self.mode(n) for n in self.numbers()]
@@ -127,7 +127,7 @@ class ZooKeepers:
             time.sleep(0.1)
 
     def wait_synced(self, seconds=240):
-        """All follow the one that leads. One that was frozen says so at once, but has still to notice that it was given up."""
+        """Wait until the leader reports all other servers as synced. A resumed server calls itself a follower before it notices that the leader has dropped it."""
         end = time.monotonic() + seconds
         want = f"zk_synced_followers\t{len(self.numbers()) - 1}"
         while not any(line.startswith(want) for n in self.numbers() for line in word(PORT + n, b"mntr").splitlines()):
@@ -157,19 +157,19 @@ class ZooKeepers:
         return json.loads(self.data(path))
 
     def create(self, path, data=b"", readable=True):
-        """A node that belongs to no session, for everybody or for a user whom nobody is."""
+        """Create a znode that belongs to no session. With readable=False, only a user that does not exist has access."""
         scheme, user = (b"world", b"anyone") if readable else (b"digest", b"nobody:AAAAAAAAAAAAAAAAAAAAAAAAAAA=")
         self.ask(OP_CREATE, path, frame(data) + struct.pack(">ii", 1, 31) + frame(scheme) + frame(user) + struct.pack(">i", 0))
 
     def delete(self, path):
-        """Whoever made it. False: it is not there."""
+        """Delete a znode, also one of another session. Return False if the znode does not exist."""
         return self.ask(OP_DELETE, path, struct.pack(">i", -1)) is not None
 
-    # ---- sessions of others ----
+    # ---- sessions of other clients ----
 
     def take_over(self, n, session, to_end=False):
-        """Go on with that session at server n, as its client does that comes back there: it moves. to_end: and end it.
-        The client may be quicker in taking it back. False: it has ended before."""
+        """Connect to server n with another client's session, which moves the session to that server. With to_end, also close the session.
+        The real client may take the session back before that. Return False if the session had already ended."""
         try:
             with socket.create_connection(("127.0.0.1", PORT + n), timeout=CONNECT_MS / 1000) as connection:
                 if not greet(connection, session):
@@ -177,12 +177,12 @@ class ZooKeepers:
                 if to_end:
                     connection.sendall(frame(struct.pack(">ii", 1, OP_CLOSE)))
                     read_frame(connection)
-        except ConnectionError:  # it was taken back
+        except ConnectionError:  # the real client has taken the session back
             pass
         return True
 
     def ask(self, op, path, more=b"\0"):
-        """One question in a session of its own, to the first server that answers."""
+        """Send one request, in a new session, to the first server that answers."""
         error = None
         for port in self.ports():
             try:
@@ -217,7 +217,7 @@ def password(session):
 
 
 def greet(connection, session=0):
-    """A new session, or that one. False: it has ended."""
+    """Open a new session, or resume `session`. Return False if that session has ended."""
     secret = password(session) if session else bytes(16)
     connection.sendall(frame(struct.pack(">iqiqi", 0, 0, CONNECT_MS, session, len(secret)) + secret))
     timeout_ms, granted = struct.unpack_from(">iq", read_frame(connection), 4)

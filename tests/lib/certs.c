@@ -63,7 +63,7 @@ void certs_make(const struct certs_ask *ask)
     X509 *cert = X509_new();
     assert_int_equal(X509_set_version(cert, 2), 1);
     ASN1_INTEGER_set(X509_get_serialNumber(cert), ++serial);
-    /* Expired ones ended an hour ago. */
+    /* An expired certificate ended an hour ago. */
     X509_gmtime_adj(X509_getm_notBefore(cert), -2L * 3600);
     X509_gmtime_adj(X509_getm_notAfter(cert), ask->is_expired ? -3600L : 90L * 24 * 3600);
     /* Two CAs must not have the same name, or one is taken for the other. */

@@ -1,4 +1,4 @@
-/* Certificates for tests, made at once and valid for this run only. */
+/* Creates certificates for tests. Each run of a test creates its own certificates. */
 #ifndef MU_TESTS_CERTS_H
 #define MU_TESTS_CERTS_H
 
@@ -15,9 +15,9 @@ struct certs_ask {
 void certs_make(const struct certs_ask *ask);
 /* Make a CA "ca", and "server" for 127.0.0.1 and localhost. */
 void certs_make_usual(const char *dir);
-/* A new directory below the system's one for temporary files. */
+/* Create a new directory below /tmp. */
 void certs_make_dir(char path[64]);
-/* Remove the directory and all that it holds. */
+/* Remove the directory and the files in it. */
 void certs_remove_dir(const char *path);
 
 #endif

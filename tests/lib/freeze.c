@@ -14,7 +14,7 @@
 #include "base/alloc.h"
 
 /* Return true if the thread is stopped. Its stat file begins with "PID (NAME) STATE".
- * NAME may itself contain parentheses, so the state stands after the last one. */
+ * NAME may itself contain parentheses, so the state follows the last ')'. */
 static bool is_stopped(const char *task)
 {
     mu_auto_free char *path = mu_xasprintf("%s/stat", task);

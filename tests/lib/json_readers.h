@@ -74,7 +74,7 @@ static inline bool json_readers_agree(const void *text, size_t len)
 {
     json_t *j = json_loadb(text, len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
     struct mu_jv *v = mu_jv_parse(text, len);
-    /* jansson overlooks a '\0' behind a number. It is valid nowhere. */
+    /* A '\0' is not valid anywhere in JSON, but jansson accepts it after a number. */
     if (memchr(text, '\0', len) != NULL) {
         json_decref(j);
         j = NULL;

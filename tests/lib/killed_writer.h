@@ -2,9 +2,9 @@
  * moment.
  *
  * The child process gets argv, which ends with NULL. argv[0] can be any text. The child
- * writes growing numbers to its storage. Whenever the storage has acknowledged one, the
- * child writes it to stdout as a native uint64_t. The child must not end by itself.
- */
+ * writes growing numbers to its storage. Whenever the storage has acknowledged a number,
+ * the child writes that number to stdout as a native uint64_t. The child must not end by
+ * itself. */
 #ifndef TESTS_LIB_KILLED_WRITER_H
 #define TESTS_LIB_KILLED_WRITER_H
 

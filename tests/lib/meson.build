@@ -1,10 +1,10 @@
-# What the tests share. Link with test_dep: the fake-free host on a real loop, and all of core's runtime below it.
+# Code that the tests share. Link with test_dep to get the real host services on a real loop, and the core's runtime library.
 if dep_cmocka.found()
     test_lib_sources = ['test_host.c', 'killed_writer.c', 'zk_servers.c', 'freeze.c', 'certs.c', 'test_tls.c']
     test_link_args = []
     if get_option('b_sanitize') == 'thread'
         test_lib_sources += 'seen_closes.c'
-        test_link_args += '-Wl,--undefined=syscall' # or the linker takes the C library's
+        test_link_args += '-Wl,--undefined=syscall' # otherwise the linker takes syscall() from the C library
     endif
     test_lib = static_library('muster_testlib', test_lib_sources,
         include_directories: test_inc, c_args: test_args, dependencies: [dep_cmocka, dep_uv, dep_ssl])

@@ -4,7 +4,8 @@
  * cannot see. So a file that later gets the same number in a worker looks like a race.
  *
  * This function takes the place of the C library's syscall() in tests with that
- * sanitizer. It lets close() do what libuv asks for. */
+ * sanitizer. It turns libuv's raw system call into a call of close(), which the sanitizer
+ * sees. */
 #include <dlfcn.h>
 #include <stdarg.h>
 #include <string.h>
@@ -12,7 +13,7 @@
 #include <unistd.h>
 
 /* Children that share no threads with their parent call this too, so the sanitizer must
- * stay out of it. */
+ * not instrument this function. */
 __attribute__((no_sanitize("thread"))) long syscall(long number, ...)
 {
     static long (*next)(long, ...);

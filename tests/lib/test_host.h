@@ -5,9 +5,8 @@
  *     assert_true(test_host_run_until(th, &done, TEST_LIMIT_MS));
  *     test_host_close(th);
  *
- * test_host_close() fails the test if it has left something open: a handle that is not
- * closing, or a file descriptor that was not there before. It prints what is left.
- */
+ * test_host_close() fails the test if the test has left something open: a handle that is
+ * not closing, or a file descriptor that was not there before. It prints what is left. */
 #ifndef TESTS_LIB_TEST_HOST_H
 #define TESTS_LIB_TEST_HOST_H
 

@@ -5,8 +5,8 @@
 
 struct tls_context;
 
-/* The settings for both sides. NULL: this run is without TLS. Call it before you count
- * file descriptors. */
+/* The TLS settings for both client and server. NULL: this run is without TLS. Call it
+ * before you count file descriptors. */
 const struct tls_context *test_tls(void);
 
 #endif

@@ -1,7 +1,6 @@
 /* Lets C tests stop, freeze and restart single ZooKeeper servers. The tests must be
- * started by tests/integration/with-zookeeper, which runs the servers. They are numbered
- * from 1.
- */
+ * started by tests/integration/with-zookeeper, which runs the servers. The servers are
+ * numbered from 1. */
 #ifndef TESTS_LIB_ZK_SERVERS_H
 #define TESTS_LIB_ZK_SERVERS_H
 

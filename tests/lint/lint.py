@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
-"""The rules of the tree that a compiler does not know. Prints file:line: message; exit 1.
+"""Check the rules that a compiler does not know. Prints "file:line: message", and exits with 1.
 
 Usage: lint.py ROOT            all rules
-       lint.py ROOT --format   clang-format only (slower, hence apart)
+       lint.py ROOT --format   clang-format only (separate, because it is slower)
 
-What is checked: who may include whom, the own header first, banned functions, sizes of files
-and functions, no sleeping, no disabled asserts, nobody's unfinished notes, no paths of one
-machine, files named in documents exist. A line (for sizes: the line where the function
-begins) is let off by a comment `NOLINT(rule): reason` on it or on the line above.
+The rules: a folder includes only certain other folders, and a .c file includes its own header
+first. Some functions are banned, and files and functions have a maximum size. There are no
+sleeps, disabled asserts, notes about unfinished work, or paths of one machine. Files that
+documents name must exist.
+
+A comment `NOLINT(rule): reason` on a line, or on the line above, exempts that line. For the size
+of a function, this is the line where the function begins.
 """
 import pathlib
 import re
@@ -21,7 +24,7 @@ LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zoo
              "cmocka.h", "seccomp.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/")
 
-# Folder: (folders of core it may include besides <muster/...>, libraries).
+# For each folder: (folders of core that it may include besides <muster/...>, libraries).
 ARROWS = {
     "core/include/muster": ((), ()),
     "core/base": (("base",), ()),
@@ -53,11 +56,11 @@ ARROWS = {
     "core/process": (("base", "domain", "system", "access", "tls", "join", "http", "journal", "host", "files", "flags", "loader", "v0", "drivers",
                       "operator", "cli", "process"), ("uv.h",)),
 }
-# Folders below plugins that several plugins may include. Every plugin, and the ZooKeeper client, may include the first.
+# Folders below plugins that several plugins may include. Every plugin, and the ZooKeeper client, may include COMMON.
 COMMON = "plugins/common"
 SHARED = {folder: "plugins/zk" for folder in ("plugins/election/zk", "plugins/registry/zk", "plugins/registry/replicated_log")}
 SHARED["plugins/api/muster"] = "plugins/api/marathon"  # the form of app definitions
-# Plugins: the one library each exists for, beside jansson in codec*.c. Plugins that watch
+# The libraries that each plugin may use, besides jansson in codec*.c. Plugins that watch
 # sockets or processes use the host's loop.
 PLUGIN_LIBRARIES = {
     "plugins/api/ui": ("wslay/", "openssl/"),
@@ -68,7 +71,7 @@ PLUGIN_LIBRARIES = {
     "plugins/registry/replicated_log": ("uv.h",),
 }
 
-BANNED = {  # function: (instead, files where it is allowed)
+BANNED = {  # function: (what to use instead, files where it is allowed)
     **{f: ("mu_buf or snprintf", ()) for f in
        ("strcpy", "strcat", "sprintf", "vsprintf", "strncpy", "stpcpy", "gets")},
     **{f: ("core/base/parse.h", ("core/base/parse.c",)) for f in
@@ -262,8 +265,8 @@ NAMED = re.compile(r"`([\w.{},+/-]+/[\w.{},+*/-]*|[\w-]+\.(?:md|c|h|py|build))`"
 
 
 def check_named_files(lint, path, lines):
-    """In documents: a `path/like.this` or `file.c` is there, seen from the root, from the
-    document's folder or (bare names) anywhere below them."""
+    """Check that each `path/like.this` or `file.c` in a document exists. A path may be relative
+    to the root, to the document's folder, to core or to core/include. A bare name may be anywhere."""
     here = (lint.root / path).parent
     for number, line in enumerate(lines, 1):
         for match in NAMED.finditer(line):
@@ -319,7 +322,7 @@ def main(argv):
             continue
         text = (root / path).read_text(encoding="utf-8")
         lines = text.split("\n")
-        if not path.startswith("tests/lint/"):  # they name what is forbidden
+        if not path.startswith("tests/lint/"):  # the files of the linter contain the forbidden patterns
             check_text(lint, path, lines)
         if path.endswith((".c", ".h")):
             code = without_comments(text)

@@ -7,7 +7,7 @@ test('modules', lint_python, suite: 'lint', timeout: 120, args: [files('modules.
 test('modules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_modules.py'),
     env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('rules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_lint.py', 'lint.py'))
-# The usual linters of the other languages; scripts/test installs them. shellcheck's notes are hints, its warnings are not.
+# The usual linters of the other languages; scripts/test installs them. shellcheck's warnings fail the test, and its notes do not.
 flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: 'lint', timeout: 120, workdir: test_source_root,
@@ -23,5 +23,5 @@ tsc = find_program('tsc', required: false)
 if tsc.found() and has_ui
     test('types', tsc, suite: 'lint', timeout: 300, args: ['-p', test_source_root / 'plugins' / 'api' / 'ui' / 'page'])
 endif
-# Takes a minute of both processors, hence a suite of its own.
+# clang-tidy keeps two processors busy for a minute, so it has a suite of its own.
 test('clang_tidy', lint_python, suite: 'tidy', timeout: 1800, args: [files('tidy.py'), meson.project_build_root()])

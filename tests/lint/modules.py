@@ -3,9 +3,9 @@
 
 Usage: modules.py ROOT [FOLDER...]    all folders, or only these (such as core/master)
 
-- A folder has at most 25 .c files. Subfolders count for themselves.
-- The .c files below core/NAME, plugins/zk, plugins/common and plugins/KIND/NAME form no circle. File A depends
-  on file B if A names a function or variable that B defines. A call through a pointer is no
+- A folder has at most 25 .c files. Each subfolder is counted separately.
+- The .c files below core/NAME, plugins/zk, plugins/common and plugins/KIND/NAME form no dependency cycle.
+  File A depends on file B if A names a function or variable that B defines. A call through a pointer is no
   dependency, so a lower file can report to a higher one through a callback.
 """
 import pathlib
@@ -24,7 +24,7 @@ WORD = re.compile(r"\b[A-Za-z_]\w+\b")
 
 
 def unit_of(path: str) -> str | None:
-    """Return the folder in which the file takes part in the check for circles."""
+    """Return the folder of the module that the file belongs to. Each module is checked for cycles separately."""
     match = re.match(r"(core/\w+|plugins/zk|plugins/common|plugins/\w+/\w+)/", path)
     return match.group(1) if match else None
 

@@ -49,7 +49,7 @@ def included(build_dir):
 
 
 def key_of(command, headers, checks):
-    """A name for everything that the findings in a file depend on. None: the build does not know it."""
+    """A hash of everything that the findings in a file depend on. None if the build does not know which files it includes."""
     names = headers.get(command.get("output"))
     files = [os.path.normpath(os.path.join(command["directory"], name.strip())) for name in names or []]
     if not files or not all(os.path.isfile(path) for path in files):

@@ -1,17 +1,19 @@
-/* The replicated log: promise, write, commit, catch-up. README.md says what is modelled.
+/* A model of the replicated log: promise, write, commit, catch-up. README.md describes it.
  *
- * A message that was sent stays in the network for ever; to receive is to look at it. So each
- * may be lost (nobody looks), come twice, late, or in another order. What a coordinator could do
- * at once it does at once: that it did it later is that nobody looks before.
+ * A message that was sent stays in the network for ever, and receiving it only reads it. So a
+ * message may be lost (it is never read), or arrive twice, late, or in another order. A
+ * coordinator sends each message as early as it can. This also covers a slow coordinator,
+ * because a message that is sent late has the same effect as a message that is read late.
  *
- * A record names its ballot only: a coordinator writes one value per position and ballot, and
- * VALUE has it. The MUTANT_... are faults that must be found. */
+ * A replica's record holds only a ballot. That is enough, because a coordinator writes one
+ * value per position and ballot, and VALUE has that value. The macros MUTANT_... add faults
+ * that the search must find. */
 
 #ifndef BALLOTS
-#define BALLOTS 3 /* 1 and 3 are of coordinator 0 (beside replica 0), 2 and 4 of coordinator 1 */
+#define BALLOTS 3 /* coordinator 0 (beside replica 0) uses 1 and 3, coordinator 1 uses 2 and 4 */
 #endif
 #ifndef LEARNERS
-#define LEARNERS 7 /* bits: who catches up; the others keep all as records */
+#define LEARNERS 7 /* bits: the replicas that catch up; the others keep all their records */
 #endif
 #define NOTHING 15 /* the value of a hole; a client's value is the ballot that wrote it first */
 
@@ -20,7 +22,7 @@
 #else
 #define QUORUM(votes) ((votes) == 3 || (votes) >= 5)
 #endif
-#define CHOSEN 8 /* instead of the votes, when they were a quorum */
+#define CHOSEN 8 /* replaces the votes once they are a quorum */
 
 #ifdef MUTANT_BALLOT_AGAIN
 #define RANK(b) (((b) + 1) / 2) /* two coordinators with the same ballot */
@@ -29,44 +31,45 @@
 #endif
 #define OF(b) (((b) + 1) % 2) /* the ballot's coordinator */
 
-/* Replicas: what is on the disk. */
+/* The state of the replicas, which is on their disks. */
 byte promised[3]; /* by replica: ballot */
 byte record[6];   /* by replica and position: ballot, or 0 */
-byte have[3];     /* by replica: all up to here is chosen, and in the map */
+byte have[3];     /* by replica: the last position that is chosen and in its map */
 #define RECORD(r, p) record[(r)*2 + (p)-1]
 
-/* Coordinators: lost with the process. */
+/* The state of the coordinators, which is lost when their process ends. */
 mtype = { IDLE, PROMISING, SETTLING };
-mtype state[2] = IDLE; /* IDLE also: all is in the network that it can send */
+mtype state[2] = IDLE; /* also IDLE when it has sent all that it can send */
 byte ballot[2];
-byte must[2];   /* how much was chosen when it began */
-byte heard[2];  /* bits: whose PROMISED it has; they say: ... */
-byte upto[2];   /* ... all up to here is chosen, */
-byte found[4];  /* by coordinator and position: and behind that, the record to be written again */
-byte settle[2]; /* it leads when all up to here is chosen */
+byte must[2];   /* number of positions that were chosen when it began */
+byte heard[2];  /* bits: the replicas whose PROMISED it has received */
+byte upto[2];   /* the last chosen position that these answers report */
+byte found[4];  /* by coordinator and position: the record after `upto` to write again */
+byte settle[2]; /* it leads when all positions up to this one are chosen */
 #define FOUND(c, p) found[(c)*2 + (p)-1]
 
-/* The network. PROMISE? of ballot b is there as soon as somebody can look; COMMITTED under a
- * ballot when its votes are CHOSEN, VALUES when `chosen` has them. */
+/* The network. Only WRITE and WROTE need variables. A PROMISE? of any ballot can be received at
+ * any time. COMMITTED of a ballot can be received when its votes are CHOSEN, and VALUES when
+ * `chosen` has the values. */
 byte value[10]; /* by ballot and position: WRITE */
 byte votes[10]; /* by ballot and position: WROTE: a bit for each replica */
 #define VALUE(b, p) value[(b)*2 + (p)-1]
 #define VOTES(b, p) votes[(b)*2 + (p)-1]
 
-/* What must hold: the value that got a quorum first, by position. */
+/* By position: the value that got a quorum first. No other value may ever get a quorum there. */
 byte chosen[2];
 
 #define BEGIN 0
 #define ANSWER 1
 #define ACCEPT 2
 #define LEARN 3
-hidden short step;         /* all of the following in one number, */
-hidden byte what, r, b, p; /* what, replica, ballot, position; */
-hidden byte c;             /* and the coordinator of the ballot */
+hidden short step;         /* the next step: what, r, b and p in one number */
+hidden byte what, r, b, p; /* kind of step, replica, ballot, position */
+hidden byte c;             /* the coordinator of the ballot */
 #define STEP(what, r, b, p) step = (what) | (r) << 3 | (b) << 6 | (p) << 9
 hidden byte i, j;
 
-/* What the step has shown: a search that never sees one of these has not searched. */
+/* Important cases that a step has reached. The search fails unless it reaches each of them. */
 #define FILLED_A_HOLE 1
 #define CHOSE_A_FOUND_VALUE 2
 #define FETCHED 4
@@ -75,7 +78,7 @@ hidden byte i, j;
 hidden byte seen;
 #define SHOWN(what) :: seen & what -> assert(true)
 
-/* ---- who may do what ---- */
+/* ---- conditions of the steps ---- */
 
 #ifdef MUTANT_BELOW_PROMISE
 #define MAY_ACCEPT(r, b) true
@@ -93,7 +96,8 @@ hidden byte seen;
 #define CAN_BEGIN(r, b) (ballot[OF(b)] < (b) && (b) <= BALLOTS && RANK(promised[r]) <= RANK(b))
 #define CAN_ANSWER(r, b)                                                                         \
     (IS_NOW(b, PROMISING) && RANK(promised[r]) <= RANK(b) && !(heard[OF(b)] & 1 << (r)))
-/* Only where it makes a difference: somebody may see the record, or the vote may be missing. */
+/* A replica accepts only if that matters: a coordinator may still read the record, or the
+ * value may still need this vote. */
 #define CAN_ACCEPT(r, b, p)                                                                      \
     (VALUE(b, p) != 0 && MAY_ACCEPT(r, b) &&                                                     \
      ((have[r] < (p) && RECORD(r, p) != (b) && IS_ASKED(r)) ||                                   \
@@ -104,13 +108,13 @@ hidden byte seen;
 
 /* ---- coordinator ---- */
 
-/* The map is handed out, and what clients want is written, to all positions at once. */
+/* The coordinator hands out the map, and writes clients' values to all free positions at once. */
 inline lead() {
     for (i : 1 .. 2) {
         if
         :: i > settle[c] -> VALUE(ballot[c], i) = ballot[c]
         :: i <= settle[c] && VALUE(ballot[c], i) != 0 ->
-            assert(VALUE(ballot[c], i) == chosen[i - 1]) /* what it hands out stays */
+            assert(VALUE(ballot[c], i) == chosen[i - 1]) /* it hands out only chosen values */
         :: else
         fi;
     }
@@ -141,7 +145,8 @@ inline forget_answers(c) {
     FOUND(c, 2) = 0;
 }
 
-/* Q have promised. What is chosen is fetched; what was found behind it is written again. */
+/* A quorum has promised. The coordinator fetches the chosen positions, and writes the values
+ * that it found after them again. */
 inline take() {
 #ifdef MUTANT_NO_FETCH
     upto[c] = 0;
@@ -152,7 +157,7 @@ inline take() {
     for (i : 1 .. 2) {
         settle[c] = (i > settle[c] && FOUND(c, i) != 0 -> i : settle[c]);
     }
-    assert(settle[c] >= must[c]); /* all that was acknowledged before it began */
+    assert(settle[c] >= must[c]); /* it has all that was chosen before it began */
     for (i : 1 .. 2) {
         if
         :: i > upto[c] && i <= settle[c] ->
@@ -166,7 +171,7 @@ inline take() {
     lead_if_settled();
 }
 
-/* PROMISED of r comes. */
+/* The coordinator receives PROMISED from replica r. */
 inline answer() {
     promised[r] = ballot[c];
     heard[c] = heard[c] | 1 << r;
@@ -187,9 +192,10 @@ inline answer() {
     fi;
 }
 
-/* Any time a coordinator is elected, for the first time or again, is restarted, or tries another
- * round; that it has begun shows with the first PROMISED. A promise that nobody hears of (the
- * replica crashed, the answer was lost) forbids only, so it is not a step of its own. */
+/* A coordinator begins a ballot when it is elected or restarted, or tries another round. The
+ * model starts the ballot with its first PROMISED. A promise that the coordinator never receives
+ * (the replica crashed, or the answer was lost) only forbids other steps. So such a promise
+ * needs no step of its own. */
 inline begin() {
     ballot[c] = b;
     state[c] = PROMISING;
@@ -201,8 +207,8 @@ inline begin() {
 
 /* ---- replica ---- */
 
-/* Who has the chosen value keeps that, and votes. A vote is here what is on the disk, whether
- * the coordinator hears of it or not. */
+/* A replica that already has the chosen value keeps that value, and still votes. A vote counts
+ * as soon as it is on the disk, even if the coordinator never receives it. */
 inline accept() {
     RECORD(r, p) = (have[r] < p -> b : 0);
 #ifndef MUTANT_NO_RAISE
@@ -224,13 +230,15 @@ inline accept() {
     fi;
 }
 
-/* COMMITTED under b: it has the record of that very ballot, so it has the chosen value. */
+/* A replica receives COMMITTED of ballot b. If its record has exactly that ballot, the record
+ * has the chosen value. */
 #ifdef MUTANT_ANY_RECORD
 #define IS_MEANT(r, b, p) (RECORD(r, p) != 0)
 #else
 #define IS_MEANT(r, b, p) (RANK(RECORD(r, p)) == RANK(b))
 #endif
-/* Or VALUES or SNAPSHOT: the chosen value comes without a record. The replica is the same then. */
+/* A replica learns the next chosen value from COMMITTED, VALUES or SNAPSHOT. The last two need
+ * no record. The state of the replica is the same after each of the three. */
 inline learn() {
     p = have[r] + 1;
     for (i : 1 .. BALLOTS) {
@@ -245,7 +253,7 @@ inline learn() {
     RECORD(r, p) = 0;
 }
 
-/* ---- what can make no difference any more is forgotten: fewer states ---- */
+/* ---- forget details that no longer matter, so that the search has fewer states ---- */
 
 #define IS_NAMED(b, p)                                                                           \
     (RECORD(0, p) == (b) || RECORD(1, p) == (b) || RECORD(2, p) == (b) || FOUND(0, p) == (b) ||  \
@@ -299,7 +307,7 @@ inline tidy_network() {
     }
 }
 
-/* ---- all that may happen ---- */
+/* ---- all possible steps ---- */
 
 #define STEPS_WITH(r_, b_)                                                                       \
     :: CAN_BEGIN(r_, b_) -> STEP(BEGIN, r_, b_, 0)                                               \

@@ -1,27 +1,28 @@
-/* Members are a part of the log: one replica of 2Q-1 is replaced by a new one. README.md says
- * what is modelled; log.pml explains the network.
+/* A model of a change of members. The log itself stores its members, and "the entry" below is
+ * the log entry that changes them. Q is the quorum. By default, a new replica replaces one of
+ * the 2Q-1 members. README.md describes the model, and log.pml explains the network.
  *
- * Replicas 0 .. LAST are the first members; LAST is the one that is replaced, NEW comes for it.
- *   (nothing)    LAST loses its disk; NEW comes up, and votes behind the entry that takes it in
- *   -DAWAY       LAST lives on, unheard of by the one who replaces it
- *   -DNEXT_Q=q   nobody is replaced: behind the entry the log is for 2q-1 replicas. It grows by
- *                NEW and those that follow, or shrinks to the first ones
- *   -DNAIVE=1    no entry: LAST comes back without its disk under its old id, and votes when it
- *                has all up to the highest record that Q of the others have
- *   -DNAIVE=2    ... and has promised what the highest promise of those was
- * The MUTANT_... are faults that must be found. */
+ * Replicas 0 .. LAST are the first members; NEW replaces LAST.
+ *   (nothing)    LAST loses its disk; NEW starts, and votes for the positions after the entry
+ *   -DAWAY       LAST keeps running, but the coordinator that replaces it cannot reach it
+ *   -DNEXT_Q=q   no replica is replaced. After the entry, the log has 2q-1 members. It grows
+ *                by NEW and the following replicas, or shrinks to the first replicas
+ *   -DNAIVE=1    there is no entry. LAST returns without its disk, under its old id. It votes
+ *                when it has caught up with the highest record that Q other replicas have
+ *   -DNAIVE=2    like NAIVE=1, and LAST also takes over the highest promise of these replicas
+ * The macros MUTANT_... add faults that the search must find. */
 
 #ifndef Q
 #define Q 2
 #endif
 #ifndef BALLOTS
-#define BALLOTS 3 /* 1 and 3 are of coordinator 0, 2 of coordinator 1 */
+#define BALLOTS 3 /* coordinator 0 uses 1 and 3, coordinator 1 uses 2 */
 #endif
 #ifndef POSITIONS
 #define POSITIONS 2
 #endif
 #ifndef LEARNERS
-#define LEARNERS 1 /* 0: those who stay do not catch up, they keep all as records */
+#define LEARNERS 1 /* 0: the staying members do not catch up, and keep all their records */
 #endif
 #ifndef NAIVE
 #define NAIVE 0
@@ -44,8 +45,8 @@
 #define IS_EXCHANGE
 #endif
 #define NOTHING 15 /* the value of a hole; a client's value is the ballot that wrote it first */
-#define ENTRY 14   /* the members entry: NEW for LAST, or another number */
-#define CHOSEN 64  /* instead of the votes, when they were a quorum */
+#define ENTRY 14   /* the members entry: NEW replaces LAST, or the number of members changes */
+#define CHOSEN 64  /* replaces the votes once they are a quorum */
 
 #define COUNT(m)                                                                                 \
     (((m) & 1) + ((m) >> 1 & 1) + ((m) >> 2 & 1) + ((m) >> 3 & 1) + ((m) >> 4 & 1) + ((m) >> 5 & 1))
@@ -59,25 +60,28 @@
 #endif
 #define OF(b) (((b) + 1) % 2) /* the ballot's coordinator */
 
-/* Replicas: what is on the disk. */
+/* The state of the replicas, which is on their disks. */
 byte promised[6]; /* by replica: ballot */
 byte record[18];  /* by replica and position: ballot, or 0 */
-byte have[6];     /* by replica: all up to here is chosen, and in the map */
+byte have[6];     /* by replica: the last position that is chosen and in its map */
 #define RECORD(r, p) record[(r)*3 + (p)-1]
 
 mtype = { HEALTHY, LOST, RECOVERED };
-mtype disk = HEALTHY; /* of LAST; RECOVERED when naive only */
+mtype disk = HEALTHY; /* the disk of LAST; RECOVERED occurs only with NAIVE */
 
-/* Coordinators: lost with the process. They need no replica of their own. */
+/* The state of the coordinators, which is lost when their process ends. A coordinator needs no
+ * replica of its own. */
 mtype = { IDLE, PROMISING, SETTLING, LEADING };
 mtype state[2] = IDLE;
 byte ballot[2];
-byte must[2];   /* how much was chosen when it began */
-byte from[2];   /* it has all up to here, and asks the members behind that */
-byte heard[2];  /* bits: whose PROMISED it has; they say: ... */
-byte upto[2];   /* ... all up to here is chosen, */
-byte found[6];  /* by coordinator and position: and behind that, the record to be written again */
-byte settle[2]; /* settling: it goes on when all up to here is chosen; leading: it has written this */
+byte must[2];   /* number of positions that were chosen when it began */
+byte from[2];   /* it has the log up to here, and asks the members of the next position */
+byte heard[2];  /* bits: the replicas whose PROMISED it has received */
+byte upto[2];   /* the last chosen position that these answers report */
+byte found[6];  /* by coordinator and position: the record after `upto` to write again */
+/* SETTLING: it goes on when all positions up to this one are chosen. LEADING: the last position
+ * that it has written. */
+byte settle[2];
 #define FOUND(c, p) found[(c)*3 + (p)-1]
 
 /* The network. */
@@ -86,13 +90,13 @@ byte votes[12]; /* by ballot and position: WROTE: a bit for each replica */
 #define VALUE(b, p) value[(b)*3 + (p)-1]
 #define VOTES(b, p) votes[(b)*3 + (p)-1]
 
-/* What must hold: the value that got a quorum first, by position. */
+/* By position: the value that got a quorum first. No other value may ever get a quorum there. */
 byte chosen[3];
 #define PREFIX (chosen[0] == 0 -> 0 : (chosen[1] == 0 -> 1 : (chosen[2] == 0 -> 2 : 3)))
 
-/* What follows from the rest. */
-byte voters[4]; /* by ballot: bits: who has not promised more */
-byte asked;     /* bits: who may be asked for a promise yet */
+/* look() computes these variables from the others. */
+byte voters[4]; /* by ballot: bits: the replicas that have promised no higher ballot */
+byte asked;     /* bits: the replicas that may still be asked for a promise */
 
 #define BEGIN 0
 #define ANSWER 1
@@ -101,13 +105,13 @@ byte asked;     /* bits: who may be asked for a promise yet */
 #define WRITE 4
 #define LOSE 5
 #define RECOVER 6
-hidden short step;         /* all of the following in one number, */
-hidden byte what, r, b, p; /* what, replica, ballot, position; */
-hidden byte c;             /* and the coordinator of the ballot */
+hidden short step;         /* the next step: what, r, b and p in one number */
+hidden byte what, r, b, p; /* kind of step, replica, ballot, position */
+hidden byte c;             /* the coordinator of the ballot */
 #define STEP(what, r, b, p) step = (what) | (r) << 3 | (b) << 6 | (p) << 9
 hidden byte i, j, best, entry, again;
 
-/* What the step has shown: a search that never sees one of these has not searched. */
+/* Important cases that a step has reached. The search fails unless it reaches each of them. */
 #define NEW_VOTE_DECIDED 1
 #define BEGAN_ANEW 2
 #define LOST_PROMISE_COUNTED 4
@@ -117,7 +121,7 @@ hidden byte seen;
 
 /* ---- members ---- */
 
-/* Where the entry is: for one who has all up to k. */
+/* True if the entry is chosen at one of the positions 1 to k. */
 #define HAS_ENTRY(k)                                                                             \
     (((k) >= 1 && chosen[0] == ENTRY) || ((k) >= 2 && chosen[1] == ENTRY) ||                     \
      ((k) >= 3 && chosen[2] == ENTRY))
@@ -126,11 +130,11 @@ hidden byte seen;
 #ifdef MUTANT_REMOVED_VOTES
 #define COUNTED(b, p, votes) ((votes) & MEMBERS((p)-1))
 #else
-/* For the entry that takes a replica out, its own vote does not count. */
+/* The vote of a replica does not count for the entry that removes this replica. */
 #define COUNTED(b, p, votes)                                                                     \
     ((votes) & MEMBERS((p)-1) & (VALUE(b, p) == ENTRY -> STAYING : 255))
 #endif
-/* Who votes: a replica that is a member in the log that it has read. */
+/* A replica votes if it is a member according to the part of the log that it has learned. */
 #if NAIVE
 #define MAY_VOTE(r) ((r) < LAST || ((r) == LAST && disk != LOST))
 #elif !defined(IS_EXCHANGE)
@@ -148,7 +152,7 @@ hidden byte seen;
 #define CAN_JOIN (disk == LOST)
 #endif
 
-/* ---- who may do what ---- */
+/* ---- conditions of the steps ---- */
 
 #ifndef IS_EXCHANGE
 #define MAY_VOTE_LATER(r) (MAY_VOTE(r) || (NEXT_MEMBERS & 1 << (r)))
@@ -161,7 +165,8 @@ hidden byte seen;
 #define MAY_BE_CHOSEN(b, p)                                                                      \
     (VOTES(b, p) < CHOSEN && COUNT(COUNTED(b, p, VOTES(b, p) | voters[b])) >= QUORUM((p)-1))
 #define IS_NOW(b, s) (ballot[OF(b)] == (b) && state[OF(b)] == (s))
-/* Now or later: one that settles begins anew behind an entry. */
+/* True if ballot b asks for promises now or may ask later. A coordinator that is settling asks
+ * again if it finds the entry. */
 #ifdef ASKS_AGAIN
 #define ASKS(b)                                                                                  \
     ((b) <= BALLOTS && (ballot[OF(b)] < (b) || (ballot[OF(b)] == (b) && state[OF(b)] != IDLE)))
@@ -178,7 +183,8 @@ hidden byte seen;
 #define CAN_ANSWER(r, b)                                                                         \
     (IS_NOW(b, PROMISING) && promised[r] <= (b) && MAY_VOTE(r) && !(heard[OF(b)] & 1 << (r)) &&  \
      (MEMBERS(from[OF(b)]) & 1 << (r)))
-/* Only where it makes a difference: somebody may see the record, or the vote may be missing. */
+/* A replica accepts only if that matters: a coordinator may still read the record, or the
+ * value may still need this vote. */
 #define COULD_ACCEPT(r, b, p)                                                                    \
     ((p) <= POSITIONS && VALUE(b, p) != 0 && COULD(r, b) &&                                      \
      ((have[r] < (p) && RECORD(r, p) != (b) && (NAIVE || IS_ASKED(r))) ||                        \
@@ -208,7 +214,8 @@ inline ask(k) {
     forget_answers(c)
 }
 
-/* All up to settle[c] is chosen. If there is an entry among it, it begins anew behind that. */
+/* All positions up to settle[c] are chosen. If the entry is among them, the coordinator asks
+ * the new members for promises. */
 inline settled() {
     again = HAS_ENTRY(settle[c]) && !HAS_ENTRY(from[c]);
 #ifdef MUTANT_OLD_PROMISES
@@ -234,7 +241,8 @@ inline lead_if_settled() {
     fi;
 }
 
-/* Q have promised. What is chosen is fetched; what was found behind it is written again. */
+/* A quorum has promised. The coordinator fetches the chosen positions, and writes the values
+ * that it found after them again. */
 inline take() {
     seen = (disk == LOST && (heard[c] & 1 << LAST) -> seen | LOST_PROMISE_COUNTED : seen);
     upto[c] = (from[c] > upto[c] -> from[c] : upto[c]);
@@ -258,7 +266,7 @@ inline take() {
             :: else
             fi;
         }
-        assert(entry != 0 || settle[c] >= must[c]); /* all that was acknowledged before it began */
+        assert(entry != 0 || settle[c] >= must[c]); /* it has all that was chosen before it began */
         for (i : 1 .. POSITIONS) {
             if
             :: i > upto[c] && i <= settle[c] ->
@@ -273,7 +281,7 @@ inline take() {
     fi;
 }
 
-/* PROMISED of r comes. */
+/* The coordinator receives PROMISED from replica r. */
 inline answer() {
     promised[r] = ballot[c];
     heard[c] = heard[c] | 1 << r;
@@ -287,7 +295,7 @@ inline answer() {
     fi;
 }
 
-/* Its map may be empty (p = 0), or have what is chosen. */
+/* A coordinator begins with an empty map (p = 0), or with the p positions that are chosen. */
 inline begin() {
     ballot[c] = b;
     must[c] = PREFIX;
@@ -295,7 +303,7 @@ inline begin() {
     answer();
 }
 
-/* One position after the other, so that an entry is alone. */
+/* The leader writes one position at a time, so that no other write is in flight with the entry. */
 inline write() {
     settle[c] = settle[c] + 1;
     VALUE(ballot[c], settle[c]) = p;
@@ -339,7 +347,8 @@ inline lose() {
     }
 }
 
-/* Naive: without r, which does not answer; LAST itself when all do. */
+/* Only with NAIVE: LAST catches up with all other replicas except r, which does not answer. If
+ * all of them answer, r is LAST. */
 #define HAS_UP_TO(k, r)                                                                          \
     ((r) == (k) || (k) >= LAST || (have[k] <= have[LAST] &&                                      \
      (have[LAST] >= 1 || RECORD(k, 1) == 0) && (have[LAST] >= 2 || RECORD(k, 2) == 0) &&         \
@@ -356,7 +365,7 @@ inline recover() {
 #endif
 }
 
-/* ---- what can make no difference any more is forgotten: fewer states ---- */
+/* ---- forget details that no longer matter, so that the search has fewer states ---- */
 
 #define IS_NAMED(b, p)                                                                           \
     (RECORD(0, p) == (b) || RECORD(1, p) == (b) || RECORD(2, p) == (b) || RECORD(3, p) == (b) || \
@@ -383,7 +392,7 @@ inline tidy_coordinators() {
     }
 }
 
-/* To again: does ballot b matter for replica i? */
+/* Set `again` to true if ballot b still matters for replica i. */
 inline does_matter(b) {
     again = ASKS(b) || WRITES(b);
     for (j : 1 .. POSITIONS) {
@@ -434,7 +443,7 @@ inline look() {
     }
 }
 
-/* ---- all that may happen ---- */
+/* ---- all possible steps ---- */
 
 #define STEPS_WITH(r_, b_)                                                                       \
     :: CAN_BEGIN(r_, b_, 0) -> STEP(BEGIN, r_, b_, 0)                                            \

@@ -1,4 +1,5 @@
-# Models of the replicated log, searched with spin; `meson test --suite model`. Each: name, holds or fails, model, macros.
+# Models of the replicated log, searched with spin; `meson test --suite model`. Each row has: the name, the expected result (holds
+# or fails), the model, and its macros.
 model_tests = [
     ['log', 'holds', 'log.pml', []],
     ['log_four_ballots', 'holds', 'log.pml', ['-DBALLOTS=4', '-DLEARNERS=4']],

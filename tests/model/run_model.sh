@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Search a model with spin: run_model.sh holds|fails MODEL.pml [-DMACRO ...]
-#   holds: all was searched, no error was found, and every SHOWN(...) was reached
+#   holds: all states were searched, no error was found, and every SHOWN(...) was reached
 #   fails: an assertion is violated (a mutant, or a design that is known to be wrong)
-# Exits 0 when it is so, 77 when spin or gcc are not installed. From the environment: MEMORY_MB, DEPTH
-# (the bounds of the search).
+# Exits with 0 if the result is as expected, and with 77 if spin or gcc is not installed.
+# The environment variables MEMORY_MB and DEPTH set the bounds of the search.
 set -euo pipefail
 
 memory_mb=${MEMORY_MB:-1400}
@@ -31,14 +31,14 @@ trap 'rm -rf "$work"' EXIT
 cd "$work"
 name=$(basename "$model")
 cp "$model" "$name"
-# -o3: no merging of statements, else reached ones are not told from others
-spin -o3 "$@" -a "$name" >spin.log 2>&1 || true # its exit code does not tell errors
+# -o3 keeps spin from merging statements. Otherwise it could not report each unreached statement.
+spin -o3 "$@" -a "$name" >spin.log 2>&1 || true # spin's exit code does not show errors
 if [ ! -f pan.c ] || grep -q 'Error:' spin.log; then
     cat spin.log
     die "spin does not take $name"
 fi
 gcc -O2 -w -DSAFETY -DMEMLIM=$memory_mb -o pan pan.c
-./pan -m$depth -w22 >pan.log 2>&1 || true # neither does this
+./pan -m$depth -w22 >pan.log 2>&1 || true # pan's exit code does not show errors
 sed '/^unreached in/,/^$/d' pan.log
 
 errors=$(sed -n 's/^State-vector .* errors: \([0-9]*\)$/\1/p' pan.log)

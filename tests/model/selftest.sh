@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# run_model.sh says no where it must: a violated assertion, none where one is expected, a search that was
-# cut off by depth or memory, a model that never gets anywhere, a model with a mistake.
+# Check that run_model.sh fails for each of these: a violated assertion, no violation where one is expected,
+# a search that was cut off by depth or memory, a goal that is never reached, and a syntax error in the model.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
 log=$here/log.pml

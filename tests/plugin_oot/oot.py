@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Installs Muster into a temporary directory, builds a plugin of each kind against it with
 plain cc (as C11 and C17) and with Meson, loads them with the installed muster and runs an
-app with them alone. Then the same with plugins that were built for each older ABI.
+app with them alone. Then repeats this with plugins built for each older ABI.
 
 Usage: oot.py MESON BUILD_DIR SOURCE_DIR CC HEADERS...
 
@@ -52,7 +52,7 @@ def check_installed(dest):
 
 
 def abi_of(header):
-    """Its number, as in "0.2"."""
+    """The ABI version that the header defines, such as "0.2"."""
     return ".".join(re.findall(r"#define MU_ABI_M\w+ (\d+)", header.read_text()))
 
 
@@ -111,7 +111,7 @@ def read_until(process, pattern, seconds):
 
 @contextlib.contextmanager
 def running(muster, plugins, work_dir, env):
-    """Gives ask(path, body=None), which returns the text that the plugins answer."""
+    """Yields ask(path, body=None), which returns the text that the plugins answer."""
     process = subprocess.Popen(
         [str(muster), "local", "--election=oot", "--registry=oot", "--api=oot",
          "--containerizers=oot", f"--plugin_dir={plugins}", f"--work_dir={work_dir}", "--port=0",
@@ -157,8 +157,8 @@ def wait_for_output(work_dir):
 
 
 def check_runs(muster, plugins, work_dir, env):
-    """An app is taken by the api, stored by the registry and run by the containerizer of
-    the elected master. It is still there after a restart."""
+    """Check that the API plugin accepts an app, the registry stores it and the containerizer runs
+    it. The app must still exist after a restart."""
     with running(muster, plugins, work_dir, env) as ask:
         body = ask("/oot")
         expect("cpus:0.5" in body and "mem:64" in body, "the plugin answers", body)
@@ -170,7 +170,7 @@ def check_runs(muster, plugins, work_dir, env):
 
 
 def retried(ask):
-    """Before the registry is read, the master answers 503."""
+    """Post the app, with retries, because the master answers 503 until it has read the registry."""
     end = time.monotonic() + 60
     while True:
         try:
@@ -190,7 +190,7 @@ def main():
         muster = check_installed(dest)
         library = find(dest, "libmuster.so").parent
         env = dict(os.environ, LD_LIBRARY_PATH=str(library))
-        run([str(muster), "--list_plugins"])  # those installed find libmuster by themselves
+        run([str(muster), "--list_plugins"])  # the installed plugins must find libmuster without LD_LIBRARY_PATH
         abi = abi_of(find(dest, "abi.h"))
         plain = plain_cc(cc, source, dest, tmp / "plain")
         check_loads(muster, plain, env, abi)

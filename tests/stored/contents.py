@@ -1,4 +1,4 @@
-"""What a stored set holds, and how a master tells of it: shared by make.py (the old version) and the tests (today's)."""
+"""The apps of a stored set, and functions that read them from a master. make.py uses this with the old version, and stored.py with the current build."""
 
 import cluster
 from cluster import check, request, wait
@@ -20,7 +20,7 @@ SHOP = {"id": "/shop", "apps": [
 BROKEN = {"id": "/broken", "cmd": "exit 3", "cpus": 0.1, "mem": 32, "backoffSeconds": 3600, "maxLaunchDelaySeconds": 3600}
 TOO_BIG = {"id": "/too-big", "cmd": SLEEP, "cpus": 1000, "mem": 32}
 
-# What 9420823 does not know.
+# These definitions use features that commit 9420823 does not have.
 CHECKED = {"id": "/checked", "cmd": SLEEP, "cpus": 0.1, "mem": 32,
            "healthChecks": [{"protocol": "COMMAND", "command": {"value": "true"}, "intervalSeconds": 3600, "gracePeriodSeconds": 300, "maxConsecutiveFailures": 3}],
            "resourceLimits": {"cpus": 1, "mem": 64}}
@@ -28,11 +28,11 @@ SECRETIVE = {"id": "/secretive", "cmd": SLEEP, "cpus": 0.1, "mem": 32, "instance
 EMPTY_GROUP = {"id": "/empty/inner"}
 SUBSCRIBER = "http://127.0.0.1:9/events"
 
-# Of the masters: their own, and Marathon's. A log of three knows its members by the first one.
+# For each master: its own port and Marathon's port. The replicated log of three masters stores the masters' own ports in its list of members.
 MASTER_PORTS = [(5050, 8080), (5060, 8090), (5070, 8100)]
 AGENT_FLAGS = ["--attributes=rack:r2", "--containerizers=mesos", "--resources=cpus:4;mem:2048;disk:1000;ports:[31000-31099]"]
 
-# They say what happens now, and not what was stored.
+# These members of an app describe the current state, and not stored data.
 VOLATILE = {"tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "tasks", "taskStats", "readinessCheckResults"}
 
 
@@ -55,7 +55,7 @@ def group_names(group):
 
 
 def read(port):
-    """All that a master tells of what is stored: each by its name, so that a difference has one."""
+    """All stored data that the master's API shows. Items are keyed by their ids, so that differences() can name the item that differs."""
     apps = {a["id"]: a for a in get(port, "/v2/apps?embed=apps.lastTaskFailure")["apps"]}
     versions = {name: get(port, f"/v2/apps{name}/versions")["versions"] for name in apps}
     return {"apps": apps,
@@ -66,13 +66,13 @@ def read(port):
 
 
 def agents(port):
-    """The master's own records: it may wait for an agent, or have it."""
+    """The agents in the master's registry, whether they have registered again or not."""
     _, _, value = request(port, "GET", "/slaves")
     return {a["id"]: a["hostname"] for a in value["slaves"] + value["recovered_slaves"]}
 
 
 def differences(want, got, path=""):
-    """What of want is missing in got, or is another there. Newer versions may tell more."""
+    """Yield each part of `want` that is missing or different in `got`. Additional members in `got` are fine, because newer versions may report more."""
     if isinstance(want, dict) and isinstance(got, dict):
         for key, value in want.items():
             if key in VOLATILE and path.startswith("/apps/"):
@@ -89,7 +89,7 @@ def differences(want, got, path=""):
 
 
 def is_up(port):
-    """A master that leads and has read its registry."""
+    """Return true if a master leads and has read its registry."""
     try:
         return request(port, "GET", "/v2/apps", timeout=5)[0] == 200
     except (OSError, cluster.http.client.HTTPException):

@@ -30,7 +30,7 @@ OLD_BOOT_ID = b"00000000-0000-4000-8000-000000000001"
 
 
 def hide_host():
-    """Another name, and an empty /srv."""
+    """Set another host name, and mount an empty /srv."""
     socket.sethostname("old-host")
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/srv"], check=True)
     HOME.mkdir()
@@ -55,7 +55,7 @@ def wait_deployed(api):
 
 
 def fill(api, newer):
-    """Apps that run, one that fails, and deployments that cannot end."""
+    """Create apps that run, an app that fails, and deployments that cannot end."""
     accepted(api, "POST", "/v2/apps", {**CLOCK, "instances": 1})
     accepted(api, "PUT", "/v2/groups/shop", SHOP)
     accepted(api, "POST", "/v2/apps", BROKEN)
@@ -83,7 +83,7 @@ def write_lines(file, parts):
 
 
 def expect(out, api, port, flags):
-    """What the old version says of its data: the tests compare with it."""
+    """Write the old version's answers about its data to expected.json. The tests compare against that file."""
     said = {"flags": flags, "agents": agents(port), **read(api)}
     write_lines(out / "expected.json", said)
 
@@ -98,7 +98,7 @@ def keep(name, out, patterns):
 
 
 def make_one(out, newer):
-    """A master alone with its log, and an agent. Both are stopped in order."""
+    """A master alone with its log, and an agent. Both are stopped cleanly, with SIGTERM."""
     flags = ["--quorum=1", "--registry=replicated_log"]
     m, a = master("one", 0, flags), agent("agent", "127.0.0.1:5050")
     wait(lambda: is_up(8080), "the master leads")

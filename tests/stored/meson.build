@@ -1,4 +1,4 @@
-# What released versions have stored, opened by today's executable.
+# The current executable opens the data that older versions have stored.
 stored_needs = ['election_in_memory', 'election_zk', 'registry_zk', 'registry_replicated_log', 'containerizer_mesos', 'api_mesos', 'api_mesos_v0', 'api_marathon', 'api_muster']
 stored_plugins = []
 foreach name : stored_needs

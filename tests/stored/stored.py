@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Today's build opens what older versions have stored, changes it, and opens it again. Runs below with-zookeeper. README.md tells of the sets."""
+"""The current build opens the data that older versions have stored, changes it, and opens it again. Runs under with-zookeeper. README.md describes the data."""
 import concurrent.futures
 import contextlib
 import itertools
@@ -74,7 +74,7 @@ def host(stored):
 
 
 def compare(h, port=MASTER_PORTS[0][0], api=MASTER_PORTS[0][1]):
-    """All that the old version said of its data is there, and nothing else but /new."""
+    """Check that the master has all data of expected.json, and nothing else except the app /new. Return true if /new exists."""
     # The apps' registry may be read before that of the agents.
     got = {"agents": wait(lambda: agents(port), "the master has read its agents"), **read(api)}
     wrong = list(differences({k: v for k, v in h.expected.items() if k != "flags"}, got))
@@ -106,7 +106,7 @@ def a_master_alone(stored):
 
 
 def torn_tails(stored):
-    """The last write of each file was cut off by a crash: once the seal, and once a record that was never acknowledged."""
+    """Simulate a crash during the last write of each file. One run cuts the seal that closes a journal, and the other cuts an unacknowledged record."""
     def cut_seal(data):
         check(data[-SEAL_SIZE:].startswith(SEAL), "the file was closed in order")
         return data[:-SEAL_SIZE // 2]
@@ -135,7 +135,7 @@ def wait_agent(h):
 
 
 def an_agent(stored):
-    """Its tasks ended with their host. It reports them, starts others in their place, and keeps those when it is restarted."""
+    """The agent's stored tasks ended with their host. The agent reports their end, runs their replacements, and keeps the replacements over a restart."""
     with host(stored / "one") as h:
         h.copy("master")
         h.copy("agent")
@@ -168,7 +168,7 @@ def three_masters(stored):
         def restart():
             for m in masters:
                 m.kill()
-            for m in masters[1:]:  # two of them have all that was acknowledged
+            for m in masters[1:]:  # any two masters together have all acknowledged changes
                 m.start()
         h.wait_up()
         check(not compare(h, leading_port()), "nothing is new yet")

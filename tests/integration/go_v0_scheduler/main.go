@@ -1,4 +1,4 @@
-// A scheduler on the v0 driver of mesos-go. It prints each callback as a line, and takes orders as lines on its input.
+// A scheduler on the v0 driver of mesos-go. It prints each callback as a line, and takes commands as lines on its input.
 //
 // Usage: main MASTER FRAMEWORK_ID PRINCIPAL SECRET. The last three may be empty.
 package main

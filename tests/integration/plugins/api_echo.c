@@ -1,6 +1,6 @@
 /* An API plugin for tests: GET /echo answers with the address of the master that leads.
  * If the client asks for an upgrade, all that it sends afterwards comes back. Standbys
- * pass both on to the leader. */
+ * pass both kinds of request on to the leader. */
 #include <stdlib.h>
 #include <string.h>
 
