@@ -97,7 +97,7 @@ def a_damaged_log_is_named_and_replaced():
         status, _ = muster_log("status", "--log=master", work=log_dir(c, node).parent)
         check("  quorum       2 of 3\n" in status and all(f":{m.port}" in status for m in c.masters), "the tool knows the members", status)
         verdict, _ = muster_log("verify", work=log_dir(c, node).parent, code=1)
-        check(f"apps: DAMAGED: {path}: record " in verdict and f"move {path} away" in verdict and "if 2 of them have theirs" in verdict, "and says what to do", verdict)
+        check(f"apps: DAMAGED: {path}: record " in verdict and f"move {path} away" in verdict and "if 2 of them still have the log" in verdict, "and says what to do", verdict)
         path.rename(str(path) + ".damaged")
         node.start()
         wait(lambda: votes(node, 1), f"{node.name} has read the log and votes", 60)
@@ -132,7 +132,7 @@ def a_machine_is_replaced():
 def two_masters_are_told_why_they_wait():
     with TwoOfThree() as c:
         node = c.masters[0]
-        waits = "2 of 3 masters are there: a new log begins when all 3 that --quorum=2 expects have been there at once"
+        waits = "2 of 3 masters are connected: a new log begins when all 3 that --quorum=2 expects have been connected at the same time"
         wait(lambda: logged(node, waits), "its log says whom it waits for")
         c.masters[2].start()
         c.wait_ready()

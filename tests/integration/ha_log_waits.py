@@ -151,8 +151,8 @@ def names_of_one_master_make_one_connection():
         leader = c.wait_leader()
         c.accepted("POST", "/v2/apps", {**EMPTY, "id": "a"})
         for node in c.masters:
-            wait(lambda: node.log.read_text().count("two addresses are of one replica") >= 4, f"{node.name} tells of the second names")
-            wait(lambda: logged(node, "an address is of this master itself"), f"{node.name} tells of its own")
+            wait(lambda: node.log.read_text().count("two addresses lead to the same replica") >= 4, f"{node.name} tells of the second names")
+            wait(lambda: logged(node, "an address leads to this master itself"), f"{node.name} tells of its own")
         for node in c.masters:
             wait(lambda: all(m["up"] for m in registry(node)["apps"]["members"]), "all are up")
         before = {n.name: [m["since"] for m in registry(n)["apps"]["members"]] for n in c.masters}

@@ -178,7 +178,7 @@ static void silent_replicas_are_spoken_of(void **state)
     assert_string_equal(kit_explain(&k, 0), ""); /* five seconds are not over yet */
     kit_pass(&k, 5000);
     assert_string_equal(kit_explain(&k, 0),
-                        "the promises or votes of 2 of 3 replicas are awaited");
+                        "this master needs the promises or votes of 2 of 3 replicas");
     kit_release(&k);
 }
 
@@ -389,8 +389,8 @@ static void filling_without_a_quorum_waits(void **state)
     assert_int_equal(k.nodes[1].led, KIT_PENDING);
     assert_string_equal(kit_get(&k, 1, "x"), "-");
     assert_string_equal(kit_explain(&k, 1),
-                        "the promises or votes of 2 of 3 replicas are "
-                        "awaited (10.0.0.0:5050 has been away for 30 s)");
+                        "this master needs the promises or votes of 2 of 3 replicas "
+                        "(10.0.0.0:5050 has been away for 30 s)");
     kit_no_rules(&k);
     kit_pass(&k, 2000);
     assert_int_equal(k.nodes[1].led, 0);

@@ -55,8 +55,8 @@ static void other_machine_waits_ten_seconds(void **state)
     assert_true(kit_is_member(&k, 0, 2));
     assert_int_equal(kit_status(&k, 3), PAXOS_RECOVERING);
     assert_true(kit_said(&k, 0, "address=10.0.0.3:5050 members=3"));
-    assert_string_equal(kit_explain(&k, 3), "it has read the log and waits for the "
-                                            "leading master to take it in");
+    assert_string_equal(kit_explain(&k, 3), "this replica has read the log and waits for "
+                                            "the leading master to make it a member");
     kit_pass(&k, 4000);
     assert_false(kit_is_member(&k, 0, 2));
     assert_true(kit_votes(&k, 3));
@@ -205,11 +205,11 @@ static void two_disks_of_three_are_lost_and_the_third_stays_alone(void **state)
     kit_pass(&k, 60000);
     assert_int_equal(kit_status(&k, 1), PAXOS_EMPTY);
     assert_int_equal(kit_status(&k, 2), PAXOS_EMPTY);
-    assert_string_equal(
-        kit_explain(&k, 1),
-        "1 of 3 replicas have the log, and 2 are needed to go on: start the others with "
-        "their own directories replicated_log (a copy of another master's is not "
-        "theirs)");
+    assert_string_equal(kit_explain(&k, 1),
+                        "1 of 3 replicas have the log, and 2 are needed to continue: "
+                        "start the others with "
+                        "their own directories replicated_log (a copy of another "
+                        "master's directory does not count)");
     assert_string_equal(kit_get(&k, 0, "x"), "1");
     kit_release(&k);
 }

@@ -174,7 +174,7 @@ static void five_become_three(void **state)
     kit_must_lead(&k, 0, 2);
     kit_pass(&k, 20000);
     assert_size(&k, 5); /* the log cannot know which masters will be removed */
-    assert_true(kit_said(&k, 0, "that shall go have been stopped for ten seconds"));
+    assert_true(kit_said(&k, 0, "to be removed have been stopped for ten seconds"));
     kit_crash(&k, 3);
     kit_crash(&k, 4);
     kit_pass(&k, 15000);

@@ -59,8 +59,8 @@ static void log_begins_when_the_late_third_is_there(void **state)
     assert_int_equal(kit_status(&k, 0), PAXOS_EMPTY);
     assert_int_equal(k.nodes[0].led, KIT_PENDING);
     assert_string_equal(kit_explain(&k, 0),
-                        "2 of 3 masters are there: a new log begins when all 3 that "
-                        "--quorum=2 expects have been there at once");
+                        "2 of 3 masters are connected: a new log begins when all 3 that "
+                        "--quorum=2 expects have been connected at the same time");
     kit_start(&k, 2);
     kit_connect_all(&k);
     kit_pass(&k, 4000);
@@ -101,9 +101,10 @@ static void too_many_masters_begin_nothing(void **state)
     for (int i = 0; i < 4; i++) {
         assert_int_equal(kit_status(&k, i), PAXOS_EMPTY);
     }
-    assert_string_equal(kit_explain(&k, 0), "4 masters are there, --quorum=2 is for 3: "
-                                            "stop one, or give all of them a larger "
-                                            "quorum");
+    assert_string_equal(kit_explain(&k, 0),
+                        "4 masters are connected, --quorum=2 is for 3: "
+                        "stop one, or give all of them a larger "
+                        "quorum");
     kit_crash(&k, 3);
     kit_pass(&k, 12000);
     assert_true(kit_votes(&k, 0) && kit_votes(&k, 1) && kit_votes(&k, 2));
@@ -121,16 +122,17 @@ static void another_quorum_on_one_of_them_begins_nothing(void **state)
     kit_pass(&k, 30000);
     assert_int_equal(kit_status(&k, 0), PAXOS_EMPTY);
     assert_int_equal(kit_status(&k, 2), PAXOS_EMPTY);
-    assert_string_equal(kit_explain(&k, 0),
-                        "10.0.0.2:5050 has --quorum=3, this master --quorum=2: give all "
-                        "masters the same; 3 of 3 masters are there: a new log begins "
-                        "when all 3 that --quorum=2 expects have been there at once");
-    assert_string_equal(kit_explain(&k, 2),
-                        "10.0.0.0:5050 has --quorum=2, this master --quorum=3: give all "
-                        "masters the same; 10.0.0.1:5050 has --quorum=2, this master "
-                        "--quorum=3: give all masters the same; 3 of 5 masters are "
-                        "there: a new log begins when all 5 that --quorum=3 expects have "
-                        "been there at once");
+    assert_string_equal(
+        kit_explain(&k, 0),
+        "10.0.0.2:5050 has --quorum=3, but this master has --quorum=2: give all masters "
+        "the same value; 3 of 3 masters are connected: a new log begins "
+        "when all 3 that --quorum=2 expects have been connected at the same time");
+    assert_string_equal(
+        kit_explain(&k, 2),
+        "10.0.0.0:5050 has --quorum=2, but this master has --quorum=3: give all masters "
+        "the same value; 10.0.0.1:5050 has --quorum=2, but this master has --quorum=3: "
+        "give all masters the same value; 3 of 5 masters are connected: a new log begins "
+        "when all 5 that --quorum=3 expects have been connected at the same time");
     kit_release(&k);
 }
 
@@ -195,14 +197,16 @@ static void disk_lost_between_the_two_steps_is_told(void **state)
     for (int i = 0; i < 3; i++) {
         assert_true(kit_status(&k, i) != PAXOS_VOTING);
     }
-    assert_string_equal(kit_explain(&k, 1),
-                        "a new log has been begun with 10.0.0.0:5050, which has lost its "
-                        "directory since: empty the directory replicated_log of all "
-                        "masters");
-    assert_string_equal(kit_explain(&k, 0),
-                        "10.0.0.1:5050 has begun a new log with others than this master: "
-                        "empty the directory replicated_log of all masters, and start 3 "
-                        "of them");
+    assert_string_equal(
+        kit_explain(&k, 1),
+        "this master has begun a new log with 10.0.0.0:5050, which has since lost its "
+        "directory: empty the directory replicated_log of all "
+        "masters");
+    assert_string_equal(
+        kit_explain(&k, 0),
+        "10.0.0.1:5050 has begun a new log with a different set of masters: "
+        "empty the directory replicated_log of all masters, and start 3 "
+        "of them");
     kit_release(&k);
 }
 
@@ -293,8 +297,8 @@ static void two_logs_do_not_mix(void **state)
     assert_int_equal(kit_status(&k, 5), PAXOS_EMPTY);
     assert_int_equal(kit_view(&k, 5).committed, 0);
     assert_string_equal(kit_explain(&k, 5),
-                        "10.0.0.0:5050 and 10.0.0.3:5050 have different logs: take the "
-                        "one whose log is not needed out of the list of masters, or "
+                        "10.0.0.0:5050 and 10.0.0.3:5050 have different logs: remove the "
+                        "master whose log is not needed from the list of masters, or "
                         "empty its directory replicated_log");
     for (int i = 0; i < 3; i++) {
         kit_cut(&k, 5, i);
@@ -307,8 +311,8 @@ static void two_logs_do_not_mix(void **state)
     kit_connect_all(&k);
     kit_pass(&k, 20000);
     assert_int_equal(kit_status(&k, 5), PAXOS_RECOVERING);
-    assert_string_equal(kit_explain(&k, 5), "it has read the log and waits for the "
-                                            "leading master to take it in");
+    assert_string_equal(kit_explain(&k, 5), "this replica has read the log and waits for "
+                                            "the leading master to make it a member");
     kit_release(&k);
 }
 
@@ -333,13 +337,14 @@ static void log_that_was_lost_at_its_beginning_is_told(void **state)
     for (int i = 0; i < 3; i++) {
         assert_true(kit_status(&k, i) != PAXOS_VOTING);
     }
-    assert_string_equal(kit_explain(&k, 1),
-                        "this master knows that a log has begun, and nobody who is there "
-                        "votes in it: start the master that does, or, if its directory "
-                        "was lost, empty the directory replicated_log of all masters");
+    assert_string_equal(
+        kit_explain(&k, 1),
+        "this master knows that a log has begun, but no connected replica votes in it: "
+        "start the master that votes, or, if its directory "
+        "was lost, empty the directory replicated_log of all masters");
     assert_string_equal(kit_explain(&k, 0),
-                        "10.0.0.1:5050 knows that a log has begun, and nobody who is "
-                        "there votes in it: start the master that does, or, if its "
+                        "10.0.0.1:5050 knows that a log has begun, but no connected "
+                        "replica votes in it: start the master that votes, or, if its "
                         "directory was lost, empty the directory replicated_log of all "
                         "masters");
     kit_release(&k);
@@ -361,9 +366,10 @@ static void fourth_master_does_not_take_a_place_in_a_log_that_begins(void **stat
     assert_int_equal(kit_status(&k, 1), PAXOS_STARTING);
     assert_int_equal(kit_status(&k, 2), PAXOS_STARTING);
     assert_true(kit_status(&k, 3) != PAXOS_VOTING);
-    assert_string_equal(kit_explain(&k, 1),
-                        "a new log has been begun with 10.0.0.0:5050, which is away: "
-                        "start it, or empty the directory replicated_log of all masters");
+    assert_string_equal(
+        kit_explain(&k, 1),
+        "this master has begun a new log with 10.0.0.0:5050, which is away: "
+        "start it, or empty the directory replicated_log of all masters");
     kit_connect_all(&k);
     kit_pass(&k, 15000);
     assert_true(kit_votes(&k, 0) && kit_votes(&k, 1) && kit_votes(&k, 2));

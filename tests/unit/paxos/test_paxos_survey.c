@@ -247,7 +247,7 @@ static void map_stands_behind_its_snapshot(void **state)
     assert_int_equal(f.survey.status, 0);
     add_committed(&f, 9);
     add_value(&f, 0, epoch_value(3));
-    assert_bad(&f, 9, "behind no snapshot");
+    assert_bad(&f, 9, "does not follow a snapshot");
     end(&f);
 }
 

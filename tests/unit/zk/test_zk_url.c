@@ -85,7 +85,7 @@ static const struct refused {
     {"zk://u:secret@/mesos", "names no server"},
     {"zk://u:secret@h1:x/mesos", "port of 'h1:x'"},
     {"zk://u:secret@h1", "the path is missing"},
-    {"zk://u:secret/x@h1/mesos", "stands behind the first '/'"},
+    {"zk://u:secret/x@h1/mesos", "comes after the first '/'"},
 };
 
 static void what_is_wrong_is_named_and_no_password_is_shown(void **state)

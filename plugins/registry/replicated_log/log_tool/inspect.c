@@ -147,20 +147,20 @@ static void say_remedy_of_several(const struct look *l, uint32_t quorum)
         quorum == 0 ? ", if there are several masters (--quorum above 1)" : "", l->path);
     if (quorum == 0) {
         say(l, "    and start the master. It comes back as a new replica and reads the "
-               "log from the others, if --quorum of them have theirs.");
+               "log from the others, if --quorum of them still have the log.");
     } else {
         say(l,
             "    and start the master. It comes back as a new replica and reads the log "
-            "from the others, if %u of them have theirs.",
+            "from the others, if %u of them still have the log.",
             quorum);
     }
 }
 
 static void say_remedy_of_one(const struct look *l, bool is_certain)
 {
-    say(l, "  what to do%s: put back a copy of the file, or move it away and begin anew",
+    say(l, "  what to do%s: put back a copy of the file, or move it away and start again",
         is_certain ? "" : ", if there is one master");
-    say(l, "    without what it holds%s.",
+    say(l, "    without its data%s.",
         l->survey.records == 0 ? ""
                                : "; muster log dump --map --values shows what can still "
                                  "be read of it");
@@ -208,13 +208,13 @@ static void put_accepted(const struct paxos_view *v, struct mu_buf *b)
         before = ", ";
     }
     if (count == 0) {
-        mu_buf_puts(b, "nothing behind that");
+        mu_buf_puts(b, "nothing after the committed position");
     } else {
         /* A single replica is its own quorum. So every value that it has accepted becomes
          * chosen at its next start. */
         bool is_alone = v->members->count == 1 && v->members->quorum == 1;
         mu_buf_printf(b, " (%" PRIu64 ": %s)", count,
-                      is_alone ? "in the map with the next start"
+                      is_alone ? "applied at the next start"
                                : "voted for, perhaps not chosen");
     }
 }
@@ -291,7 +291,8 @@ static void say_status(const struct look *l)
             return;
         }
         say(l,
-            "  readable     the %" PRIu64 " records before that, which add up to this:",
+            "  readable     the %" PRIu64
+            " records before the damage, which give this state:",
             l->survey.status < 0 ? l->survey.bad_number - 1 : l->survey.records);
     }
     say_protocol(l, &v);
@@ -318,11 +319,11 @@ static void say_verdict(const struct look *l)
     }
     char torn[160] = "";
     if (l->report.torn_bytes > 0) {
-        (void)snprintf(torn, sizeof(torn),
-                       "; %" PRIu64 " bytes at %" PRIu64
-                       " are a write that was cut off, as by a crash, and count for "
-                       "nothing",
-                       l->report.torn_bytes, l->report.good_end); /* numbers fit */
+        (void)snprintf(
+            torn, sizeof(torn),
+            "; %" PRIu64 " bytes at %" PRIu64
+            " are a write that was cut off, for example by a crash, and are ignored",
+            l->report.torn_bytes, l->report.good_end); /* numbers fit */
     }
     say(l,
         "%s: ok: %" PRIu64 " records, committed to position %" PRIu64

@@ -24,7 +24,7 @@ check_identity(struct rlog_survey *s, const struct paxos_entry *e, struct mu_err
     if (s->id != 0 && s->id != e->id) {
         return mu_fail(err, MU_E_CORRUPT,
                        "it names replica %016" PRIx64
-                       ", and the records before it are of %016" PRIx64,
+                       ", but the records before it belong to replica %016" PRIx64,
                        e->id, s->id);
     }
     s->id = e->id;
@@ -55,7 +55,7 @@ static int check_place(const struct rlog_survey *s, uint8_t kind, struct mu_erro
     }
     if (kind == PAXOS_ENTRY_MAP && s->last != PAXOS_ENTRY_SNAPSHOT &&
         s->last != PAXOS_ENTRY_MAP) {
-        return mu_fail(err, MU_E_CORRUPT, "a part of a map stands behind no snapshot");
+        return mu_fail(err, MU_E_CORRUPT, "a part of a map does not follow a snapshot");
     }
     return 0;
 }

@@ -110,10 +110,11 @@ on_headers(void *arg, int status, const struct mu_http_header *headers, size_t c
         return;
     }
     if (other != NULL) {
-        tell_alias(d,
-                   "two addresses are of one replica (a master with two names, or a copy "
-                   "of its directory replicated_log): the second one is not used",
-                   other->address);
+        tell_alias(
+            d,
+            "two addresses lead to the same replica (a master with two names, or a copy "
+            "of its directory replicated_log): the second one is not used",
+            other->address);
         /* on_done() follows. This address is tried again when the connection through the
          * other address is lost. */
         d->links->host->http_cancel(d->call);
@@ -210,7 +211,7 @@ static void on_done(void *arg, const struct mu_http_answer *answer)
         d->pause_ms = PAUSE_MAX_MS;
     }
     if (d->is_self) {
-        tell_alias(d, "an address is of this master itself",
+        tell_alias(d, "an address leads to this master itself",
                    l->host->master_address(l->host));
         d->pause_ms = PAUSE_SELF_MS;
     } else if (d->alias_of == 0 && id == 0 && d->pause_ms >= PAUSE_MAX_MS &&

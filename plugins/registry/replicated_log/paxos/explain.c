@@ -118,8 +118,8 @@ static bool explain_two_logs(const struct paxos *p, struct mu_buf *out)
         }
         if (log != 0 && peer->set.log != log) {
             mu_buf_printf(out,
-                          "%s and %s have different logs: take the one whose log is not "
-                          "needed out of the list of masters, or empty its directory "
+                          "%s and %s have different logs: remove the master whose log is "
+                          "not needed from the list of masters, or empty its directory "
                           "replicated_log",
                           first, peer->address);
             return true;
@@ -159,8 +159,8 @@ static const struct paxos_peer *recovering(const struct paxos *p)
 static void explain_lost(const char *who, struct mu_buf *out)
 {
     mu_buf_printf(out,
-                  "%s knows that a log has begun, and nobody who is there votes in it: "
-                  "start the master that does, or, if its directory was lost, empty the "
+                  "%s knows that a log has begun, but no connected replica votes in it: "
+                  "start the master that votes, or, if its directory was lost, empty the "
                   "directory replicated_log of all masters",
                   who);
 }
@@ -176,8 +176,8 @@ static void explain_start(const struct paxos *p, struct mu_buf *out)
         if (p->peers[i].up && p->peers[i].quorum != 0 &&
             p->peers[i].quorum != p->quorum) {
             mu_buf_printf(out,
-                          "%s has --quorum=%u, this master --quorum=%u: give all masters "
-                          "the same; ",
+                          "%s has --quorum=%u, but this master has --quorum=%u: give all "
+                          "masters the same value; ",
                           p->peers[i].address, p->peers[i].quorum, p->quorum);
         }
     }
@@ -187,15 +187,17 @@ static void explain_start(const struct paxos *p, struct mu_buf *out)
     /* Several of these conditions may hold at the same time. The first true condition
      * determines what the operator must do first. */
     if (voter != NULL) {
-        mu_buf_printf(out,
-                      "%u of %u replicas have the log, and %u are needed to go on: start "
-                      "the others with their own directories replicated_log (a copy of "
-                      "another master's is not theirs)",
-                      voting, voter->set.count, voter->set.quorum);
+        mu_buf_printf(
+            out,
+            "%u of %u replicas have the log, and %u are needed to continue: start "
+            "the others with their own directories replicated_log (a copy of another "
+            "master's directory does not count)",
+            voting, voter->set.count, voter->set.quorum);
     } else if (missing(p) != NULL) {
-        mu_buf_printf(out, "a new log has been begun with %s, which %s", missing(p),
+        mu_buf_printf(out, "this master has begun a new log with %s, which %s",
+                      missing(p),
                       is_at(p, missing(p))
-                          ? "has lost its directory since: empty the directory "
+                          ? "has since lost its directory: empty the directory "
                             "replicated_log of all masters"
                           : "is away: start it, or empty the directory replicated_log "
                             "of all masters");
@@ -203,7 +205,7 @@ static void explain_start(const struct paxos *p, struct mu_buf *out)
         explain_lost(recovering(p)->address, out);
     } else if (differs(p) != NULL) {
         mu_buf_printf(out,
-                      "%s has begun a new log with others than this master: empty the "
+                      "%s has begun a new log with a different set of masters: empty the "
                       "directory replicated_log of all masters, and start %u of them",
                       differs(p), all);
     } else if (seen > all || p->known > all) {
@@ -211,12 +213,12 @@ static void explain_start(const struct paxos *p, struct mu_buf *out)
                       "%u masters are %s, --quorum=%u is for %u: stop one, or give all "
                       "of them a larger quorum",
                       seen > p->known ? seen : (uint32_t)p->known,
-                      seen > all ? "there" : "listed (--log_peers, --zk)", p->quorum,
+                      seen > all ? "connected" : "listed (--log_peers, --zk)", p->quorum,
                       all);
     } else {
         mu_buf_printf(out,
-                      "%u of %u masters are there: a new log begins when all %u that "
-                      "--quorum=%u expects have been there at once",
+                      "%u of %u masters are connected: a new log begins when all %u that "
+                      "--quorum=%u expects have been connected at the same time",
                       seen, all, all, p->quorum);
     }
 }
@@ -244,17 +246,17 @@ void paxos_explain(const struct paxos *p, struct mu_buf *out)
                 p->now_ms - p->co.moved_ms >= 2 * PAXOS_RESEND_MS)) {
         /* A leader always waits for some votes. Report the wait only if the oldest value
          * has waited so long that it was sent again. */
-        mu_buf_printf(out, "the promises or votes of %u of %u replicas are awaited",
+        mu_buf_printf(out, "this master needs the promises or votes of %u of %u replicas",
                       p->members.quorum, p->members.count);
         name_away(p, out);
     } else if (p->co.state == PAXOS_FETCHING || p->fetch.active) {
-        mu_buf_printf(out, "catching up with the others, at position %" PRIu64,
+        mu_buf_printf(out, "catching up with the other replicas, at position %" PRIu64,
                       p->committed);
     } else if (p->quorum != p->members.quorum &&
                (p->co.state == PAXOS_LEADING || p->status == PAXOS_RECOVERING)) {
         members_explain(p, out);
     } else if (p->status == PAXOS_RECOVERING) {
-        mu_buf_puts(out, "it has read the log and waits for the leading master to take "
-                         "it in");
+        mu_buf_puts(out, "this replica has read the log and waits for the leading master "
+                         "to make it a member");
     }
 }

@@ -192,8 +192,8 @@ void members_explain(const struct paxos *p, struct mu_buf *out)
     mu_buf_printf(
         out,
         "the log has %u member%s, and --quorum=%u is for %u. That changes when %u "
-        "masters with this flag are there and have read the log, and the members "
-        "that shall go have been stopped for ten seconds: there are %u",
+        "masters with this flag are connected and have read the log, and the members to "
+        "be removed have been stopped for ten seconds. Masters that are ready: %u",
         p->members.count, p->members.count == 1 ? "" : "s", p->quorum, 2 * p->quorum - 1,
         2 * p->quorum - 1, ready + 1);
     if (other != NULL) {
