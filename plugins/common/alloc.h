@@ -1,10 +1,10 @@
 /* Memory allocation for plugins. It never returns NULL.
  *
- * If there is no memory for a small object, the process aborts, as in the core. A process
- * may crash at any time without losing data, and error branches that no test can reach
- * would be worse. If a peer chooses a size, limit it before you allocate, or use mu_buf,
- * which has a limit. Release all memory with free(). Any thread may call these functions.
- */
+ * If there is no memory for a small object, the process aborts, as in the core. This is
+ * safe, because a Muster process may crash at any time without losing data. It also
+ * avoids error branches that no test can reach. If a peer chooses a size, limit it before
+ * you allocate, or use mu_buf, which has a limit. Release all memory with free(). Any
+ * thread may call these functions. */
 #ifndef PLUG_ALLOC_H
 #define PLUG_ALLOC_H
 
@@ -50,8 +50,10 @@ static inline void *plug_realloc(void *old, size_t size)
 }
 
 /* Return the array v with space for at least count + 1 elements. The array may have
- * moved. *cap is its capacity, and size is the size of one element: list->v =
- * plug_grow(list->v, list->count, &list->cap, sizeof(*list->v)); */
+ * moved. *cap is its capacity, and size is the size of one element. Example:
+ *
+ *     list->v = plug_grow(list->v, list->count, &list->cap, sizeof(*list->v));
+ */
 static inline void *plug_grow(void *v, size_t count, size_t *cap, size_t size)
 {
     if (count < *cap) {

@@ -1,4 +1,5 @@
-/* Finds the app of a task by the task's id. Pure. */
+/* Finds the app of a task by the task's id. The functions are pure: they do no I/O and
+ * keep no state. */
 #ifndef PLUG_APP_OF_TASK_H
 #define PLUG_APP_OF_TASK_H
 

@@ -58,7 +58,7 @@ static uint32_t count_processes(const char *dir)
     return count;
 }
 
-/* Read the memory limit. If there is none, *out keeps its 0. */
+/* Read the memory limit. If the group has no limit, the limit in *out stays 0. */
 static void read_limit(const char *dir, const char *file, struct mu_container_usage *out)
 {
     uint64_t value;
@@ -72,7 +72,7 @@ bool plug_cgroup_usage_v2(const char *dir, struct mu_container_usage *out)
 {
     bool has_cpu = read_value(dir, "cpu.stat", "user_usec", &out->cpu_user_us) &&
                    read_value(dir, "cpu.stat", "system_usec", &out->cpu_system_us);
-    /* "anon" does not count cached files. v1 calls it "rss". */
+    /* The figure "anon" does not include cached files. v1 calls this figure "rss". */
     bool has_memory = read_value(dir, "memory.stat", "anon", &out->mem_rss_bytes);
     read_limit(dir, "memory.max", out);
     out->processes = count_processes(dir);

@@ -15,8 +15,10 @@
 #define PLUG_FLAG_OUTPUT_MAX \
     {.name = "max_sandbox_log_size", .type = MU_FLAG_BYTES, .bits = MU_FLAG_GLOBAL_NAME, \
      .default_text = "1GB", .value_name = "BYTES", \
-     .help = "How much of each task's stdout is kept on the disk, and as much of its stderr. " \
-             "Older output is removed, and a note in the file says so. 0: no limit."}
+     .help = "At most how much of each task's stdout is kept on the disk. The same " \
+             "limit applies to its stderr. A file that exceeds the limit is cut to " \
+             "half of the limit. The oldest output is removed, and a line in the " \
+             "file says so. 0: no limit."}
 
 #define PLUG_FLAG_DOCKER_CONFIG \
     {.name = "docker_config", .type = MU_FLAG_STRING, \
@@ -42,7 +44,7 @@
  * output (output_limit.c) would take up much of the space. */
 enum { PLUG_OUTPUT_MAX_MIN = 64 * 1024 };
 
-/* Read --max_sandbox_log_size. 0: no limit. */
+/* Read --max_sandbox_log_size. The value 0 means no limit. */
 static inline int
 plug_output_max(const struct mu_flags *values, uint64_t *out_bytes, struct mu_error *err)
 {

@@ -7,7 +7,8 @@
 #include "common/alloc.h"
 
 /* Return true if the text begins with the name of an app that is not in the part. The
- * core names the app that the deployment waits for, as in "/shop/web: 1 of 2 running". */
+ * core begins such a text with the app that the deployment waits for, as in "/shop/web: 1
+ * of 2 running". */
 static bool names_other(const struct plug_deployment_part *p, const char *text)
 {
     size_t len = text != NULL && text[0] == '/' ? strcspn(text, ": ") : 0;

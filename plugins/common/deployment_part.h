@@ -14,7 +14,7 @@ struct plug_deployment_part {
 
 /* Copy d without the apps that is_wanted refuses. The steps keep their numbers, so a step
  * may become empty. The strings are borrowed from d. Returns false if no app is left.
- * Release out even then. */
+ * The caller must release *out in either case. */
 bool plug_deployment_part(const struct mu_deployment_row *d,
                           bool (*is_wanted)(void *arg, const char *app_id),
                           void *arg,

@@ -6,8 +6,9 @@
 #include <muster/task.h>
 
 /* Add the entries of the open directory fd to `names`, sorted and without "." and "..". A
- * program can create millions of files, so only `most` names are kept. fd stays open.
- * Returns the total number of entries (also those not kept), or a negative errno code. */
+ * program can create millions of files, so the argument `most` limits how many names are
+ * kept. fd stays open. Returns the total number of entries (also those not kept), or a
+ * negative errno code. */
 int64_t plug_read_names(int fd, size_t most, struct mu_strings *names);
 
 #endif

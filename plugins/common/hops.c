@@ -26,9 +26,9 @@ static const char *const never[] = {
     NULL,
 };
 /* Headers that are left out of requests only. Without Accept-Encoding, the next process
- * answers uncompressed, and this process compresses the answer for the client. The server
- * has decompressed the body already. This process writes the last three headers
- * itself. */
+ * answers uncompressed, and this process compresses the answer for the client.
+ * Content-Encoding would be wrong, because this process's HTTP server has already
+ * decompressed the body. This process writes the last three headers itself. */
 static const char *const never_up[] = {
     "Accept-Encoding", "Content-Encoding", "Via", "X-Forwarded-For", PLUG_PASSED_BY, NULL,
 };

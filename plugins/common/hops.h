@@ -1,8 +1,8 @@
 /* The headers of a request that one process passes on to another, and of the answer on
  * its way back (RFC 9110, section 7.6). Headers that concern only one connection are left
- * out. This process adds itself to Via, and the client's address to X-Forwarded-For. Pure
- * functions. The strings in struct plug_hops are borrowed from the request or the answer,
- * or point into its own buffers. */
+ * out. This process adds itself to Via, and the client's address to X-Forwarded-For. The
+ * functions do no I/O. The strings in struct plug_hops are borrowed from the request or
+ * the answer, or point into the struct's own buffers. */
 #ifndef PLUG_HOPS_H
 #define PLUG_HOPS_H
 
@@ -12,8 +12,8 @@
 /* This header marks a request that a master has passed on. Via cannot serve as the mark,
  * because any proxy adds a Via header. */
 #define PLUG_PASSED_BY "X-Muster-Passed-By"
-/* This header marks the answer to a request that a master has passed on. It means that
- * the receiver did not act on the request, so the request may be sent again. */
+/* A master adds this header to its answer if it has not acted on a request that another
+ * master passed on. The other master may then send the request again. */
 #define PLUG_NOT_TAKEN "X-Muster-Not-Taken"
 
 enum { PLUG_HOPS_HEADERS_MAX = 160 };
@@ -21,7 +21,7 @@ enum { PLUG_HOPS_HEADERS_MAX = 160 };
 struct plug_hops {
     struct mu_http_header v[PLUG_HOPS_HEADERS_MAX];
     size_t count;
-    /* Hold the values of Via and X-Forwarded-For. */
+    /* These buffers hold the values of Via and X-Forwarded-For. */
     struct mu_buf via, forwarded;
 };
 

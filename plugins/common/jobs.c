@@ -24,8 +24,8 @@ static void on_over(void *arg)
     }
 }
 
-/* A timer calls over_cb, because the owner of the last job may still use its memory, and
- * because a plugin must not report its end inside of stop(). */
+/* Call over_cb from a timer, and not directly. over_cb may free memory that the owner of
+ * the last job still uses. Also, a plugin must not report its end from inside stop(). */
 static void report_if_over(struct plug_jobs *jobs)
 {
     if (jobs->count == 0 && jobs->over_cb != NULL && jobs->timer == NULL) {

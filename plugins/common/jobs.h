@@ -2,7 +2,7 @@
  * when it stops.
  *
  * A job is work on a worker thread, a deferred callback, or anything else between
- * plug_jobs_begin() and plug_jobs_end(). Loop thread. */
+ * plug_jobs_begin() and plug_jobs_end(). Call these functions on the loop thread only. */
 #ifndef PLUG_JOBS_H
 #define PLUG_JOBS_H
 
@@ -25,7 +25,8 @@ void plug_jobs_end(struct plug_jobs *jobs);
 void plug_jobs_work(struct plug_jobs *jobs, mu_cb work, mu_cb done, void *arg);
 /* Run cb(arg) in the next loop iteration. */
 void plug_jobs_later(struct plug_jobs *jobs, mu_cb cb, void *arg);
-/* Call over_cb once when no job is under way, never inside this call. */
+/* Call over_cb as soon as no job is under way. It runs once, and never inside this
+ * call. */
 void plug_jobs_wait(struct plug_jobs *jobs, mu_cb over_cb, void *arg);
 
 #endif

@@ -1,10 +1,10 @@
 /* Detects that the leadership has changed while a long answer is being written.
  *
  * A master that does not lead shows no agents, frameworks and tasks. Its queries still
- * succeed, so an answer that continues after the master has lost the leadership would
- * lack these rows but look complete. To prevent this, the owner of a struct plug_pieces
+ * succeed. So if an answer continued after the loss of the leadership, it would lack
+ * these rows but look complete. To prevent this, the owner of a struct plug_pieces
  * (pieces.h) records the leadership before the first piece, and checks it before each
- * write. Loop thread. */
+ * write. Call these functions on the loop thread only. */
 #ifndef PLUG_LEADERSHIP_H
 #define PLUG_LEADERSHIP_H
 

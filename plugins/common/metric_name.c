@@ -5,7 +5,8 @@
 
 #include "common/alloc.h"
 
-/* A part with a star can contain slashes. The others end at the next slash. */
+/* Each {name} is a variable part. A part with a star, such as {role*}, can contain
+ * slashes. The other parts end at the next slash. */
 static const char *const patterns[] = {
     "master/frameworks/{framework}/{framework_id}/calls/{type}",
     "master/frameworks/{framework}/{framework_id}/events/{type}",
@@ -30,7 +31,8 @@ static const char *const patterns[] = {
     "allocator/mesos/roles/{role*}/shares/dominant",
 };
 
-/* Does the rest of the name fit the rest of the pattern? Adds the parts to out. */
+/* Return true if the rest of the name matches the rest of the pattern. Add the variable
+ * parts to *out. */
 static bool fits(const char *pattern, const char *name, struct plug_metric_name *out)
 {
     while (*pattern != '{' && *pattern != '\0' && *pattern == *name) {

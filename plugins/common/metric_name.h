@@ -1,5 +1,6 @@
 /* Splits a metric's name into its variable parts, such as a framework, a role or a
- * principal. Most names have no variable parts. Pure. */
+ * principal. Most names have no variable parts. The functions are pure: they do no I/O
+ * and keep no state. */
 #ifndef PLUG_METRIC_NAME_H
 #define PLUG_METRIC_NAME_H
 
@@ -9,9 +10,9 @@
 enum { PLUG_METRIC_PARTS_MAX = 4 };
 
 struct plug_metric_part {
-    const char *key; /* "framework_id"; not terminated */
+    const char *key; /* such as "framework_id"; no NUL at the end */
     size_t key_len;
-    const char *value; /* points into the name; not terminated */
+    const char *value; /* points into the name; no NUL at the end */
     size_t len;
 };
 struct plug_metric_name {

@@ -4,8 +4,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* A file with a hole has the length of all output that was ever written. But file systems
- * limit the length of a file (ext4: 16 TiB). So a file that gets this long is emptied. */
+/* A hole does not shorten a file, so the file's length counts all output that was ever
+ * written. But file systems limit the length of a file (ext4: 16 TiB). So a file is
+ * emptied when it exceeds the following length. */
 #define APPARENT_SIZE_MAX ((off_t)1 << 40)
 
 /* Readers must notice that output is missing. So one marker is written into the first

@@ -10,13 +10,13 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* The first block of the file stays, and the hole begins behind it. */
+/* The first block of the file stays, and the hole begins after that block. */
 enum { PLUG_OUTPUT_BLOCK = 4096 };
 
-/* Keep the newest max / 2 bytes of a file that has grown over max bytes. Then the next
- * cut is not needed for a while. fd must be writable, without O_APPEND. size is the size
- * of the file. Returns the offset at which the kept output begins, or 0 if the file had
- * to be emptied. */
+/* Cut a file that has grown beyond max bytes. Only the newest max / 2 bytes are kept, so
+ * that the file need not be cut again soon. fd must be writable, without O_APPEND. size
+ * is the size of the file. Returns the offset at which the kept output begins, or 0 if
+ * the file had to be emptied. */
 off_t plug_output_cut(int fd, off_t size, uint64_t max);
 
 #endif

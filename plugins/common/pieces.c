@@ -7,11 +7,12 @@ enum {
     /* The default size of a piece. The next piece is written when the server has fewer
      * unsent bytes than this. */
     PIECE = 128 * 1024,
-    /* Maximum calls of write() per piece. A filter may drop most rows, so the size alone
-     * would not limit how long a piece takes. */
+    /* The maximum number of calls of write() per piece. A filter may drop most rows, so
+     * the size alone would not limit how long a piece takes. */
     PIECE_CALLS = 256,
-    /* Maximum bytes to pass to the server at once. One call of write() may append many
-     * megabytes, and the server disconnects a client with more than 4 MiB unsent. */
+    /* The maximum number of bytes to pass to the server at once. One call of write() may
+     * append many megabytes, and the server disconnects a client with more than 4 MiB
+     * unsent. */
     PART_MAX = 1024 * 1024,
 };
 

@@ -1,10 +1,10 @@
 /* A long answer that is written in pieces, so that the loop can serve other requests in
  * between, and so that a slow client does not fill the memory.
  *
- * The owner embeds a struct plug_pieces, and its function `write` continues the text in
- * `out`. The cluster may change between two calls. So the owner remembers positions and
- * ids, and keeps no pointers to the rows of a query. Text that has been sent is removed
- * from `out`.
+ * The owner of the answer embeds a struct plug_pieces and provides the function `write`,
+ * which appends more text to `out`. The cluster may change between two calls of `write`.
+ * So the owner remembers positions and ids, and keeps no pointers to the rows of a query.
+ * Text that has been sent is removed from `out`.
  *
  *     p->write = my_write;
  *     int rc = plug_pieces_fill(p);
@@ -15,7 +15,7 @@
  *     }
  *
  * If the answer cannot be completed, the connection is cut, so that no client mistakes a
- * partial answer for a complete one. Loop thread. */
+ * partial answer for a complete one. Call these functions on the loop thread only. */
 #ifndef PLUG_PIECES_H
 #define PLUG_PIECES_H
 

@@ -10,7 +10,7 @@
 #include "common/alloc.h"
 #include "common/metric_name.h"
 
-#define SAMPLE_MAX 2048 /* bytes of a name, and of its labels */
+#define SAMPLE_MAX 2048 /* bytes for a sample's name, and again for its labels */
 
 static void write_name(struct mu_buf *out, const char *name)
 {
@@ -113,8 +113,8 @@ static void on_metric(void *arg, const char *name, double value)
     }
     (void)mu_buf_puts(out, "# TYPE ");
     write_name(out, name);
-    /* "marathon.tasks.killed.counter" is a counter. All others are gauges, which may also
-     * fall. */
+    /* "marathon.tasks.killed.counter" is a counter. All other metrics are gauges, whose
+     * values may also decrease. */
     (void)mu_buf_puts(out, strstr(name, ".counter") != NULL ? " counter\n" : " gauge\n");
     write_name(out, name);
     write_value(out, value);

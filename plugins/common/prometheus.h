@@ -21,7 +21,7 @@ struct plug_prom_label {
  * labels, so "master/frameworks/NAME/ID/calls/accept" becomes
  * master_frameworks_calls_by_type. */
 void plug_prom_host(struct mu_buf *out, const struct plug_viewer *v);
-/* Begin a gauge. The help is one line. */
+/* Begin a gauge. The help text must be a single line. */
 void plug_prom_gauge(struct mu_buf *out, const char *name, const char *help);
 void plug_prom_sample(struct mu_buf *out,
                       const char *name,

@@ -1,9 +1,10 @@
 /* See relay.h.
  *
- * A relay begins with an exchange (x) and gets a target. With the first byte of the
- * answer, the relay takes over the client's connection, and x becomes a stream. Each side
- * is paused while too many bytes are unsent on the other side, so a relay holds little
- * memory, and a slow reader slows only its own sender. */
+ * A relay begins with the client's HTTP exchange (x), and then gets a target. When the
+ * first byte of the answer arrives, the relay takes over the client's connection, and x
+ * becomes a stream. The relay stops reading from one side while too many bytes wait to be
+ * sent to the other side. So a relay holds little memory, and a slow reader slows only
+ * its own sender. */
 #include "common/relay.h"
 
 #include <errno.h>
@@ -131,8 +132,8 @@ static void copy(struct plug_relay *r,
 static void on_client_data(void *arg, const char *data, size_t len)
 {
     struct plug_relay *r = arg;
-    /* After an ordinary request, there is nothing to pass on: the answer says that the
-     * connection will be closed. */
+    /* Without an upgrade, drop the bytes that the client sends after its request. The
+     * answer tells the client that the connection will be closed. */
     if (r->is_upgrade) {
         copy(r, r->client, r->target, data, len);
     }
@@ -185,9 +186,9 @@ static bool is_last_answer(const struct plug_relay *r, bool *out_upgrades)
            (strncmp(line, "HTTP/1.1 ", 9) == 0 && line[9] >= '2' && line[9] <= '5');
 }
 
-/* Pass the status line on when it is complete, and answer_head behind it. Returns the
- * number of bytes of data that belong to the line. Returns len if the line is not
- * complete or the relay has ended. */
+/* When the status line is complete, pass it on, followed by answer_head. Returns how many
+ * bytes of `data` belong to the status line. Returns len if the line is not complete or
+ * the relay has ended. */
 static size_t pass_status_line(struct plug_relay *r, const char *data, size_t len)
 {
     const char *end_of_line = memchr(data, '\n', len);
@@ -201,7 +202,7 @@ static size_t pass_status_line(struct plug_relay *r, const char *data, size_t le
     if (end_of_line != NULL) {
         take_client(r);
         copy(r, r->target, r->client, r->status_line.data, r->status_line.len);
-        if (!upgrades) { /* an upgrade has no page to protect */
+        if (!upgrades) { /* answer_head protects pages, and an upgrade has none */
             const char *head = r->all->answer_head;
             copy(r, r->target, r->client, head, strlen(head));
         }
@@ -308,7 +309,7 @@ static int write_head(const struct plug_relay *r,
     for (size_t i = 0; i < h.count; i++) {
         (void)mu_buf_printf(out, "%s: %s\r\n", h.v[i].name, h.v[i].value);
     }
-    if (accept != NULL) { /* the answer passes unchanged */
+    if (accept != NULL) { /* the target may compress: we only copy its answer */
         (void)mu_buf_printf(out, "Accept-Encoding: %s\r\n", accept);
     }
     if (r->is_upgrade) {

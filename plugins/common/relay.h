@@ -11,8 +11,9 @@
  *     }
  *
  * The client's connection stays an ordinary HTTP exchange until the target answers. So
- * the client can get a clear error if the target does not answer. After the answer, the
- * client's connection is closed. A relay frees itself at its end. Loop thread. */
+ * the client can still get an HTTP error if the target fails. After the answer, the
+ * client's connection is closed. A relay frees itself when it ends. Call these functions
+ * on the loop thread only. */
 #ifndef PLUG_RELAY_H
 #define PLUG_RELAY_H
 
@@ -24,7 +25,8 @@ struct plug_relay;
 
 /* When a relay ends, exactly one of these functions is called. */
 struct plug_relay_end {
-    /* The target has not answered. Answer x, or pass it on again. status is one of
+    /* The target has not answered. The callback must answer the request x, or pass it on
+     * again. status is one of
      *   431  the request has too many headers
      *   502  the target has closed the connection without an answer
      *   503  the target has certainly not received the request, so it may be sent again
@@ -35,17 +37,18 @@ struct plug_relay_end {
     void (*over)(void *arg);
 };
 
-/* The relays of one plugin. The plugin embeds this and sets the first members. */
+/* The relays of one plugin. The plugin embeds this struct and sets the members from
+ * `host` to `answer_head`. */
 struct plug_relays {
     const struct mu_host *host;
     /* The name of this process in the header Via, such as "host:port". */
     const char *self;
     /* If the answer has not begun after this time, the client gets 504. 0: one minute. */
     uint64_t answer_ms;
-    /* For targets that are less trusted than this process. These header lines, each with
-     * its line end, are inserted into every answer before the target's headers. An answer
-     * that could bypass them, such as an interim answer, is refused. NULL: answers pass
-     * unchanged. */
+    /* This member is for targets that are less trusted than this process. It holds header
+     * lines, each with its line end. The relay inserts them into every answer except an
+     * upgrade, before the target's headers. An answer that could bypass these lines, such
+     * as an interim answer, is refused. NULL: answers pass unchanged. */
     const char *answer_head;
 
     /* The rest belongs to relay.c. count is the number of relays. */
@@ -61,9 +64,9 @@ struct plug_relay *plug_relay_begin(struct plug_relays *all,
                                     struct mu_http_exchange *x,
                                     const struct plug_relay_end *events,
                                     void *arg);
-/* Send the request to the target, which may still be connecting. path and query are as in
- * struct mu_http_request, that is with their escapes. If path or query is NULL, the value
- * of the client's request is used. */
+/* Send the request to the target, which may still be connecting. path and query are still
+ * percent-encoded, as in struct mu_http_request. If path or query is NULL, the value of
+ * the client's request is used. */
 void plug_relay_send(struct plug_relay *r,
                      struct mu_stream *target,
                      const char *path,
@@ -74,8 +77,8 @@ void plug_relay_refuse(struct plug_relay *r, int status, const char *text);
  * refused() is called with 503. */
 void plug_relays_stop(struct plug_relays *all);
 
-/* Return the rest of a path behind its first `count` segments: 2 and "/a/b/c%20d" give
- * "/c%20d". If there is no more, the result is "/". */
+/* Return the rest of a path after its first `count` segments. For example, "/a/b/c%20d"
+ * with count 2 gives "/c%20d". If nothing is left, the result is "/". */
 const char *plug_relay_path_after(const char *path, size_t count);
 
 #endif

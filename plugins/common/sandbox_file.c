@@ -16,7 +16,7 @@ static bool is_below(const char *path, const char *directory)
 }
 
 /* A task can replace a part of its sandbox by a symbolic link after realpath() has
- * resolved the path. So compare the path of the open file, too. */
+ * resolved the path. So after opening the file, check that its path is still `real`. */
 static int open_real(const char *real, int flags)
 {
     char link[64];

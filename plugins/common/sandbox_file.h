@@ -8,7 +8,7 @@
 
 /* Open directory/path for reading. flags are added to those of open(2). Returns the
  * descriptor or a negative errno code. -ENOENT: the path cannot be followed to its end.
- * -EXDEV: it leads out of the directory. */
+ * -EXDEV: the path leads out of the directory. */
 int plug_open_below(const char *directory, const char *path, int flags);
 
 #endif

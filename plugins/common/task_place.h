@@ -20,7 +20,8 @@ struct plug_task_place {
 };
 
 /* Find the task's agent, and decide whether the viewer may perform the action on the
- * task. The action must be one whose object in the rules of --acls is the task's user. */
+ * task. In the rules of --acls, each action has an object. This function is only for
+ * actions whose object is the task's user. */
 enum plug_permission plug_task_place(const struct plug_viewer *v,
                                      const char *task_id,
                                      enum mu_action action,

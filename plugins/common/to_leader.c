@@ -29,7 +29,7 @@ struct plug_passage {
     uint64_t wait_until_ms;
     bool is_marathon; /* the request came to the port of Marathon's API */
     bool is_waiting;  /* otherwise it has a relay */
-    char why[256];    /* the last reason to wait */
+    char why[256];    /* why it last had to wait */
 };
 
 /* ---- where the leader is ---- */

@@ -9,8 +9,7 @@
  *         ... this master leads ...
  *
  * While no master leads, requests wait for a moment, so that clients do not notice most
- * elections. Loop thread.
- */
+ * elections. Call these functions on the loop thread only. */
 #ifndef PLUG_TO_LEADER_H
 #define PLUG_TO_LEADER_H
 
@@ -20,13 +19,14 @@
 
 struct plug_passage;
 
-/* The plugin embeds this, and sets the first members before its first request. */
+/* The plugin embeds this struct, and sets the members from `host` to `arg` before its
+ * first request. */
 struct plug_to_leader {
     const struct mu_host *host;
     const struct mu_core *core;
     uint64_t wait_ms; /* how long a request waits for a leader */
-    /* Answer a request that cannot be passed on, in the plugin's format. status is one of
-     * those in relay.h, and text is a phrase. */
+    /* Answer a request that cannot be passed on, in the plugin's format. relay.h lists
+     * the possible values of status. text is a phrase that gives the reason. */
     void (*refuse)(void *arg, struct mu_http_exchange *x, int status, const char *text);
     void *arg;
 
@@ -39,9 +39,9 @@ struct plug_to_leader {
 };
 
 /* Return true if this master leads and has recovered its state. The caller then answers
- * the request. Otherwise this module owns the request. It passes the request to the
- * leader, or calls again(arg) with it when this master has become the leader, or refuses
- * it. */
+ * the request. Otherwise this module owns the request. The module passes the request to
+ * the leader, or refuses the request. If this master becomes the leader meanwhile, the
+ * module calls `again` with arg and the request instead. */
 bool plug_to_leader(struct plug_to_leader *t,
                     struct mu_http_exchange *x,
                     mu_http_handler_cb again,

@@ -1,7 +1,8 @@
 /* See viewer.h.
  *
  * A view can have 100,000 rows. Rows of the same app, framework or user mostly follow
- * each other, so a filter caches the last permission check for each of these kinds. */
+ * each other. So a filter caches its last permission check for an app, for a framework
+ * and for a user. */
 #include "common/viewer.h"
 
 #include <stdlib.h>
@@ -145,7 +146,7 @@ bool plug_sees_task(const struct plug_viewer *v,
 }
 
 /* A program in a container can change everything that the app does. So the person also
- * needs the right to change the app. Mesos' own rules do not have this right. */
+ * needs the right to change the app. This right does not exist in Mesos' own rules. */
 static bool
 may_with_app(const struct plug_viewer *v, enum mu_action action, const char *id)
 {
@@ -178,8 +179,8 @@ bool plug_may_with_local_task(const struct plug_viewer *v,
                               enum mu_action action,
                               const struct mu_local_task_row *t)
 {
-    /* Tasks of different apps can have the same user, so the action alone does not say
-     * whether the person may see the task. */
+    /* Tasks of different apps can have the same user, so the permission for that user is
+     * not enough. The person must also be allowed to see this task. */
     return plug_sees_task(v, t->info, t->framework_user) &&
            may_with_app(v, action, t->info->id.s) &&
            plug_may(v, action, user_of(t->info, t->framework_user));
@@ -259,7 +260,7 @@ static bool sees_resource(struct filter *f, const struct mu_resource *r)
     return is_visible;
 }
 
-/* Fill out with the visible resources, which it borrows. */
+/* Put the visible resources into *out, which borrows their content from `all`. */
 static const struct mu_resources *
 visible_part(struct filter *f, const struct mu_resources *all, struct mu_resources *out)
 {
@@ -275,8 +276,8 @@ visible_part(struct filter *f, const struct mu_resources *all, struct mu_resourc
     return out;
 }
 
-/* The sums of an agent stay the same for everybody. But the details of its reservations
- * name roles and apps. */
+/* Everybody may see the totals of an agent's resources. But the details of its
+ * reservations name roles and apps, so filter those details. */
 static void on_agent(void *arg, const void *row)
 {
     struct filter *f = arg;
@@ -368,7 +369,7 @@ static void on_local_usage(void *arg, const void *row)
     if (u->task_id != NULL) {
         (void)plug_view(f->v, MU_Q_LOCAL_TASKS, u->task_id, find_task, &s);
     }
-    /* The row without a task is that of the whole host. */
+    /* The row without a task describes the whole host. */
     show(arg, u->task_id == NULL || s.is_found, row);
 }
 
@@ -427,7 +428,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
     case MU_Q_FLAGS:
         *out_is_open = plug_may(v, MU_ACTION_VIEW_FLAGS, NULL);
         return NULL;
-    /* These are about masters and agents. */
+    /* These views describe only masters and agents, so everybody may see them. */
     case MU_Q_SCHEDULER:
     case MU_Q_MASTER:
     case MU_Q_MASTERS:
@@ -436,7 +437,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
     case MU_Q_REGISTRY:
         *out_is_open = true;
         return NULL;
-    /* Only people who see everything get this. */
+    /* This view is only for people who may see everything. */
     case MU_Q_USAGE:
         break;
     }

@@ -25,7 +25,7 @@
  *   because hidden frameworks could belong to this principal.
  *
  * A viewer borrows the name of the person from the request, and is valid as long as the
- * request. Loop thread. */
+ * request exists. Call these functions on the loop thread only. */
 #ifndef PLUG_VIEWER_H
 #define PLUG_VIEWER_H
 
@@ -60,12 +60,13 @@ void plug_viewer_init_all(struct plug_viewer *v,
 /* Return true if the person may perform the action on the object. If object is NULL, the
  * person must be allowed to perform it on every object. */
 bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *object);
-/* Like plug_may(), for an action whose object is the user of a task. Running programs in
- * the task of an app also needs the right to change the app. */
+/* Like plug_may(), for an action whose object is the user of a task. To run a program in
+ * the task of an app, the person also needs the right to change the app. */
 bool plug_may_with_task(const struct plug_viewer *v,
                         enum mu_action action,
                         const struct mu_task_row *t);
-/* Is the task visible? framework_user: the user of its framework. */
+/* Return true if the task is visible. framework_user is the user of the task's
+ * framework. */
 bool plug_sees_task(const struct plug_viewer *v,
                     const struct mu_task_info *t,
                     const char *framework_user);

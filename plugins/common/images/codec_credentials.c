@@ -20,7 +20,7 @@
 static json_t *load(const char *text, size_t len, struct mu_error *err)
 {
     json_error_t where;
-    /* If the text was UTF-16, it grows by half at most. */
+    /* UTF-16 text grows by at most 50% when it is converted to UTF-8. */
     struct mu_buf utf8;
     mu_buf_init(&utf8, 2 * len);
     if (mu_text_decode(text, len, &utf8, err) < 0) {
@@ -136,9 +136,10 @@ static char *name_of_key(const char *key)
     return name;
 }
 
-/* Like Docker, take the text before the first slash as a registry only if it looks like
- * one: "reg:5000/a", "reg.example/a" and "localhost/a", but not "team/a". The rest of an
- * image's name cannot have capitals, so a capital also means a registry. */
+/* Like Docker, treat the text before the first slash as a registry only if it looks like
+ * a host name. "reg:5000/a", "reg.example/a" and "localhost/a" name a registry, but
+ * "team/a" does not. A capital letter also indicates a registry, because the rest of an
+ * image's name cannot contain capitals. */
 size_t plug_registry_length(const char *image)
 {
     size_t len = strcspn(image, "/");
@@ -199,7 +200,7 @@ static const char *text_of(json_t *entry, const char *name)
 }
 
 /* Read the credentials of an entry. "auth" is the base64 form of USER:PASSWORD. As in
- * Docker, it overrides the members "username" and "password". */
+ * Docker, "auth" overrides the members "username" and "password". */
 static int read_login(json_t *entry, struct entry *out)
 {
     const char *auth = text_of(entry, "auth");

@@ -4,8 +4,7 @@
  * Accepts `.docker/config.json` ({"auths": {REGISTRY: {...}}}) and the older `.dockercfg`
  * ({REGISTRY: {...}}), in UTF-8 or UTF-16, with or without a byte-order mark. The files
  * hold secrets, so error texts quote only names of registries and of credential helpers.
- * Pure.
- */
+ * The functions do no I/O. */
 #ifndef PLUG_IMAGES_CODEC_CREDENTIALS_H
 #define PLUG_IMAGES_CODEC_CREDENTIALS_H
 

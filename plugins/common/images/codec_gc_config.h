@@ -1,4 +1,4 @@
-/* Reads the flag --image_gc_config, which says when images are removed. Pure. */
+/* Reads the flag --image_gc_config, which says when images are removed. Does no I/O. */
 #ifndef PLUG_IMAGES_CODEC_GC_CONFIG_H
 #define PLUG_IMAGES_CODEC_GC_CONFIG_H
 

@@ -13,8 +13,8 @@
 
 struct plug_credentials {
     struct plug_login login; /* empty: none */
-    /* A text for users, without secrets: which file the credentials are from, or why the
-     * files found cannot be used. "" if there are no files. */
+    /* A message for users, without secrets. It says which file the credentials are from,
+     * or why the existing files cannot be used. It is "" if there are no files. */
     char *origin;
 };
 

@@ -22,8 +22,8 @@ static uint32_t image_flags(const struct nat_launch *l)
     const char *user = l->task->command.user;
     /* Operators may allow a principal to run tasks only as certain users. A setuid
      * program in an image must not turn such a user into root. A task that names no user
-     * needs no such protection, because its principal needed the permission to run it as
-     * root. */
+     * needs no such protection, because only a principal that may run tasks as root can
+     * launch such a task. */
     bool is_limited = user != NULL && user[0] != '\0' && l->user->uid != 0;
     return (uint32_t)NAT_IMAGE | (is_limited ? (uint32_t)NAT_NO_SETUID : 0u) |
            (l->task->container.privileged ? (uint32_t)NAT_UNMASKED : 0u);

@@ -18,7 +18,7 @@ struct nat_launch {
     const char *id, *state_dir, *sandbox, *label;
     const struct mu_task_info *task;
     const struct mu_pairs *env; /* without MESOS_SANDBOX, which the codec adds */
-    /* PATH and HOME for tasks whose environment has none. */
+    /* PATH and HOME for tasks whose environment does not set them. */
     const char *path, *home;
     const struct nat_rootfs *rootfs; /* NULL: the container has no image */
     const char *inside;      /* where a container with an image sees its sandbox */
@@ -69,7 +69,7 @@ struct nat_message {
     /* Why something failed, as a negative errno. 0: no failure. */
     int code;
     struct nat_status status;
-    char text[384]; /* what failed, with the text of the errno */
+    char text[384]; /* what failed, and the errno's description */
 };
 
 /* Returns false if the frame is damaged or of an unknown type. Callers skip such

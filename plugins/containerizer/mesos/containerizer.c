@@ -70,8 +70,8 @@ static int containerizer_can_run(void *instance,
 {
     const struct mu_task_info *t = spec->task;
     if (t->container.type == MU_CONTAINER_DOCKER) {
-        /* 0 means that the container is of another kind. Another containerizer may run
-         * it. */
+        /* The result 0 means that this is not a native container. Another containerizer
+         * may run the task. */
         return 0;
     }
     int network = nat_container_check_network(instance, t, err);
@@ -183,7 +183,7 @@ static void containerizer_destroy(void *instance,
     nat_driver_step(c, &ev);
 }
 
-/* A request about a running container that a worker thread carries out. */
+/* A request about a running container. A worker thread carries out the request. */
 struct inquiry {
     struct nat_instance *n;
     struct mu_container_id id;
@@ -223,7 +223,7 @@ static struct nat_container *find_running(struct nat_instance *n,
 {
     struct nat_container *c = nat_container_find(n, id->s);
     /* When the connection has ended, the supervisor is gone and the container has ended.
-     * The state machine may still say "running", because it is notified only after the
+     * The state machine may still be in the state RUNNING. It is notified only after the
      * container's other programs, such as health checks, have ended. */
     if (c == NULL || c->machine.state != NAT_IS_RUNNING || c->link == NULL) {
         (void)mu_fail(err, -ESRCH, "container '%s' does not run", id->s);

@@ -42,7 +42,7 @@ struct nat_instance {
 
     char helper[PATH_MAX];
     char *root; /* <work_dir>/containers; NULL: not known yet */
-    /* There is no work_dir, so containers end with the agent. */
+    /* True if the agent has no work_dir. In that case, containers end with the agent. */
     bool is_ephemeral;
     bool has_namespaces;
     char *path; /* PATH for tasks that set none */

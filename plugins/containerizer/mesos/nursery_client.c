@@ -90,7 +90,8 @@ ask_for(struct nat_nursery *y, const struct nat_spawn *s, const int fds[NAT_NURS
 
 /* Returns false if the supervisor must be started without the nursery. The nursery
  * creates a supervisor as its sibling (CLONE_PARENT), and old kernels refuse new
- * namespaces for a sibling. They allow them for a child, which nat_spawn() creates. */
+ * namespaces for a sibling. These kernels do allow new namespaces for a child, and
+ * nat_spawn() creates a child. */
 static bool fork_one(struct nat_nursery *y, struct nat_spawn *s, int socket_fd)
 {
     const int fds[NAT_NURSERY_FDS] = {socket_fd, s->fds[0]};

@@ -13,7 +13,7 @@ struct nat_nursery {
     pid_t pid;
     bool is_in_v2;
     bool has_answered;
-    bool is_useless; /* a new nursery did not answer, so start no other */
+    bool is_useless; /* a new nursery did not answer, so do not try again */
 };
 
 void nat_nursery_init(struct nat_nursery *y);

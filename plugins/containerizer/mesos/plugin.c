@@ -99,9 +99,9 @@ find_helper(struct nat_instance *n, const char *launcher_dir, struct mu_error *e
                    HELPER, NAT_LIBEXECDIR);
 }
 
-/* Decide about namespaces, which need privileges. The agent learns only at the start of
- * the first supervisor whether its privileges are sufficient. If they are not, the
- * supervisor runs without namespaces, and the plugin logs a warning. */
+/* Decide whether to use namespaces, which need privileges. The agent does not know
+ * whether its privileges are sufficient until it starts the first supervisor. If they are
+ * not, the supervisor runs without namespaces, and the plugin logs a warning. */
 static int choose_isolation(struct nat_instance *n,
                             const struct mu_flags *values,
                             struct mu_error *err)
@@ -191,7 +191,7 @@ static int create(const struct mu_host *host,
     n->limits.has_swap_limit = mu_flags_bool(values, "cgroups_limit_swap");
     n->destroy_timeout_ms = mu_flags_duration_ms(values, "cgroups_destroy_timeout");
     /* If a supervisor does not end its container in time, a clean-up by force follows. So
-     * do not spend the whole time on the supervisor. */
+     * give the supervisor only half of the time limit for a destroy. */
     uint64_t half_ms = n->destroy_timeout_ms / 2;
     n->machine_config = (struct nat_machine_config){
         .adopt_ms = ADOPT_MS, .stop_ms = half_ms < STOP_MS_MAX ? half_ms : STOP_MS_MAX};
@@ -214,8 +214,8 @@ static void learn_environment(struct nat_instance *n)
     } else {
         nat_user_own_home(n->home);
     }
-    /* An older agent does not have this function. Then the tasks keep the agent's
-     * limits. */
+    /* An older agent does not have descriptor_limit(). In that case, the tasks keep the
+     * agent's limits of open files. */
     if (MU_HAS(struct mu_host, h, descriptor_limit) && h->descriptor_limit != NULL) {
         (void)h->descriptor_limit(h, &n->descriptors_soft, &n->descriptors_hard);
     }
@@ -295,7 +295,8 @@ static void destroy(void *instance)
     if (n == NULL) {
         return;
     }
-    /* The stop is over, so no worker thread uses the containers any more. */
+    /* The plugin has finished stopping, so no worker thread uses the containers any
+     * more. */
     nat_containers_visit(n, nat_container_free);
     nat_nursery_release(&n->nursery);
     nat_networks_destroy(n->networks);

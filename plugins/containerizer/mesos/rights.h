@@ -1,6 +1,6 @@
 /* The rights of one container: its user, its capabilities and its filter of system calls.
- * Finding them reads files of the host, so a worker thread does it, once for each
- * container. */
+ * The lookup of these rights reads files of the host, so it runs on a worker thread, once
+ * for each container. */
 #ifndef NAT_RIGHTS_H
 #define NAT_RIGHTS_H
 

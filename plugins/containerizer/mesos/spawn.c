@@ -35,19 +35,19 @@
 /* Data for the child. It is mapped with MAP_SHARED, so the parent sees the child's error
  * even if the child has a copy of the memory. */
 struct child {
-    /* The errno value of what failed before the helper was executed. 0: no failure. */
+    /* The errno value if a step failed before the helper was executed. 0: no failure. */
     int err;
     int fds[FDS];
     const char *helper;
     char *argv[4];
     char *envp[1];
-    /* The child's stack. It grows downwards, and the child needs far less. */
+    /* The child's stack. It grows downwards, and is much larger than the child needs. */
     char stack[48 << 10];
 };
 
-/* Move the descriptors to their final numbers and execute the helper. This makes only
- * direct system calls, because sanitizers and other libraries may replace the wrappers of
- * libc. */
+/* Move the descriptors to their final numbers and execute the helper. This function makes
+ * only direct system calls, because sanitizers and other libraries may replace the
+ * wrappers of libc. */
 NAT_IN_CHILD static int child_main(void *arg)
 {
     struct child *c = arg;

@@ -43,8 +43,8 @@ struct nat_tool {
 
 /* ---- the end ---- */
 
-/* Read what the program has written. Of a long output, return only the last OUTPUT_MAX
- * bytes. */
+/* Read what the program has written. If the output is long, return only the last
+ * OUTPUT_MAX bytes. */
 static char *read_output(int fd)
 {
     char *text = plug_alloc(OUTPUT_MAX + 1);
@@ -86,7 +86,7 @@ static void take_off_list(struct nat_tool *t)
     *slot = t->next;
 }
 
-/* Report the end, once. */
+/* Report the program's end to the caller, and free t. */
 static void settle(struct nat_tool *t)
 {
     char reason[REASON_SIZE] = "";
@@ -141,8 +141,8 @@ static void on_link_ended(void *arg)
 
 /* ---- the start ---- */
 
-/* Find the program in the PATH, so that a missing one gets a clear message. The caller
- * frees the result. */
+/* Find the program in the PATH, so that a missing program causes a clear error message.
+ * The caller frees the result. */
 static char *find_program(const char *path, const char *name)
 {
     if (strchr(name, '/') != NULL) {
@@ -186,8 +186,8 @@ static void put_environment(const struct nat_tool *t,
         }
     }
     put_env(out, "PATH", t->n->path);
-    /* skopeo would also look for credentials in the home directory. ask->dir contains no
-     * credentials. */
+    /* skopeo would also look for credentials in the home directory. To prevent that, set
+     * HOME to ask->dir, which contains no credentials. */
     put_env(out, "HOME", ask->dir);
     put_env(out, "TMPDIR", ask->dir);
     for (size_t i = 0; ask->env != NULL && i < ask->env->count; i++) {
@@ -214,7 +214,7 @@ static int talk(struct nat_tool *t, const struct nat_tool_ask *ask)
     return fits ? 0 : -E2BIG;
 }
 
-/* Open what the program reads. Returns a descriptor, or -1 with errno. */
+/* Open the program's stdin. Returns a descriptor, or -1 with errno. */
 static int open_input(const char *text)
 {
     if (text == NULL) {

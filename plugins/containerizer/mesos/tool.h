@@ -11,7 +11,8 @@
 
 struct nat_tool;
 
-/* Describes a program. Everything is borrowed during the call only. */
+/* Describes a program. nat_tool_start() uses the struct and its strings only during the
+ * call. */
 struct nat_tool_ask {
     /* The working directory and the home directory of the program, and its directory for
      * temporary files. */
@@ -20,11 +21,10 @@ struct nat_tool_ask {
      */
     const char *const *argv;
     const struct mu_pairs *env; /* more variables; NULL: none */
-    /* The text for the program's stdin. NULL: none. A program with an input answers on
-     * stdout, even if it fails. So the callback gets all of stdout after a success and
-     * after a failure. Only if a failed program has left stdout empty does the callback
-     * get the last line of stderr. Without an input, stdout and stderr go to the same
-     * file. */
+    /* The text for the program's stdin. NULL: none. A program with an input is expected
+     * to answer on stdout, even if it fails. So the callback gets all of stdout in both
+     * cases. But if the program fails and leaves stdout empty, the callback gets the last
+     * line of stderr. Without an input, stdout and stderr go to the same file. */
     const char *input;
 };
 

@@ -7,7 +7,7 @@ static const char skopeo_message[] = " msg=\"";
 /* umoci writes: "   ⨯ the reason" */
 static const char umoci_mark[] = "\xe2\xa8\xaf ";
 
-/* Find the last line that has more than blanks. */
+/* Find the last line that is not blank. */
 static const char *last_line(const char *text, size_t *out_len)
 {
     size_t end = strlen(text);

@@ -1,6 +1,6 @@
-/* Looks up the task's user. This happens on a worker thread, because a user database may
- * ask the network. The helper, muster-container, cannot do the lookup, because it is
- * usually linked statically and then has no name service (NSS). */
+/* Looks up the task's user. This happens on a worker thread, because the lookup may wait
+ * for a server on the network. The helper, muster-container, cannot do the lookup,
+ * because it is usually linked statically and then has no name service (NSS). */
 #ifndef NAT_USER_H
 #define NAT_USER_H
 
@@ -17,7 +17,8 @@ struct nat_user {
     gid_t gid;
     gid_t groups[NAT_GROUPS_MAX];
     size_t group_count;
-    /* "" for the agent's own user, or if the path is too long. */
+    /* The home directory. It is "" for the agent's own user, or if the path is too
+     * long. */
     char home[NAT_HOME_MAX];
 };
 

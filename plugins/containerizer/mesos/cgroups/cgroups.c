@@ -132,9 +132,9 @@ static bool holds_processes(const char *level)
 
 /* Enable the cpu and memory controllers for the child groups of `level`. Errors are
  * ignored here, because detect_v2() checks afterwards which controllers are enabled.
- * Leave a group that has processes unchanged, such as the top group of a container in
- * which the agent runs. For such a group, the kernel refuses the memory controller but
- * accepts the cpu controller. After that, no process could enter the child groups. */
+ * Do not change a group that has processes, such as the top group of a container in which
+ * the agent runs. For such a group, the kernel would refuse the memory controller but
+ * accept the cpu controller. After that, no process could enter the child groups. */
 static void enable_v2(const char *level)
 {
     static const char *const controllers[] = {"+cpu", "+memory"};
@@ -196,7 +196,7 @@ static void detect_v2(const struct nat_cgroups_config *config,
     }
 }
 
-/* Return true if this process is not in the root group of the hierarchy. tag names the
+/* Return true if this process is in a group below the top of the hierarchy. tag names the
  * hierarchy as in /proc/self/cgroup: "name=systemd", or "" for v2. */
 static bool is_in_group(const char *tag)
 {
@@ -221,8 +221,8 @@ static bool is_in_group(const char *tag)
 
 /* Service managers use two hierarchies to find the processes of a service: name=systemd
  * with v1, and the v2 hierarchy. They kill these processes when the service stops. So
- * supervisors must leave the agent's groups in both hierarchies. Create the groups below
- * which the supervisors move instead. */
+ * supervisors must leave the agent's groups in both hierarchies. This function creates
+ * the parents of the groups that the supervisors move to. */
 static void find_leaves(const struct nat_cgroups_config *config, struct nat_layout *out)
 {
     const char *h = config->hierarchy;

@@ -4,9 +4,9 @@
  *
  * With v1, each controller has its own hierarchy, in a subdirectory of
  * --cgroups_hierarchy. With v2, that directory itself is the only hierarchy. Reading and
- * writing may block in the kernel. So these functions run on a worker thread, except
- * nat_cgroups_detect and nat_cgroups_try, which run once at the start, and
- * nat_cgroups_of, which only computes names. */
+ * writing may block in the kernel. So these functions run on a worker thread, with three
+ * exceptions. nat_cgroups_detect and nat_cgroups_try run once at start-up, and
+ * nat_cgroups_of only computes names. */
 #ifndef NAT_CGROUPS_H
 #define NAT_CGROUPS_H
 

@@ -2,11 +2,11 @@
  * I/O.
  *
  * CPU weight: cpu.shares = max(1024 * cpus, 2) with v1, cpu.weight = max(100 * cpus, 1)
- * with v2. The CPU quota, if there is one, has periods of 100 ms and is max(100 ms *
- * cpus, 1 ms). Memory: the soft limit and the hard limit are both mem, but at least 32
- * MiB. With v2, these limits are memory.low and memory.max. If the task specifies
- * `limits` in addition to its resources, those values replace the quota and the hard
- * memory limit. */
+ * with v2. The CPU quota, if there is one, is max(100 ms * cpus, 1 ms) in each period of
+ * 100 ms. Memory: the soft limit and the hard limit are both the task's `mem`, but at
+ * least 32 MiB. With v2, these limits are memory.low and memory.max. If the task
+ * specifies `limits` in addition to its resources, those values replace the quota and the
+ * hard memory limit. */
 #ifndef NAT_CGROUPS_LIMITS_H
 #define NAT_CGROUPS_LIMITS_H
 

@@ -96,8 +96,8 @@ static int read_proc(int64_t supervisor_pid, struct mu_container_usage *out)
 }
 
 /* The kernel updates the memory figures of a group every two seconds, or after many
- * changes. Until the first update, a small new container seems to use no memory. So read
- * /proc instead. */
+ * changes. Until the first update, a small new container seems to use no memory. So if
+ * the figure is 0, read /proc instead. */
 static void mend_memory(int64_t supervisor_pid, struct mu_container_usage *out)
 {
     struct mu_container_usage seen = {0};

@@ -13,7 +13,7 @@
 #include "codec_confine.h"
 #include "common/alloc.h"
 
-/* Docker's default profile has 20 KB. */
+/* For comparison, the size of Docker's default profile is 20 KB. */
 #define PROFILE_MAX (1u << 20)
 
 /* ---- --isolation ---- */

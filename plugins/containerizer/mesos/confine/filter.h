@@ -11,9 +11,9 @@ struct nat_filter { /* an array of struct sock_filter */
 };
 
 /* Build the filter. `capabilities` is the set that tasks may have. It is needed because
- * some rules apply only with or without a certain capability. As in Docker, system calls
- * that libseccomp does not know are skipped. The caller frees out->code. Errors:
- * MU_E_UNSUPPORTED (built without libseccomp), MU_E_INVALID. */
+ * some rules apply only if tasks have a certain capability, and others only if they lack
+ * it. As in Docker, system calls that libseccomp does not know are skipped. The caller
+ * frees out->code. Errors: MU_E_UNSUPPORTED (built without libseccomp), MU_E_INVALID. */
 MU_NODISCARD int nat_filter_make(const struct nat_profile *p,
                                  uint64_t capabilities,
                                  struct nat_filter *out,

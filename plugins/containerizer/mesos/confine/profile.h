@@ -20,7 +20,7 @@ struct nat_profile_arg {
 
 /* A condition that decides whether a rule applies. An empty condition has no effect. */
 struct nat_profile_condition {
-    struct mu_strings capabilities, arches; /* arches as Go calls them: amd64 */
+    struct mu_strings capabilities, arches; /* arches has Go's names, such as amd64 */
     char *min_kernel;                       /* such as "4.8"; NULL: any */
 };
 
@@ -38,7 +38,7 @@ struct nat_profile {
     char *default_action;
     bool has_default_errno;
     uint16_t default_errno;
-    struct mu_strings arches; /* SCMP_ARCH_X86 and others, beside that of the host */
+    struct mu_strings arches; /* SCMP_ARCH_X86 and others, besides the host's own */
     struct nat_profile_rule *rules;
     size_t rule_count;
 };

@@ -134,7 +134,7 @@ int nat_confine_for_task(const struct nat_confine *flags,
     const char *profile = mu_pairs_get(&c->parameters, PLUG_SECCOMP_PROFILE);
     bool is_unconfined = mu_pairs_get(&c->parameters, PLUG_SECCOMP_UNCONFINED) != NULL;
     *out = *flags;
-    out->filter = (struct nat_filter){0}; /* `flags` owns the copied filter */
+    out->filter = (struct nat_filter){0}; /* that filter belongs to `flags` */
     int rc = choose_capabilities(c, is_root, out, err);
     if (rc < 0 || is_unconfined) {
         return rc;
@@ -145,6 +145,6 @@ int nat_confine_for_task(const struct nat_confine *flags,
         return mu_fail(err, MU_E_INVALID, "seccomp profile '%s' is no name of a file",
                        profile);
     }
-    /* Make the filter again, because it depends on the capabilities. */
+    /* Build the filter again, because it depends on the capabilities. */
     return nat_confine_use_profile(out, profile, err);
 }

@@ -22,7 +22,8 @@ static void report(struct nat_container *c)
                                  .code = c->cleaned.code,
                                  .text = c->cleaned.text,
                                  .status = &c->cleaned.status};
-    /* When the agent stops, the next recovery examines the container again. */
+    /* If the agent is stopping, drop the event. The next recovery examines the container
+     * again. */
     if (!n->is_stopping) {
         c->handle(c, &ev);
     }

@@ -211,7 +211,7 @@ on_orphan(struct nat_machine *m, const struct nat_event *ev, struct nat_effects 
     }
 }
 
-/* The agent wants the container to be gone. It may ask for that in every state. */
+/* The agent wants the container to be gone. This request may arrive in any state. */
 static void on_destroy(struct nat_machine *m, struct nat_effects *out)
 {
     bool is_first = !m->is_destroying;
@@ -455,9 +455,9 @@ on_cleaned(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
     if (m->state != NAT_IS_REMOVING) {
         return;
     }
-    /* If the agent still waits for the exit status, the clean-up has killed the
-     * supervisor before it could send the status. But the supervisor may have written the
-     * status to its file, which the clean-up has read. */
+    /* The agent may still wait for the exit status, because the clean-up killed the
+     * supervisor before the status was sent. The supervisor may have written the status
+     * to its file, which the clean-up has read. */
     if (m->owes_exit || (m->owes_recovered && has_run(m, ev->status))) {
         keep_exit(m, ev->status);
         report_exit(m, out);
@@ -481,8 +481,8 @@ on_cleaned(struct nat_machine *m, const struct nat_event *ev, struct nat_effects
 static void on_timer(struct nat_machine *m, struct nat_effects *out)
 {
     if (m->state == NAT_IS_ADOPTING) {
-        /* The supervisor lives but does not answer. It may be suspended by SIGSTOP, or
-         * still set the container up. Treat the container as running. */
+        /* The supervisor lives but does not answer. It may be suspended by SIGSTOP, or it
+         * may still be setting the container up. Treat the container as running. */
         move_to(m, NAT_IS_RUNNING);
         report_started(m, out);
     } else if (m->state == NAT_IS_STOPPING) {

@@ -20,8 +20,8 @@ enum nat_state {
      * wait. */
     NAT_IS_IMAGE,
     NAT_IS_USER, /* looking up the task's user */
-    /* The supervisor, which is the process that watches the container, sets the container
-     * up. The command is not executed yet. */
+    /* The supervisor (the process that watches the container) is setting the container
+     * up. The command has not started yet. */
     NAT_IS_STARTING,
     /* After a restart of the agent: connected, and waiting for the supervisor's first
      * frame. */
@@ -44,8 +44,8 @@ enum nat_state {
     NAT_IS_COUNT,
 };
 
-/* A list of names behind an event or an effect shows which members of struct nat_event or
- * struct nat_effect it sets. */
+/* The comment beside an event or an effect lists the members of struct nat_event or
+ * struct nat_effect that are set for it. */
 enum nat_event_type {
     NAT_EV_LAUNCH,  /* has_image */
     NAT_EV_RECOVER, /* found, was_launched */
@@ -125,7 +125,8 @@ struct nat_effects {
 struct nat_machine_config {
     /* How long a supervisor may take to answer after a restart. */
     uint64_t adopt_ms;
-    /* How long the supervisor may take to end all processes before it is killed. */
+    /* How long the supervisor may take to end all processes. After this time, the
+     * supervisor itself is killed. */
     uint64_t stop_ms;
 };
 

@@ -18,7 +18,8 @@
 #include "rootfs/rootfs.h"
 #include "supervisor.h"
 
-/* The search for state directories. Only a worker thread uses it while it runs. */
+/* The search for state directories. During the search, only the worker thread uses this
+ * struct. */
 struct scan {
     struct nat_instance *n;
     struct nat_container **known; /* in the order of the agent's list */
@@ -166,8 +167,8 @@ int nat_recover(struct nat_instance *n,
         return mu_fail(err, MU_E_CONFLICT, "recovery is under way");
     }
     n->recovery = plug_alloc(sizeof(*n->recovery));
-    /* Count one more than the containers, so that the recovery cannot end before all of
-     * them have begun. */
+    /* `pending` starts at the number of containers plus 1. The extra 1 keeps the recovery
+     * from ending before it has begun for every container. */
     *n->recovery = (struct nat_recovery){
         .on_each = on_each, .cb = cb, .arg = arg, .pending = count + 1};
     struct scan *s = plug_alloc(sizeof(*s));

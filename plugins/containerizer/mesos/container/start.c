@@ -51,8 +51,8 @@ static void let_go(struct nat_start *st)
         close(st->spawn.fd);
         nat_reap(st->n, st->spawn.pid);
     }
-    /* When the plugin stops, the next recovery removes the directory. The next recovery
-     * also removes it if the removal fails here. */
+    /* If the plugin is stopping, or if this removal fails, the next recovery removes the
+     * directory. */
     if (st->code == 0 && !st->n->is_stopping) {
         (void)nat_state_remove(st->state_dir);
     }
@@ -84,8 +84,8 @@ void nat_start_begin(struct nat_container *c, nat_started_cb started_cb)
     st->id = c->id;
     st->state_dir = plug_strdup(c->state_dir);
     if (c->rootfs != NULL) {
-        /* If this fails, the launch's own frame is too large as well, so the launch fails
-         * later. */
+        /* Ignore a failure. If these settings do not fit into a frame, the launch request
+         * does not fit either, so the launch fails later. */
         (void)nat_rootfs_encode(c->rootfs, &c->rights.user, &st->image);
     }
     if (n->layout.leave_v2[0] != '\0') {

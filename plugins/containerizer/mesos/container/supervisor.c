@@ -34,8 +34,8 @@ static void warn(struct nat_container *c, int code, const char *text)
            "container=%s missing=%s", c->id.s, text);
 }
 
-/* Keep the supervisor's last message until its connection ends. Only then is the
- * supervisor gone, and no process of the container is left. The agent must not be
+/* Keep the supervisor's last message until its connection ends. Until then, the
+ * supervisor or other processes of the container may still exist. The agent must not be
  * notified of the container's end earlier. */
 static void keep_last_word(struct nat_container *c, const struct nat_message *m)
 {
@@ -137,7 +137,8 @@ bool nat_supervisor_find(struct nat_container *c)
     struct mu_error err;
     int fd = nat_state_connect(c->state_dir);
     if (fd < 0 || nat_link_open(c->n, fd, &link, &err) < 0) {
-        /* The clean-up checks this again, and refuses to run if the supervisor lives. */
+        /* Treat the supervisor as dead. The clean-up checks again, and refuses to run if
+         * the supervisor is alive. */
         return false;
     }
     attach(c, link);
@@ -216,7 +217,8 @@ static int
 send_spec(struct nat_container *c, const struct nat_spawn *s, struct mu_error *err)
 {
     if (c->machine.state == NAT_IS_STOPPING) {
-        /* The agent destroyed the container while a worker started the supervisor. */
+        /* The agent destroyed the container while a worker was starting the
+         * supervisor. */
         return mu_fail(err, -ECANCELED, "destroyed before it was started");
     }
     struct nat_out spec = {0};

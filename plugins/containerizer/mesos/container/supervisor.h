@@ -13,9 +13,9 @@ void nat_supervisor_start(struct nat_container *c);
 /* Connect to the supervisor of a container that the agent takes over. Returns false if
  * the supervisor is dead. */
 bool nat_supervisor_find(struct nat_container *c);
-/* Send a signal to the container. While a worker still starts the supervisor, keep the
- * signal for later. Returns false if the container cannot receive signals in its current
- * state. */
+/* Send a signal to the container. If a worker thread is still starting the supervisor,
+ * keep the signal for later. Returns false if the container cannot receive signals in its
+ * current state. */
 bool nat_supervisor_signal(struct nat_container *c, int signal_number);
 /* Ask the supervisor to kill all processes of the container. */
 void nat_supervisor_stop(struct nat_container *c);

@@ -1,6 +1,7 @@
 /* The "helper" of a program is its process `muster-container exec`, and the "owner" is
  * the caller of nat_exec_begin(). Only settle() decides whether a program is over. Each
- * callback either calls settle(), or leaves a later callback pending that calls it. */
+ * callback either calls settle() itself, or makes sure that a later callback will call
+ * settle(). */
 #include "exec.h"
 
 #include <errno.h>
@@ -186,7 +187,7 @@ static void settle(struct mu_exec *x)
     /* The pipes may still hold output that the loop has not read. */
     nat_pipes_drain(&x->pipes);
     if (x->is_paused) {
-        /* The owner has paused during the drain. */
+        /* The owner has paused the output during nat_pipes_drain(). */
         return;
     }
     set_timer(x, 0, NULL);
@@ -222,7 +223,8 @@ static void on_message(void *arg, const struct nat_message *m)
     }
     x->word = *m;
     x->end.word = &x->word;
-    /* The program has ended. The helper now kills the processes that it left behind. */
+    /* The program has ended. The helper now kills the processes that the program left
+     * behind. */
     set_timer(x, STUCK_MS, on_stuck);
 }
 
@@ -355,8 +357,8 @@ int nat_exec_begin(const struct nat_container *c,
     x->events = events;
     x->arg = arg;
     /* The container's environment or the caller may set HOME. Otherwise talk() sets HOME
-     * to the user's home directory later, because the user may still have to be looked
-     * up. */
+     * to the user's home directory. That cannot happen here, because the user may not
+     * have been looked up yet. */
     x->has_home = mu_pairs_get(&c->env, "HOME") != NULL ||
                   (c->rootfs != NULL && mu_pairs_get(&c->rootfs->env, "HOME") != NULL) ||
                   (spec->env != NULL && mu_pairs_get(spec->env, "HOME") != NULL);

@@ -36,8 +36,8 @@ struct nat_pipes {
 };
 
 /* Create the pipes or the terminal in *p, which must be zeroed. out_program_fds are the
- * program's ends. The caller closes them when the program has them. On failure,
- * everything is closed. */
+ * program's ends. The caller closes these descriptors after it has passed them on. On
+ * failure, everything is closed. */
 int nat_pipes_open(struct nat_pipes *p,
                    uv_loop_t *loop,
                    const struct mu_exec_spec *spec,

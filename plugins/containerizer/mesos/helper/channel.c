@@ -33,9 +33,9 @@ static bool is_trusted(int fd)
            (who.uid == 0 || who.uid == geteuid());
 }
 
-/* Accept a plugin. If all slots are in use, drop the client in the first slot, which is
- * usually the oldest. Only one agent needs a connection, so the old clients must belong
- * to agents that hang. */
+/* Accept a connection from the plugin. If all slots are in use, drop the client in the
+ * first slot, which is usually the oldest. Only the newest agent needs a connection, and
+ * the older clients can only be agents that hang. */
 struct nat_client *nat_channel_accept(struct nat_channel *c)
 {
     /* The supervisor has one thread, so no client may block it. */

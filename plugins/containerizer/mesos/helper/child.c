@@ -67,8 +67,8 @@ int nat_child_prepare(const struct nat_spec *spec, bool is_in_v2, struct nat_fau
 {
     sigset_t none;
     sigemptyset(&none);
-    (void)pthread_sigmask(SIG_SETMASK, &none, NULL); /* main() has reset the rest */
-    /* Enter the cgroups before switching the user, because that needs root's rights. */
+    (void)pthread_sigmask(SIG_SETMASK, &none, NULL); /* main() has reset the handlers */
+    /* Entering the cgroups needs root's rights, so do it before switching the user. */
     int rc = nat_groups_enter(spec, is_in_v2, fault);
     if (rc == 0) {
         /* From here on, all paths are those of the container. */

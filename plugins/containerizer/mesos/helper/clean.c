@@ -27,7 +27,9 @@
 #define WAIT_MS 5
 #define DEFAULT_TIMEOUT_MS 10000u
 #define SURE_PASSES 2u /* a single pass may miss processes that are forked meanwhile */
-#define UNSURE_MS 500u /* for hosts where processes start and end all the time */
+/* On a host where processes start and end all the time, every pass may set is_unsure. So
+ * the clean-up also succeeds if the passes have found nothing for this long. */
+#define UNSURE_MS 500u
 #define ENDING_MS 2000u
 #define KTHREADD 2 /* the parent of all threads of the kernel */
 
@@ -75,8 +77,9 @@ static bool is_left_behind(struct clean *c, const struct nat_proc *p)
     if (!is_candidate) {
         return false;
     }
-    /* While a session has members, the kernel gives its id to no new process. So this is
-     * still the old session, unless a process with that pid exists again. */
+    /* A session's id is the pid of its leader, which was the supervisor. The kernel does
+     * not reuse that pid while the session has members. So if a process with that pid
+     * exists again, the supervisor's session has ended. */
     struct nat_proc leader;
     pid_t session = (pid_t)c->record.pid;
     bool in_session = p->session == session && nat_proc_read(session, &leader) < 0;

@@ -121,7 +121,7 @@ int nat_confine_finish(const struct nat_spec *spec, struct nat_fault *fault)
     if (!is_confined(spec)) {
         return 0;
     }
-    /* Make the capabilities that nat_confine_begin() has kept effective again. */
+    /* nat_confine_begin() has kept the capabilities. Make them effective again. */
     if (get_permitted(&permitted) < 0 || set_all(permitted, 0) < 0) {
         return nat_fault_set(fault, errno, "use the capabilities");
     }

@@ -88,8 +88,8 @@ static int open_other(pid_t pid, const char *name, int *out_err)
 
 static int open_all(const struct nat_spec *record, int *fds, struct nat_fault *fault)
 {
-    /* Without root's rights, the agent may not open namespaces. But the containers of
-     * such an agent have no namespaces, so the error does not matter. */
+    /* An agent without root's rights may be unable to open namespaces. But the containers
+     * of such an agent have no namespaces, so the error does not matter. */
     bool is_needed = (record->flags & NAT_NAMESPACES) != 0;
     int rc = 0;
     for (size_t i = 0; i < NAMESPACES; i++) {

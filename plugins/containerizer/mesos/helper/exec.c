@@ -13,9 +13,10 @@
  * all signals, as a supervisor does, because a signal to the whole container is not meant
  * for them.
  *
- * If the program's streams are a terminal, the program leads its session. The agent hangs
- * the terminal up when the user disconnects, and the kernel does so when the agent dies.
- * The program and its descendants then get GRACE_S seconds to end by themselves. */
+ * If the program's streams are a terminal, the program is the leader of the terminal's
+ * session. The agent hangs the terminal up when the user disconnects, and the kernel does
+ * so when the agent dies. The program and its descendants then get GRACE_S seconds to end
+ * by themselves. */
 #include "exec.h"
 
 #include <errno.h>
@@ -42,7 +43,8 @@
 #include "spec.h"
 #include "state_dir.h"
 
-/* An editor saves its files after a hang-up, and a shell its history. */
+/* After a hang-up, an editor needs time to save its files, and a shell to save its
+ * history. */
 #define GRACE_S 1
 
 struct exec {
@@ -297,9 +299,9 @@ static int run(struct exec *x)
                  ? nat_fault_set(&x->fault, errno, "watch the program")
                  : start_program(x);
     if (!x->has_terminal) {
-        /* As long as these copies are open, the agent does not see the end of the
-         * program's output. A terminal must stay open, because a program may close it and
-         * open it again as /dev/tty. */
+        /* Close our copies of the program's pipes, or the agent would not see the end of
+         * the program's output. A terminal must stay open here, because a program may
+         * close it and open it again as /dev/tty. */
         close_stdio(x);
     }
     if (rc < 0) {
@@ -332,8 +334,9 @@ static int enter_and_run(struct exec *x)
         close_stdio(x);
         while (waitpid(inner, NULL, 0) < 0 && errno == EINTR) {
         }
-        /* Do not call exit(). The leak checker would start a thread in the container's
-         * PID namespace, and this process would wait for it for ever. */
+        /* Do not call exit(). In a build with sanitizers, the leak checker would start a
+         * thread in the container's PID namespace, and this process would wait for it for
+         * ever. */
         _exit(0);
     }
     return run(x);

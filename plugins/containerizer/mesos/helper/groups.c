@@ -134,9 +134,9 @@ pid_t nat_fork_into(int group_fd, bool *out_is_inside)
         .exit_signal = SIGCHLD,
         .cgroup = (uint64_t)group_fd,
     };
-    /* Set this before the fork, because the child gets a copy. Kernels before 5.7 cannot
-     * create a process in a group. On such kernels, the child enters the group by
-     * itself. */
+    /* Set *out_is_inside before the fork, so that the child's copy of the variable is
+     * set, too. Kernels before 5.7 cannot create a process in a group. On such kernels,
+     * the child enters the group by itself. */
     *out_is_inside = true;
     long pid = group_fd >= 0 ? syscall(SYS_clone3, &args, sizeof(args)) : -1;
     if (pid < 0) {
@@ -189,13 +189,13 @@ static int oom_open_v1(const char *dir)
     return event;
 }
 
-/* Consume the event, so that poll reports the next one. v2's file must be read once
- * before it reports any change. */
+/* Consume the event, so that poll reports the next one. With v2, memory.events must be
+ * read once before it reports any change. */
 static void drain(int fd)
 {
     char text[512];
     if (fd >= 0) {
-        /* This fails for an eventfd, which does not need it. */
+        /* lseek() fails for an eventfd, but an eventfd needs no rewinding. */
         (void)lseek(fd, 0, SEEK_SET);
         (void)!read(fd, text, sizeof(text));
     }
@@ -259,8 +259,8 @@ uint64_t nat_oom_kills(const struct nat_spec *spec)
                            "oom_kill");
 }
 
-/* With v1, every event is an OOM. v2's file also changes for other reasons, so check the
- * number of kills. */
+/* With v1, every event is an OOM. With v2, memory.events also changes for other reasons,
+ * so check the number of kills. */
 bool nat_oom_happened(const struct nat_spec *spec, int oom_fd)
 {
     drain(oom_fd);
@@ -355,7 +355,7 @@ size_t nat_groups_signal(const struct nat_cgroup *v, size_t count, int signal_nu
             (v[i].flags & NAT_CGROUP_V2) != 0 && signal_number == SIGKILL;
         if (can_kill_at_once &&
             nat_join(path, sizeof(path), v[i].path, "cgroup.kill") == 0) {
-            (void)nat_write_file(path, "1"); /* before Linux 5.14, only walk() works */
+            (void)nat_write_file(path, "1"); /* this file exists since Linux 5.14 */
         }
         seen += walk(v[i].path, DEPTH_MAX, signal_members, signal_number);
     }

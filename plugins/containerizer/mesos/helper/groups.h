@@ -19,17 +19,18 @@ int nat_groups_leave(const struct nat_spec *spec, bool is_v2, struct nat_fault *
 /* Open the directory of the v2 group in the array v. Returns -1 if there is no such
  * group. */
 int nat_groups_open_v2(const struct nat_cgroup *v, size_t count);
-/* Fork a child directly into the v2 group of group_fd (-1: none). That costs no extra
- * time, while moving the child later may cost tens of milliseconds. It needs Linux 5.7.
- * In both the child and the parent, *out_is_inside is true if the child is in that group.
- * Otherwise the child is in the parent's group. */
+/* Fork a child directly into the v2 group of group_fd (-1: none). Such a fork needs Linux
+ * 5.7. It costs no extra time, while moving the child later may cost tens of
+ * milliseconds. In both the child and the parent, *out_is_inside is true if the child is
+ * in that group. Otherwise the child is in the parent's group. */
 pid_t nat_fork_into(int group_fd, bool *out_is_inside);
 
 /* Open a descriptor that reports OOM. Poll it for nat_oom_poll_events(). Returns -1 if
  * there is no memory group, or if the descriptor cannot be opened. */
 int nat_oom_open(const struct nat_spec *spec);
 short nat_oom_poll_events(const struct nat_spec *spec);
-/* Call it when poll has reported oom_fd. Returns true if there was an OOM. */
+/* Call this function when poll() has reported an event on oom_fd. Returns true if there
+ * was an OOM. */
 bool nat_oom_happened(const struct nat_spec *spec, int oom_fd);
 uint64_t nat_oom_kills(const struct nat_spec *spec);        /* by the kernel, so far */
 uint64_t nat_memory_max_bytes(const struct nat_spec *spec); /* 0: not known */

@@ -23,7 +23,7 @@ static int give_up(int fd, int err)
 #define LINKS_MAX 40 /* as in the kernel */
 
 struct walk {
-    char done[PATH_MAX]; /* without links, below the root directory: "a/b" */
+    char done[PATH_MAX]; /* the resolved part, below the root: "a/b" */
     char todo[PATH_MAX];
     char target[PATH_MAX]; /* of a link */
     int links;
@@ -160,7 +160,7 @@ static int make_entry(int parent, const char *name, bool is_dir)
     }
     /* The entry may be a link whose target is missing. Do not follow it, because it could
      * lead out of the container. If a directory is wanted, the call fails for such a
-     * link. Otherwise it opens the link itself. */
+     * link. If a file is wanted, the call opens the link itself. */
     return openat(parent, name,
                   O_PATH | O_NOFOLLOW | O_CLOEXEC | (is_dir ? O_DIRECTORY : 0));
 }

@@ -3,9 +3,9 @@
  *
  * The image's author controls the symbolic links in that directory. A link such as "/etc
  * -> /" must not lead out of the container, so every path is resolved as a process in the
- * container would see it. The container may run meanwhile (siblings.h). If it changes the
- * path during a call, the call may fail or return another of the container's files, but
- * never a file outside. */
+ * container would see it. The container may run meanwhile (siblings.h). If the container
+ * changes a part of the path during a call, the call may fail or return another of the
+ * container's files. But the call never returns a file outside the container. */
 #ifndef NAT_HELPER_INSIDE_H
 #define NAT_HELPER_INSIDE_H
 

@@ -28,8 +28,9 @@ struct nat_nursery_answer {
 };
 
 /* Serve the agent at the descriptor `agent` until it closes the connection. This function
- * returns in each new supervisor only, with its connection at `agent` and its control
- * socket at `listen`. */
+ * never returns in the nursery, but it does return in each new supervisor. In the
+ * supervisor, `agent` is the supervisor's own connection and `listen` is its control
+ * socket. */
 void nat_nursery(int agent, int listen, char *argv_mode, char *argv_id);
 
 #endif

@@ -17,13 +17,13 @@ struct nat_outputs {
     uint64_t max; /* bytes per file; 0: no limit */
     struct {
         int fd; /* writable, without O_APPEND; -1: none */
-        /* Where the hole ends, and the size of the file at the last check. */
+        /* `cut` is where the hole ends. `seen` is the file's size at the last check. */
         off_t cut, seen;
     } v[NAT_OUTPUTS];
 };
 
 void nat_outputs_init(struct nat_outputs *o, uint64_t max);
-/* Take over the descriptors. -1: there is none. */
+/* Take over the descriptors. An element of fds is -1 if that descriptor is missing. */
 void nat_outputs_take(struct nat_outputs *o, const int fds[NAT_OUTPUTS]);
 /* Remove the oldest output from files that exceed the limit. Returns the milliseconds
  * until the next check, or -1 for never. */

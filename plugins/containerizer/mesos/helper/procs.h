@@ -1,5 +1,6 @@
-/* Reads /proc, to kill and count a container's processes where neither a cgroup nor a PID
- * namespace holds them together. The helper uses it, and the plugin on worker threads. */
+/* Reads /proc in order to kill and count a container's processes. This is needed if the
+ * container has neither a cgroup nor a PID namespace. The helper uses this module, and
+ * the plugin uses it on worker threads. */
 #ifndef NAT_HELPER_PROCS_H
 #define NAT_HELPER_PROCS_H
 

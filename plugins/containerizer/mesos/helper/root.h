@@ -4,10 +4,10 @@
  * containers of that image share. The upper layer holds the container's own changes. It
  * is in the state directory, so it is removed with the container. The supervisor makes
  * all mounts in its own mount namespace, below <state_dir>/root. The host never sees
- * them, and the kernel removes them when the last process has ended. The supervisor
- * itself stays in the host's root directory, because it needs the cgroups. Each program
- * of the container gets a copy of the mounts, in which only the container's root
- * directory is left. */
+ * these mounts, and the kernel removes them when the last process has ended. The
+ * supervisor itself stays in the host's root directory, because it needs the cgroups.
+ * Each program of the container gets a copy of the mount namespace. In that copy, only
+ * the mounts in the container's root directory are left. */
 #ifndef NAT_HELPER_ROOT_H
 #define NAT_HELPER_ROOT_H
 

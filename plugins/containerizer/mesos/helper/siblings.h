@@ -14,8 +14,8 @@
 /* Lock the group until the caller closes the descriptor. Returns -1 if the container is
  * in no group, if it has no image, or if the lock is not free within 10 s. */
 int nat_siblings_lock(const struct nat_spec *spec);
-/* Mount the group's /dev/shm over that of this container. root is the container's root
- * directory. Nothing happens if no other container of the group runs. Returns 0 or a
+/* Mount the group's /dev/shm over this container's own /dev/shm. root is the container's
+ * root directory. Nothing happens if no other container of the group runs. Returns 0 or a
  * negative errno. */
 int nat_siblings_share(const struct nat_spec *spec, int root);
 

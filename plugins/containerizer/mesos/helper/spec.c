@@ -60,8 +60,8 @@ take_cgroup(struct nat_cgroup *v, size_t *count, size_t max, const struct nat_fi
 
 static bool take_pair(struct nat_spec *s, const struct nat_field *f)
 {
-    /* A volume begins with a byte that says whether it is read-only. A setting does
-     * not. */
+    /* A volume begins with a byte that says whether it is read-only. A setting has no
+     * such byte. */
     size_t skip = f->key == NAT_KEY_VOLUME ? 1 : 0;
     char *second = nat_field_second(f, skip);
     if (second == NULL) {

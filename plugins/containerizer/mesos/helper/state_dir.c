@@ -145,8 +145,8 @@ int nat_state_connect(const char *dir)
 
 int nat_state_remove(const char *dir)
 {
-    /* Muster creates only these files, the file "image", and the trees below. If there
-     * are others, rmdir() fails and the directory stays. */
+    /* Muster creates only these files, the file "image", and the directories in `trees`.
+     * If there are other entries, rmdir() fails and the directory stays. */
     static const char *const names[] = {"control", "record", "status", "status.new"};
     /* Only containers with an image have these directories. See root.h. */
     static const char *const trees[] = {"root", "work", "upper"};
@@ -289,7 +289,7 @@ int nat_state_read(int dir_fd, const char *name, char **buf, struct nat_frame *o
         return -errno;
     }
     if (!S_ISREG(st.st_mode) || st.st_size <= 0 || st.st_size > STATE_FILE_MAX) {
-        /* The supervisor cannot have written this. */
+        /* The supervisor never writes a file of this type or size. */
         return -EBADMSG;
     }
     size_t size = (size_t)st.st_size + 1;

@@ -10,7 +10,7 @@
  * directories `root`, `upper` and `work` (root.h).
  *
  * The plugin creates the directory and the socket before it starts the supervisor. Both
- * the plugin and the helper use this file. */
+ * the plugin and the helper use this module. */
 #ifndef NAT_HELPER_STATE_DIR_H
 #define NAT_HELPER_STATE_DIR_H
 

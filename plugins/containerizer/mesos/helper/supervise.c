@@ -57,7 +57,7 @@ struct supervisor {
     int start_fd;
     pid_t self; /* our pid on the host */
     pid_t task;
-    bool is_running; /* the command is executed */
+    bool is_running; /* the command has started */
     bool has_failed; /* the command could not be executed */
     bool has_ended;  /* the command's own process has been reaped */
     bool is_empty;   /* no process is left */
@@ -90,8 +90,8 @@ static void put_started(struct supervisor *s)
 
 /* Send a signal to every process of the container, once each. For the first process of a
  * PID namespace, kill(-1) does exactly that, without a race. Without a namespace, SIGKILL
- * goes to the processes of the first cgroup. With v2, a single write then reaches all of
- * them, even those that are forked meanwhile. */
+ * goes to the processes of the first cgroup. With v2, one write to cgroup.kill reaches
+ * all these processes, even those that are forked meanwhile. */
 static void signal_all(struct supervisor *s, int signal_number)
 {
     if (in_namespaces(s)) {
@@ -277,7 +277,8 @@ static void on_client(struct supervisor *s, struct nat_client *client)
     }
     bool is_alone = nat_channel_count(&s->channel) == 0;
     if (is_alone && (s->spec.flags & NAT_EPHEMERAL) != 0) {
-        /* No later agent could find this container. */
+        /* The agent is gone and had no work_dir, so no later agent could find this
+         * container. */
         on_command(s, NAT_DESTROY, 0);
     }
 }
@@ -403,7 +404,8 @@ static int make_mounts(struct supervisor *s)
         rc = make_root(s);
     }
     if (rc == 0 && nat_mounts_proc(&s->fault) < 0) {
-        send_fault(s, NAT_WARNING); /* the agent's own container may forbid it */
+        /* An agent that itself runs in a container may not be allowed to mount /proc. */
+        send_fault(s, NAT_WARNING);
     }
     return rc;
 }
@@ -467,7 +469,8 @@ static int prepare(struct supervisor *s)
         rc = nat_groups_make(&s->spec, &s->fault);
     }
     if (rc < 0) {
-        /* Do not remove the groups, because existing ones are not ours. */
+        /* Do not remove the groups. We have no groups at this point, so an existing group
+         * belongs to another container. */
         s->spec.cgroup_count = 0;
         return rc;
     }

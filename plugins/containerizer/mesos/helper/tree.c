@@ -1,7 +1,7 @@
-/* A container may have nested directories very deeply. Their paths can then be longer
- * than the kernel accepts, and a recursion would need too many descriptors. So this code
- * descends only one level. When it finds a non-empty directory there, it moves that
- * directory to the top of the tree, and empties it later. */
+/* A container may have created very deeply nested directories. Their paths can then be
+ * longer than the kernel accepts, and a recursion would need too many descriptors. So
+ * this code descends only one level. When it finds a non-empty directory there, it moves
+ * that directory to the top of the tree, and empties it later. */
 #include "tree.h"
 
 #include <dirent.h>
@@ -66,7 +66,8 @@ static int remove_or_move(struct tree *t, int dir, const char *name)
     }
     char fresh[40];
     do {
-        /* The container may have used such a name itself. */
+        /* The container may have created a file with this name, so try names until one is
+         * free. */
         snprintf(fresh, sizeof(fresh), ".muster-%lu", t->moved++);
         err = renameat(dir, name, t->top, fresh) < 0 ? errno : 0;
     } while (err == ENOTEMPTY || err == EEXIST || err == ENOTDIR);

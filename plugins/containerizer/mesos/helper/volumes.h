@@ -3,11 +3,11 @@
  *
  * If a volume's container path is relative, the mount point is a directory or file in the
  * sandbox, and the host path is bind-mounted on it. Without a mount namespace, the volume
- * is a symbolic link instead. If the container path is absolute and the container has no
- * image, the path must exist on the host, and the bind mount covers it. With an image, an
- * absolute path refers to the container's root directory, and is created if it is
- * missing. The task's user can change the sandbox, so the code refuses symbolic links at
- * every step below the sandbox. */
+ * is a symbolic link instead. In a container without an image, an absolute container path
+ * must exist on the host, and the bind mount covers that path. With an image, an absolute
+ * path refers to the container's root directory, and is created if it is missing. The
+ * task's user can change the sandbox, so the code refuses symbolic links at every step
+ * below the sandbox. */
 #ifndef NAT_HELPER_VOLUMES_H
 #define NAT_HELPER_VOLUMES_H
 

@@ -33,13 +33,13 @@ enum nat_frame_type {
     NAT_EXEC = 'E',
     /* from the helper */
     NAT_WARNING = 'W', /* TEXT: a feature that the container runs without */
-    NAT_STARTED = 'R', /* PID: the command is executed */
+    NAT_STARTED = 'R', /* PID: the command has started */
     /* TEXT, ERRNO: the command was not executed. Only the state directory is left, unless
      * STATUS_LEFTOVER is 1. */
     NAT_FAILED = 'F',
     NAT_EXITED = 'X', /* the STATUS_* fields */
-    /* The STATUS_* fields, if an end was recorded. TEXT, ERRNO, if the clean-up
-     * failed. */
+    /* Has the STATUS_* fields if the container's end was recorded. Has TEXT and ERRNO if
+     * the clean-up failed. */
     NAT_CLEANED = 'C',
     /* on disk */
     NAT_RECORD = 'r', /* ID LABEL SANDBOX FLAGS CGROUP... PID START BOOT */

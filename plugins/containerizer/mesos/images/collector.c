@@ -17,8 +17,8 @@ struct nat_collector {
     bool is_busy; /* a round is under way */
     /* The disk was short of space at the last measurement. */
     bool was_short;
-    /* The warning that the disk is almost full and no image can be removed was logged
-     * already. */
+    /* The collector has already warned that the disk is almost full and that no image can
+     * be removed. */
     bool has_warned;
     struct plug_disk disk;
     int disk_status;
@@ -120,8 +120,8 @@ static void on_looked(void *arg)
     struct nat_collector *c = arg;
     bool is_short =
         c->disk_status == 0 && plug_disk_free_share(&c->disk) < c->config.headroom;
-    /* The agent removes old sandboxes first. If that helps, the disk is not short at the
-     * next measurement. */
+    /* The agent removes old sandboxes first. If that helps, the disk has enough free
+     * space at the next measurement. */
     bool may_remove = is_short && c->was_short && !c->s->n->is_stopping;
     c->was_short = is_short;
     c->has_warned = c->has_warned && is_short;

@@ -347,8 +347,8 @@ void nat_images_prune(struct nat_images *s,
 /* ---- starting and stopping ---- */
 
 /* Muster supports only the provider DOCKER. Other providers cause only a warning, because
- * the agent can still run. It refuses tasks with images of such a provider at their
- * launch. */
+ * the agent can still run. The agent refuses to launch a task with an image of such a
+ * provider. */
 static void check_providers(const struct mu_host *host, const char *providers)
 {
     if (providers != NULL && strcasecmp(providers, "docker") != 0) {
@@ -400,8 +400,9 @@ void nat_images_start(struct nat_images *s)
     if (s->dir == NULL && work_dir != NULL) {
         s->dir = plug_format("%s/images", work_dir);
     }
-    /* Containers that survived the restart may use images, so open a store that exists.
-     * If the store cannot be opened, the agent can still run tasks that have no image. */
+    /* Containers that survived the restart may use images, so open the store now if it
+     * exists. If the store cannot be opened, the agent can still run tasks that have no
+     * image. */
     if (s->dir != NULL && access(s->dir, F_OK) == 0 && need_store(s, &err) < 0) {
         host->log(host, MU_WARN, "no images for native containers", "error=%s", err.text);
     }

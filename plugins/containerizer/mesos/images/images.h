@@ -1,9 +1,9 @@
 /* The store of images: downloads the image of a container to this host and unpacks it.
  *
  * Each image is unpacked once and shared by all its containers. Launches of the same
- * image with the same credentials share one pull. The store knows which containers use an
- * image, also after a restart of the agent, and keeps their images. It frees nothing that
- * the caller owns, and copies all strings that it gets. Call these functions on the loop
+ * image with the same credentials share one pull. The store never removes an image that a
+ * container uses, even after a restart of the agent. The store frees nothing that the
+ * caller owns, and copies all strings that it gets. Call these functions on the loop
  * thread only. */
 #ifndef NAT_IMAGES_IMAGES_H
 #define NAT_IMAGES_IMAGES_H

@@ -36,7 +36,8 @@ static bool is_hub(const char *host)
 static bool is_loopback(const char *host)
 {
     size_t len = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
-    /* "127.example.org" is a name, and may be anywhere. */
+    /* Check for digits, because a host name such as "127.example.org" may refer to any
+     * address. */
     return (strncmp(host, "127.", 4) == 0 && strspn(host, DECIMAL ".") == len) ||
            (len == strlen("localhost") && strncmp(host, "localhost", len) == 0) ||
            (len == strlen("[::1]") && strncmp(host, "[::1]", len) == 0);

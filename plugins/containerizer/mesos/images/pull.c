@@ -292,9 +292,9 @@ static void put(struct args *a, const char *arg)
 static void put_skopeo(struct args *a)
 {
     put(a, "skopeo");
-    /* If the operator has a policy for image signatures, skopeo applies it. Without the
-     * policy file, skopeo would refuse every image, so turn the check off in that
-     * case. */
+    /* If the operator has a policy for image signatures, skopeo applies it. If there is
+     * no policy file, turn the check off, because skopeo would otherwise refuse every
+     * image. */
     if (access("/etc/containers/policy.json", F_OK) < 0) {
         put(a, "--insecure-policy");
     }

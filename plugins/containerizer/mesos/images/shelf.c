@@ -13,8 +13,8 @@
 
 #include "common/alloc.h"
 
-/* A configuration has only some kilobytes, even though it includes the image's
- * history. */
+/* An image's configuration is only a few kilobytes in size, even though it includes the
+ * image's history. */
 #define FILE_SIZE_MAX (4u << 20)
 /* Links point from names/ and uses/ to "../images/DIGEST". */
 #define LINK_PREFIX "../images/"
@@ -169,8 +169,9 @@ on_leftover(const struct nat_shelf *shelf, const char *path, const char *name, v
 {
     (void)shelf;
     (void)name;
-    /* point() may have left a link. Remove that link at once, and not in the background,
-     * because point() uses the same name again. */
+    /* If the agent died inside point(), the temporary link work/link may be left. Remove
+     * that link at once, and not in the background, because point() uses the same name
+     * again. */
     if (unlink(path) < 0) {
         mu_strings_add(arg, path);
     }
@@ -276,7 +277,8 @@ static int check_parts(const char *path, struct mu_error *err)
     return rc;
 }
 
-/* Move the parts that the image in `path` lacks from the new copy in `dir`. */
+/* Complete the image in `path`: move each missing part there from the new copy in
+ * `dir`. */
 static int restore_parts(const char *dir, const char *path, struct mu_error *err)
 {
     int rc = 0;

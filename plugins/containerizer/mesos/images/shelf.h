@@ -39,9 +39,10 @@ nat_shelf_make_work(const struct nat_shelf *shelf, char **out_dir, struct mu_err
 /* Write everything to the disk. */
 MU_NODISCARD int nat_shelf_sync(const struct nat_shelf *shelf, struct mu_error *err);
 /* Move an image from `dir` into images/. It is no error if images/ already has the
- * image. If that copy has lost rootfs/ or config.json, the new copy replaces it. But if a
- * container uses the old copy (is_used), only the lost part is restored. `dir` is inside
- * a directory from nat_shelf_make_work(), which the caller removes afterwards. */
+ * image. If the old copy has lost rootfs/ or config.json, the new copy replaces the old
+ * copy. But if a container uses the old copy (is_used), only the lost part is restored.
+ * `dir` is inside a directory from nat_shelf_make_work(), which the caller removes
+ * afterwards. */
 MU_NODISCARD int nat_shelf_add(const struct nat_shelf *shelf,
                                const char *dir,
                                const char *digest,

@@ -1,10 +1,10 @@
 /* The record of one network of a container: which CNI plugins create it, with which
  * configuration, and what they have answered.
  *
- * A plugin must remove the network with the same configuration with which it has created
- * the network. But the operator may change the configuration file meanwhile. So the
- * record is stored in the network's directory, and all input of the plugins comes from
- * the record. These functions do no I/O. */
+ * To remove the network, a plugin needs the same configuration that it got to create the
+ * network. But the operator may change the configuration file meanwhile. So the record is
+ * stored in the network's directory, and all input of the plugins comes from the record.
+ * These functions do no I/O. */
 #ifndef NAT_NETWORK_CODEC_RECORD_H
 #define NAT_NETWORK_CODEC_RECORD_H
 

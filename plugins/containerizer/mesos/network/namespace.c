@@ -40,9 +40,9 @@ static int make_and_mount(const char *path, int own)
     if (rc == 0 && mount(OWN_PATH, path, NULL, MS_BIND, NULL) < 0) {
         rc = -errno;
     }
-    /* This thread does other work for the agent later, which must not run in the
-     * container's network. Switching back cannot fail, because it needs the same rights
-     * as the unshare() above. */
+    /* Return to the agent's network namespace, because this thread does other work for
+     * the agent later. Switching back cannot fail, because it needs the same rights as
+     * the unshare() above. */
     if (setns(own, CLONE_NEWNET) < 0) {
         abort();
     }
@@ -74,7 +74,7 @@ int nat_namespace_remove(const char *path)
     if (nat_namespace_is_there(path) && umount2(path, MNT_DETACH) < 0) {
         return -errno;
     }
-    /* This also removes the mounts on the file in the mount namespaces of other
-     * containers. Those mounts would keep the network alive. */
+    /* The mount namespaces of other containers may have copies of the mount, which would
+     * keep the network alive. unlink() removes these copies, too. */
     return unlink(path) < 0 && errno != ENOENT ? -errno : 0;
 }

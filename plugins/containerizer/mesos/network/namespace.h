@@ -12,7 +12,8 @@
 
 /* Create a namespace in which only `lo` is up, and mount it on a new file. */
 int nat_namespace_make(const char *path, struct mu_error *err);
-/* False after a reboot of the host, which leaves only the file. */
+/* Return true if a namespace is mounted on the file. After a reboot of the host, only the
+ * file is left, so the result is false. */
 bool nat_namespace_is_there(const char *path);
 /* Remove the file and the mount. It is no error if there is none. */
 int nat_namespace_remove(const char *path);

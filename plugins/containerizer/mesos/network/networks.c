@@ -335,7 +335,8 @@ static void on_removed(struct nat_network *w)
     nat_record_free(w->record);
     w->record = NULL;
     if (w->code == 0 && w->joins != NULL) {
-        /* These callers joined while the network was being removed. */
+        /* New callers asked to join while the network was being removed, so create the
+         * network again. */
         move_to(w, IS_PREPARING);
         begin_job(w, prepare);
         answer_leaves(w);
@@ -391,7 +392,7 @@ static void step(struct nat_network *w)
 
 /* ---- members ---- */
 
-/* Callers that join a network which exists already get their answer here. */
+/* Answer the callers that asked to join an existing network. */
 static void on_join_later(void *arg)
 {
     struct nat_network *w = arg;

@@ -4,9 +4,9 @@
  * A network is a namespace and what CNI plugins have set up for it on the host. It
  * belongs to one container, or to all containers of a task group. These containers are
  * its "members". The network is created when the first member joins, and removed when the
- * last member has left. Its directory (directory.h) survives the agent, so the next agent
- * takes the network over, or removes it if all containers have ended meanwhile. Call
- * these functions on the loop thread only. */
+ * last member has left. The network's directory (directory.h) survives a restart of the
+ * agent. So the next agent can take the network over, or remove the network if all
+ * members have ended meanwhile. Call these functions on the loop thread only. */
 #ifndef NAT_NETWORK_NETWORKS_H
 #define NAT_NETWORK_NETWORKS_H
 
@@ -44,14 +44,15 @@ typedef void (*nat_joined_cb)(void *arg,
                               const char *text,
                               struct nat_network *network);
 
-/* The agent needs a work_dir. Without a work_dir, a later agent could not find and remove
- * the networks, so callers must not join any network. */
+/* If the agent has no work_dir, callers must not join any network, because a later agent
+ * could not find and remove the networks. */
 struct nat_networks *nat_networks_create(struct nat_instance *n);
 /* The agent stops. No callback follows. The networks stay. */
 void nat_networks_stop(struct nat_networks *s);
 void nat_networks_destroy(struct nat_networks *s);
 
-/* cb runs once, never inside this call, unless nat_network_cancel() is called first. */
+/* cb runs once, never inside this call. If nat_network_cancel() is called first, cb does
+ * not run. */
 void nat_network_join(struct nat_networks *s,
                       const struct nat_network_ask *ask,
                       nat_joined_cb cb,

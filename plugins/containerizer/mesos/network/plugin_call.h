@@ -16,7 +16,7 @@ struct nat_plugin_order {
     bool is_removing;
 };
 
-/* code is 0, or err says which plugin has failed, and why. */
+/* On success, code is 0. Otherwise err says which plugin has failed, and why. */
 typedef void (*nat_plugin_cb)(void *arg, int code, const struct mu_error *err);
 
 /* cb runs exactly once, never inside this call. A plugin that does not answer in time is

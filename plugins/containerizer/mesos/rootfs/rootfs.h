@@ -2,8 +2,9 @@
  *
  * The plugin computes these settings when the image is ready. It needs them until the
  * container ends, because health checks and shells get the same environment, working
- * directory and user. Meanwhile, the image's name may refer to another image. So a file
- * in the container's state directory keeps the settings across restarts of the agent. */
+ * directory and user. A restarted agent cannot compute the settings again, because the
+ * image's name may refer to another image by then. So a file in the container's state
+ * directory keeps the settings across restarts of the agent. */
 #ifndef NAT_ROOTFS_ROOTFS_H
 #define NAT_ROOTFS_ROOTFS_H
 
