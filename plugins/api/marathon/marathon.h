@@ -37,7 +37,7 @@ struct mrt {
     char role[MRT_NAME_MAX];      /* the app scheduler's Mesos role */
     char self[MRT_NAME_MAX + 16]; /* "host:port" of this process's Marathon API */
 
-    struct mrt_binding *bindings; /* of routes.c, one per URL pattern */
+    struct mrt_binding *bindings; /* one per URL pattern, see routes.c */
     /* Requests that change something, oldest first. Only the first call runs. */
     struct mrt_call *calls;
     size_t call_count;
@@ -64,9 +64,9 @@ struct mrt {
     void *stopped_arg;
 };
 
-/* One request. A handler that answers later must copy the struct, because it is valid
- * only during the call. The exchange x stays valid until it is answered or the client
- * goes away. */
+/* One request. The struct is valid only while the handler runs, so a handler that answers
+ * later must copy it. The HTTP exchange x stays valid until the request is answered or
+ * the client disconnects. */
 struct mrt_request {
     struct mrt *m;
     struct mu_http_exchange *x;
@@ -74,7 +74,7 @@ struct mrt_request {
     /* The user who sent the request. Handlers read the state of the app scheduler through
      * the viewer, which hides the apps that the user may not see. */
     struct plug_viewer viewer;
-    const struct resource *resource; /* of routes.c; NULL: unknown URL */
+    const struct resource *resource; /* see routes.c; NULL: unknown URL */
     bool is_stream;                  /* the answer has no end (/v2/events) */
     /* The handler, if the request changes something. requests/calls.c sets it. */
     void (*run)(struct mrt_call *c);

@@ -1,10 +1,10 @@
 /* The api plugin `marathon`: Marathon's HTTP API for the app scheduler.
  *
  * The host calls create (reads the flags), attach (hands over the core), start (registers
- * the routes), stop and destroy. stop ends all event streams and long answers, and
- * refuses requests that wait. The plugin has stopped when the core has answered all
- * commands that were already submitted. The routes stay registered until the process
- * ends, and answer 503 after stop. */
+ * the routes), stop and destroy. The stop function ends all event streams and long
+ * answers, and refuses requests that wait. The plugin has stopped when the core has
+ * answered all commands that were already submitted. The routes stay registered until the
+ * process ends, and answer 503 after stop. */
 #include <stdlib.h>
 #include <string.h>
 

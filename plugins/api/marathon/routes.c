@@ -39,7 +39,7 @@
 /* Which master answers a request. */
 enum who {
     LEADER, /* only the leader, when it has loaded its state */
-    ANY,    /* every master, about itself */
+    ANY,    /* every master answers for itself */
     BEST,   /* the leader, or this master if no leader is known */
 };
 
@@ -318,7 +318,7 @@ static const struct resource *resolve_queue(struct mrt_request *rq, const char *
 
 static const struct resource *resolve_v1_app(struct mrt_request *rq, const char *tail)
 {
-    /* In a URL, these words have the same position as an app's id. So /v1 cannot address
+    /* These words appear at the same place in a URL as an app's id. So /v1 cannot address
      * apps with such names. */
     static const struct {
         const char *name;
@@ -346,8 +346,9 @@ static const struct resource *resolve_v1_endpoint(struct mrt_request *rq,
                                                                          : NULL;
 }
 
-/* The plugin `muster` also has /metrics/prometheus, with more metrics. The host prefers
- * the pattern of that plugin, because it has no placeholder such as {name}. */
+/* The plugin `muster` also has /metrics/prometheus, with more metrics. That plugin's
+ * pattern has no placeholder such as {name}, so the host prefers it to the pattern in
+ * this file. */
 static const struct resource *resolve_metrics(struct mrt_request *rq, const char *tail)
 {
     (void)rq;

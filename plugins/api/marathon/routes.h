@@ -2,7 +2,8 @@
  *
  * A handler with a struct mrt_request argument only reads. It answers at once, or sends a
  * long answer in pieces (requests/pages.h). A handler with a struct mrt_call argument
- * changes something. It is the `run` function of that call (requests/calls.h). */
+ * changes something. It does not run at once, but when all earlier changes are done
+ * (requests/calls.h). */
 #ifndef MRT_ROUTES_H
 #define MRT_ROUTES_H
 

@@ -65,8 +65,9 @@ static int recover(void *instance,
         dkr_container_recover(in, &known[i]);
     }
     if (count == 0) {
-        /* There is no container whose answer would end the recovery. Answer in the next
-         * loop iteration, because a callback must not run inside this call. */
+        /* Normally the recovery ends with the result for the last container, but there
+         * are no containers. Answer in the next loop iteration, because a callback must
+         * not run inside this call. */
         plug_jobs_later(&in->jobs, on_nothing_recovered, in);
     }
     dkr_image_gc_start(in->image_gc);

@@ -38,7 +38,7 @@ struct dkr_instance {
 
     struct dkr_stop *stops; /* stop.c: containers that were asked to stop */
 
-    struct mu_exec *execs;      /* exec/driver.c: programs beside tasks */
+    struct mu_exec *execs;      /* exec/driver.c: health checks and shells */
     struct plug_jobs exec_jobs; /* one job for each entry of execs */
 
     /* the recovery, while it is under way */
@@ -50,7 +50,8 @@ struct dkr_instance {
 
     /* orphans.c */
     char *agent_label; /* NULL: not known yet */
-    /* The agent has named its containers, so all others are orphans. */
+    /* The agent has named its containers in the recovery, so all other containers with
+     * its label are orphans. */
     bool may_sweep;
     struct dkr_call *sweep;
     struct mu_timer *sweep_timer;

@@ -84,7 +84,7 @@ void mrt_id_decode(const struct mrt_at *at,
 /* The order matters: first the container, then the kind of network, then the ports, whose
  * form depends on the kind of network. Members that a partial update leaves out keep the
  * stored value, as long as the kind of network stays the same. A container in the request
- * replaces the stored one together with its port mappings. */
+ * replaces the stored container and its port mappings. */
 static void decode_network(const struct mrt_at *at,
                            const json_t *body,
                            const struct mu_app *base,

@@ -29,7 +29,7 @@ struct mrt_app_source {
 struct mu_app *mrt_app_decode(const struct mrt_at *at,
                               const struct json_t *body,
                               const struct mrt_app_source *source);
-/* Read only `id`. Pods have the same ids. */
+/* Read only `id`. The ids of pods follow the same rules as the ids of apps. */
 void mrt_id_decode(const struct mrt_at *at,
                    const struct json_t *body,
                    const struct mrt_app_source *source,

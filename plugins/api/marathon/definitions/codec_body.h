@@ -1,4 +1,5 @@
-/* The definition of struct mrt_body, for the codec_*.c files that read one. */
+/* The definition of struct mrt_body, for the codec_*.c files that read a request's
+ * body. */
 #ifndef MRT_CODEC_BODY_H
 #define MRT_CODEC_BODY_H
 

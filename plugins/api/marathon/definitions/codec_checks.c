@@ -168,7 +168,7 @@ static void read_health(const struct mrt_at *in, const json_t *o, struct mu_chec
     }
     if (c->protocol == MU_CHECK_HTTP || c->protocol == MU_CHECK_HTTPS) {
         read_path(in, o, c);
-        /* Marathon has this member only in checks that it runs itself, not in MESOS_*
+        /* `ignoreHttp1xx` exists only in checks that Marathon runs itself, not in MESOS_*
          * checks. */
         if (!c->is_inside) {
             (void)mrt_read_bool(in, o, "ignoreHttp1xx", &c->ignore_1xx);
@@ -327,7 +327,8 @@ static void read_list(const struct mrt_at *at,
     }
 }
 
-/* Move the checks of this purpose to the end of out. */
+/* Move the checks that have the given purpose (health, readiness or general) to the end
+ * of `out`. */
 static void keep(struct mu_checks *from, uint32_t purpose, struct mu_checks *out)
 {
     for (size_t i = 0; i < from->count; i++) {

@@ -10,8 +10,9 @@ struct mrt_at;
 void mrt_command_decode(const struct mrt_at *at,
                         const struct json_t *body,
                         struct mu_app *app);
-/* Add a problem if the complete definition has both `cmd` and `args`, or if it has
- * neither of them and no image. An empty `cmd` is a problem too. */
+/* Check the command of the complete definition. Add a problem if it has both `cmd` and
+ * `args`, or if `cmd` is empty. A definition without an image must have either `cmd` or
+ * `args`. */
 void mrt_command_settle(const struct mrt_at *at, const struct mu_app *app);
 void mrt_command_write(struct mu_jw *w, const struct mu_app *app);
 /* Refuse custom executors, which Muster does not support. */

@@ -17,7 +17,8 @@ static bool is_whole_number(const char *s)
 }
 
 /* Return what is wrong with the value of this operator, or NULL. The scheduler checks the
- * syntax of regular expressions, because its matcher has to understand them. */
+ * syntax of regular expressions, because the scheduler is the part that evaluates
+ * them. */
 static const char *constraint_fault(uint32_t op, const char *value)
 {
     switch ((enum mu_constraint_op)op) {
@@ -102,7 +103,7 @@ void mrt_constraint_add(const struct mrt_at *at,
                         "GROUP_BY, LIKE, MAX_PER, UNLIKE or IS");
         return;
     }
-    /* An empty third member means that there is no value. Clients of 2014 send it. */
+    /* Clients of 2014 send an empty string as the third element if there is no value. */
     const char *value = parts->count == 3 && parts->v[2][0] != '\0' ? parts->v[2] : NULL;
     const char *fault = constraint_fault(op, value);
     if (fault != NULL) {

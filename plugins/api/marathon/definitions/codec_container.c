@@ -87,8 +87,8 @@ add_parameter(struct mrt_net *n, const char *path, const char *key, const json_t
 }
 
 /* Return true if the object is one parameter, such as {"key": "memory", "value": "1g"}.
- * The names "key" and "value" cannot be meant as options, because `docker run` has no
- * such options. */
+ * Such an object cannot be a map from options to values, because `docker run` has no
+ * options called "key" or "value". */
 static bool is_one_parameter(const json_t *o)
 {
     return json_object_size(o) == 2 && json_object_get(o, "key") != NULL &&
@@ -178,8 +178,8 @@ decode_docker(struct mrt_net *n, const struct mrt_at *in, const json_t *containe
         mrt_refuse(n->at, "container",
                    "cannot specify both portMappings and docker.portMappings");
     } else if (mappings != NULL && !is_second) {
-        /* Marathon up to 1.4 has the port mappings here. Later versions have them in the
-         * container. */
+        /* Marathon up to 1.4 has the port mappings in `container.docker`. Later versions
+         * have them directly in `container`. */
         n->mappings = mappings;
         n->mappings_path = "container/docker/portMappings";
     }
@@ -313,7 +313,7 @@ void mrt_container_write(struct mu_jw *w, const struct mu_app *app)
     mrt_disks_write(w, app);
     mrt_external_write(w, app);
     mu_jw_array_end(w);
-    /* An app in the host's network has port definitions instead. */
+    /* An app in the host's network has port definitions instead of port mappings. */
     if (app->network_mode != MU_APP_NET_HOST) {
         mrt_mappings_write(w, app);
     }

@@ -1,4 +1,5 @@
-/* `dependencies` of an app or a group: the apps that must run before it starts. */
+/* `dependencies` of an app or a group: the other apps that must be running before this
+ * app or group starts. */
 #ifndef MRT_CODEC_DEPENDENCIES_H
 #define MRT_CODEC_DEPENDENCIES_H
 
@@ -7,8 +8,8 @@
 struct json_t;
 struct mrt_at;
 
-/* Append the absolute ids of `dependencies` to out. Relative ids start at the parent
- * group of self, which is the id of the app or group. */
+/* Append the absolute ids of `dependencies` to out. `self` is the id of the app or group
+ * that has the dependencies. Relative ids start at the parent group of `self`. */
 void mrt_dependencies_read(const struct mrt_at *at,
                            const struct json_t *body,
                            const char *self,

@@ -17,14 +17,14 @@ void mrt_env_settle(const struct mrt_at *at, const struct mu_app *app);
 void mrt_env_write(struct mu_jw *w, const struct mu_app *app);
 
 /* Read the variables in one member of o. Apps call this member `env`, and pods and their
- * containers call it `environment`. plain receives the variables with string values.
- * secret receives the other variables, each with the name of its secret. */
+ * containers call it `environment`. `plain` receives the variables with string values.
+ * `secret` receives the other variables, each with the name of its secret. */
 void mrt_variables_decode(const struct mrt_at *at,
                           const struct json_t *o,
                           const char *member,
                           struct mu_pairs *plain,
                           struct mu_pairs *secret);
-/* Check the names of the variables, and that each secret in use is defined. secrets
+/* Check the names of the variables, and that each secret in use is defined. `secrets`
  * contains the secrets that the app or pod defines. */
 void mrt_variables_settle(const struct mrt_at *at,
                           const char *member,

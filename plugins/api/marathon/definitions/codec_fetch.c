@@ -16,7 +16,7 @@ static bool is_archive(const char *uri)
 {
     static const char *const ends[] = {".tar", ".tar.gz", ".tar.bz2", ".tar.xz", ".gz",
                                        ".tgz", ".tbz2",   ".txz",     ".zip"};
-    /* The name of the file ends before the query. */
+    /* A query or a fragment is not part of the file's name. */
     size_t n = strcspn(uri, "?#");
     for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
         size_t m = strlen(ends[i]);

@@ -116,8 +116,9 @@ static void read_node(const struct reader *r,
         mrt_app_id_check(path, here, at->problems);
     }
     struct mrt_group_node *n = add_node(r->out, path);
-    /* An empty list deletes all apps of the group, and an absent list keeps them. So
-     * remember whether the body has the lists. */
+    /* An empty list deletes all apps of the group, and an absent list keeps them. The
+     * list `groups` works in the same way. So remember which of the two lists the body
+     * has. */
     n->has_apps = apps != NULL;
     n->has_groups = groups != NULL;
     if (mrt_read_bool(at, body, "enforceRole", &enforce_role) && enforce_role) {
@@ -160,8 +161,8 @@ read_special(const struct mrt_at *at, const json_t *body, struct mrt_group *out)
         }
         return true;
     }
-    /* A group that a client received from GET contains its version. That is not a request
-     * for a rollback. */
+    /* A group that a client received from GET contains its version. When the client sends
+     * the group back, this version is not a request for a rollback. */
     bool structural = mrt_get(body, "apps") != NULL || mrt_get(body, "groups") != NULL ||
                       mrt_get(body, "pods") != NULL;
     if (mrt_get(body, "version") != NULL && !structural) {
@@ -193,8 +194,8 @@ static bool decode_path(const struct mrt_at *at,
         mrt_problem_add(at->problems, MRT_SHAPE, "/id", "error.path.missing");
         return false;
     }
-    /* The body of PUT /v2/groups/a/b may repeat the id as "b". That is relative to the
-     * parent of the group in the URL. */
+    /* The body of PUT /v2/groups/a/b may repeat the id as "b". Such an id is relative to
+     * the parent of the group in the URL. */
     (void)snprintf(parent, sizeof(parent), is_below ? "%s" : "%s/..", source->path);
     text = text == NULL ? source->path : text;
     if (mrt_app_id_normalise(text, parent, out, MU_APP_ID_MAX) < 0) {
@@ -283,10 +284,11 @@ static bool is_given(const struct mrt_group *g, const char *app_id)
                                        compare_id_to_app) != NULL;
 }
 
-/* A list in the body is complete: everything that is missing in it is deleted. If the
- * body names the app's own group, the app is deleted if that group has a list `apps`.
- * Otherwise, find the closest group above the app that the body names. The app is deleted
- * if that group has a list `groups`. */
+/* Everything that is missing from a list in the body is deleted. For an app that the body
+ * does not name, there are two cases. If the body names the app's own group, the app is
+ * deleted when that group has a list `apps`. Otherwise, find the app's closest ancestor
+ * among the groups that the body names. The app is deleted when this ancestor has a list
+ * `groups`. */
 bool mrt_group_drops(const struct mrt_group *g, const char *app_id)
 {
     size_t len = strcmp(g->path, "/") == 0 ? 0 : strlen(g->path);
@@ -310,8 +312,9 @@ bool mrt_group_drops(const struct mrt_group *g, const char *app_id)
     return false;
 }
 
-/* The group is deleted if the body does not name it, and the closest group above it that
- * the body names has a list `groups`. */
+/* A group that the body names is never deleted. For any other group, find its closest
+ * ancestor among the groups that the body names. The group is deleted if this ancestor
+ * has a list `groups`. */
 bool mrt_group_drops_group(const struct mrt_group *g, const char *group_id)
 {
     size_t len = strcmp(g->path, "/") == 0 ? 0 : strlen(g->path);

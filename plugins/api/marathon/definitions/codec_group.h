@@ -5,12 +5,13 @@
 
 #include "definitions/codec_request.h"
 
-/* A group that the body names. If the group has a list `apps`, its existing apps that are
- * missing from the list are deleted. The list `groups` has the same effect on its
- * subgroups. */
+/* A group that the body names. If the body gives the group a list `apps`, existing apps
+ * of the group that are not in this list are deleted. In the same way, existing subgroups
+ * that are not in a list `groups` are deleted. */
 struct mrt_group_node {
     char *path;
-    bool has_apps, has_groups; /* the body has the list `apps`, `groups` */
+    /* Whether the body gives this group a list `apps`, and a list `groups`. */
+    bool has_apps, has_groups;
 };
 
 struct mrt_group { /* all zero is an empty group */
@@ -36,7 +37,7 @@ struct mrt_group_source {
 };
 /* Decode the body into out. Each app must have a complete definition, because missing
  * members are not taken from the stored definition. Returns false if there are problems.
- * Release out in any case. */
+ * Release *out even after a failure. */
 bool mrt_group_decode(const struct mrt_body *b,
                       const struct mrt_group_source *source,
                       struct mrt_group *out,

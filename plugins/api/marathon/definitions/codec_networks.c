@@ -57,8 +57,8 @@ add_network(struct mrt_net *n, const struct mrt_at *in, const json_t *e, uint32_
 static void decode_ip_address(struct mrt_net *n, const json_t *body, uint32_t *mode)
 {
     json_t *ip = mrt_read_object(n->at, body, "ipAddress");
-    /* Together with docker.network HOST or BRIDGE, `ipAddress` only adds labels in
-     * Marathon. */
+    /* If docker.network is HOST or BRIDGE, `ipAddress` does not select a network. In this
+     * case Marathon uses only its labels. */
     if (ip == NULL || (n->legacy != 0 && n->legacy != MU_APP_NET_CONTAINER)) {
         return;
     }

@@ -30,7 +30,7 @@ decode_executor(const struct mrt_at *at, const json_t *body, struct mu_app *app)
     struct mu_pod *pod = app->pod;
     json_t *o = mrt_read_object(at, body, "executorResources");
     if (pod == NULL) {
-        return; /* decode_containers() has reported that there are none */
+        return; /* decode_containers() has reported the missing containers */
     }
     char path[MRT_PATH_MAX];
     mrt_path(at, "executorResources", path);
@@ -82,7 +82,7 @@ decode_members(const struct mrt_at *at, const json_t *body, struct mu_app *pod)
     mrt_variables_decode(at, body, "environment", &pod->env, &pod->secret_env);
     mrt_secrets_decode(at, body, pod);
     /* The containers' endpoints depend on the kind of network, and their mounts depend on
-     * the volumes. So read the containers after both. */
+     * the volumes. So read the networks and the volumes before the containers. */
     mrt_networks_decode(&net, body);
     mrt_pod_volumes_decode(at, body, pod);
     decode_containers(at, body, pod);

@@ -202,9 +202,9 @@ static void image_write(struct mu_jw *w, const struct mu_pod_container *c)
 
 static void resources_write(struct mu_jw *w, const struct mu_pod_container *c)
 {
-    /* The core writes `resourceLimits` of apps, and containers have the same form. All
-     * other members of this temporary app are empty, so mu_app_write_parts() writes
-     * nothing else. */
+    /* The core writes `resourceLimits` of apps, and a container's limits have the same
+     * JSON form. All other members of this temporary app are empty, so
+     * mu_app_write_parts() writes nothing else. */
     const struct mu_app limits = {.limits = c->limits};
     mu_jw_key(w, "resources");
     mu_jw_object_begin(w);

@@ -92,7 +92,8 @@ decode_host_endpoint(const struct mrt_at *in, const json_t *e, struct mu_app *po
 {
     struct mu_port_definition *p = mu_app_add_port(pod);
     (void)mrt_read_name(in, e, "name", &p->name);
-    /* Marathon's clients leave out a port of 0, which means any free port. */
+    /* Port 0 means any free port. Marathon's clients leave out `hostPort` in that
+     * case. */
     (void)read_port(in, e, "hostPort", &p->port);
     read_protocols(in, e, &p->protocol);
     (void)mrt_read_pairs(in, e, "labels", &p->labels);

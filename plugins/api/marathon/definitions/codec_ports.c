@@ -200,8 +200,8 @@ static bool same_ports_as_base(const struct mrt_net *n)
 
 /* Answers contain both `ports` and `portDefinitions`. If a request has both, the list
  * that differs from the stored definition is used. So a client can take an answer, change
- * either list, and send the result back. The request is refused if both have changed and
- * contradict each other. */
+ * either list, and send the result back. The request is refused if both lists have
+ * changed and contradict each other. */
 static void decode_host_ports(struct mrt_net *n, const json_t *body, bool same_mode)
 {
     struct mu_app *app = n->app;
@@ -210,8 +210,8 @@ static void decode_host_ports(struct mrt_net *n, const json_t *body, bool same_m
     read_numbers(n, body, &ports);
     /* A client that sends back the stored numbers has not changed them. */
     bool ports_stored = same_mode && ports.given && same_numbers(n->base, &ports);
-    /* Marathon also drops port mappings here, because a process in the host's network
-     * uses the host's ports directly. */
+    /* A process in the host's network uses the host's ports directly. So drop the port
+     * mappings, as Marathon does. */
     if (json_array_size(n->mappings) > 0) {
         mrt_remark_add(n->at->problems, MRT_MAPPINGS_DROPPED, app->id, NULL);
     }
@@ -268,8 +268,8 @@ static void add_default_mapping(struct mu_app *app, const char *name)
 }
 
 /* Marathon 1.4 exports the ports of an app twice, as mappings and as definitions. If
- * there are more definitions than mappings, each extra definition asks for one more port.
- * Marathon 1.5 does the same. */
+ * there are more definitions than mappings, add one mapping for each extra definition, as
+ * Marathon 1.5 does. */
 static void take_definitions(struct mrt_net *n, const json_t *list, size_t port_count)
 {
     size_t wanted = list != NULL ? json_array_size(list) : port_count;

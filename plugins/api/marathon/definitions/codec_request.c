@@ -42,8 +42,8 @@ explain(const struct mu_buf *text, const json_error_t *je, struct mu_error *err)
 }
 
 /* GET answers {"app": {...}}. People save that answer, change it and send it back, so the
- * inner object is used. Marathon ignores the unknown member `app`, and with it the whole
- * definition. */
+ * inner object is used. Marathon itself treats `app` as an unknown member, and so ignores
+ * the whole definition. */
 static json_t *unwrap(json_t *root)
 {
     json_t *app = json_object_get(root, "app");
@@ -59,7 +59,7 @@ static json_t *unwrap(json_t *root)
 struct mrt_body *mrt_body_parse(const char *data, size_t len, struct mu_error *err)
 {
     json_error_t je;
-    struct mu_buf text;   /* UTF-16 grows by half at most in UTF-8 */
+    struct mu_buf text;   /* UTF-8 needs at most 1.5 times the bytes of UTF-16 */
     struct mu_buf quoted; /* quotation marks can triple the text */
     mu_buf_init(&text, 2 * len);
     mu_buf_init(&quoted, 6 * len);
@@ -115,7 +115,8 @@ struct mu_app *mrt_request_app(const struct mrt_body *b,
     if (index != MRT_WHOLE) {
         mrt_path_index(&top, "", index, path);
     }
-    /* Marathon names a member of the fourth element of a list "/(3)/cpus". */
+    /* Use Marathon's form of paths: "/(3)/cpus" is `cpus` of the fourth element of a
+     * list. */
     const struct mrt_at at = {problems, path};
     return mrt_app_decode(&at, element(b, index), source);
 }

@@ -86,7 +86,8 @@ void mrt_resources_decode(const struct mrt_at *at, const json_t *body, struct mu
 static void
 check_limit(const struct mrt_at *at, const char *key, int64_t limit, int64_t request)
 {
-    /* Neither 0 (no limit given) nor MU_UNLIMITED, which is negative, can be too low. */
+    /* Only a positive limit can be too low. 0 means that no limit is given, and
+     * MU_UNLIMITED is negative. */
     if (limit > 0 && limit < request) {
         char path[MRT_PATH_MAX], text[MRT_DOUBLE_TEXT];
         (void)snprintf(path, sizeof(path), "%s/resourceLimits/%s", at->path, key);

@@ -26,7 +26,8 @@ void mrt_roles_decode(const struct mrt_at *at, const json_t *body, struct mu_app
 
 /* Remove from acceptedResourceRoles the roles that can never match an offer. If no role
  * is left, remove the list itself. Marathon 1.9 does the same. For example, definitions
- * from DC/OS name the role "slave_public", which the agents here do not have. */
+ * from DC/OS name the role "slave_public", which agents outside DC/OS usually do not
+ * have. */
 static void
 keep_usable_roles(const struct mrt_at *at, const char *role, struct mu_app *app)
 {

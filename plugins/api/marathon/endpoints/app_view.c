@@ -119,8 +119,8 @@ static void on_page_app(void *arg, const void *row)
         .deployments = (p->embed & MRT_EMBED_DEPLOYMENTS) != 0,
         .last_failure = (p->embed & MRT_EMBED_LAST_FAILURE) != 0,
         .write_tasks = (p->embed & MRT_EMBED_TASKS) != 0 ? write_tasks : NULL,
-        /* The next two callbacks query the core for all tasks of the app, so they run
-         * only if the client asks for their part. */
+        /* The next two callbacks query the core for all tasks of the app, so each of them
+         * is set only if the client asks for its output with `embed`. */
         .write_readiness = (p->embed & MRT_EMBED_READINESS) != 0 ? write_readiness : NULL,
         .write_stats = (p->embed & MRT_EMBED_TASK_STATS) != 0 ? write_stats : NULL,
         .arg = p,

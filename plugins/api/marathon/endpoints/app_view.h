@@ -23,8 +23,8 @@ int mrt_pages_add_apps(struct mrt_pages *p,
                        mrt_app_filter filter,
                        const void *arg);
 /* Send the answer p. If rc is the negative code of a query, answer 503 instead. If
- * missing is not NULL, answer 404 instead. missing names the kind of object that does not
- * exist, for example "Group". */
+ * `missing` is not NULL, answer 404 instead. `missing` names the kind of object that does
+ * not exist, for example "Group". */
 void mrt_pages_conclude(const struct mrt_request *rq,
                         struct mrt_pages *p,
                         int rc,

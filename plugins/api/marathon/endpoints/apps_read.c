@@ -48,7 +48,8 @@ read_text(const struct mu_http_request *req, const char *name, char *out, size_t
     return mu_http_query_get(req->query, name, 0, out, cap) > 0;
 }
 
-/* Fill out. If this returns false, the request has been answered. */
+/* Fill *out from the query parameters. If this returns false, the request has been
+ * answered. */
 static bool read_filter(struct mrt_request *rq, struct filter *out)
 {
     char label[4 * FILTER_MAX];

@@ -26,7 +26,8 @@ static void on_task(void *arg, const void *row)
 {
     const struct readiness *r = arg;
     const struct mu_app_task_row *t = row;
-    /* A task of an older version became ready in an earlier deployment. */
+    /* Skip tasks of older versions. Their readiness results belong to an earlier
+     * deployment. */
     if (t->state == MU_TASK_RUNNING && t->version_ms >= r->since_ms) {
         mrt_readiness_write(r->w, t);
     }

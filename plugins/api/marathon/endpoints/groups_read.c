@@ -2,10 +2,10 @@
  * the ids of the stored groups. A stored group is a group that the scheduler stores by
  * name, so that it can exist without apps. The root always exists.
  *
- * A group's version is the newest version of anything in it. Its list of versions
+ * A group's version is the newest version of anything in it. The group's list of versions
  * contains all versions of the apps that are in the group today, and the versions of its
- * stored groups. In an old version, the group shows each of these apps as it was then,
- * and the stored groups that existed then. */
+ * stored groups. An old version of a group shows each of these apps as it was at that
+ * time, and the stored groups that existed at that time. */
 #include "endpoints/groups_read.h"
 
 #include <stdio.h>
@@ -29,8 +29,8 @@ enum { BODY_MAX = 256 * 1024 * 1024 };
 
 enum { SHOW_GROUPS = 1, SHOW_APPS = 2, SHOW_PODS = 4 };
 
-/* Compare two ids so that the sorted list is a walk through the tree. For that, '/' comes
- * before every other byte. */
+/* Compare two ids, with '/' sorted before every other byte. So the sorted list of ids is
+ * a depth-first walk through the tree. */
 static int compare_ids(const char *a, const char *b)
 {
     for (; *a == *b && *a != '\0'; a++, b++) {
@@ -159,7 +159,8 @@ static void add_definition(struct tree *t, const struct mu_app *app, const char 
 }
 
 /* Add the pods that are direct children of the group. len is the length of the group's
- * path. There are few pods, so their JSON is written at once, unlike that of apps. */
+ * path. There are few pods, so their JSON is written at once. The JSON of apps is written
+ * later, in pieces. */
 static void add_pods(struct tree *t, size_t len, size_t from, size_t to)
 {
     const char *comma = "";

@@ -41,7 +41,7 @@ struct below {
     struct mrt_groups groups;
 };
 
-/* Returns 0 or a negative code. Release out in any case. */
+/* Returns 0 or a negative code. Release *out even after a failure. */
 static int find_below(const struct plug_viewer *v, const char *path, struct below *out)
 {
     *out = (struct below){0};
@@ -108,8 +108,8 @@ static void submit_change(struct mrt_call *c, const struct change *ch, bool crea
     free(apps);
 }
 
-/* Decode the body. If this returns false, the call has been answered. Release out in any
- * case. */
+/* Decode the body. If this returns false, the call has been answered. Release *out even
+ * after a failure. */
 static bool read_group(struct mrt_call *c, bool create, struct mrt_group *out)
 {
     struct mrt_problems problems = {0};
@@ -302,8 +302,8 @@ static void change_group(struct mrt_call *c, const struct mrt_group *g)
         mrt_call_not_ready(c, rc);
         open = false;
     } else if (special && is_nothing(&below)) {
-        /* Only scaling and rollback need an existing group. A plain PUT creates the group
-         * if it is missing. */
+        /* Scaling and rollback need an existing group. Any other PUT creates the group if
+         * it is missing. */
         refuse_no_group(c);
         open = false;
     } else if (special && (g == NULL || g->roll_back)) {

@@ -7,20 +7,20 @@
 /* Find the newest definition of an app. The caller must unref *out, which is NULL if
  * there is no such app. Returns 0 or a negative code. */
 int mrt_find_app(const struct plug_viewer *v, const char *id, struct mu_app **out);
-/* Find the newest definition of a pod, with the same results as mrt_find_app(). That
- * function does not find pods. */
+/* Like mrt_find_app(), but for a pod. mrt_find_app() itself does not find pods. */
 int mrt_find_pod(const struct plug_viewer *v, const char *id, struct mu_app **out);
 /* Find one version of an app. MU_E_NOT_FOUND: there is no such version. */
 int mrt_find_version(const struct plug_viewer *v,
                      const char *id,
                      int64_t version_ms,
                      struct mu_app **out);
-/* The newest definitions of all apps and pods below path ("/": all). The apps come first
- * and the pods second, each part sorted by id. Release out in any case. */
 struct mrt_apps {
     struct mu_app **v;
     size_t count, cap;
 };
+
+/* Find the newest definitions of all apps and pods below path ("/": all). The apps come
+ * first and the pods second, each part sorted by id. Release *out even after an error. */
 int mrt_find_apps_below(const struct plug_viewer *v,
                         const char *path,
                         struct mrt_apps *out);
@@ -45,7 +45,7 @@ void mrt_groups_release(struct mrt_groups *g);
 /* Find the apps and the stored groups as they were at version_ms. At least one app or
  * group must have exactly this version, otherwise the result is MU_E_NOT_FOUND. Apps and
  * groups that were created later, or have been deleted since, are left out. Release both
- * lists in any case. */
+ * lists even after a failure. */
 int mrt_find_group_at(const struct plug_viewer *v,
                       const char *path,
                       int64_t version_ms,

@@ -24,7 +24,7 @@ static void begin(struct reader *r, const struct mrt_request *rq)
     mu_jw_init(&r->w, &r->body);
 }
 
-/* Answer with r->body. rows is the result of the query. If needs_one is true and the
+/* Answer with r->body. `rows` is the result of the query. If needs_one is true and the
  * query found no row, answer 404 instead. */
 static void
 answer(struct reader *r, const struct mrt_request *rq, int rows, bool needs_one)

@@ -144,7 +144,8 @@ static bool require_pod(struct mrt_call *c)
     return exists;
 }
 
-/* As in Marathon, the answer has no body. Both headers name the deployment. */
+/* As in Marathon, the answer has no body. The headers Location and Marathon-Deployment-Id
+ * name the deployment. */
 static void answer_deleted(struct mrt_call *c, const struct mu_command_result *r)
 {
     if (r->deployment_id == NULL) {

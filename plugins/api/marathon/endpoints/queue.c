@@ -138,8 +138,9 @@ void mrt_queue_list(struct mrt_request *rq)
     mu_jw_object_begin(&l.w);
     mu_jw_key(&l.w, "queue");
     mu_jw_array_begin(&l.w);
-    /* Some clients wait until the queue is empty, or show each app in it as waiting. So
-     * apps whose instances are only starting are listed only with embed=waitingFor. */
+    /* Some clients wait until the queue is empty, and others show each app in the queue
+     * as waiting. An app whose instances are already starting would mislead these
+     * clients. So such an app is listed only with embed=waitingFor. */
     const char *key = l.with_waiting ? MU_QUEUE_WITH_STARTING : NULL;
     int rc = plug_view(&rq->viewer, MU_Q_QUEUE, key, on_entry, &l);
     mu_jw_array_end(&l.w);

@@ -21,7 +21,8 @@ struct mrt_selector {
     size_t count, cap;
 };
 
-/* Returns 0, or MU_E_INVALID with the reason in err. Release out in any case. */
+/* Returns 0, or MU_E_INVALID with the reason in err. Release *out even after a
+ * failure. */
 int mrt_selector_parse(const char *text, struct mrt_selector *out, struct mu_error *err);
 bool mrt_selector_matches(const struct mrt_selector *s, const struct mu_pairs *labels);
 void mrt_selector_release(struct mrt_selector *s);

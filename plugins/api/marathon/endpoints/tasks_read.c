@@ -39,17 +39,17 @@ static struct mrt_pages *list_create(const struct mrt_request *rq, bool text)
     return p;
 }
 
-/* List the tasks of all apps below path. If there are no apps, answer 404 and call the
- * missing object `what`, for example "Group". If `what` is NULL, send an empty list
- * instead. */
+/* List the tasks of all apps below path. If there are no apps, answer 404. `what` names
+ * the kind of the missing object in that answer, for example "Group". If `what` is NULL,
+ * send an empty list instead. */
 static void list_below(struct mrt_request *rq, const char *path, const char *what)
 {
     bool text = mrt_accepted_form(rq->http) == MRT_FORM_TEXT;
     struct mrt_pages *p = list_create(rq, text);
     size_t before = p->entries.len;
-    /* The text form has lines for all apps, even without tasks. So it needs the ids of
-     * the apps. The JSON list of all tasks does not, because the app id "" selects all
-     * tasks. */
+    /* The text form has lines for every app, even for an app without tasks. So the text
+     * form needs the ids of the apps. The JSON list of all tasks needs no ids, because
+     * the app id "" selects all tasks. */
     bool needs_apps = text || what != NULL || strcmp(path, "/") != 0;
     int rc = 0;
     if (needs_apps) {

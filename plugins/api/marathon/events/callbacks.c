@@ -333,7 +333,8 @@ const struct mu_strings *mrt_callbacks_endpoints(const struct mrt *m)
     return m->callbacks == NULL ? NULL : &m->callbacks->endpoints;
 }
 
-/* refresh() comes first, so that a new subscriber gets the event too. */
+/* The list of receivers is refreshed first, so that a new subscriber gets the event
+ * too. */
 void mrt_callbacks_publish(struct mrt *m, const struct mu_buf *json)
 {
     refresh(m);

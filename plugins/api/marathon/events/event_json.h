@@ -8,8 +8,9 @@
 /* Marathon's name for a type of event, such as "status_update_event". NULL: this event is
  * not sent to clients. */
 const char *mrt_event_name(uint32_t type);
-/* Return true for events that a client gets only if it asks for them by name. Strict
- * clients fail on these events. */
+/* Return true for events that a client gets only if it asks for them by name. Some
+ * clients would fail on these events, because they accept only a fixed list of event
+ * types. */
 bool mrt_event_is_rare(uint32_t type);
 /* If light is true, a deployment plan leaves out `original` and `target`, which are the
  * root group before and after the change. */

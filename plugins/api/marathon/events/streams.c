@@ -1,8 +1,9 @@
 /* GET /v2/events: server-sent events.
  *
- * One watch of the core serves all streams, so all subscribers see the events in the same
- * order. An event is encoded at most twice: with and without the groups of a plan. A
- * subscriber that does not read is disconnected when its unread events exceed
+ * All streams share one subscription to the core's events, called a watch. So all clients
+ * see the events in the same order. An event is encoded at most twice: in the full form,
+ * and in the "light" form, where a deployment plan leaves out the groups (event_json.h).
+ * A subscriber that does not read is disconnected when its unread events exceed
  * --event_stream_max_outstanding_messages.
  *
  * For a subscriber who may not see all apps, each event is encoded separately, without
@@ -117,7 +118,8 @@ static void send_frame(struct mrt_stream *s, const struct mu_buf *f)
         return;
     }
     if (!mu_buf_ok(f) || host->http_stream_write(s->x, f->data, f->len) < 0) {
-        return; /* on_client_gone() follows, or the event is too large */
+        /* The event is too large, or the write failed and on_client_gone() follows. */
+        return;
     }
     if (!s->draining) {
         s->draining = true;
@@ -145,8 +147,8 @@ static void deliver_part(struct mrt_stream *s, struct event *e)
     if (e->core != NULL) {
         plug_view_event(&s->viewer, e->core, send_visible, s);
     } else if (e->peer != NULL && strcmp(e->peer, s->peer) == 0) {
-        /* Of the events about streams and callback URLs, this subscriber gets only those
-         * about its own stream. */
+        /* This subscriber gets the events about its own stream, but no events about other
+         * streams or about callback URLs. */
         send_frame(s, frame_of(e, s->light));
     }
 }
@@ -260,8 +262,8 @@ static void on_event(void *arg, const struct mu_event *ev)
         .rare = mrt_event_is_rare(ev->type),
         .core = ev,
     };
-    /* Marathon's rule: only the leader serves streams. Clients then connect again, and
-     * are sent to the new leader. */
+    /* Marathon's rule: only the leader serves streams. When their streams end, clients
+     * connect again and are redirected to the new leader. */
     if (ev->type == MU_EV_LEADERSHIP_LOST) {
         end_all(m);
     } else if (e.name != NULL) {
@@ -319,8 +321,8 @@ static void begin(struct mrt_request *rq)
 void mrt_events_stream(struct mrt_request *rq)
 {
     struct mrt *m = rq->m;
-    /* Marathon answers 405 here. A browser that opens the URL would otherwise load
-     * forever. */
+    /* Like Marathon, answer 405 to a client that does not accept events. A browser that
+     * opens the URL would otherwise load forever. */
     if (!mrt_accepts_events(rq->http)) {
         mrt_answer_message(m, rq->x, 405,
                            "This is a stream of events: ask for it with 'Accept: "

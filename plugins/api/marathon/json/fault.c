@@ -224,7 +224,7 @@ static int take_open(struct reader *r, char close)
     if (status == 0 && !wants_value(r)) {
         status = fault(r, r->at, "a name in quotation marks (\") is missing here");
     }
-    /* At the maximum, this bracket is not read. mrt_json_fault() then stops. */
+    /* At the maximum depth, this bracket is not read. mrt_json_fault() then stops. */
     if (status == 0 && r->depth < DEPTH_MAX) {
         r->open[r->depth++] = close;
         r->wants = close == '}' ? FIRST_NAME : FIRST_VALUE;
@@ -333,7 +333,7 @@ int mrt_json_fault(const char *text, size_t len, struct mu_error *err)
         }
     }
     if (status == 0 && r.wants != THE_END) {
-        bool is_empty = r.depth == 0; /* a value at the top sets THE_END at once */
+        bool is_empty = r.depth == 0; /* a top-level value would have set THE_END */
         status = fault(&r, len,
                        is_empty ? "there is no JSON, only an empty text"
                                 : "the text ends too early; is it complete?");

@@ -26,10 +26,10 @@ static void clear_list(struct mrt_problems *p)
 void mrt_problem_add(
     struct mrt_problems *p, enum mrt_phase phase, const char *path, const char *fmt, ...)
 {
-    /* As in Marathon, an answer has problems of one phase only. Problems of the shape
-     * take precedence, because values cannot be validated until all members can be read.
-     * So the first problem of the shape replaces the list, even a full list. The decoders
-     * rely on that: they ask mrt_problems_shape() before they use a required member. */
+    /* As in Marathon, an answer has problems of one phase only. Shape problems take
+     * precedence, because values cannot be validated until all members can be read. So
+     * the first shape problem replaces the list, even a full list. The decoders rely on
+     * that: they ask mrt_problems_shape() before they use a required member. */
     if (phase == MRT_SHAPE && !p->is_shape) {
         clear_list(p);
         p->is_shape = true;

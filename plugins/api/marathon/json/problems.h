@@ -1,10 +1,11 @@
 /* Collects everything that is wrong with a request, so that one answer reports all of it,
  * as Marathon does.
  *
- * There are two phases. Problems of the shape are wrong types and missing members
- * ("Invalid JSON"). Problems of the model are values that are not allowed ("Object is not
- * valid"). If there is a problem of the shape, the answer leaves out the problems of the
- * model. Paths have Marathon's form: "/", "/cpus", "/fetch(0)/uri", "/env/KEY". */
+ * A request is checked in two phases, first its shape and then its values. Shape problems
+ * are wrong types and missing members ("Invalid JSON"). Model problems are values that
+ * are not allowed ("Object is not valid"). If there is a shape problem, the answer leaves
+ * out the model problems. Paths have Marathon's form: "/", "/cpus", "/fetch(0)/uri",
+ * "/env/KEY". */
 #ifndef MRT_PROBLEMS_H
 #define MRT_PROBLEMS_H
 

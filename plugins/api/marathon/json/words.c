@@ -49,9 +49,9 @@ void mrt_word_trim(char *text)
     text[len] = '\0';
 }
 
-/* A comma may separate thousands if one to three digits are before it and three after it.
- * A number with a thousands separator never begins with a zero, so "0,500" is a
- * fraction. */
+/* Return true if the comma may be a thousands separator: it has one to three digits
+ * before it and three digits after it. A number with a thousands separator never begins
+ * with a zero, so "0,500" is a fraction. */
 static bool may_be_thousands(const char *number, const char *comma)
 {
     number += strspn(number, "+-");

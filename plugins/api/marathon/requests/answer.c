@@ -145,8 +145,8 @@ void mrt_answer_problems(struct mrt *m,
     struct mu_buf body;
     mu_buf_init(&body, ERROR_BODY_MAX);
     mrt_problems_write(p, &body);
-    /* Marathon answers 422 since version 1.5. It has 400 only for a body that is not
-     * JSON. */
+    /* Since version 1.5, Marathon answers 422 here. It uses 400 only for a body that is
+     * not JSON. */
     mrt_answer(m, x, 422, &body);
     mu_buf_release(&body);
 }
@@ -161,7 +161,8 @@ void mrt_answer_not_json(struct mrt *m,
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
     mu_jw_kv_string(&w, "message", "Invalid JSON");
-    /* Marathon has a string here, not the list that it has for other problems. */
+    /* For this error, Marathon's `details` is a string. For other problems it is a
+     * list. */
     mu_jw_kv_string(&w, "details", err->text);
     mu_jw_object_end(&w);
     mrt_answer(m, x, 400, &body);
@@ -232,7 +233,8 @@ static void answer_conflict(struct mrt *m,
     mu_buf_init(&body, ERROR_BODY_MAX);
     mu_jw_init(&w, &body);
     mu_jw_object_begin(&w);
-    /* This is Marathon's own message, with the placeholder. */
+    /* This is Marathon's own message. Marathon does not fill in <DEPLOYMENT_ID>
+     * either. */
     mu_jw_kv_string(&w, "message",
                     "App is locked by one or more deployments. Override with the option "
                     "'?force=true'. View details at "
@@ -271,7 +273,8 @@ static int limit_status(const char *text)
     if (strncmp(text, "Max number", 10) == 0) {
         return 403;
     }
-    /* As in Marathon, too many deployments are 403, and no free service port is 500. */
+    /* As in Marathon, the status is 403 if there are too many deployments, and 500 if no
+     * service port is free. */
     return strncmp(text, "All ports", 9) == 0 ? 500 : 422;
 }
 

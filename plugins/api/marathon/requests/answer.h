@@ -14,12 +14,15 @@
 
 enum { MRT_EXTRA_MAX = 4, MRT_HEADERS_MAX = 12 + MRT_EXTRA_MAX };
 
-/* Fill out, which has space for MRT_HEADERS_MAX headers, with the common headers and the
- * content type. The values are borrowed from m, the request and scratch. Returns the
- * number of headers. The caller may append up to MRT_EXTRA_MAX more headers. */
+/* Space for the header values that mrt_headers() formats. */
 struct mrt_header_text {
     char leader[MRT_NAME_MAX + 32];
 };
+
+/* Write the common headers and the content type to `out`, which has space for
+ * MRT_HEADERS_MAX headers. The values are borrowed from m, the request and scratch.
+ * Returns the number of headers. The caller may append up to MRT_EXTRA_MAX more
+ * headers. */
 size_t mrt_headers(struct mrt *m,
                    const struct mu_http_request *req,
                    const char *type,
@@ -52,8 +55,8 @@ void mrt_answer_not_json(struct mrt *m,
                          const struct mu_error *err);
 /* 503 with a Retry-After header. */
 void mrt_answer_retry(struct mrt *m, struct mu_http_exchange *x, const char *text);
-/* Write the message of mrt_answer_not_ready(). If the leader still loads its state, the
- * message says what the registry waits for. */
+/* Write the message of mrt_answer_not_ready(). If the leader is still loading its state,
+ * the message says what the registry (the store of that state) is waiting for. */
 void mrt_not_ready_text(struct mrt *m, int code, struct mu_buf *out);
 /* 503 for a negative code of mrt_refresh_leadership() or of a query. Nothing has been
  * done for the request. If another master has forwarded the request, a header tells that

@@ -73,7 +73,7 @@ struct preference {
     /* The quality in the most specific media range that matches the type. -1 if no range
      * matches. */
     int quality;
-    int specific; /* 2: the type itself, 1: type/ *, 0: all */
+    int specific; /* 2: the exact type, 1: any subtype, 0: any type */
     int place;
 };
 

@@ -21,9 +21,7 @@ enum mrt_form mrt_accepted_form(const struct mu_http_request *req);
  * (the default of curl). */
 bool mrt_accepts_events(const struct mu_http_request *req);
 
-/* Optional parts of an app, as bits. Clients ask for them with ?embed=PREFIX.NAME.
- * prefixes lists the accepted prefixes ("apps.", "app.", "group.apps."; "" for none) and
- * ends with NULL. */
+/* Optional parts of an app, as bits. Clients ask for them with ?embed=PREFIX.NAME. */
 enum mrt_embed {
     MRT_EMBED_TASKS = 1u << 0,
     MRT_EMBED_COUNTS = 1u << 1,
@@ -33,6 +31,9 @@ enum mrt_embed {
     MRT_EMBED_READINESS = 1u << 5,
     MRT_EMBED_WAITING = 1u << 6, /* what each task waits for */
 };
+/* Return the parts that the request asks for. `prefixes` lists the accepted prefixes,
+ * such as "apps.", "app." or "group.apps.", and ends with NULL. The prefix "" accepts a
+ * name without a prefix. */
 uint32_t mrt_query_embed(const struct mu_http_request *req, const char *const *prefixes);
 
 #endif

@@ -10,9 +10,9 @@
  * command is carried out even if the client is gone.
  *
  * A client waits at most MRT_CALL_WAIT_MS. Then it gets a 503 that says what the registry
- * waits for. If its call was still waiting, the call is dropped, and the answer says that
- * nothing was changed. If the command was submitted, the answer says that its outcome is
- * not known yet. */
+ * (the store of the leader's state) is waiting for. If its call was still waiting, the
+ * call is dropped, and the answer says that nothing was changed. If the command was
+ * submitted, the answer says that its outcome is not known yet. */
 #ifndef MRT_CALLS_H
 #define MRT_CALLS_H
 
@@ -37,19 +37,19 @@ enum { MRT_CALLS_MAX = 500, MRT_CALL_WAIT_MS = 10000 };
 /* Answer 503 and return true if the number of requests that wait for an answer has
  * reached --http_max_concurrent_requests. */
 bool mrt_refuse_excess(const struct mrt_request *rq);
-/* Queue a request as a call. The call answers the exchange from now on. run may be called
- * before this function returns. */
+/* Queue a request as a call. The call answers the exchange from now on. `run` may be
+ * called before this function returns. */
 void mrt_call_begin(const struct mrt_request *rq, void (*run)(struct mrt_call *c));
 /* Submit the command to the core. Call this from `run`. If the user may not make the
  * change (permission.h), the request is refused instead. If the command succeeds and the
- * client is still connected, done is called and must answer. Failures are answered here.
- * This function sets cmd's client_ip and uri. It may free c, so run must not use c
- * afterwards. */
+ * client is still connected, `done` is called and must answer. If the command fails,
+ * calls.c sends the answer. This function sets cmd's client_ip and uri. It may free c, so
+ * `run` must not use c afterwards. */
 void mrt_call_submit(struct mrt_call *c,
                      struct mu_command_request *cmd,
                      void (*done)(struct mrt_call *c, const struct mu_command_result *r));
-/* To be called from run instead of submitting, after the exchange was answered. Frees
- * c. */
+/* End a call without submitting a command. Call this from `run`, after the request has
+ * been answered. Frees c. */
 void mrt_call_end(struct mrt_call *c);
 /* Answer with an error and end the call. */
 void mrt_call_refuse(struct mrt_call *c, int status, const char *fmt, ...)
@@ -61,8 +61,8 @@ void mrt_call_not_ready(struct mrt_call *c, int code); /* a query failed */
 /* Parse the request's body. The caller frees it. If the body is not valid JSON, this
  * function answers the request, ends the call and returns NULL. */
 struct mrt_body *mrt_call_body(struct mrt_call *c);
-/* A function for done: answers c->status with the version and the deployment id, and with
- * the Location header if c->location is set. */
+/* A `done` callback for mrt_call_submit(). It answers with the status c->status, the
+ * version and the deployment id. If c->location is set, it adds a Location header. */
 void mrt_call_answer_result(struct mrt_call *c, const struct mu_command_result *r);
 /* Stop: answer 503 to all calls that still wait. Submitted calls are answered when the
  * core answers. */

@@ -59,9 +59,8 @@ int mrt_refresh_leadership(struct mrt *m)
     return x.recovered ? 0 : MU_E_UNAVAILABLE;
 }
 
-/* Masters connect to each other by IP address, as agents connect to them, because this
- * host may not be able to resolve the leader's name. Answers to clients contain the
- * name. */
+/* Like an agent, this master connects to the leader by IP address, because this host may
+ * not be able to resolve the leader's name. Answers to clients contain the name. */
 static void on_master(void *arg, const void *row)
 {
     const struct mu_master_row *r = row;

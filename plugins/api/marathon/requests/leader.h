@@ -12,8 +12,8 @@ int mrt_refresh_leadership(struct mrt *m);
 /* The leading master, as far as this process knows. */
 struct mrt_leader {
     /* "host:port" of the leader's Marathon API, with the host's name if that is known.
-     * Answers to clients contain this address. If target is empty, it is the address of
-     * the leader's Mesos API. It is "" if there is no leader. */
+     * Answers to clients contain this address. If `target` is empty, `name` is the
+     * address of the leader's Mesos API instead. `name` is "" if there is no leader. */
     char name[MRT_NAME_MAX + 16];
     /* "host:port" for connections from this process, by IP address where that is known.
      * "" if the leader has no Marathon API, because it is a master of another system,
@@ -21,10 +21,10 @@ struct mrt_leader {
     char target[MRT_NAME_MAX + 16];
     bool is_self;
 };
-/* Fill out. Returns true if there is a leader with a Marathon API. */
+/* Fill *out. Returns true if there is a leader with a Marathon API. */
 bool mrt_find_leader(struct mrt *m, struct mrt_leader *out);
-/* Write to out what the registry reports that it is waiting for. Writes nothing if the
- * registry reports no reason. */
+/* The registry stores the leader's state. If it is waiting for something, write the
+ * reason to `out`. Writes nothing if the registry reports no reason. */
 void mrt_registry_why(struct mrt *m, struct mu_buf *out);
 
 #endif

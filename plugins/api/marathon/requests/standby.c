@@ -295,7 +295,7 @@ static void refuse_foreign(struct mrt_passage *p, const struct mrt_leader *leade
 
 /* This process's view of the cluster. It is looked up once for all kept requests. */
 struct situation {
-    int code; /* of mrt_refresh_leadership */
+    int code; /* the result of mrt_refresh_leadership() */
     struct mrt_leader leader;
 };
 
@@ -305,8 +305,8 @@ static void look(struct mrt *m, struct situation *s)
     (void)mrt_find_leader(m, &s->leader);
 }
 
-/* Try to handle a kept request. Returns false if it must be kept for longer. After true,
- * p may be freed. */
+/* Try to handle a kept request. Returns false if it must be kept for longer. If it
+ * returns true, p may have been freed. */
 static bool try_now(struct mrt_passage *p, const struct situation *s)
 {
     struct mrt *m = p->rq.m;
@@ -319,8 +319,8 @@ static bool try_now(struct mrt_passage *p, const struct situation *s)
         again(&rq);
         return true;
     }
-    /* Keep the request while this master loads its state, while no leader is known, and
-     * while the election still names this master although it does not lead. */
+    /* Keep the request in three cases: this master is loading its state, no leader is
+     * known, or this master has stopped leading but the election still names it. */
     if (s->code != MU_E_NOT_LEADER || s->leader.is_self || s->leader.name[0] == '\0') {
         return false;
     }

@@ -28,8 +28,9 @@
 #define MRT_STANDBY_BODY_BYTES (64u * 1024 * 1024)
 
 /* Take over the request rq, which this process cannot answer because
- * mrt_refresh_leadership() returned code. rq is copied. If this process becomes ready to
- * answer meanwhile, it calls again(rq), which handles the request from the beginning. */
+ * mrt_refresh_leadership() returned `code`. rq is copied. If this process becomes ready
+ * to answer meanwhile, it calls again(rq), which handles the request from the
+ * beginning. */
 void mrt_standby_take(const struct mrt_request *rq,
                       int code,
                       void (*again)(struct mrt_request *rq));

@@ -1,6 +1,6 @@
-/* Counts the requests that must end before the plugin has stopped: changes that the core
- * has not answered, requests that are kept or passed on, and cancelled event callbacks.
- */
+/* Counts the requests that must end before the plugin can finish stopping: changes that
+ * the core has not answered, requests that wait for a leader or were forwarded to it
+ * (standby.h), and cancelled event callbacks. */
 #ifndef MRT_UNFINISHED_H
 #define MRT_UNFINISHED_H
 

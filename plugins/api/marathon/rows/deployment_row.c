@@ -172,8 +172,9 @@ void mrt_deployment_write(struct mu_jw *w,
     mu_jw_object_end(w);
 }
 
-/* Write an empty group. Some clients need the groups before and after a change as objects
- * with these keys, but do not read their content. */
+/* Write an empty group. A plan contains the root group before and after the change. Some
+ * clients require both groups to be objects with the keys below, but do not read their
+ * content. */
 static void stub_write(struct mu_jw *w, const char *key, const char *version)
 {
     mu_jw_key(w, key);

@@ -6,7 +6,8 @@
 #include <muster/kind/api.h>
 
 struct mrt_deployment_parts {
-    /* Also write what the deployment waits for. Strict clients do not expect that. */
+    /* Also write what the deployment waits for. Clients that refuse unknown members fail
+     * on this part. */
     bool waiting;
     /* Writes the elements of `readinessCheckResults` of an action. */
     void (*write_readiness)(void *arg,

@@ -10,7 +10,7 @@
  * names. */
 #define LINE_MAX_BYTES ((size_t)256 * 1024 * 1024)
 
-/* An app without ports has one line, too. */
+/* An app has one line for each port, and one line if it has no ports. */
 static size_t count_lines(const struct mu_app *app)
 {
     size_t count =

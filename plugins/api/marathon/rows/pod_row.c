@@ -136,7 +136,8 @@ static void container_write(struct mu_jw *w,
 
 static void containers_write(struct mu_jw *w, const struct mu_app_task_row *t)
 {
-    /* A task that was started for an earlier app of the same id has no containers. */
+    /* The pod's id may have belonged to an app before. A task of that app has no
+     * containers. */
     const struct mu_pod *pod = t->app == NULL ? NULL : t->app->pod;
     size_t first = 0, next = 0;
     mu_jw_key(w, "containers");

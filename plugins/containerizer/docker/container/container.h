@@ -77,7 +77,8 @@ MU_NODISCARD int dkr_container_find_running(struct dkr_instance *in,
 /* The signal that stops the container: from the task's parameters or the image, else
  * SIGTERM. */
 int dkr_container_stop_signal(const struct dkr_container *c);
-/* The engine's id of a container that may run. NULL: it does not run. */
+/* The engine's id of a container that may run. NULL if the container does not run or its
+ * id is not known. */
 const char *dkr_container_running_id(const struct dkr_container *c);
 /* Return true if a container is about to start from this image. */
 bool dkr_containers_start_from(const struct dkr_instance *in, const char *image);

@@ -173,7 +173,8 @@ static void on_credentials(void *arg, const struct plug_credentials *found)
 static void have_image(struct dkr_container *c, bool force)
 {
     c->must_pull = force;
-    /* The credentials may be in a file in the sandbox, so finding them takes time. */
+    /* The credentials may be in a file in the sandbox, so the search for them is
+     * asynchronous. */
     const struct plug_credentials_ask ask = {
         .sandbox = c->sandbox, .image = c->image, .flag = c->in->docker_config};
     c->credentials_search = plug_credentials_find(&c->in->jobs, &ask, on_credentials, c);
@@ -338,7 +339,8 @@ int dkr_container_launch(struct dkr_instance *in,
     c->create_body = body;
     if (dkr_spec_bound_log(&built, in->output_max) &&
         dkr_encode_create(&built.fields, &c->bounded_body, NULL) < 0) {
-        /* The container gets the same log as without --max_sandbox_log_size. */
+        /* The body with the log limit cannot be encoded. So create the container with the
+         * engine's default log settings. */
         c->bounded_body = NULL;
     }
     c->launched_cb = cb;

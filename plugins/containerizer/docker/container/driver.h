@@ -32,8 +32,8 @@ void dkr_container_destroy(struct dkr_container *c, mu_status_cb cb, void *arg);
 MU_NODISCARD int dkr_container_expect_end(struct dkr_container *c, struct mu_error *err);
 /* Have the engine signal the container's first process. A failure is only logged. */
 void dkr_container_signal(struct dkr_container *c, int signal_number);
-/* Compare the containers with the engine's list. If a container should be running but the
- * list does not show it as running, ask the engine about this container. */
+/* Compare the containers with the engine's list. If the list lacks a container that
+ * should be running, or shows it as stopped, ask the engine about this container. */
 void dkr_containers_compare(struct dkr_instance *in, const struct dkr_list *list);
 
 /* Free the plugin's data about all containers. The containers keep running. Pending

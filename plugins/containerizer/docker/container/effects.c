@@ -55,7 +55,8 @@ void dkr_fx_wait(struct dkr_machine *m, struct dkr_effects *out)
     if (!m->wait_pending) {
         (void)dkr_fx_emit(out, DKR_FX_WAIT);
         m->wait_pending = true;
-        /* An older status may belong to an earlier run of the container. */
+        /* Forget the exit status from an earlier poll, because it may belong to an
+         * earlier run of the container. */
         m->has_wait_code = false;
     }
 }
@@ -116,8 +117,8 @@ void dkr_act(struct dkr_machine *m, struct dkr_effects *out)
         dkr_fx_wait(m, out);
         break;
     case DKR_DRAIN:
-        /* This works without an open stream, too. No stream is open if the container
-         * ended while the agent was down. */
+        /* If the container ended while the agent was down, no log stream is open.
+         * DKR_FX_LOGS_DRAIN reads the rest of the log in that case, too. */
         (void)dkr_fx_emit(out, DKR_FX_LOGS_DRAIN);
         m->logs_open = true;
         dkr_fx_timer(m, out, DRAIN_MS);

@@ -1,6 +1,7 @@
-/* The effects of the state machine (machine.c). Each function here emits an effect and
- * records it in the machine's data. So the machine never makes a call twice, and the
- * agent gets each callback once. Pure. */
+/* The effects of the state machine (machine.c). An effect is an action that the machine
+ * asks driver.c to carry out. Each function here emits an effect and records it in the
+ * machine's data. So the machine never makes a call twice, and the agent gets each
+ * callback once. Pure. */
 #ifndef DKR_CONTAINER_EFFECTS_H
 #define DKR_CONTAINER_EFFECTS_H
 
@@ -10,7 +11,8 @@ struct dkr_effect *dkr_fx_emit(struct dkr_effects *out, enum dkr_effect_type typ
 
 /* Move to the next state and cancel the call and the timer of the old state. */
 void dkr_enter(struct dkr_machine *m, struct dkr_effects *out, enum dkr_state next);
-/* Make the call of the present state, on entry and after a back-off. */
+/* Make the engine call that belongs to the current state. This happens when the machine
+ * enters the state, and again after each back-off. */
 void dkr_act(struct dkr_machine *m, struct dkr_effects *out);
 /* dkr_enter() and dkr_act(). */
 void dkr_move(struct dkr_machine *m, struct dkr_effects *out, enum dkr_state next);

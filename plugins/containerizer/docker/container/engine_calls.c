@@ -41,7 +41,7 @@ static void not_understood(struct dkr_event *ev, const struct mu_error *err)
     ev->text = err->text;
 }
 
-/* Docker answers 409 when a container's name is taken, podman 500. */
+/* If a container's name is already in use, Docker answers 409 and Podman answers 500. */
 static bool is_clash(const struct dkr_reply *reply)
 {
     return reply->outcome == DKR_REFUSED && reply->http_status == 500 &&
@@ -241,7 +241,8 @@ static bool look_at_log(struct dkr_container *c, const char *engine_id)
     }
     (void)snprintf(c->created_id, DKR_ENGINE_ID_SIZE, "%s", engine_id); /* fits */
     if (c->in->engine_log == DKR_LOG_ENDLESS) {
-        /* During this create call, another container showed that logs have no limit. */
+        /* While this create call was under way, the inspection of another container
+         * showed that the engine's logs have no limit. */
         remove_endless(c);
     } else {
         c->call = dkr_calls_ask(c, &inspect, NULL, on_log_seen, c);

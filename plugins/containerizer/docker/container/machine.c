@@ -1,7 +1,7 @@
 /* Each state has one function that handles its events. states.c has the table of the
- * allowed moves. dkr_act() makes the call of a state, on entry and again after a
- * back-off. So every such call must be safe to repeat. The exception is a start call that
- * got no answer: see in_start(). */
+ * allowed moves. dkr_act() makes the engine call that belongs to a state, when the
+ * machine enters the state and again after each back-off. So every such call must be safe
+ * to repeat. The exception is a start call that got no answer: see in_start(). */
 #include "machine.h"
 
 #include <assert.h>
@@ -119,8 +119,8 @@ static bool is_removed(const struct dkr_event *ev)
     return ev->outcome == DKR_OK || is_refused_with(ev, 404);
 }
 
-/* The call had no answer, or the answer may change. Repeat it, up to LAUNCH_ATTEMPTS
- * times. */
+/* The call got no answer, or got an error that may be temporary. Repeat the call, up to
+ * LAUNCH_ATTEMPTS times. */
 static void
 retry_or_fail(struct dkr_machine *m, struct dkr_effects *out, const struct dkr_event *ev)
 {
@@ -287,9 +287,9 @@ in_clash(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *
                  "the container's name is taken by a container that is not ours");
         }
     } else if (ev->type == DKR_EV_ANSWER && is_refused_with(ev, 404)) {
-        /* The container with this name is gone, or is not visible yet: the engine may
-         * still carry out a create that the agent sent before it crashed. Such a create
-         * holds the name, but an inspect does not find it. */
+        /* The container with this name is gone, or is not visible yet. The engine may
+         * still be working on a create call that the agent sent before a crash. Such a
+         * call reserves the name, but an inspect does not find its container yet. */
         dkr_enter(m, out, DKR_CREATE);
         dkr_fx_back_off(m, out, m->clashes);
     } else if (ev->type == DKR_EV_ANSWER) {
@@ -486,8 +486,8 @@ in_examine(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects
         examine_answer(m, ev, out);
     } else if (ev->type == DKR_EV_DESTROY && !m->call_pending) {
         /* Do not wait for the end of the back-off, because the agent waits for the
-         * removal. Count the attempts from here: examine_trouble() limits them only for a
-         * destroy. */
+         * removal. Reset the count of attempts, because the limits in examine_trouble()
+         * apply only to the attempts of a destroy. */
         m->attempts = 0;
         if (m->timer_armed) {
             (void)dkr_fx_emit(out, DKR_FX_TIMER_STOP);
@@ -547,8 +547,8 @@ in_exited(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects 
     }
 }
 
-/* The engine does not remove the container. Keep trying. After GIVE_UP_ATTEMPTS, also
- * give the agent the answers that it waits for. */
+/* The engine has failed to remove the container. Keep trying. After GIVE_UP_ATTEMPTS,
+ * also give the agent the answers that it waits for. */
 static void removal_trouble(struct dkr_machine *m,
                             const struct dkr_event *ev,
                             struct dkr_effects *out)
@@ -560,8 +560,8 @@ static void removal_trouble(struct dkr_machine *m,
     }
     if (m->attempts >= GIVE_UP_ATTEMPTS) {
         dkr_fx_launched(m, out, m->fail_status < 0 ? m->fail_status : -ECANCELED);
-        /* The recovery of the agent ends only when each container has an answer, and one
-         * container must not block the recovery. */
+        /* The agent's recovery ends only when the agent has a result for each container.
+         * So report this container now, or it would block the recovery. */
         if (m->owes_recovered) {
             dkr_fx_exit(m, out);
         }
@@ -622,8 +622,8 @@ static void note_event(struct dkr_machine *m, const struct dkr_event *ev)
         break;
     case DKR_EV_DESTROY:
         m->owes_destroyed = true;
-        /* In these states the container may run. So the destroy counts as the reason for
-         * its end. */
+        /* In these states the container may run. So its end is reported as caused by the
+         * destroy. */
         m->was_killed = m->was_killed || m->state == DKR_RUNNING ||
                         m->state == DKR_EXAMINE || m->state == DKR_ADOPT;
         m->is_destroying = true;

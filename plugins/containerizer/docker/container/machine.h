@@ -43,7 +43,7 @@ struct dkr_found {
     const char *id;
     bool is_ours, is_running, was_started, oom;
     int64_t pid, exit_code;
-    int stop_signal; /* 0: none is named, so SIGTERM */
+    int stop_signal; /* 0: none is named, so use SIGTERM */
     const char *error, *ip;
 };
 
@@ -76,8 +76,8 @@ enum dkr_effect_type {
     DKR_FX_LOGS_FOLLOW,
     DKR_FX_LOGS_DRAIN, /* read to the end, then DKR_EV_LOGS_DONE */
     DKR_FX_LOGS_STOP,
-    /* The engine does not stop the container. Kill the process `pid` directly, if this
-     * pid still belongs to the container. */
+    /* The engine has failed to stop the container. Kill the process `pid` directly, if
+     * this pid still belongs to the container. */
     DKR_FX_KILL_PID,
     /* Send DKR_EV_TIMER after delay_ms. This replaces an earlier timer. */
     DKR_FX_TIMER,

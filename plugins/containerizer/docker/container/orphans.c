@@ -55,8 +55,8 @@ static void remove_orphan(struct dkr_instance *in, const struct dkr_listed *list
     mu_buf_init(&path, PATH_MAX_BYTES);
     (void)mu_buf_puts(&path, "/containers/");
     dkr_url_encode(&path, listed->id);
-    /* force kills the container if it runs. v also removes its anonymous volumes, because
-     * Muster does not do that later. */
+    /* "force" kills the container if it runs. "v" also removes its anonymous volumes,
+     * because Muster does not do that later. */
     (void)mu_buf_puts(&path, "?force=1&v=1");
     (void)dkr_engine_ask(in->engine,
                          &(struct dkr_ask){.method = "DELETE",
@@ -113,7 +113,8 @@ static void on_listed(void *arg, const struct dkr_reply *reply)
             remove_orphan(in, &list.v[i]);
         }
     }
-    /* The list also shows ends that no long poll has reported. */
+    /* The list also reveals containers that have ended although their long poll has not
+     * reported it. */
     dkr_containers_compare(in, &list);
     free(list.v);
 }

@@ -10,7 +10,8 @@ void dkr_report_launched(struct dkr_container *c, int status, const char *text);
 void dkr_report_recovered(struct dkr_container *c,
                           bool is_running,
                           const struct mu_container_exit *how);
-/* Answer the recovery as a whole, if the agent waits for that. */
+/* Report that the recovery of all containers is over, if the agent waits for this
+ * report. */
 void dkr_report_recovery_over(struct dkr_instance *in, int status, const char *text);
 void dkr_report_exited(struct dkr_container *c, const struct mu_container_exit *how);
 void dkr_report_destroyed(struct dkr_container *c, int status, const char *text);

@@ -12,7 +12,7 @@ enum dkr_state {
     DKR_CREATE, /* creating the container */
     /* The name is taken. Ask the engine which container has it. */
     DKR_CLASH,
-    DKR_CLEAR, /* removing our own leftover that has the name */
+    DKR_CLEAR, /* removing an old container of ours with the same name */
     DKR_START, /* starting the container */
     /* The container has started. Ask the engine for its pid and address. */
     DKR_LOOK,

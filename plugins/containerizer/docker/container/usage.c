@@ -82,7 +82,7 @@ static void on_stats(void *arg, const struct dkr_reply *reply)
 static void ask_engine(struct question *q)
 {
     /* Without one-shot, the engine takes a second sample one second later, to compare the
-     * two. Muster needs only one. The option exists since API 1.41. */
+     * two. Muster needs only one sample. The option one-shot exists since API 1.41. */
     ask(q->in, &(struct dkr_ask){.method = "GET", .timeout_ms = STATS_TIMEOUT_MS},
         q->engine_id,
         dkr_engine_api_version(q->in->engine) >= 141 ? "stats?stream=false&one-shot=true"

@@ -55,7 +55,8 @@ static json_t *parse(const char *body, size_t len, size_t flags, json_error_t *w
     return root;
 }
 
-/* Return 0 if the number is missing, and INT64_MAX if it is larger than that. */
+/* Return 0 if the number is missing, and INT64_MAX if the number is too large for
+ * int64_t. */
 static int64_t integer(const json_t *number)
 {
     double real = json_real_value(number);
@@ -147,8 +148,8 @@ int dkr_decode_created(const char *body,
     return 0;
 }
 
-/* The address is in the network that the container joined. Older engines have it at the
- * top level. */
+/* Read the container's IP address from the entry of the network that the container
+ * joined. Older engines have the address directly in "NetworkSettings". */
 static void decode_ip(const json_t *root, char *out, size_t size)
 {
     json_t *settings = json_object_get(root, "NetworkSettings");
@@ -173,7 +174,7 @@ static void decode_ip(const json_t *root, char *out, size_t size)
 static bool is_started(const json_t *state)
 {
     const char *at = json_string_value(json_object_get(state, "StartedAt"));
-    /* For a container that never started, the engine sends the year 1. */
+    /* For a container that never started, the engine sends a start time in the year 1. */
     return at != NULL && *at != '\0' && !dkr_starts_with(at, "0001-");
 }
 

@@ -303,8 +303,9 @@ static void on_http_done(void *arg, const struct mu_http_answer *answer)
     dkr_decode_error(answer->status, reply.body, reply.len, text);
     /* The call was refused, so it is safe to send it again after a new GET /version. */
     if (is_version_refusal(answer, text) && !call->was_renegotiated && !e->is_stopping) {
-        /* Another version of the engine is running. Ask only once, so that an engine that
-         * refuses every version cannot keep this call busy for ever. */
+        /* The engine was replaced by another version. Negotiate only once for each call,
+         * so that an engine that refuses every version cannot keep this call busy for
+         * ever. */
         call->was_renegotiated = true;
         e->state = ENGINE_UNASKED;
         start_probe(e);
@@ -425,7 +426,7 @@ void dkr_engine_cancel(struct dkr_call *call)
     struct dkr_engine *e = call->engine;
     call->cb = NULL;
     if (call->http != NULL) {
-        e->host->http_cancel(call->http); /* on_http_done follows and frees */
+        e->host->http_cancel(call->http); /* on_http_done() follows, and frees the call */
         return;
     }
     e->host->timer_cancel(e->host, call->timer);
@@ -470,7 +471,8 @@ static void became_ready(struct dkr_engine *e, const struct dkr_version *v)
     for (struct dkr_call *call = e->calls; call != NULL; call = next) {
         next = call->next;
         if (call->http == NULL && call->timer == NULL) {
-            /* A call with a timer is about to report its failure. */
+            /* Calls with a timer are skipped, because they are about to report their
+             * failure. */
             send_call(call);
         }
     }

@@ -1,4 +1,4 @@
-/* How a call of the engine ended, and the sizes of the strings that the engine sends. */
+/* How a call to the engine ended, and the sizes of the strings that the engine sends. */
 #ifndef DKR_ENGINE_OUTCOME_H
 #define DKR_ENGINE_OUTCOME_H
 

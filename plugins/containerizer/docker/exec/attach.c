@@ -198,7 +198,8 @@ static int64_t body_length(const char *head)
     const char *body = strstr(head, "\r\n\r\n");
 
     if (at == NULL || at > body) {
-        /* A match behind the head belongs to the body. */
+        /* There is no such header. A match after the end of the head is part of the
+         * body. */
         return -1;
     }
     at += strlen(name);

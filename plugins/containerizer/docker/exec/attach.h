@@ -15,8 +15,8 @@
 
 struct dkr_attach;
 
-/* Callbacks. They never run inside a call of the owner, nor after dkr_attach_close. Each
- * may close the connection. */
+/* The callbacks never run inside one of the functions below, nor after
+ * dkr_attach_close(). Each callback may close the connection. */
 struct dkr_attach_events {
     /* The engine has accepted the start. */
     void (*opened)(void *arg);
@@ -43,7 +43,7 @@ void dkr_attach_start(struct dkr_attach *a,
                       bool has_terminal);
 /* Write to stdin. len 0 closes it. -EPIPE: stdin is closed. -EAGAIN: more than
  * MU_EXEC_UNREAD_MAX bytes would be buffered. In this case nothing was written, and the
- * callback writable follows. */
+ * callback writable() follows. */
 MU_NODISCARD int dkr_attach_write(struct dkr_attach *a, const void *data, size_t len);
 /* Stop or resume reading. While reading is stopped, the engine's buffers fill, and then
  * the program blocks. */

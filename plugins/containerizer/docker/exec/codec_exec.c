@@ -68,8 +68,9 @@ int dkr_exec_decode(const char *body,
     struct dkr_run_seen seen = {.is_running = json_is_true(running),
                                 .pid = json_integer_value(json_object_get(root, "Pid")),
                                 .code = json_integer_value(code)};
-    /* Docker has no exit code until the program has ended, and keeps the pid. Podman has
-     * exit code 0 from the beginning and no pid. It sets "CanRemove" at the end. */
+    /* Docker reports no exit code until the program has ended, and still reports the pid
+     * after the end. Podman reports the exit code 0 from the beginning, and no pid.
+     * Podman sets "CanRemove" when the program has ended. */
     seen.has_code = !seen.is_running && json_is_integer(code) &&
                     (seen.pid > 0 || seen.code != 0 ||
                      json_is_true(json_object_get(root, "CanRemove")));

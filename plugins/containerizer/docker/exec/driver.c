@@ -63,7 +63,7 @@ struct mu_exec {
     struct dkr_demux demux;
     /* The first output, while it may be an error of the engine. */
     struct mu_buf held;
-    /* Output was passed on, or will be at once. */
+    /* Some output is known to come from the program, so no more output is held back. */
     bool has_output;
     /* Output that has not been passed to the owner yet. This is at most the rest of one
      * read, because reading stops while the owner pauses. */
@@ -160,8 +160,8 @@ static void pass_waiting(struct mu_exec *x)
     }
 }
 
-/* Pause or resume reading. The machine decides this, because it ends a pause when the
- * program must end. */
+/* Pause or resume reading. The machine's is_paused decides, because the machine cancels
+ * the owner's pause when the program must end. */
 static void settle_output(struct mu_exec *x)
 {
     pass_waiting(x);
@@ -387,8 +387,8 @@ static void let_go(struct mu_exec *x)
     dkr_resize_stop(&x->resize);
     host->timer_cancel(host, x->request_timer);
     x->request_timer = NULL;
-    /* The owner may have paused in its last callback, and dkr_exec_pause() sets the
-     * timer. */
+    /* Stop the timer. The owner may have called dkr_exec_pause() in its last callback,
+     * which sets the timer. */
     set_timer(x, 0);
     close_attach(x);
     maybe_free(x);

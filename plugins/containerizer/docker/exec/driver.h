@@ -1,8 +1,8 @@
 /* Programs that run beside a task in its container: the exec calls of the plugin ABI.
  *
- * machine.c decides, attach.c carries the streams, and tree.c kills. This file carries
- * out the decisions and calls the owner's callbacks. Loop thread.
- */
+ * machine.c decides what to do next, attach.c carries a program's input and output, and
+ * tree.c kills its processes. driver.c carries out the decisions, and calls the callbacks
+ * of the "owner", which is the code that asked for the program. Loop thread. */
 #ifndef DKR_EXEC_DRIVER_H
 #define DKR_EXEC_DRIVER_H
 

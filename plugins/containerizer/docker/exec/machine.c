@@ -9,8 +9,8 @@
 enum {
     /* Intervals of the lookups while the connection is open. The lookups return the pid,
      * which is needed to kill the program if the engine becomes unavailable. They also
-     * find an end that the connection does not show. Most programs end before the first
-     * lookup. */
+     * notice if the program has ended while the connection stays open. Most programs end
+     * before the first lookup. */
     OPEN_LOOK_MS = 1000,
     OPEN_LOOK_MAX_MS = 10000,
     /* Intervals of the lookups while the program should end. */
@@ -34,10 +34,11 @@ enum {
     /* How long the machine keeps trying to kill a program that may still run, after the
      * owner got its answer. */
     LEFT_MS = 120000,
-    /* A lookup takes a few milliseconds. After this time, the engine counts as silent. */
+    /* A lookup takes a few milliseconds. If a lookup takes longer than this time, assume
+     * that the engine does not answer. */
     SILENT_MS = 500,
 
-    /* Engines use this code and higher ones if they cannot start the program. */
+    /* Engines report this exit code or a higher code if they cannot start the program. */
     CODE_CANNOT_START = 126,
     CODE_KILLED = 128 + SIGKILL,
 };
@@ -135,8 +136,8 @@ static void ended(struct dkr_run *r, struct dkr_run_effects *fx)
         .has_status = true,
         .wait_status = was_killed ? SIGKILL : (int32_t)((r->code & 0xff) << 8),
         .timed_out = r->is_timed_out && r->was_signalled,
-        /* We killed the program because the engine did not answer. So the end says
-         * nothing about the program itself. */
+        /* We killed the program because the engine did not answer. So the exit status
+         * does not mean that the program itself has failed. */
         .engine_failed = r->is_lost && was_killed,
     };
     if (r->was_signalled) {
@@ -332,8 +333,8 @@ static void seen(struct dkr_run *r,
         r->is_held = false;
     }
     if (r->state != DKR_RUN_UP) {
-        /* The program had not started at the last kill, or it has started other processes
-         * since. */
+        /* Kill again. At the time of the last kill, the program may not have been running
+         * yet. It may also have started new processes since then. */
         kill_it(r, ev->now_ms, fx);
     }
 }
@@ -490,7 +491,7 @@ static void settle_time(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effec
             end_it(r, now_ms, fx);
         }
     }
-    /* An answer did not come in time. */
+    /* The deadline of the current wait has passed. */
     if (is_due(r->give_up_at_ms, now_ms)) {
         r->give_up_at_ms = 0;
         if (r->has_code) {

@@ -3,11 +3,11 @@
  *
  * The engine creates an exec (its record of the program), starts it on a connection that
  * carries the streams, and reports its status only when asked. The engine never kills the
- * program. So the machine polls the status. Each such call is a "lookup" (`look` in
- * names). Lookups are rare while the connection is open, and frequent after the
- * connection has ended or when the program must end. A program that must end is killed
- * again after every lookup that still finds it. If the user of the program's terminal has
- * left, the program first gets SIGHUP and some time to save its work.
+ * program. So the machine polls the status. Each such call is a "lookup", shortened to
+ * `look` in identifiers. Lookups are rare while the connection is open, and frequent
+ * after the connection has ended or when the program must end. A program that must end is
+ * killed again after every lookup that still finds it. If the user of the program's
+ * terminal has left, the program first gets SIGHUP and some time to save its work.
  *
  * The "owner" is the code that asked for the program and gets its output and result. Each
  * event carries the time. The caller carries out the effects before the next step. */
@@ -74,7 +74,7 @@ struct dkr_run_effects {
     bool attach;
     bool look; /* ask the engine for the status */
     /* Send SIGKILL to process `pid`, if it is known, and to all processes that it
-     * started. is_hang_up: send them SIGHUP instead. */
+     * started. If is_hang_up is set, send SIGHUP instead. */
     bool kill, is_hang_up;
     /* The held output is the program's own. Pass it on. */
     bool release;
@@ -133,7 +133,7 @@ void dkr_run_begin(struct dkr_run *r,
                    bool has_terminal,
                    uint64_t now_ms,
                    struct dkr_run_effects *out);
-/* Handle one event. held is the output that is held back, as text.
+/* Handle one event. `held` is the output that is held back, as text.
  *
  * An engine that cannot start the program writes the error to the program's stdout, in
  * one frame. So the caller holds such a first frame back and reports it as HELD. The next

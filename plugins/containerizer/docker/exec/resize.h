@@ -21,7 +21,8 @@ struct dkr_resize {
 };
 
 void dkr_resize_to(struct dkr_resize *r, uint16_t rows, uint16_t columns);
-/* The engine starts the program. exec_id is borrowed until dkr_resize_stop(). */
+/* Call this when the engine starts the program. exec_id is borrowed until
+ * dkr_resize_stop(). */
 void dkr_resize_begin(struct dkr_resize *r, struct dkr_instance *in, const char *exec_id);
 /* This function may be called in any state, and more than once. */
 void dkr_resize_stop(struct dkr_resize *r);

@@ -30,8 +30,8 @@ struct processes {
 
 struct tree_kill {
     struct dkr_tree tree;
-    /* The parent of the container's first process. The kernel makes orphans children of
-     * this parent or of the first process. */
+    /* The parent of the container's first process. When a process loses its parent, the
+     * kernel makes it a child of `adopter` or of the first process. */
     int64_t adopter;
     dkr_tree_cb cb;
     void *arg;
@@ -124,7 +124,7 @@ static bool has_mark(struct tree_kill *k, int64_t pid)
         /* The process is still in the middle of execve(), or it has ended. */
         k->is_unsure = true;
     } else if (len <= 0) {
-        len = dkr_proc_read(pid, "environ", text, ENVIRON_MAX); /* loaded by now */
+        len = dkr_proc_read(pid, "environ", text, ENVIRON_MAX); /* execve() is done now */
     }
     len = len > 0 ? len : 0;
     bool is_there = memmem(text, (size_t)len, k->tree.mark, strlen(k->tree.mark)) != NULL;

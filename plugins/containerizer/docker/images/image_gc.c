@@ -23,8 +23,9 @@ enum {
     /* Removing a large image from a slow disk takes minutes. */
     REMOVE_TIMEOUT_MS = 600000,
     PATH_MAX_BYTES = 4096,
-    /* A use changes the stored list only if the last stored use is older than this.
-     * Otherwise each start of a task would write the file. */
+    /* When a task uses an image, the time of use is written to the stored list only if
+     * the stored time is older than this. Otherwise each start of a task would write the
+     * file. */
     STORE_USE_MS = 3600000,
 };
 
@@ -94,8 +95,9 @@ static void on_removed(void *arg, const struct dkr_reply *reply)
         dkr_pulled_drop(&gc->file.list, gc->removing);
         dkr_pulled_file_save(&gc->file);
     } else if (reply->outcome == DKR_REFUSED) {
-        /* Something that the lists do not show still needs the image. Do not try it again
-         * in this round, but go on with the next image. */
+        /* The engine still needs the image, although the lists of containers and images
+         * show no reason. Skip this image for the rest of the round, and go on with the
+         * next image. */
         host->log(host, MU_DEBUG, "image not removed", "image=%s reason=%s", gc->removing,
                   reply->text);
         for (size_t i = 0; i < gc->file.list.count; i++) {

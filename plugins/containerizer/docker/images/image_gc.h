@@ -1,11 +1,12 @@
-/* Removes images that Muster pulled and no task uses, when the disk with the engine's
- * images gets full. pulled.h decides which images may be removed.
+/* Frees space when the disk with the engine's images gets full. It removes only images
+ * that Muster pulled and that no task uses. pulled.h decides which images may be removed.
  *
- * If an image is missing in the stored list (pulled_file.h), because of a crash or a full
- * disk, it is never removed. The agent measures the disk only while the list has images.
- * When the disk fills, the agent first removes the sandboxes of ended tasks. That may
- * free enough space. So an image is removed only if the disk was short of space at two
- * measurements in a row. Loop thread. */
+ * The agent stores a list of the images that it pulled (pulled_file.h). A crash or a full
+ * disk may leave an image out of this list. Such an image is never removed. The agent
+ * measures the disk only while the list has images. When the disk fills, the agent first
+ * removes the sandboxes of ended tasks. That may free enough space. So an image is
+ * removed only if the disk was short of space at two measurements in a row. Loop
+ * thread. */
 #ifndef DKR_IMAGES_IMAGE_GC_H
 #define DKR_IMAGES_IMAGE_GC_H
 

@@ -115,8 +115,8 @@ static bool is_in_use(const struct dkr_stock *s, const char *id)
     return false;
 }
 
-/* Return true if the image has no other name than the name that Muster pulled. The image
- * has no name at all if a forced pull gave the name to a newer image. */
+/* Return true if the image has only the name that Muster pulled, or no name at all. An
+ * image loses its name when a forced pull gives the name to a newer image. */
 static bool is_only_ours(const struct dkr_pulled *image,
                          const struct dkr_image_seen *seen)
 {

@@ -1,10 +1,10 @@
 /* The images that Muster pulled, and the choice of the next image to remove when the disk
  * fills. Pure.
  *
- * An image may be removed if no container uses it (not even a stopped container, or a
- * container of another program), no other image is built on it, no task is about to start
- * from it, and it has no second name. Among these images, the least recently used image
- * is removed first. */
+ * An image may be removed only if it meets all of these conditions. No container uses it,
+ * not even a stopped container or a container of another program. No other image is built
+ * on it. No task is about to start from it. It has no second name. Among such images, the
+ * least recently used image is removed first. */
 #ifndef DKR_IMAGES_PULLED_H
 #define DKR_IMAGES_PULLED_H
 
@@ -34,7 +34,7 @@ struct dkr_image_seen {
     size_t tag_count;
 };
 
-/* All images of the engine, and which of them containers use. */
+/* All images of the engine, and the ids of the images that are in use by containers. */
 struct dkr_stock { /* zeroed: empty */
     struct dkr_image_seen *images;
     size_t image_count;

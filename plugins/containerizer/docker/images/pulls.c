@@ -127,8 +127,8 @@ static void image_done(struct image *image, enum dkr_outcome outcome, const char
 
 static void image_refused(struct image *image, const char *why)
 {
-    /* Users see this text in the task's status. So it names the image, and the source of
-     * the credentials or why there are none. */
+    /* Users see this text in the task's status. So the text names the image. It also says
+     * where the credentials came from, or why there are none. */
     char text[DKR_TEXT_SIZE + 832];
     const char *origin = image->credentials_origin;
     const char *what = image->is_pulling ? "pulled" : "inspected";
@@ -390,8 +390,8 @@ struct dkr_image_wait *dkr_images_ensure(struct dkr_images *images,
     *wait = (struct dkr_image_wait){
         .image = image, .next = image->waits, .cb = cb, .arg = arg};
     image->waits = wait;
-    /* Another task may have begun the check. on_inspected() then pulls the image for both
-     * tasks. */
+    /* This task may force a pull while the check for another task is under way. In that
+     * case, on_inspected() sees must_pull and pulls the image for both tasks. */
     image->must_pull = image->must_pull || ask->force;
     if (is_new && ask->force) {
         start_pull(image);

@@ -1,6 +1,7 @@
-/* Gets images onto the engine. For each pair of image and credentials, one check and one
- * pull serve all tasks that wait for the image. Tasks with different credentials never
- * share a pull, because the registry must check each set of credentials.
+/* Gets images onto the engine. The plugin checks whether the engine has an image, and
+ * pulls the image if it is missing. Tasks that wait for the same image with the same
+ * credentials share the check and the pull. Tasks with different credentials never share
+ * a pull, because the registry must check each set of credentials.
  *
  * When no task waits any more, the pull is cancelled. The progress is logged, and a pull
  * without progress for 10 minutes fails. Loop thread.

@@ -92,7 +92,8 @@ static void begin_message(struct dkr_demux *d)
      * it. */
     int order = d->has_stamp ? strcmp(d->stamp, pos->stamp) : -1;
     if (order > 0) {
-        /* The log was rotated and starts after the position. So go on here. */
+        /* The log was rotated and starts after the position. So continue with this
+         * message. */
         d->seek[d->stream].is_seeking = false;
         return;
     }

@@ -6,10 +6,12 @@
  * there are no frames. Then a message ends at a line feed or after 16 KiB, where the
  * engine cuts longer lines.
  *
- * The demuxer removes the times and uses them as positions. A position says: everything
- * was read up to the `same`-th message with the time `stamp`, and `extra` bytes after it.
- * To continue without loss or repetition, read the log from that time or from a little
- * earlier. The demuxer drops everything in front of the position.
+ * The demuxer removes the times and uses them as positions. A position has three parts.
+ * `stamp` is the time of the last message that was read. `same` is the number of messages
+ * with exactly this time that were read. `extra` is the number of bytes that were read
+ * after these messages. To continue without loss or repetition, read the log from the
+ * time `stamp` or from a little earlier. The demuxer drops everything in front of the
+ * position.
  *
  * The output of a program that runs beside a task (exec/) has the same frames, but no
  * times.
@@ -43,7 +45,7 @@ struct dkr_demux {
     struct {
         /* Messages up to the position are dropped, because they were read before. */
         bool is_seeking;
-        uint32_t seen_same; /* how many messages of pos.same were seen */
+        uint32_t seen_same; /* messages seen with the time pos.stamp */
         uint64_t skip;      /* bytes to drop after pos is found */
     } seek[DKR_STREAMS];
     char head[8]; /* of the frame */

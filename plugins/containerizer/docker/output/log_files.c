@@ -25,8 +25,8 @@ void dkr_log_files_init(struct dkr_log_files *f, const char *sandbox)
     struct mu_buf note;
     size_t len = strlen(sandbox);
 
-    /* With a slash at the end, the last component of the path, which is part of the
-     * note's name, would be empty. */
+    /* Remove slashes at the end. The note's name contains the last component of the path,
+     * which would otherwise be empty. */
     while (len > 1 && sandbox[len - 1] == '/') {
         len--;
     }
@@ -264,14 +264,14 @@ static void limit_size(int fd, uint64_t max)
     if (max == 0 || fstat(fd, &st) < 0 || (uint64_t)st.st_size <= max) {
         return;
     }
-    /* Earlier cuts have left a hole behind the first block. Only the data behind the hole
-     * counts towards the limit. */
+    /* Earlier calls have removed old output by punching a hole into the file, after its
+     * first block. Only the data after the hole counts towards the limit. */
     off_t kept = lseek(fd, PLUG_OUTPUT_BLOCK, SEEK_DATA);
     if ((uint64_t)(st.st_size - (kept > PLUG_OUTPUT_BLOCK ? kept : 0)) <= max) {
         return;
     }
-    /* With O_APPEND, pwrite() would write the markers for removed output at the end of
-     * the file. */
+    /* plug_output_cut() uses pwrite() to mark the place where output was removed. Clear
+     * O_APPEND, because pwrite() would otherwise write at the end of the file. */
     int flags = fcntl(fd, F_GETFL);
     if (flags >= 0 && fcntl(fd, F_SETFL, flags & ~O_APPEND) == 0) {
         (void)plug_output_cut(fd, st.st_size, max);

@@ -199,10 +199,11 @@ static void write_failed(struct dkr_logs *logs)
                           job->written[DKR_STDERR] == job->data[DKR_STDERR].len;
 
     for (int i = 0; i < DKR_STREAMS; i++) {
-        /* The times of the two positions advance together or not at all. dkr_since()
-         * starts near the later time, so it would pass over the unwritten messages of the
-         * other stream. Bytes that are in a file already are counted instead, so that
-         * they are not written twice. */
+        /* Advance the two positions only if both streams were written completely.
+         * dkr_since() starts near the later position. If only one position advanced, the
+         * next read would skip the unwritten messages of the other stream. After a
+         * partial write, only count the written bytes, so that they are not written
+         * twice. */
         if (is_all_written) {
             logs->committed[i] = job->pos[i];
         } else {
@@ -265,7 +266,7 @@ static void start_job(struct dkr_logs *logs, enum job_type type)
         (struct job){.type = type, .files = &logs->files, .is_resumed = logs->is_resumed};
     if (type == JOB_WRITE) {
         memcpy(job->pos, logs->demux.pos, sizeof(job->pos));
-        /* New output goes into empty buffers meanwhile. */
+        /* While the job runs, new output goes into fresh buffers. */
         for (int i = 0; i < DKR_STREAMS; i++) { /* the job takes over the buffers */
             job->data[i] = logs->pending[i];
             mu_buf_init(&logs->pending[i], PENDING_ROOM);
@@ -305,7 +306,7 @@ static void on_data(void *arg, const char *data, size_t len)
          * written. */
         drop_call(logs);
     }
-    /* The stream works, so the next break is a new problem with a short first pause. */
+    /* The stream works. If it breaks again, the retries begin with the shortest pause. */
     if (pending_bytes(logs) > 0) {
         logs->attempts = 0;
     }
@@ -507,7 +508,8 @@ void dkr_logs_drain(struct dkr_logs *logs,
         set_engine_id(logs, engine_id);
     }
     logs->drains = true;
-    /* The last output gets all its attempts, even if earlier writes have failed. */
+    /* Reset the count, so that earlier failures do not reduce the number of attempts to
+     * write the last output. */
     logs->write_failures = 0;
     logs->done_cb = done_cb;
     logs->done_arg = arg;

@@ -13,7 +13,8 @@
 
 struct dkr_params_target {
     struct dkr_fields *fields;
-    /* The network mode of the container. Settings of its endpoint need it. */
+    /* The network mode of the container. Options that apply to the container's endpoint
+     * in a network, such as an alias, need this name. */
     const char *network;
     unsigned api_version; /* 141 is 1.41 */
     /* Parameters that have no effect here. The caller releases the list. */

@@ -326,8 +326,9 @@ static int split_device(const char *value,
     return 0;
 }
 
-/* The four throttles differ only in the name of their array. The list of fields does not
- * copy paths, so every path must be a string constant in this table. */
+/* The four options that limit a device's I/O rate differ only in the name of their array.
+ * The list of fields does not copy paths, so every path must be a string constant in this
+ * table. */
 static void
 add_throttle(struct dkr_fields *f, const char *array, const char *device, int64_t rate)
 {
@@ -447,7 +448,8 @@ DKR_SPECIAL(security_opt)
     return 0;
 }
 
-/* Without the unset, a repeated option would append a second command. */
+/* Remove an earlier value first. Otherwise a repeated option would append a second
+ * command. */
 DKR_SPECIAL(health_cmd)
 {
     (void)err;

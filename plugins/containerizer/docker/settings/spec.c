@@ -16,7 +16,7 @@ enum {
      * size. */
     TEXT_MAX = 128 * 1024,
     /* Mesos uses the same period, shares and minimums, so a task gets the same limits
-     * from both. The minimums are those of the kernel. */
+     * from Muster as from Mesos. The minimums are those of the kernel. */
     CFS_PERIOD_US = 100000,
     CFS_QUOTA_MIN_US = 1000,
     CPU_SHARES_PER_CPU = 1024,
@@ -152,7 +152,8 @@ static int build_command(struct build *b, struct mu_error *err)
         dkr_fields_string(b->fields, "Cmd.+", NULL, command->value);
         return 0;
     }
-    /* Without a value and arguments, the engine runs the image's own command. */
+    /* If the command has neither a value nor arguments, the engine runs the image's own
+     * command. */
     if (command->has_value && command->value != NULL) {
         dkr_fields_string(b->fields, "Cmd.+", NULL, command->value);
     }

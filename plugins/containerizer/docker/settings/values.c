@@ -109,8 +109,8 @@ int dkr_parse_size(const char *text, int64_t *out, struct mu_error *err)
         }
         factor = (int64_t)1 << (10 * (found - units));
     }
-    /* Multiply the whole units first. Multiplying the number in thousandths could
-     * overflow for petabytes. */
+    /* Multiply the integer part and the fraction separately. Multiplying the whole number
+     * in thousandths could overflow for petabytes. */
     if (__builtin_mul_overflow(milli / 1000, factor, &value) ||
         __builtin_add_overflow(value, milli % 1000 * factor / 1000, &value)) {
         return mu_fail(err, MU_E_INVALID, "'%s' is too large", text);
@@ -224,8 +224,8 @@ int dkr_parse_ports(const char *text, struct dkr_port_range *out, struct mu_erro
     return 0;
 }
 
-/* The C library reserves the lowest real-time signals for itself. So SIGRTMIN is 34, also
- * for engines. */
+/* The C library reserves the lowest real-time signals for itself. So SIGRTMIN is 34, and
+ * Docker engines use the same number. */
 static int parse_realtime_signal(const char *name)
 {
     enum { FIRST = 34, LAST = 64 };

@@ -105,9 +105,9 @@ static bool has_name(const char *text, const char *const *names)
 }
 
 /* Return true if the process handles the signal. Shells always catch SIGINT and ignore
- * SIGQUIT, even without a trap in the script. So for a shell, only a caught SIGQUIT
- * counts. A script's own trap for SIGINT looks the same as the shell's handler, and is
- * not noticed. */
+ * SIGQUIT, even without a trap in the script. So a shell is treated as handling SIGQUIT
+ * only if it catches that signal, and is never treated as handling SIGINT. A script's own
+ * trap for SIGINT looks the same as the shell's handler, and is not noticed. */
 static bool handles(const char *text, int signal_number)
 {
     static const char *const shells[] = {"sh", "ash", "bash", "dash", "ksh", "zsh", NULL};
@@ -128,7 +128,7 @@ static bool is_forwarder(const char *text)
 }
 
 /* "NSpid: 4711 1" means that the process is the first process of a PID namespace below
- * ours. If the kernel has no such field, assume that it is. */
+ * ours. If the kernel has no such field, return true. */
 static bool is_first_of_namespace(const char *text)
 {
     const char *pids = field(text, "NSpid:");
@@ -321,8 +321,9 @@ static void signal_from_inside(struct dkr_stop *s, struct dkr_container *c)
     struct mu_error err = {0};
 
     if (!c->task->command.shell) {
-        /* The image may have no shell. The task has no shell command, so its program is
-         * the first process and gets the signal from the engine. */
+        /* The task has no shell command, so its image may lack the shell that the script
+         * needs. The script is not needed either: the task's program is the first
+         * process, and gets the signal from the engine. */
         return;
     }
     (void)snprintf(number, sizeof(number), "%d", s->signal_number); /* fits */
@@ -370,8 +371,8 @@ static void on_timer(void *arg)
 static void go_on(struct dkr_stop *s)
 {
     struct dkr_container *c = dkr_container_find(s->in, s->id.s);
-    /* The processes were there before and are gone, so the container has ended. The
-     * engine will report that. */
+    /* If an earlier scan found processes and this scan finds none, the container has
+     * ended. The engine will report that. */
     bool has_ended = s->was_visible && !s->is_visible;
     if (s->is_over || has_ended || c == NULL || dkr_container_running_id(c) == NULL) {
         stop_end(s);

@@ -16,7 +16,8 @@
 void dkr_stop_begin(struct dkr_instance *in,
                     const struct mu_container_id *id,
                     int signal_number);
-/* The agent stops, so stop signalling. After its restart, the agent begins again. */
+/* Stop signalling, because the agent is shutting down. After its restart, the agent sends
+ * the stop signals again. */
 void dkr_stops_end(struct dkr_instance *in);
 
 #endif

@@ -16,8 +16,8 @@ find(struct dkr_stop_process *v, size_t count, int64_t pid)
     return count == 0 ? NULL : bsearch(&key, v, count, sizeof(*v), compare);
 }
 
-/* Find the place of each process from the place of its parent. A child may have a lower
- * pid than its parent, so repeat this until nothing changes. */
+/* Derive the member `place` of each process from the `place` of its parent. A child may
+ * have a lower pid than its parent, so repeat this until nothing changes. */
 static void find_places(struct dkr_stop_process *v, size_t count)
 {
     bool has_changed = true;
@@ -55,7 +55,8 @@ void dkr_stop_plan(struct dkr_stop_process *v,
     find_places(v, count);
     for (size_t i = 0; i < count; i++) {
         /* A process without a handler dies of the signal. So signal such a process only
-         * if it has no children. An immune first process would not even die. */
+         * if it has no children. If is_immune is set, a first process without a handler
+         * is never signalled, because the kernel would drop the signal. */
         bool would_die = !v[i].has_children && !(is_immune && v[i].pid == first_pid);
         v[i].gets = v[i].place == DKR_STOP_OPEN && !v[i].was_signalled &&
                     (v[i].handles || would_die);

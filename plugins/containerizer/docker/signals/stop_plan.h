@@ -31,9 +31,9 @@ struct dkr_stop_process {
     enum { DKR_STOP_OUTSIDE, DKR_STOP_OPEN, DKR_STOP_COVERED } place;
 };
 
-/* Fill in `gets`. v holds all processes that may belong to the container. The function
- * sorts v. is_immune: the first process has a PID namespace of its own, so the kernel
- * drops signals that this process does not handle. */
+/* Set `gets` for each process. v holds all processes that may belong to the container.
+ * The function sorts v. is_immune: the first process has a PID namespace of its own, so
+ * the kernel drops signals that this process does not handle. */
 void dkr_stop_plan(struct dkr_stop_process *v,
                    size_t count,
                    int64_t first_pid,

@@ -45,7 +45,8 @@ static void decode_csi_options(const struct mrt_at *at,
         free(json);
     }
     const char *mode = json_string_value(mrt_get(mrt_get(options, "access"), "mode"));
-    /* With a single writer, only readers can share the volume. */
+    /* In the mode MULTI_NODE_SINGLE_WRITER, tasks can share the volume only if they mount
+     * it read-only. */
     v->is_shared = mode != NULL && strncmp(mode, "MULTI_NODE_", 11) == 0 &&
                    (v->read_only || strcmp(mode, "MULTI_NODE_SINGLE_WRITER") != 0);
 }
@@ -158,8 +159,9 @@ void mrt_external_settle(const struct mrt_at *at, const struct mu_app *app)
 
 /* Return true if text is an object or an array, exactly as encode_option() writes it. The
  * stored option does not record its JSON type, and a user's string may also begin with a
- * bracket. Valid JSON in another layout is a string too. If the answer showed that string
- * as an object, a client that sends the answer back would change the app. */
+ * bracket. So a text with any other layout is treated as a string, even if it is valid
+ * JSON. If the answer showed such a string as an object, a client that sends the answer
+ * back would change the app. */
 static bool is_encoded_option(const char *text)
 {
     if (text[0] != '{' && text[0] != '[') {
