@@ -39,6 +39,21 @@ static void destroy(struct sim *s, struct agent_node *n, const char *id)
     }
 }
 
+static void note_failed_destroy(struct agent_node *n, const struct mu_operation *o)
+{
+    for (size_t k = 0; k < o->resources.count; k++) {
+        struct resource_details d = {0};
+        if (resource_details_parse(o->resources.v[k].role, &d, NULL) == 0 &&
+            d.volume_id != NULL) {
+            struct sim_volume *v = mu_omap_get(&n->volumes, d.volume_id);
+            if (v != NULL) {
+                v->open_destroy = o->uuid;
+            }
+        }
+        resource_details_release(&d);
+    }
+}
+
 void sim_disk_apply(struct sim *s, size_t i, const struct mu_operation *o)
 {
     struct agent_node *n = &s->agents[i];
@@ -57,6 +72,8 @@ void sim_disk_apply(struct sim *s, size_t i, const struct mu_operation *o)
     }
     if (status == 0 && !makes) {
         mu_omap_put(&n->destroyed, o->uuid.s, s);
+    } else if (!makes) {
+        note_failed_destroy(n, o);
     }
     struct event *e = sim_agent_later(s, i, sim_rand(s, 1, 100), "volumes", on_done);
     e->status = status;
@@ -80,6 +97,12 @@ bool sim_disk_has(const struct sim *s, size_t i, const struct mu_resources *r)
 void sim_disk_forget(struct sim *s, size_t i, const struct mu_uuid *operation)
 {
     (void)mu_omap_remove(&s->agents[i].destroyed, operation->s);
+    mu_omap_foreach (e, &s->agents[i].volumes) {
+        struct sim_volume *v = e->value;
+        if (strcmp(v->open_destroy.s, operation->s) == 0) {
+            v->open_destroy = (struct mu_uuid){0};
+        }
+    }
 }
 
 void sim_disk_release(struct agent_node *n)

@@ -6,7 +6,8 @@
  * - An app gets a new volume only while it has fewer than instances. So an instance that
  *   starts again has its old one.
  * - A new volume obeys the app's constraints UNIQUE and MAX_PER for the host name.
- * - No record of a volume goes before the volume.
+ * - No record of a volume goes before the volume, unless the agent keeps trying to
+ * destroy the volume by itself.
  * - In the end the scheduler knows the owner of each volume and of each reservation, and
  *   each instance that has a volume runs.
  */
@@ -82,6 +83,23 @@ static bool has_volume(const struct sim *s, const char *home, bool has_data)
     return found;
 }
 
+/* Does the home have a volume that only the scheduler can get destroyed? If a DESTROY
+ * fails after the reservation was released, the agent repeats it. No offer shows that
+ * volume, so the scheduler cannot wait for it. sim_check_homes() checks that the agent
+ * succeeds in the end. */
+static bool needs_record(const struct sim *s, const char *home)
+{
+    bool needs = false;
+    for (size_t i = 0; i < s->agent_count; i++) {
+        mu_omap_foreach (e, &s->agents[i].volumes) {
+            const struct sim_volume *v = e->value;
+            needs = needs ||
+                    (strcmp(home_of(e->key), home) == 0 && MU_ID_EMPTY(v->open_destroy));
+        }
+    }
+    return needs;
+}
+
 /* The number of homes that the app keeps on this host. NULL: on all hosts. */
 static size_t count_kept(struct sim *s, const char *app_id, const char *host)
 {
@@ -147,7 +165,7 @@ void sim_check_home_change(struct sim *s, const char *key, const struct mu_buf *
 {
     const char *home = strchr(key, '/') + 1;
     if (value->data == NULL) {
-        if (has_volume(s, home, false)) {
+        if (needs_record(s, home)) {
             sim_fail(s, "the record of home %s goes before its volumes", home);
         }
         return;

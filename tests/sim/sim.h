@@ -115,6 +115,9 @@ struct conn {
 
 /* The directory of a persistent volume. */
 struct sim_volume {
+    /* A DESTROY that has failed on the disk, and that the agent has not given up. Empty:
+     * there is none. */
+    struct mu_uuid open_destroy;
     bool has_data; /* a task has used it */
 };
 
