@@ -1,6 +1,6 @@
-"""The commands for users, as a user runs them: against a real cluster, in a terminal where it matters.
+"""Runs the commands for users against a real cluster. A command runs in a pseudo terminal if the terminal matters for the test.
 
-Needs no engine and no ZooKeeper."""
+Needs no Docker engine and no ZooKeeper."""
 import contextlib
 import fcntl
 import http.server
@@ -246,7 +246,7 @@ def everything_can_be_moved_to_another_cluster():
         plan = other.out("import", "--dry-run", str(path))
         check("create   /shop/web" in plan and "create   /empty (group)" in plan, "a dry run shows the apps and groups", plan)
         check(new.app("db") is None, "and changes nothing")
-        other.run("import", str(path), code=1)  # nobody can be asked
+        other.run("import", str(path), code=1)  # without a terminal, the command cannot ask for confirmation
         with other.terminal("import", str(path)) as t:
             t.expect(r"\[y/N\]")
             t.type("y\n")
@@ -266,7 +266,7 @@ MARATHON = {"id": "/", "version": "2019-01-01T00:00:00.000Z", "dependencies": []
         {"containerPath": "d", "secret": "password"}]}}]}
 
 
-# The second one has a container that Muster cannot run.
+# The versions of the app /good. The second version has a container that Muster cannot run.
 VERSIONS = {
     "2019-01-01T00:00:00.000Z": {},
     "2018-03-01T00:00:00.000Z": {"container": MARATHON["apps"][1]["container"]},
@@ -323,7 +323,7 @@ def events_are_printed_live():
         user = User(c)
         events = subprocess.Popen([cluster.MUSTER, "events", "web", "--json"], stdout=subprocess.PIPE, text=True, env=user.env)
         try:
-            # The stream has begun when a first event arrives.
+            # The test cannot see when the command has subscribed. So it causes events until the first event arrives.
             user.run("run", "--name=web", "--mem=32", SLEEP)
             end = time.monotonic() + 60
             while not select.select([events.stdout], [], [], 0.2)[0]:
@@ -380,7 +380,7 @@ def programs_run_beside_a_task():
             t.resize(40, 90)
             t.type("sh -c 'echo $((7*7)); exec sleep 1000'\n")
             t.expect("49")
-            t.type("\x03")  # for the program, not for us
+            t.type("\x03")  # Ctrl-C must interrupt the program in the container, not `muster task exec`
             t.expect(r"\^C")
             t.type("stty size\n")
             t.expect("40 90")

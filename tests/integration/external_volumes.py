@@ -1,6 +1,6 @@
-"""External volumes: a program keeps each volume as a file in a folder that all agents share, and attaches it to the host of the task.
+"""External volumes: a program keeps each volume as a file in a folder that all agents share, and attaches the volume to the host of the task.
 
-Run below with-own-network, which ends all mounts and loop devices of the test."""
+Run this test through the script with-own-network, so that its mounts and loop devices disappear when the test ends."""
 import json
 import os
 import pathlib
@@ -20,8 +20,8 @@ RESOURCES = "--resources=cpus:4;mem:1024"
 
 
 class Storage:
-    """The shared folder, and the program as the agents start it. Files beside it change what it does: `before-attach` and `before-detach` are
-    run first."""
+    """The shared folder, and a wrapper of the volume program for the agents. If the script `before-attach` or `before-detach` exists
+    beside the wrapper, the wrapper runs that script before the program attaches or detaches."""
 
     def __init__(self, directory):
         self.folder = directory / "storage"
@@ -70,7 +70,7 @@ class Hosts(Cluster):
 
     def __exit__(self, kind, value, trace):
         super().__exit__(kind, value, trace)
-        for path in self.dir.glob("*/attached"):  # the agent mounts this folder, and a mount keeps it busy
+        for path in self.dir.glob("*/attached"):  # the agent has mounted this folder, and a mount point cannot be removed
             subprocess.run(["umount", "--lazy", path], check=False, stderr=subprocess.DEVNULL)
         shutil.rmtree(self.dir, ignore_errors=True)
 
@@ -89,7 +89,7 @@ class Hosts(Cluster):
         return self.accepted("PUT", "/v2/apps/db?force=true", {**app, **more})
 
     def wait_output(self, want):
-        """The newest task has written this. Tasks of all agents count."""
+        """Wait until the stdout of any task, on any agent, contains `want`."""
         def outputs():
             return [p.read_text() for p in paths(self.dir, "*/slaves/*/frameworks/*/executors/*/runs/*/stdout")]
         wait(lambda: any(want in text for text in outputs()), f"a task has written '{want}'", 60)
@@ -103,11 +103,11 @@ WRITER = "test -e data/n || echo first >data/n; echo \"read $(cat data/n)\"; exe
 
 def the_data_follows_the_task_to_another_host():
     with Hosts() as c:
-        c.dir.chmod(0o755)  # the way to the sandbox of another user
+        c.dir.chmod(0o755)  # the user "nobody" must be able to reach its sandbox
         c.put(WRITER, user="nobody")
         first = c.wait_running("db", 1)[0]
         c.wait_output("read first")
-        # A container that starts now has a copy of the mount, which must not keep the device.
+        # A container that starts now gets a copy of the volume's mount. The copy must not keep the loop device in use.
         c.accepted("POST", "/v2/apps", {"id": "other", "cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32})
         c.wait_running("other", 1)
         c.put("echo second >>data/n; " + WRITER, user="nobody")
@@ -125,12 +125,12 @@ def the_data_follows_the_task_to_another_host():
 
 
 def a_killed_agent_loses_no_volume():
-    """It dies while the program attaches, while the task runs, and while the program detaches."""
+    """The agent is killed three times: while the volume program attaches, while the task runs, and while the program detaches."""
     with Hosts() as c:
         worker = c.processes[1]
         stop = f'until [ -e "{c.dir}/go-on" ]; do sleep 0.05; done'
         for verb in "attach", "detach":
-            # The work of a program begins when it has read its order.
+            # The script reads the agent's request, waits for the file `go-on`, and then passes the request to the volume program.
             c.storage.before(verb, f'order=$(cat)\ntouch "{c.dir}/{verb}-begins"\n{stop}\nexec <<END\n$order\nEND\n')
 
         def dies_while(verb):
@@ -138,7 +138,7 @@ def a_killed_agent_loses_no_volume():
             worker.kill()
             c.storage.undo(verb)
             worker.start()
-            # The interrupted run is still there, so the next one has to wait for it.
+            # The program that the killed agent started still runs, so the new agent has to wait for that program.
             wait(lambda: "has not ended since the agent was restarted" in (c.dir / "agent.log").read_text(), "the agent waits")
             (c.dir / "go-on").touch()
 
@@ -165,11 +165,11 @@ def a_host_that_is_cut_off_keeps_its_volume():
         old = c.wait_running("db", 1)[0]
         c.add("second")
         worker = c.processes[1]
-        # The agent is frozen, but its task goes on writing.
+        # The agent is frozen, but its task keeps running and has the volume mounted.
         worker.popen.send_signal(signal.SIGSTOP)
         try:
             wait(lambda: [t for t in c.tasks("db") if t["state"] == "TASK_UNREACHABLE"], "the agent is away", 60)
-            # The owner accepts that the task is replaced. The storage does not.
+            # The app's definition allows a replacement of the task, but the storage refuses to attach the volume to a second host.
             c.put(WRITER, unreachableStrategy={"inactiveAfterSeconds": 0, "expungeAfterSeconds": 600})
             wait(lambda: c.storage.runs("attach") >= 3, "the other agent tries to attach the volume", 60)
             check(f"{c.dir}/agent/" in c.storage.owner() and len(c.storage.devices()) == 1, "it stays where it is", c.storage.owner())

@@ -1,4 +1,4 @@
-"""Native containers in images, without a Docker engine: from a registry, from one with a password, and from a folder. Needs root."""
+"""Native containers that run in images, without a Docker engine. The images come from an open registry, a registry with a password, or a folder. Needs root."""
 import json
 import os
 import pathlib
@@ -20,7 +20,7 @@ def app(name, image, *uris, cmd="cat /hello; exec sleep 1000", **docker_options)
 
 
 def run(c, name, image, *uris, **more):
-    """Start the app, and return what it writes."""
+    """Start the app, and return the stdout of its task."""
     c.accepted("POST", "/v2/apps", app(name, image, *uris, **more))
 
     def running_or_failed():
@@ -95,7 +95,7 @@ def an_image_cannot_reach_out_of_its_directory():
 
 
 def an_agent_that_dies_in_a_pull_begins_again():
-    """A script stands before each program, and holds it up until the agent is dead."""
+    """A pull runs skopeo and umoci. The test replaces each program in turn with a script that blocks until the agent is killed."""
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
         save_image(f"{folder}/app:latest.tar", [busybox(), HELLO])
         path = os.environ["PATH"]
@@ -127,7 +127,7 @@ def an_agent_that_dies_in_a_pull_begins_again():
 
 
 def full_disks_lose_only_images_that_nobody_uses():
-    """With a headroom of 1, the disk never has enough room."""
+    """With a headroom of 1, the disk never has enough free space."""
     gc = json.dumps({"image_disk_headroom": 1, "image_disk_watch_interval": {"nanoseconds": 100_000_000},
                      "excluded_images": [{"type": "DOCKER", "docker": {"name": "kept"}}]})
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
@@ -169,7 +169,7 @@ def operators_can_remove_images():
 
 
 def a_disk_without_room_is_named():
-    """Another disk, so that the test can fill it."""
+    """The image store is on a small tmpfs, so that the test can fill the disk."""
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
         save_image(f"{folder}/big:latest.tar", [busybox(), [entry("zeros", bytes(200_000_000))]])
         save_image(f"{folder}/small:latest.tar", [busybox(), HELLO])

@@ -1,6 +1,6 @@
-"""A cluster that `muster init` has made, as its owner, a new host and a stranger see it.
+"""Creates a cluster with `muster init`, and uses it as its owner, as a new host, and as a stranger without a password.
 
-Runs in a network of its own, because the commands print the default ports."""
+The test runs in a network namespace of its own, because the cluster uses the default ports."""
 import base64
 import contextlib
 import http.client
@@ -17,7 +17,7 @@ import threading
 import cluster
 from cluster import Process, check, wait
 
-# What everybody may read: docs/security.md.
+# The paths that need no password (see docs/security.md).
 OPEN = {"/health", "/ping"}
 PORTS = {
     5050: ["/health", "/state", "/flags", "/v2/apps", "/muster/status", "/metrics/prometheus", "/files/debug", "/nothing"],
@@ -53,7 +53,7 @@ class Host:
 
 
 def ask(port, path, ca, user=None, method="GET", body=None):
-    """The status and the text of an answer."""
+    """Send a request over HTTPS. Return the status and the body of the answer."""
     context = ssl.create_default_context(cafile=ca)
     connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=context)
     headers = {"Content-Type": "application/json"}
@@ -82,7 +82,7 @@ def stranger_sees_nothing(ca):
 
 
 def agent_cannot_control_the_cluster(worker, ca, task):
-    """What a stolen credential of an agent is good for."""
+    """The stolen credential of an agent must not allow a thief to read or change anything."""
     member = json.loads((worker.dir / "config/secure/member.json").read_text())["credentials"][0]
     user = (member["principal"], member["secret"])
     status, text = ask(8080, "/v2/apps", ca, user, "POST", '{"id": "/theft", "cmd": "true"}')
@@ -98,7 +98,7 @@ def agent_cannot_control_the_cluster(worker, ca, task):
 
 
 def broken_init_leaves_nothing_open(root):
-    """A master that lacks its files must not start, and the next attempt must work."""
+    """A master that lacks its files must not start, and the next `muster init` must work."""
     host = Host(root, "broken")
     blocker = host.dir / "config/secure"
     blocker.write_text("in the way")
@@ -113,7 +113,7 @@ def broken_init_leaves_nothing_open(root):
 
 
 def only_the_authority_of_the_token_is_trusted(root, ca, token):
-    """A server of another cluster presents the right authority, and its own authority after that. It must not receive the token."""
+    """A server of another cluster presents the right CA certificate, followed by its own CA certificate. This server must not receive the token."""
     other = Host(root, "other")
     other.configure("init")
     secure, received = other.dir / "config/secure", []

@@ -1,11 +1,12 @@
-/* The rules of a cluster with two teams, for the hosts of tests: `may` of struct mu_host.
+/* The access rules of a cluster with two teams. Tests use team_may() as the function
+ * `may` of their struct mu_host.
  *
- * Without a name, everybody may do everything. "ann" and "ben" belong to the team `a`,
- * which owns the apps below /team-a, the role "team-a", and the tasks, executors and
+ * A request without a principal may do everything. "ann" and "ben" belong to the team
+ * `a`, which owns the apps below /team-a, the role "team-a", and the tasks, executors and
  * frameworks of the user "ann". Ann may change what she sees, and run tasks as every
- * system user but "dba". Ben may only look. "ops" may do everything, "guard" everything
- * but change apps, "chief" everything but change the cluster, "clerk" everything but read
- * logs, and people with other names nothing. */
+ * system user but "dba". Ben may only view. "ops" may do everything. "guard" may do
+ * everything except change apps, "chief" everything except change the cluster, and
+ * "clerk" everything except read logs. All other principals may do nothing. */
 #ifndef TESTS_UNIT_COMMON_TEAM_RULES_H
 #define TESTS_UNIT_COMMON_TEAM_RULES_H
 
@@ -13,8 +14,8 @@
 
 #include <muster/host.h>
 
-/* What belongs to the other team has this in its name. So a test can search an answer for
- * it. */
+/* Everything that belongs to the other team has this string in its name. So a test can
+ * find a leak by searching an answer for the string. */
 #define TEAM_SECRET "team-b"
 
 static inline bool team_may(const struct mu_host *h,

@@ -1,4 +1,4 @@
-/* The names in a directory of a task. */
+/* Tests of plug_read_names(), which lists a directory of a task. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

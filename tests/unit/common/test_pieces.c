@@ -11,7 +11,7 @@
 
 #include "common/pieces.h"
 
-/* Like the HTTP server, which then cuts the client. */
+/* The HTTP server disconnects a client that has more unsent bytes than this. */
 #define UNSENT_MAX ((size_t)4 * 1024 * 1024)
 #define LARGE ((size_t)5 * 1024 * 1024)
 
@@ -32,7 +32,7 @@ static void stream_begin(struct mu_http_exchange *x,
     (void)headers, (void)count;
     assert_int_equal(status, 200);
     assert_true(bounded);
-    x->unsent = 100; /* the head */
+    x->unsent = 100; /* the status line and the headers */
 }
 
 static int stream_write(struct mu_http_exchange *x, const void *data, size_t len)
@@ -45,7 +45,7 @@ static int stream_write(struct mu_http_exchange *x, const void *data, size_t len
 static void stream_drain(struct mu_http_exchange *x, size_t low, mu_cb cb, void *arg)
 {
     assert_null(x->drained);
-    /* A slow client leaves as much as it may. */
+    /* The slow client reads just enough to bring the unsent bytes below `low`. */
     x->unsent = x->unsent < low ? x->unsent : low - 1;
     x->drained = cb;
     x->arg = arg;
@@ -74,7 +74,7 @@ static const struct mu_host host = {.struct_size = sizeof(host),
                                     .http_stream_abort = stream_abort,
                                     .http_on_close = on_close};
 
-/* An answer of `count` texts, where each has its own letter. */
+/* An answer of `count` pieces. Each piece is filled with a different letter. */
 struct answer {
     struct plug_pieces pieces;
     const size_t *lengths;

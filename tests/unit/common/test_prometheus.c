@@ -1,4 +1,4 @@
-/* Prometheus' text format: names, labels with any text in them, and values. */
+/* Tests of Prometheus' text format: metric names, the escaping of labels, and values. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -211,8 +211,8 @@ static void stop_ends_every_relay(void **state)
 
 enum { TOTAL = 700000 };
 
-/* One direction: bytes that follow from their position, so that any loss, repetition or
- * change of order shows. */
+/* One direction of the relay. The value of each byte depends on its position, so the test
+ * notices bytes that are lost, repeated or out of order. */
 struct flow {
     struct mu_stream *from, *to;
     size_t said, heard;
@@ -227,7 +227,7 @@ static void step(struct flow *f, struct mu_prng *random)
 {
     static char piece[65536];
     size_t len = mu_prng_below(random, mu_prng_chance(random, 500000) ? 100 : 65536) + 1;
-    /* The far side can send only while the stream is read, as with a full socket. */
+    /* The peer cannot send while the stream is paused, just as with a full socket. */
     if (mu_prng_chance(random, 500000) && f->said < TOTAL && !f->from->is_paused) {
         len = len < TOTAL - f->said ? len : TOTAL - f->said;
         for (size_t i = 0; i < len; i++) {
@@ -274,7 +274,7 @@ static void each_answer_of_a_guarded_target_gets_the_header_lines(void **state)
 {
     static const char answer[] = "HTTP/1.1 200 OK\r\nA: b\r\n\r\nbody";
     (void)state;
-    /* The answer comes in two parts, divided at each place. */
+    /* The answer arrives in two parts. The loop tries every split position. */
     for (size_t first = 1; first < sizeof(answer) - 1; first++) {
         struct rig r;
         open_rig(&r);
@@ -294,7 +294,7 @@ static void a_guarded_target_cannot_get_around_the_header_lines(void **state)
 {
     static const char *const answers[] = {
         "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\n",
-        "HTTP/1.1 101 Switching Protocols\r\n", /* nobody has asked for it */
+        "HTTP/1.1 101 Switching Protocols\r\n", /* the client asked for no upgrade */
         "<html>\n",
         "HTTP/2 200\r\n",
         "\r\n",
@@ -309,7 +309,7 @@ static void a_guarded_target_cannot_get_around_the_header_lines(void **state)
         assert_int_equal(r.x.status, 502);
         close_rig(&r);
     }
-    /* A line without an end. */
+    /* A status line that never ends. */
     struct rig r;
     char line[2000];
     open_rig(&r);

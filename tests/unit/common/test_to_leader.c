@@ -1,4 +1,5 @@
-/* A master that does not lead passes requests on, and waits for a leader. */
+/* A master that does not lead forwards requests to the leader. While there is no leader,
+ * the requests wait. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -140,7 +141,7 @@ static void a_request_waits_until_this_master_leads(void **state)
     on_request(&r, &r.x, &r.x.request);
     r.leads = true;
     relay_kit_advance(&r.kit, 200);
-    assert_int_equal(r.answered_here, 0); /* it reads its state */
+    assert_int_equal(r.answered_here, 0); /* the master has not recovered its state yet */
     r.recovered = true;
     relay_kit_advance(&r.kit, 200);
     assert_int_equal(r.answered_here, 1);
@@ -187,7 +188,7 @@ static void the_wait_ends_with_503(void **state)
     close_rig(&r);
 }
 
-/* The leader may have carried out the request, so nobody else may get it. */
+/* The leader may have carried out the request, so the request must not be sent again. */
 static void a_request_that_may_have_arrived_is_not_repeated(void **state)
 {
     (void)state;

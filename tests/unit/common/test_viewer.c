@@ -1,4 +1,5 @@
-/* What a person sees of the core's views. The rules are those of team_rules.h. */
+/* Tests which rows, metrics and events of the core a user may see. The access rules are
+ * in team_rules.h. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -269,7 +270,7 @@ static void reservations_of_others_are_not_shown(void **state)
     assert_int_equal(plug_view(&ops, MU_Q_AGENTS, NULL, count_resources, counts), 1);
     assert_int_equal(counts[1], 4);
     assert_int_equal(plug_view(&ann, MU_Q_AGENTS, NULL, count_resources, counts), 1);
-    assert_int_equal(counts[0], 4); /* the sums of the agent stay */
+    assert_int_equal(counts[0], 4); /* the agent's totals are not filtered */
     assert_int_equal(counts[1], 2);
 }
 
@@ -324,8 +325,8 @@ static void the_id_of_a_task_names_its_app(void **state)
     }
 }
 
-/* The master sees each container of a pod as a task. Without this, the containers of
- * hidden pods would be visible. */
+/* The master sees each container of a pod as a task. The viewer must find the pod from
+ * the id of such a task, or the containers of hidden pods would be visible. */
 static void the_id_of_a_container_names_its_pod(void **state)
 {
     (void)state;

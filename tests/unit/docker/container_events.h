@@ -1,4 +1,4 @@
-/* Short ways to make the events of a container's state machine. */
+/* Short helpers that create the events for a container's state machine. */
 #ifndef TESTS_DOCKER_CONTAINER_EVENTS_H
 #define TESTS_DOCKER_CONTAINER_EVENTS_H
 

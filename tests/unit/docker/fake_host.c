@@ -79,7 +79,7 @@ static uint64_t fake_random(const struct mu_host *h)
 
 static struct uv_loop_s *fake_loop(const struct mu_host *h)
 {
-    /* The code under test only compares it with NULL. */
+    /* The code under test only compares the loop pointer with NULL. */
     return (struct uv_loop_s *)fake_of(h);
 }
 

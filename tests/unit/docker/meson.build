@@ -1,4 +1,4 @@
-# The docker containerizer without an engine: the pure parts alone, the rest on a fake host.
+# The docker containerizer without an engine. The pure parts are tested by themselves, and the other parts on a fake host.
 if dep_cmocka.found()
     dkr_inc = [inc_plugins, include_directories('../../../plugins/containerizer/docker')]
     dkr_lib = plugin_parts['containerizer_docker']

@@ -1,5 +1,5 @@
-/* The connection that carries a program's streams, on a real loop. A socket of the test
- * plays the engine. */
+/* Tests the connection that carries the input and output of a program in a container
+ * (Docker's exec). The event loop is real, and a socket of the test plays the engine. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -63,7 +63,7 @@ static int setup(void **state)
 {
     struct fixture *x = MU_NEW(struct fixture);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    signal(SIGPIPE, SIG_IGN); /* the agent ignores it, too */
+    signal(SIGPIPE, SIG_IGN); /* the agent also ignores this signal */
     x->th = test_host_open();
     snprintf(x->socket, sizeof(x->socket), "%s/engine", x->th->work_dir);
     snprintf(address.sun_path, sizeof(address.sun_path), "%.100s", x->socket);
@@ -206,7 +206,7 @@ static void without_an_engine_nothing_was_sent(void **state)
 {
     struct fixture *x = *state;
     dkr_attach_start(x->attach, "/no/such/socket", PATH, false);
-    assert_false(x->has_ended); /* never inside the call */
+    assert_false(x->has_ended); /* callbacks never run inside the call */
     wait_ended(x);
     assert_int_equal(x->outcome, DKR_UNREACHED);
     assert_string_equal(x->text, "No such file or directory");
@@ -223,7 +223,8 @@ static void input_waits_for_the_answer_and_is_bounded(void **state)
     assert_int_equal(dkr_attach_write(x->attach, much, MU_EXEC_UNREAD_MAX - 5), 0);
     assert_int_equal(dkr_attach_write(x->attach, much, MU_EXEC_UNREAD_MAX), -EAGAIN);
     test_host_turn(x->th, 5);
-    /* Before the head has come, input would be lost. */
+    /* Input is held back until the head of the answer arrives, because the engine would
+     * lose earlier input. */
     assert_int_equal(recv(x->engine, got, 1, MSG_DONTWAIT), -1);
     engine_says(x, UPGRADED, strlen(UPGRADED));
     engine_reads(x, got, 5);
@@ -248,7 +249,7 @@ static void a_pause_holds_the_engine_up(void **state)
     struct fixture *x = *state;
     mu_auto_free char *piece = mu_xcalloc(65536, 1);
     size_t sent = 0;
-    /* The head is read although the stream is paused. */
+    /* The head of the answer is read although the stream is paused. */
     dkr_attach_pause(x->attach, true);
     connect_engine(x);
     engine_says(x, UPGRADED, strlen(UPGRADED));
@@ -260,7 +261,7 @@ static void a_pause_holds_the_engine_up(void **state)
     assert_true(sent > 0);
     assert_int_equal(x->data.len, 0);
     dkr_attach_pause(x->attach, false);
-    assert_int_equal(x->data.len, 0); /* never inside the call */
+    assert_int_equal(x->data.len, 0); /* callbacks never run inside the call */
     shutdown(x->engine, SHUT_WR);
     wait_ended(x);
     assert_int_equal(x->data.len, sent);

@@ -1,4 +1,4 @@
-/* The engine's answers: complete ones, sparse ones and broken ones. */
+/* Decodes answers of the Docker engine that are complete, lack fields, or are invalid. */
 #include "docker_kit.h"
 
 #include <stdio.h>

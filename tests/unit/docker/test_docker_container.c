@@ -1,5 +1,5 @@
-/* The state machine of one container, with one story in each test. test_docker_explorer.c
- * tries every event in every state. */
+/* The state machine of one container, with one scenario in each test.
+ * test_docker_explorer.c tries every event in every state. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -21,7 +21,7 @@ static const struct dkr_effect *effect(const struct story *s, enum dkr_effect_ty
     return NULL;
 }
 
-/* The effect of that type. Fails the test if it is missing. */
+/* Return the last step's effect of the given type. Fails the test if there is none. */
 static const struct dkr_effect *the(const struct story *s, enum dkr_effect_type type)
 {
     const struct dkr_effect *fx = effect(s, type);
@@ -95,8 +95,8 @@ static void a_container_runs_ends_and_is_removed(void **state)
     assert_int_equal(the(&s, DKR_FX_DESTROYED)->status, 0);
 }
 
-/* The image is pulled at most twice. Another program may remove it before the container
- * uses it. */
+/* Another program may remove the image between the pull and the creation of the
+ * container. So the image is pulled again, but at most twice in all. */
 static void a_missing_image_is_pulled(void **state)
 {
     struct story s;
@@ -292,7 +292,7 @@ static void a_broken_wait_is_no_end(void **state)
     (void)state;
     run(&s);
     step(&s, waited(DKR_UNKNOWN, 0));
-    for (int i = 0; i < 100; i++) { /* no limit while the engine is away */
+    for (int i = 0; i < 100; i++) { /* retries have no limit while the engine is down */
         step(&s, no_answer(DKR_UNREACHED));
         assert_int_equal(s.c.state, DKR_EXAMINE);
         assert_true(the(&s, DKR_FX_TIMER)->delay_ms <= 5000);
@@ -300,7 +300,7 @@ static void a_broken_wait_is_no_end(void **state)
     }
     step(&s, yes(&running));
     assert_int_equal(s.c.state, DKR_RUNNING);
-    step(&s, plain(DKR_EV_TIMER)); /* after a pause, so that it does not loop */
+    step(&s, plain(DKR_EV_TIMER)); /* the delay prevents a busy loop of waits */
     expect(&s, DKR_RUNNING, DKR_FX_WAIT);
 }
 
@@ -442,7 +442,7 @@ static void an_engine_without_answer_is_helped_by_a_signal_to_the_pid(void **sta
     assert_true(was_signalled);
     assert_int_equal(the(&s, DKR_FX_DESTROYED)->status, MU_E_UNAVAILABLE);
     assert_string_equal(the(&s, DKR_FX_DESTROYED)->text, "no answer");
-    step(&s, plain(DKR_EV_TIMER)); /* it still tries to remove the container */
+    step(&s, plain(DKR_EV_TIMER)); /* the removal is still retried */
     expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
     step(&s, yes(NULL));
     expect(&s, DKR_GONE, DKR_FX_EXITED);

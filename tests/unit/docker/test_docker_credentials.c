@@ -1,5 +1,5 @@
-/* Which credentials the plugin pulls an image with: the formats of Docker's files, and
- * which file it uses. */
+/* Tests the credentials for the pull of an image: the formats of Docker's credential
+ * files, and which file the plugin chooses. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -22,7 +22,7 @@
 
 /* ---- the contents of a file ---- */
 
-/* Decode base64 in the alphabet for URLs. The caller frees the result. */
+/* Decode base64 with the URL-safe alphabet. The caller frees the result. */
 static char *decode_header(const char *header)
 {
     static const char digits[] =
@@ -98,7 +98,7 @@ static void the_registry_of_an_image_is_found_as_docker_finds_it(void **state)
         {"{\"https://index.docker.io/v1/\":" ENTRY "}", "team/a@sha256:00", HUB},
         {"{\"https://index.docker.io/v1/\":" ENTRY "}", "docker.io/team/a", HUB},
         {"{\"index.docker.io\":" ENTRY "}", "team/a", HUB},
-        /* the exact name counts more than an older form of it, in any order */
+        /* the exact name wins over the older URL form, in any order */
         {"{\"https://reg.example/v1/\":{\"auth\":\"" OTHER "\"},\"reg.example\":" ENTRY
          "}",
          "reg.example/a", LOGIN("reg.example")},
@@ -133,7 +133,7 @@ static void every_form_of_credentials_is_passed_on(void **state)
     check_cases(cases, PLUG_COUNT_OF(cases));
 }
 
-/* The store of native images passes this file to skopeo. */
+/* The store of native images passes login.file to skopeo. */
 static void a_file_for_skopeo_has_only_the_entry_of_the_registry(void **state)
 {
     static const char config[] =
@@ -260,7 +260,7 @@ static void find(struct fixture *x, const char *image)
         &(struct plug_credentials_ask){
             .sandbox = x->dir, .image = image, .flag = x->in.docker_config},
         on_found, x);
-    assert_int_equal(x->count, 0); /* never inside the call */
+    assert_int_equal(x->count, 0); /* callbacks never run inside the call */
     fake_turn(&x->host);
     assert_int_equal(x->count, 1);
 }
@@ -310,7 +310,7 @@ static void the_first_file_that_knows_the_registry_counts(void **state)
     assert_non_null(strstr(x->header, "\"new\""));
     assert_string_equal(x->origin, "credentials of .docker/config.json");
 
-    find(x, "r:2/a"); /* the task's own files have no entry for it */
+    find(x, "r:2/a"); /* the task's own files have no entry for r:2 */
     assert_non_null(strstr(x->header, "\"flag\""));
 }
 
@@ -368,7 +368,7 @@ static void what_is_no_file_of_a_usual_size_is_left_alone(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *path = path_of(x, ".dockercfg");
-    /* To read it would block until somebody writes. */
+    /* Reading a FIFO would block until another process writes to it. */
     assert_int_equal(mkfifo(path, 0644), 0);
     find(x, "r:1/a");
     assert_string_equal(x->origin, "no credentials: .dockercfg: not a regular file");

@@ -1,5 +1,6 @@
-/* How the engine's log stream becomes stdout and stderr. The stream is split at every
- * byte, and reading continues after every byte. */
+/* Tests how the engine's log stream is separated into stdout and stderr. The tests split
+ * the stream at every byte. They also interrupt the reading at every byte and resume
+ * it. */
 #include "docker_kit.h"
 
 #include <stdio.h>
@@ -16,8 +17,8 @@ struct message {
     const char *stamp, *text;
 };
 
-/* Two messages with one time stamp (parts of one long line), two streams, an empty
- * message, and no line end at the end. */
+/* The log covers two streams, two parts of a long line that share a time stamp, an empty
+ * message, and a last line without a newline. */
 static const struct message log_messages[] = {
     {DKR_STDOUT, T0, "first\n"}, {DKR_STDERR, T0, "oops\n"}, {DKR_STDOUT, T1, "long "},
     {DKR_STDOUT, T1, "line\n"},  {DKR_STDOUT, T1, ""},       {DKR_STDERR, T1, "again\n"},
@@ -98,8 +99,8 @@ static void reading_on_after_any_byte_loses_and_repeats_nothing(void **state)
     mu_buf_release(&in);
 }
 
-/* The noted position may be older than the files' content. Then `extra` covers several
- * messages. */
+/* The files may contain more than the saved position covers. `extra` counts these
+ * additional bytes, which may span several messages. */
 static void reading_on_from_an_old_position_skips_what_the_files_have(void **state)
 {
     struct mu_buf in;
@@ -127,8 +128,7 @@ static void a_position_that_was_rotated_away_continues_with_what_is_left(void **
     const struct dkr_position pos[DKR_STREAMS] = {{.stamp = T0, .same = 1},
                                                   {.stamp = T0, .same = 1}};
     (void)state;
-    frame_all(&in, 3); /* "line
-" is the oldest message that still exists */
+    frame_all(&in, 3); /* "line\n" is the oldest message that still exists */
     dkr_demux_init(&d, false, pos, on_bytes, &o);
     dkr_demux_feed(&d, in.data, in.len);
     assert_string_equal(o.text[DKR_STDOUT], "line\ntail");

@@ -166,7 +166,7 @@ static void an_engine_that_is_away_fails_calls_at_once_and_names_the_socket(void
     assert_int_equal(x->changes, 1);
     assert_false(x->is_ready);
     ask(x, &later);
-    assert_int_equal(later.count, 0); /* never inside the call */
+    assert_int_equal(later.count, 0); /* callbacks never run inside the call */
     fake_turn(&x->host);
     assert_int_equal(waiting.count, 1);
     assert_int_equal(later.count, 1);
@@ -217,7 +217,7 @@ static void a_call_without_an_answer_has_an_unknown_outcome(void **state)
     assert_int_equal(a.outcome, DKR_UNKNOWN);
     assert_string_equal(a.text,
                         "docker engine at '/run/d.sock' gave no answer: it broke");
-    assert_true(x->is_ready); /* one slow call does not mean that the engine is away */
+    assert_true(x->is_ready); /* one slow call does not mean that the engine is down */
 }
 
 static void a_refusal_has_the_engines_words(void **state)

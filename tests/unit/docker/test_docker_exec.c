@@ -1,6 +1,7 @@
-/* Programs beside a task, through the plugin's functions: the requests to the engine, and
- * the callbacks. The host is fake, and so is the connection for the streams (see
- * exec/attach.h). The test plays the engine on both. */
+/* Tests programs that run in a task's container (Docker's exec) through the plugin's
+ * functions: the requests to the engine, and the callbacks. The host is fake, and so is
+ * the connection for the program's input and output (see exec/attach.h). The test plays
+ * the engine for the requests and for this connection. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -108,7 +109,7 @@ static void on_output(void *arg, int fd, const char *data, size_t len)
     }
     if (f->kills) {
         dkr_exec_kill(f->x);
-        assert_false(f->ended); /* never inside the call */
+        assert_false(f->ended); /* callbacks never run inside the call */
     }
 }
 
@@ -290,7 +291,7 @@ static void a_terminal_has_no_frames_and_gets_its_newest_size(void **state)
     assert_null(fake_find(&f->host, RESIZE "*"));
     fake_advance(&f->host, 50);
     struct mu_http_call *resize = fake_take(&f->host, RESIZE "?h=40&w=100");
-    dkr_exec_resize(f->x, 41, 101); /* while the engine works on the last one */
+    dkr_exec_resize(f->x, 41, 101); /* the previous resize is still pending */
     dkr_exec_resize(f->x, 42, 102);
     fake_answer(resize, 200, "");
     fake_answer(fake_take(&f->host, RESIZE "?h=42&w=102"), 200, "");
@@ -319,9 +320,9 @@ static void a_pause_begins_at_once(void **state)
     assert_string_equal(f->heard, "1:one");
     assert_true(line->is_paused);
     dkr_exec_pause(f->x, false);
-    assert_string_equal(f->heard, "1:one"); /* never inside the call */
+    assert_string_equal(f->heard, "1:one"); /* callbacks never run inside the call */
     fake_turn(&f->host);
-    assert_string_equal(f->heard, "1:one2:two"); /* the owner pauses it again */
+    assert_string_equal(f->heard, "1:one2:two"); /* on_output() has paused again */
     assert_true(line->is_paused);
     f->pauses = false;
     dkr_exec_pause(f->x, false);
@@ -348,7 +349,8 @@ static void a_kill_ends_a_pause_and_says_what_is_left(void **state)
     assert_string_equal(f->text,
                         "killed, but process 2000000000 may still run: the agent "
                         "does not see it");
-    assert_null(line); /* the connection is closed, because nobody would read from it */
+    /* The plugin has closed the connection, which has no reader left. */
+    assert_null(line);
     answer_look(f, ENDED(0));
 }
 
@@ -411,7 +413,7 @@ static void a_stop_waits_for_the_end_of_all(void **state)
     fake_turn(&f->host);
     assert_true(is_stopped);
     is_stopped = false;
-    dkr_execs_stop(&f->in, set_flag, &is_stopped); /* there is none */
+    dkr_execs_stop(&f->in, set_flag, &is_stopped); /* no program is left */
     fake_turn(&f->host);
     assert_true(is_stopped);
 }
@@ -431,9 +433,9 @@ static void on_killed(void *arg, unsigned signalled, const char *text)
     snprintf(k->text, sizeof(k->text), "%s", text);
 }
 
-/* Start a shell that leads a session, with children. The children have their own session
- * and no parent, so this process becomes their new parent. They hold the other end of the
- * returned pipe. */
+/* Start a shell that leads a session, with children. Two children start sessions of their
+ * own. One of these children also loses its parent, so this process adopts it. All these
+ * processes hold the write end of the returned pipe. */
 static int start_family(pid_t *out_pid)
 {
     int ends[2];
@@ -470,7 +472,7 @@ static void a_kill_reaches_all_that_the_program_started(void **state)
     tree.pid = pid;
     be_ready(f, "1.41");
     dkr_tree_kill(&f->in, &tree, on_killed, &k);
-    assert_int_equal(k.count, 0); /* never inside the call */
+    assert_int_equal(k.count, 0); /* callbacks never run inside the call */
     fake_turn(&f->host);
     assert_int_equal(k.count, 1);
     /* The process does not belong to that container, so it gets no signal. */

@@ -1,6 +1,6 @@
-/* The life of a program that runs beside a task's command. Each way in which it can end
- * has a test. Then thousands of random lives follow, with an engine that is slow, away,
- * restarted or wrong. */
+/* The state machine of a program that runs in a task's container (Docker's exec). There
+ * is a test for each way in which the program can end. Another test plays thousands of
+ * random runs, with an engine that is slow, unreachable, restarted or wrong. */
 #include "docker_kit.h"
 
 #include <signal.h>
@@ -110,7 +110,8 @@ static void an_end_is_looked_up_when_the_streams_end(void **state)
         assert_false(l.fx.look);
         plain(&l, DKR_RUN_EV_CLOSED);
         assert_true(l.fx.look);
-        /* If it still runs, it has closed its output, or the engine is slow. */
+        /* If the engine reports the program as running, the program has closed its
+         * output, or the engine is slow. */
         looked(&l, is_up);
         assert_false(l.fx.look);
         later(&l, 10);
@@ -174,7 +175,8 @@ static void a_program_whose_time_is_up_is_killed_until_it_is_gone(void **state)
     assert_int_equal(l.fx.wake_ms, 1900);
     later(&l, 900);
     assert_true(l.fx.kill && !l.fx.look && !l.fx.tell);
-    killed(&l, 0, ""); /* no process yet, because the engine is just starting it */
+    /* There is no process yet, because the engine is still starting the program. */
+    killed(&l, 0, "");
     assert_true(l.fx.look);
     looked(&l, (struct dkr_run_seen){.is_running = true});
     assert_true(l.fx.kill);
@@ -215,7 +217,7 @@ static void what_cannot_be_killed_is_named_and_watched(void **state)
     assert_told(&l, "timed out after 2 s, but process 77 may still run: not permitted",
                 false);
     assert_true(l.r.exit.timed_out && !l.r.exit.has_status);
-    assert_true(l.fx.kill); /* it tries again and again */
+    assert_true(l.fx.kill); /* the machine keeps trying to kill the program */
     killed(&l, 1, "");
     looked(&l, has_ended(137));
     assert_true(l.fx.over && !l.fx.tell);
@@ -331,7 +333,7 @@ static void paused_output_is_waited_for_until_the_program_must_end(void **state)
         later(&l, 59000 - 1);
         assert_false(l.fx.tell);
         if (must_end) {
-            later(&l, 1); /* the program's time has ended */
+            later(&l, 1); /* the program's timeout expires */
         } else {
             dkr_run_pause(&l.r, false, l.now_ms);
             later(&l, 0);
@@ -366,8 +368,8 @@ static void a_program_whose_engine_is_lost_is_killed(void **state)
     }
 }
 
-/* A health check must not count a failure of the engine against the task. Nor must it
- * blame the engine for a program that hangs. */
+/* A health check must not count a failure of the engine against the task. The check must
+ * also not blame the engine for a program that hangs. */
 static void an_end_tells_whether_the_engine_failed(void **state)
 {
     struct life l;
@@ -385,7 +387,8 @@ static void an_end_tells_whether_the_engine_failed(void **state)
     for (unsigned is_there = 0; is_there < 2; is_there++) {
         be_up(&l, 900);
         later(&l, 900);
-        /* 0: the program has ended, but the engine does not say so. */
+        /* If is_there is 0, the program has ended, but the engine does not report the
+         * end. */
         killed(&l, is_there, "");
         assert_true(l.fx.look);
         later(&l, 5000);
@@ -415,7 +418,7 @@ static void a_terminal_is_hung_up_before_its_program_is_killed(void **state)
         killed(&l, 1, "");
         assert_true(l.fx.look);
         looked(&l, is_up);
-        assert_false(l.fx.kill); /* it saves its work */
+        assert_false(l.fx.kill); /* the program gets time to save its work */
         if (ignores) {
             later(&l, 1000);
             looked(&l, is_up);
@@ -443,8 +446,8 @@ struct model {
     uint64_t created_at, opened_at, started_at, ended_at, closed_at, looked_at, killed_at;
     uint64_t restart_at, owner_kills_at, pause_at;
     bool can_start, can_kill, is_forgotten, is_alive;
-    bool ignores_hang_up, is_hang_up; /* the second: of the signal under way */
-    int64_t code;                     /* -1: it has not ended */
+    bool ignores_hang_up, is_hang_up; /* is_hang_up: the pending signal is SIGHUP */
+    int64_t code;                     /* -1: the program has not ended */
     unsigned told;
     uint64_t unwanted_at; /* the time since which the program must end */
 };

@@ -1,10 +1,11 @@
 /* Tries every event in every state of a container.
  *
  * The explorer starts with a launch and with a recovery. In each state that it reaches,
- * it tries every possible answer of an engine, the timer, the end of the wait call, hints
- * and a destroy, until no new state appears. After every step, a ledger checks what the
- * agent was told. Finally, a well-behaved engine must bring a destroyed container to its
- * end from each state. */
+ * it tries every event: each possible answer of an engine, the timer, the end of the wait
+ * call, a hint and a destroy. It continues until no new state appears. After every step,
+ * a ledger checks the notifications that the agent has received. The explorer also
+ * destroys the container in each state, and checks that the container is removed if the
+ * engine behaves well. */
 #include "docker_kit.h"
 
 #include "base/alloc.h"
@@ -55,7 +56,7 @@ static void account_one(struct node *n, const struct dkr_effect *fx)
         assert_true(l->destroys_owed > 0);
         assert_true(fx->status == 0 || n->c.state == DKR_REMOVE ||
                     n->c.state == DKR_FIND);
-        l->destroys_owed = 0; /* one answer for all of them */
+        l->destroys_owed = 0; /* one effect answers all destroy calls */
         l->destroyed_for_good = fx->status == 0;
         break;
     case DKR_FX_FORGET:
@@ -93,7 +94,8 @@ static void advance(struct node *n, const struct dkr_event *ev)
     assert_true(n->l.gone == (n->c.state == DKR_GONE));
 }
 
-/* States that behave alike become equal: texts and the number of tries do not count. */
+/* Return a key that is equal for states that behave alike. The key ignores messages, and
+ * the number of tries above a limit. */
 static struct node normal_form(const struct node *n)
 {
     struct node copy;
@@ -146,7 +148,7 @@ static void try_event(struct explorer *x, size_t index, struct dkr_event ev)
     struct node n;
     memcpy(&n, &x->nodes[index], sizeof(n));
     if (n.c.exit.message != NULL) {
-        n.c.exit.message = n.c.exit_text; /* the message points into its own copy */
+        n.c.exit.message = n.c.exit_text; /* point into the copy, not the original */
     }
     advance(&n, &ev);
     discover(x, &n);
@@ -164,7 +166,7 @@ static void try_answers(struct explorer *x, size_t i)
         try_event(x, i, yes(&running));
         try_event(x, i, yes(&ended));
         try_event(x, i, yes(&never_started));
-        /* Found by name, so it may belong to anybody. */
+        /* Without an id, the lookup is by name, so it may find a foreign container. */
         if (x->nodes[i].c.id[0] == '\0') {
             try_event(x, i, yes(&foreign));
         }

@@ -1,5 +1,5 @@
-/* Finds the control groups of a container, as different hosts arrange them, and reads
- * them. */
+/* Tests how the plugin finds and reads the control groups of a container, for the layouts
+ * of different hosts. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -31,7 +31,7 @@ static int teardown(void **state)
     return pclose(f);
 }
 
-/* Make the directory of a group. */
+/* Create the directory of a group. */
 static void make(const char *path)
 {
     mu_auto_free char *command = mu_xasprintf("mkdir -p '%s/%s'", root, path);
@@ -43,7 +43,8 @@ static void groups_are_found_as_hosts_arrange_them(void **state)
 {
     (void)state;
     static const struct {
-        const char *text, *controller, *made, *found; /* found NULL: none */
+        /* `found` is NULL if the search must fail. */
+        const char *text, *controller, *made, *found;
     } cases[] = {
         {"4:memory:/docker/" ID "\n2:cpu,cpuacct:/docker/" ID "\n", "cpuacct",
          "cpuacct/docker/" ID, "cpuacct/docker/" ID},
@@ -51,7 +52,7 @@ static void groups_are_found_as_hosts_arrange_them(void **state)
          "memory/docker/" ID, "memory/docker/" ID},
         {"0::/system.slice/docker-" ID ".scope\n", "", "system.slice/docker-" ID ".scope",
          "/system.slice/docker-" ID ".scope"},
-        /* The agent runs in a container and sees the lower part only. */
+        /* The agent runs in a container and sees only the lower part of the hierarchy. */
         {"4:memory:/outer/docker/" ID, "memory", "memory/docker/" ID,
          "memory/docker/" ID},
         {"4:memory:/", "memory", "memory", NULL},

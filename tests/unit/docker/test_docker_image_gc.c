@@ -15,7 +15,7 @@
 #define IMAGES "GET " V "/images/json?all=1"
 #define MINUTE_MS 60000
 
-/* With this setting, the disk never has enough room. */
+/* With this setting, the disk never has enough free space. */
 static const char always_short[] = "{\"image_disk_headroom\":1}";
 
 struct fixture {
@@ -102,7 +102,8 @@ static void two_looks(struct fixture *x)
         fake_answer(fake_take(&x->host, "GET " V "/info"), 200, info);
     }
     fake_turn(&x->host);
-    /* The agent may remove sandboxes first. */
+    /* The plugin waits for a second measurement, because the agent may free space by
+     * removing sandboxes. */
     assert_int_equal(fake_pending(&x->host), 0);
     fake_advance(&x->host, MINUTE_MS);
     fake_turn(&x->host);
@@ -121,7 +122,7 @@ static void images_go_one_by_one_until_there_is_room(void **state)
     fake_answer(fake_take(&x->host, CONTAINERS), 200, "[]");
     fake_answer(fake_take(&x->host, IMAGES), 200, both);
     fake_answer(fake_take(&x->host, "DELETE " V "/images/sha256:old"), 200, "[]");
-    fake_turn(&x->host); /* the disk is measured at once, and there is still no room */
+    fake_turn(&x->host); /* the disk is measured at once, and is still too full */
     fake_answer(fake_take(&x->host, CONTAINERS), 200, "[{\"ImageID\":\"sha256:new\"}]");
     fake_answer(fake_take(&x->host, IMAGES), 200, both);
     assert_int_equal(fake_pending(&x->host), 0); /* the other image is in use */

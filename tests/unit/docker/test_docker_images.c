@@ -237,8 +237,9 @@ static void say(struct mu_http_call *call, const char *status, int kilobytes)
     fake_data(call, record, (size_t)len);
 }
 
-/* The mark of a download stays the same while nothing arrives. While the engine unpacks,
- * the mark changes even without news, because that may take minutes. */
+/* The mark is a number that changes when a pull makes progress. During a download, it
+ * stays the same while no data arrives. While the engine unpacks, the mark changes even
+ * if the engine reports nothing, because unpacking may take minutes. */
 static void its_progress_can_be_seen(void **state)
 {
     struct fixture *x = *state;

@@ -1,5 +1,5 @@
-/* The files stdout and stderr in the sandbox, and the note that says how much of the log
- * was written. */
+/* The files stdout and stderr in the sandbox, and the "note": a small file that records
+ * how much of the log was written. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -120,7 +120,7 @@ static void a_fresh_start_makes_both_files_and_counts_from_what_is_there(void **
     assert_content(x, "stderr", "");
     assert_int_equal(pos[DKR_STDOUT].extra, 0);
     assert_int_equal(append(x, DKR_STDOUT, "one\n"), 4);
-    open_files(x, true, pos); /* the agent crashed before it noted the position */
+    open_files(x, true, pos); /* the agent crashed before it saved the position */
     assert_int_equal(pos[DKR_STDOUT].extra, 4);
     assert_string_equal(pos[DKR_STDOUT].stamp, "");
     assert_content(x, "stdout", "fetched\none\n");
@@ -216,8 +216,8 @@ static void a_missing_sandbox_is_an_error_with_its_name(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
-/* The newest half of the limit stays. The apparent size of the file still tells how much
- * was written. */
+/* The file keeps its newest bytes, as many as half of the limit. Its apparent size still
+ * shows how much was written. */
 static void a_file_over_its_bound_loses_its_oldest_part(void **state)
 {
     enum { LINE = 64, LINES = 8192, MAX = 128 * 1024 };
@@ -240,7 +240,8 @@ static void a_file_over_its_bound_loses_its_oldest_part(void **state)
     char text[100] = "";
     assert_non_null(fgets(text, sizeof(text), f));
     assert_non_null(strstr(text, "was cut off"));
-    /* The newest half, without the space for the marks. */
+    /* Compare the newest half, except for 4096 bytes that the markers for removed output
+     * may use. */
     fseek(f, -(MAX / 2 - 4096), SEEK_END);
     for (int i = LINES - (MAX / 2 - 4096) / LINE; i < LINES; i++) {
         snprintf(line, sizeof(line), "%063d\n", i);

@@ -1,6 +1,6 @@
-/* The output of a container on its way into the sandbox: the log stream is followed,
- * breaks, continues and ends. Files that cannot be written, and log drivers that cannot
- * be read. */
+/* Tests how a container's output is copied into the sandbox: the plugin follows the log
+ * stream, and the stream breaks, continues and ends. Other tests cover files that cannot
+ * be written, and log drivers that cannot be read. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -60,7 +60,7 @@ static void close_logs(struct fixture *x, bool forget)
 {
     x->is_closed = false;
     dkr_logs_close(x->logs, forget, set_flag, &x->is_closed);
-    assert_false(x->is_closed); /* never inside the call */
+    assert_false(x->is_closed); /* callbacks never run inside the call */
     fake_turn(&x->host);
     assert_true(x->is_closed);
     x->logs = NULL;
@@ -253,7 +253,7 @@ static void an_unreadable_log_driver_is_told_to_the_user(void **state)
     assert_int_equal(x->drained, 1);
 }
 
-/* A directory takes the place of the file. Nobody can write to it, not even root. */
+/* Put a directory in the place of the file, so that writes fail even for root. */
 static void block_file(const struct fixture *x, const char *name, bool is_blocked)
 {
     mu_auto_free char *path = mu_xasprintf("%s/%s", x->sandbox, name);
@@ -289,7 +289,8 @@ static void what_could_not_be_written_is_written_later(void **state)
     assert_file(x, "stdout", "one\ntwo\n");
 }
 
-/* One job holds seven seconds of the log, and only its stdout reaches the disk. */
+/* One write job holds seven seconds of the log, and only the job's stdout reaches the
+ * disk. */
 static void a_failed_stderr_is_read_again_although_stdout_was_written(void **state)
 {
     struct fixture *x = *state;
@@ -343,7 +344,7 @@ static void a_disk_that_is_slower_than_the_output_stops_the_stream(void **state)
     memset(text, 'a', sizeof(text) - 1);
     follow(x);
     struct mu_http_call *call = begin(x, FOLLOW);
-    /* Without a turn of the loop, nothing is written. */
+    /* Nothing is written here, because the test does not call fake_turn(). */
     while (fake_find(&x->host, FOLLOW) != NULL && sent < 100000) {
         send_frame(call, DKR_STDOUT, T1, text);
         sent++;

@@ -1,4 +1,5 @@
-/* Docker command line options -> fields of the Engine API: every line of the table. */
+/* Tests how options of the docker command line become fields of the Engine API. The cases
+ * cover every entry of the plugin's table of options. */
 #include "docker_kit.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@
 
 struct param_case {
     const char *key, *value;
-    const char *json; /* of the whole body; "error: ..." */
+    const char *json; /* the expected body, or "error: ..." */
 };
 
 static char *apply(const struct mu_pairs *params, const char *network, unsigned api)

@@ -284,8 +284,8 @@ static void a_container_goes_through_its_life(void **state)
     assert_int_equal(fake_pending(&x->host), 0);
 }
 
-/* The container is left from a launch before a crash. Docker answers 409, and podman
- * 500. */
+/* A launch before a crash has left a container with the same name. Docker reports the
+ * clash with status 409, and podman with 500. */
 static void a_leftover_of_its_name_is_replaced(void **state)
 {
     static const struct {
@@ -367,8 +367,8 @@ static void a_log_without_an_end_gets_one(void **state)
     assert_int_equal(x->launch_status, 0);
 }
 
-/* The plugin creates a second container before it has looked at the log settings of the
- * first. */
+/* The plugin creates a second container before it has inspected the log settings of the
+ * first container. */
 static void a_log_is_bounded_although_another_container_told_it(void **state)
 {
     static const char other[] = "c0ffee00-1111-4222-8333-555555555555";
@@ -393,7 +393,8 @@ static void a_log_is_bounded_although_another_container_told_it(void **state)
     assert_non_null(strstr(fake_body(second), "\"max-size\""));
 }
 
-/* Then the container runs with the log settings that it has. */
+/* If the plugin cannot inspect the log settings, it starts the container with the
+ * settings unchanged. */
 static void a_log_that_cannot_be_looked_at_stops_no_launch(void **state)
 {
     struct fixture *x = *state;

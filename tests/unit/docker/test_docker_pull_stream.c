@@ -1,4 +1,5 @@
-/* Cutting a pull's answer into records, in pieces of every size. */
+/* Tests how the engine's answer to a pull is split into JSON records. The answer arrives
+ * in pieces of every size. */
 #include "docker_kit.h"
 
 #include <stdio.h>

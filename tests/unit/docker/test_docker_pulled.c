@@ -27,9 +27,9 @@ static int setup(void **state)
                      0);
     dkr_pulled_add(&list, "sha256:aa", "a", "a:1", 1); /* another image is built on it */
     dkr_pulled_add(&list, "sha256:bb", "b", "b:1", 2); /* a stopped container uses it */
-    dkr_pulled_add(&list, "sha256:cc", "c", "c:1", 3); /* somebody gave it another name */
-    dkr_pulled_add(&list, "sha256:dd", "d", "d:1", 4); /* the same */
-    /* A newer image has its name now. */
+    dkr_pulled_add(&list, "sha256:cc", "c", "c:1", 3); /* a user gave it a second name */
+    dkr_pulled_add(&list, "sha256:dd", "d", "d:1", 4); /* a user renamed it */
+    /* The name of this image has moved to a newer image. */
     dkr_pulled_add(&list, "sha256:ee", "e", "e:1", 6);
     dkr_pulled_add(&list, "sha256:ff", "f@sha256:0", "", 5);
     return 0;

@@ -4,8 +4,8 @@
 
 #include "base/alloc.h"
 
-/* The parts that every container has. The tests put the other parts around them, sorted
- * by key. */
+/* The parts of the body that every container has. The expected bodies are sorted by
+ * key. */
 #define ENV                                                                              \
     "\"MESOS_SANDBOX=/mnt/mesos/"                                                        \
     "sandbox\",\"MESOS_CONTAINER_NAME=mesos-c0ffee00-1111-4222-8333-444444444444\""
@@ -262,11 +262,11 @@ static void volumes_join_host_and_container_paths(void **state)
 {
     struct docker_task *t = *state;
     add_volume(t, "/data", "/srv", false);
-    /* Relative to the sandbox in the container. */
+    /* A relative container path is relative to the sandbox. */
     add_volume(t, "data", "/srv", true);
     add_volume(t, "/cache", "tmp/cache", false); /* a directory of the sandbox */
     add_volume(t, "/made", NULL, false);         /* created in the sandbox */
-    /* Is in the sandbox already, so no mount. */
+    /* This path is in the sandbox already, so it needs no mount. */
     add_volume(t, "made", NULL, false);
     assert_member(
         t, "HostConfig.Binds",

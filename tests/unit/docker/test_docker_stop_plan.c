@@ -1,5 +1,5 @@
-/* Which processes of a container get a stop signal, and how this changes from one plan to
- * the next. */
+/* Which processes of a container get a stop signal, and which processes get it when the
+ * plugin repeats the search. */
 #include "docker_kit.h"
 
 #include "signals/stop_plan.h"
@@ -7,12 +7,12 @@
 #define FIRST 100
 #define MAX 16
 
-/* `kinds` has one letter for each process: h handles the signal, d dies of it. `wanted`
- * has an x for each process that must get it. */
+/* `kinds` has one letter for each process: 'h' if the process handles the signal, 'd' if
+ * the signal kills it. `wanted` has an 'x' for each process that must get the signal. */
 struct scene {
     const char *what, *kinds, *wanted;
     int64_t parents[MAX]; /* parents of the pids 100, 101, ... */
-    bool is_exposed;      /* the first one has no PID namespace of its own */
+    bool is_exposed;      /* the container shares the host's PID namespace */
 };
 
 static size_t fill(const struct scene *s, struct dkr_stop_process *v)
@@ -63,7 +63,7 @@ static void the_signal_goes_to_those_who_can_use_it(void **state)
         size_t count = fill(&scenes[i], v);
         dkr_stop_plan(v, count, FIRST, !scenes[i].is_exposed);
         for (size_t k = 0; k < count; k++) {
-            assert_int_equal(v[k].pid, FIRST + k); /* sorted */
+            assert_int_equal(v[k].pid, FIRST + k); /* the plan has sorted v by pid */
             got[k] = v[k].gets ? 'x' : '.';
         }
         got[count] = '\0';

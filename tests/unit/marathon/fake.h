@@ -36,7 +36,7 @@ struct mu_http_exchange {
     char *answer_headers;                   /* "Name: value\n" each */
     struct mu_buf body;
     bool streaming, bounded, ended, aborted, gone;
-    size_t bound; /* bytes that a stream takes before it is full; 0: any number */
+    size_t bound; /* not used */
     mu_http_closed_cb closed_cb;
     void *closed_arg;
     mu_cb drain_cb;
@@ -47,12 +47,12 @@ struct fake_task {
     char *id, *host, *ip;
     uint16_t ports[4];
     struct mu_app_task_row row;
-    size_t copies; /* views show the task so many more times */
+    size_t copies; /* queries return this many extra copies of the task */
 };
 
 struct fake_app {
     const struct mu_app *app;
-    const struct mu_app *versions[8]; /* newest first, with the current one */
+    const struct mu_app *versions[8]; /* newest first, including `app` */
     size_t version_count;
     struct fake_task tasks[8];
     size_t task_count;
@@ -74,7 +74,7 @@ struct fake_command {
     void *arg;
 };
 
-/* A request from the plugin to another server. The texts are copies. */
+/* A request from the plugin to another server. The strings are copies. */
 struct mu_http_call {
     struct mu_http_call *next;
     struct fake *f;
@@ -98,7 +98,7 @@ struct fake {
     void *instance;
     struct mu_flags *flags;
     struct http_router *router;
-    struct mu_strings patterns; /* all that the plugin serves with GET */
+    struct mu_strings patterns; /* of all the plugin's GET routes */
     const char *principal;      /* of the next requests; see team_rules.h */
     mu_http_error_body_cb error_body;
     struct mu_http_exchange *exchanges;
@@ -110,10 +110,10 @@ struct fake {
     bool stopped;
     /* The state of the core. Tests may change it. */
     bool leads, recovered;
-    /* The reason why the registry does not answer. NULL: it answers. */
+    /* The reason why the registry does not answer, or NULL if the registry answers. */
     const char *registry_why;
-    /* leader_host and leader_ip belong to another master that leads. NULL: there is
-     * none. */
+    /* leader_host and leader_ip belong to another master that leads. They are NULL if no
+     * other master leads. */
     const char *role, *leader_host;
     const char *leader_ip;
     /* The leader belongs to another system, which does not announce a port for Marathon's
@@ -136,24 +136,25 @@ struct fake {
     int64_t version_ms; /* version of the next change */
 };
 
-/* Answer the oldest call. headers: "Name: value" texts with a NULL at the end, or NULL. A
- * negative status is an error code: no answer came. */
+/* Answer the plugin's oldest request to another server. headers is NULL, or a
+ * NULL-terminated array of "Name: value" strings. A negative status is an error code, and
+ * means that no answer arrived. */
 void fake_call_answer(struct fake *f,
                       int status,
                       const char *const *headers,
                       const char *body);
 
-/* flags: "name=value" texts with a NULL at the end. NULL: all flags have their
- * defaults. */
+/* Start the plugin. flags is a NULL-terminated array of "name=value" strings, or NULL to
+ * use the defaults. */
 struct fake *fake_open(const char *const *flags);
 void fake_close(struct fake *f);
 
-/* Send a request to the plugin. target: path and query. body may be NULL. If the plugin
- * answers at once, the answer is in the exchange. The exchange lives until
+/* Send a request to the plugin. target is the path with the query. body may be NULL. If
+ * the plugin answers at once, the answer is in the exchange. The exchange lives until
  * fake_close(). */
 struct mu_http_exchange *
 fake_ask(struct fake *f, const char *method, const char *target, const char *body);
-/* The same with headers: "Name: value" texts with a NULL at the end. */
+/* Like fake_ask(), with a NULL-terminated array of "Name: value" headers. */
 struct mu_http_exchange *fake_ask_with(struct fake *f,
                                        const char *method,
                                        const char *target,
@@ -166,19 +167,19 @@ void fake_hang_up(struct mu_http_exchange *x);
 /* The client has read everything that was sent. Calls the drain callback, or returns
  * false if none is set. */
 bool fake_drain(struct mu_http_exchange *x);
-/* Send a request and compare status and body. wanted is "" for no body. If it looks like
- * JSON, the bodies are compared as JSON. */
+/* Send a request and compare status and body. wanted is "" for no body. If wanted looks
+ * like JSON, the bodies are compared as JSON. */
 struct mu_http_exchange *fake_expect(struct fake *f,
                                      const char *method,
                                      const char *target,
                                      const char *body,
                                      int status,
                                      const char *wanted);
-/* The same for an exchange that was answered later. */
+/* Compare like fake_expect(), for a request that was sent earlier. */
 void fake_expect_answer(const struct mu_http_exchange *x, int status, const char *wanted);
 
 struct fake_app *fake_add_app(struct fake *f, const char *definition);
-/* A pod with the containers "web", which has the endpoint "http", and "log". */
+/* Add a pod with the containers "web" and "log". "web" has the endpoint "http". */
 struct fake_app *fake_add_pod(struct fake *f, const char *id);
 struct fake_task *fake_add_task(struct fake *f,
                                 const char *app_id,

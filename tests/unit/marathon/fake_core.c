@@ -1,4 +1,5 @@
-/* The fake core of fake.h: tables, commands that wait for the test, and one watch. */
+/* The fake core of fake.h: it answers queries from tables, holds commands until the test
+ * answers them, and supports one watch for events. */
 #include "fake.h"
 
 #include <stdio.h>

@@ -97,7 +97,8 @@ void fake_advance(struct fake *f, uint64_t ms)
     f->now_ms = until;
 }
 
-/* The master's port has the same handlers for /v2/, so the tests only use Marathon's. */
+/* The master's port has the same handlers for /v2/, so the tests use only Marathon's
+ * port. */
 static int host_serve(const struct mu_host *h,
                       const struct mu_http_route *route,
                       struct mu_error *err)
@@ -368,7 +369,7 @@ static void on_stopped(void *arg)
 void fake_close(struct fake *f)
 {
     f->plugin->stop(f->instance, on_stopped, &f->stopped);
-    assert_false(f->stopped); /* never inside the call */
+    assert_false(f->stopped); /* callbacks never run inside the call */
     while (f->commands != NULL) {
         fake_fail(f, MU_E_UNAVAILABLE, "the end", NULL);
     }

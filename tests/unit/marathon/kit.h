@@ -22,10 +22,10 @@ json_t *kit_golden(const char *name);
 /* Decode text: a whole definition, or a partial update of base. Fails the test if there
  * are problems. */
 struct mu_app *kit_app(const char *text, const struct mu_app *base);
-/* The definition as the API answers it. The caller frees it. */
+/* The definition in the form that the API returns. The caller frees the result. */
 char *kit_app_text(const struct mu_app *app);
 json_t *kit_app_json(const struct mu_app *app);
-/* Fail the test, and print both texts, if they differ. */
+/* If the two values differ, print both and fail the test. */
 void kit_assert_json(const json_t *got, const json_t *wanted, const char *what);
 
 #endif

@@ -1,5 +1,5 @@
-/* What people see and change if they may not see or change all apps. The rules are those
- * of unit/common/team_rules.h. */
+/* Tests the API for users who may see or change only some of the apps. The access rules
+ * are in unit/common/team_rules.h. */
 #include "fake.h"
 
 #include <stdio.h>
@@ -65,8 +65,8 @@ static void open_cluster(struct cluster *c)
     f->deployment_count = 2;
 }
 
-/* Requests for each pattern with GET that the plugin serves. In the place of %s stands
- * the name of a team. */
+/* Sample requests for each GET route of the plugin. The tests replace %s with the name of
+ * a team. */
 static const struct {
     const char *pattern;
     const char *targets[8];
@@ -89,7 +89,7 @@ static const struct {
     {"/v2/tasks/delete", {"/v2/tasks/delete"}},
     {"/v2/queue", {"/v2/queue", "/v2/queue?embed=waitingFor"}},
     {"/v2/queue/{id...}", {"/v2/queue/%s/web/delay"}},
-    {"/v2/events", {"/v2/events"}}, /* without the right header: 405 */
+    {"/v2/events", {"/v2/events"}}, /* 405 without Accept: text/event-stream */
     {"/v2/eventSubscriptions", {"/v2/eventSubscriptions"}},
     {"/v2/info", {"/v2/info"}},
     {"/v2/leader", {"/v2/leader"}},
@@ -127,7 +127,8 @@ static size_t mentions(struct fake *f, const char *target, const char *text)
     return count;
 }
 
-/* Ask everything about the team. The URLs name it too, so errors may repeat its name. */
+/* Send all requests of `reads` for this team, and count the answers that contain the
+ * text. The URLs contain the team's name, so error messages may repeat that name. */
 static size_t count_mentions(struct fake *f, const char *team, const char *text)
 {
     size_t count = 0;
@@ -206,7 +207,8 @@ static void a_person_who_sees_everything_costs_no_question_per_app(void **state)
     fake_close(c.f);
 }
 
-/* Ask for an app of the other team that exists, and for one that does not. */
+/* Send the request for an existing app of the other team, and for an app that does not
+ * exist. The answers must be the same. */
 static void
 expect_the_same(struct fake *f, const char *method, const char *target, const char *body)
 {
@@ -353,7 +355,7 @@ static void a_person_who_may_only_look_changes_nothing(void **state)
                      mu_buf_str(&x->body));
         }
         assert_null(strstr(mu_buf_str(&x->body), TEAM_SECRET));
-        /* The same request is good if it comes from a person who may do this. */
+        /* The plugin accepts the same request from a user who has the permission. */
         c.f->principal = "ops";
         (void)fake_ask(c.f, requests[i][0], requests[i][1], requests[i][2]);
         fake_fail(c.f, MU_E_CONFLICT, "for the test", NULL);
@@ -385,7 +387,7 @@ static void a_change_of_a_group_leaves_hidden_apps_alone(void **state)
     assert_int_equal(k->gone_groups.count, 1);
     assert_string_equal(k->gone_groups.v[0], "/team-a/empty");
     fake_fail(c.f, MU_E_CONFLICT, "for the test", NULL);
-    /* Stopping a deployment would also concern the app of others. */
+    /* Stopping either deployment would affect an app of the other team. */
     assert_int_equal(fake_ask(c.f, "DELETE", "/v2/deployments/d-shared", NULL)->status,
                      403);
     assert_int_equal(fake_ask(c.f, "DELETE", "/v2/deployments/d-hidden", NULL)->status,

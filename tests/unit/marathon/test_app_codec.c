@@ -1,7 +1,7 @@
-/* App definitions in the formats of all Marathon versions, and the form in which Muster
- * answers them. Also what is refused, with which text (golden/..._errors.json and
- * errors.json), and that a definition which was read can be sent back without a
- * change. */
+/* Tests app definitions in the formats of all Marathon versions, and the form in which
+ * Muster returns them. A client must be able to send a returned definition back without
+ * changing the app. The files in golden/ whose names end in errors.json list the refused
+ * definitions with their error messages. */
 #include "kit.h"
 
 #include <stdio.h>
@@ -41,7 +41,7 @@ static void check_case(const json_t *c)
             fail_msg("%s: has '%s'", name, json_string_value(v));
         }
     }
-    /* A client can send back with PUT all that GET answers. */
+    /* A client can send the result of GET back with PUT, and the app stays the same. */
     struct mu_app *again = app_of(out, app);
     if (!mu_app_same_config(app, again) || app->instances != again->instances) {
         json_t *other = kit_app_json(again);
@@ -172,7 +172,8 @@ static struct mrt_body *body(const char *text)
     return b;
 }
 
-/* Every instance of an app makes all of its checks, so their number is limited. */
+/* Every instance of an app runs all checks of the app, so the number of checks is
+ * limited. */
 static void long_lists_of_checks_are_refused(void **state)
 {
     (void)state;

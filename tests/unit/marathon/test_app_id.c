@@ -1,4 +1,4 @@
-/* App ids as paths, and what task ids say. */
+/* Tests how app ids are normalised and checked, and how task ids are parsed. */
 #include "kit.h"
 
 #include <errno.h>

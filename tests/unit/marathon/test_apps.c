@@ -189,7 +189,8 @@ static void roles_of_nobody_are_dropped_and_logged_once(void **state)
                         "app=/a ignored_roles=slave_public affected_apps=2\n");
     fake_succeed(f);
     assert_int_equal(x->status, 200);
-    /* There is no warning without such a role, nor when the request is refused. */
+    /* The plugin logs no warning if the app has no unusable role, or if the request is
+     * refused. */
     mu_buf_clear(&f->log);
     fake_ask(f, "PUT", "/v2/apps/c", "{\"instances\":2}");
     fake_succeed(f);
@@ -355,7 +356,7 @@ static void changes_wait_for_each_other(void **state)
     struct mu_http_exchange *bad = fake_ask(f, "PUT", "/v2/apps/a", "{\"cmd\":1}");
     /* The core gets one change of an app at a time. */
     assert_null(fake_command(f)->next);
-    assert_int_equal(bad->status, 0); /* checked when its turn comes */
+    assert_int_equal(bad->status, 0); /* not validated before the earlier changes end */
     fake_succeed(f);
     assert_int_equal(x->status, 200);
     assert_string_equal(fake_command(f)->apps[0]->cmd, "y");
@@ -415,10 +416,11 @@ static void clients_do_not_wait_for_ever(void **state)
         "not stored yet: the registry has not answered. Please try "
         "again.\"}");
     struct mu_http_exchange *z = fake_ask(f, "PUT", "/v2/apps/a", "{\"instances\":4}");
-    /* The first change is made, because no client was told that it was not. */
+    /* The first change still takes effect. Its client was only told that the result is
+     * unknown. */
     fake_succeed(f);
     assert_int_equal(f->apps[0].app->instances, 2);
-    /* The second change is not made. */
+    /* The second change was dropped, so the next command is the one of z. */
     assert_int_equal(fake_command(f)->apps[0]->instances, 4);
     fake_succeed(f);
     assert_int_equal(z->status, 200);
@@ -742,7 +744,8 @@ static void long_lists_come_in_pieces(void **state)
     json_t *body = json_loads(mu_buf_str(&x->body), 0, NULL);
     assert_int_equal(json_array_size(json_object_get(body, "apps")), 901);
     json_decref(body);
-    /* A client that leaves before the end, and a leadership that ends before it. */
+    /* During one answer the client disconnects. During the next answer the master loses
+     * the leadership. */
     x = fake_ask(f, "GET", "/v2/apps", NULL);
     fake_hang_up(x);
     x = fake_ask(f, "GET", "/v2/apps", NULL);

@@ -231,7 +231,7 @@ static void what_is_no_json_is_named_with_place_and_cause(void **state)
         {"{\"a\":\"C:\\Users\"}",
          "line 1, column 9: a backslash in a text is written \\\\"},
         {"{\"a\":\"x}", "line 1, column 6: this quotation mark has no second one"},
-        /* here the grammar is right */
+        /* The following texts have valid JSON syntax. */
         {"{\n\"a\":12345678901234567890}", "line 2: a number is too large"},
         {"[\"\\ud800\"]", "line 1: a string has an unpaired surrogate: \\ud800 to "
                           "\\udfff must come in pairs"},

@@ -1,5 +1,5 @@
 /* Events that are sent to callback URLs: which receivers get them, in which order, and
- * what a receiver that does not answer delays. */
+ * what happens when a receiver does not answer. */
 #include "fake.h"
 
 #include <errno.h>
@@ -47,8 +47,8 @@ static void each_endpoint_gets_each_event_in_order(void **state)
     fake_close(f);
 }
 
-/* One receiver cannot be reached. The others still get their events, and this one gets
- * all events when it is back. */
+/* The receiver cannot be reached at first. The plugin keeps the events and sends them
+ * again later. */
 static void a_dead_receiver_delays_nobody_and_misses_nothing(void **state)
 {
     (void)state;

@@ -25,8 +25,8 @@ static struct fake_task *checked_task(struct fake *f)
     return fake_add_task(f, "/a", "a." UUID, MU_TASK_RUNNING, "h1", 31000);
 }
 
-/* The only task must have these results, as JSON text. NULL: the member must be
- * missing. */
+/* Compare the healthCheckResults of the only task with the JSON text `wanted`. If wanted
+ * is NULL, the task must not have this member. */
 static void assert_results(struct fake *f, const char *wanted)
 {
     struct mu_http_exchange *x = fake_ask(f, "GET", "/v2/tasks", NULL);
@@ -54,7 +54,7 @@ static void a_task_has_no_results_before_the_first(void **state)
     t->row.checks = unknown;
     t->row.check_count = 3;
     assert_results(f, NULL);
-    /* A readiness check does not count as health. */
+    /* A readiness check is not a health check. */
     const struct mu_check_result ready[3] = {{0}, {0}, {.is_known = true}};
     t->row.checks = ready;
     assert_results(f, NULL);
@@ -105,8 +105,8 @@ static void readiness_is_shown_with_the_app(void **state)
     fake_close(f);
 }
 
-/* The tasks that a deployment replaces do not count. They were ready in an earlier
- * deployment. */
+/* A deployment does not list the tasks that it replaces, because those tasks were ready
+ * in an earlier deployment. */
 static void a_deployment_shows_the_readiness_of_its_own_tasks(void **state)
 {
     (void)state;

@@ -1,5 +1,6 @@
-/* The other endpoints, and what all endpoints have in common: headers, methods,
- * readiness, CORS and limits. Also how the plugin stops. */
+/* The endpoints that have no test file of their own, such as /v2/deployments, /v2/queue
+ * and /v2/info, and what all endpoints have in common: headers, methods, readiness, CORS
+ * and limits. Also how the plugin stops. */
 #include "fake.h"
 
 #include <stdio.h>
@@ -139,7 +140,8 @@ static int64_t declined_in(const struct json_t *body, size_t entry, const char *
     return json_integer_value(json_object_get(first, "declined"));
 }
 
-/* Entries with equal reasons share their text. */
+/* The plugin reuses the JSON text for entries with equal reasons. An entry with other
+ * reasons must not get that text. */
 static void each_entry_of_the_queue_has_its_own_reasons(void **state)
 {
     (void)state;
@@ -217,7 +219,7 @@ static void info_has_the_keys_that_strict_clients_know(void **state)
                         "muster-9.9");
     assert_true(json_is_true(json_object_get(body, "elected")));
     json_decref(body);
-    f->leads = false; /* every master answers this */
+    f->leads = false; /* a standby also answers /v2/info */
     x = fake_ask(f, "GET", "/v2/info", NULL);
     body = json_loads(mu_buf_str(&x->body), 0, NULL);
     assert_true(json_is_false(json_object_get(body, "elected")));
@@ -393,7 +395,8 @@ static void stop_waits_for_the_commands_that_the_core_has(void **state)
         fake_ask(f, "POST", "/v2/apps", "{\"id\":\"a\",\"cmd\":\"x\"}");
     struct mu_http_exchange *y =
         fake_ask(f, "POST", "/v2/apps", "{\"id\":\"b\",\"cmd\":\"x\"}");
-    /* This fails unless the plugin stops. The core answers the first change. */
+    /* fake_close() stops the plugin, and then answers the first command. It fails the
+     * test if the plugin does not finish its stop. */
     fake_close(f);
     (void)x;
     (void)y;

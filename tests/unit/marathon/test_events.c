@@ -100,7 +100,8 @@ static void silence_is_filled_every_ten_seconds(void **state)
     fake_close(f);
 }
 
-/* The JSON of the first frame. It must have that name. */
+/* Remove the first frame from the stream and return its JSON. The frame's event must have
+ * the given name. */
 static json_t *data(struct mu_http_exchange *x, const char *name)
 {
     char head[128];
@@ -269,7 +270,9 @@ static void slow_readers_are_cut_off_and_nobody_else(void **state)
     struct mu_http_exchange *slow = subscribe(f, "/v2/events");
     struct mu_http_exchange *quick = subscribe(f, "/v2/events");
     struct mu_event ev = {.type = MU_EV_APP_TERMINATED, .app_id = "/a"};
-    for (int i = 0; i < 3; i++) { /* with the two attached events, that makes five */
+    /* `slow` has two unread event_stream_attached events. Three more events reach the
+     * limit of five. */
+    for (int i = 0; i < 3; i++) {
         fake_emit(f, &ev);
         assert_true(fake_drain(quick));
     }
@@ -282,7 +285,8 @@ static void slow_readers_are_cut_off_and_nobody_else(void **state)
     fake_drain(quick);
     fake_emit(f, &ev);
     assert_string_equal(names(quick), "app_terminated_event ");
-    /* The reader is too slow during one event. It was the last one, so the watch ends. */
+    /* Now `quick` also stops reading and is disconnected. It was the last subscriber, so
+     * the plugin ends its watch. */
     for (int i = 0; i < 6; i++) {
         fake_emit(f, &ev);
     }
@@ -300,7 +304,7 @@ static void streams_end_with_the_leadership(void **state)
     fake_emit(f, &ev);
     assert_true(x->ended);
     assert_int_equal(f->watches, 0);
-    x = subscribe(f, "/v2/events"); /* clients can subscribe in the next reign */
+    x = subscribe(f, "/v2/events"); /* this works when the master leads again */
     assert_int_equal(f->watches, 1);
     fake_close(f); /* stop() ends the streams, too */
 }

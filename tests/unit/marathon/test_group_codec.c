@@ -136,7 +136,8 @@ static void special_bodies_scale_or_go_back(void **state)
     assert_true(g.roll_back);
     assert_string_equal(g.version, "2016-01-01T00:00:00.000Z");
     mrt_group_release(&g);
-    /* A group that a client sends back has a version, too. */
+    /* A group that a client has read and sends back also has a version. This is no
+     * rollback. */
     assert_true(
         decode("{\"id\":\"/p\",\"version\":\"v\",\"apps\":[],\"groups\":[],\"pods\":[],"
                "\"dependencies\":[]}",

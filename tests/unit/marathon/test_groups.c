@@ -206,10 +206,10 @@ static void the_version_of_a_group_without_apps_can_be_read(void **state)
     const char *version = json_string_value(json_array_get(versions, 0));
     snprintf(url, sizeof(url), "/v2/groups/p/empty/versions/%s", version);
     assert_outline(f, url, "/p/empty(|)");
-    /* The group around it had this version too, with the apps that it has now. */
+    /* The parent group /p also has this version, with its current apps. */
     snprintf(url, sizeof(url), "/v2/groups/p/versions/%s", version);
     assert_outline(f, url, "/p(/p/web |/p/db(/p/db/mongo |)/p/empty(|))");
-    /* The group did not exist yet when the first app was created. */
+    /* /p/empty did not exist yet when the first app of /p was created. */
     assert_outline(f, "/v2/groups/p/versions/" T1, "/p(/p/web |)");
     json_decref(versions);
     fake_close(f);
@@ -290,7 +290,7 @@ static void groups_are_scaled_and_rolled_back_whole(void **state)
     x = fake_ask(f, "PUT", "/v2/groups/p", "{\"version\":\"" T1 "\"}");
     assert_int_equal(fake_command(f)->app_count, 1);
     assert_string_equal(fake_command(f)->apps[0]->cmd, "x");
-    /* This app did not exist at that version. */
+    /* The rollback deletes /p/db/mongo, which did not exist in that version. */
     assert_int_equal(fake_command(f)->ids.count, 1);
     assert_string_equal(fake_command(f)->ids.v[0], "/p/db/mongo");
     fake_fail(f, MU_E_UNAVAILABLE, "no", NULL);

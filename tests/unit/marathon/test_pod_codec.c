@@ -1,5 +1,5 @@
-/* Pod definitions: each member comes back as it was given, and what a pod cannot have is
- * refused at its member (golden/pods.json and pods_errors.json). */
+/* Pod definitions: each member is returned as it was given (golden/pods.json). An invalid
+ * definition is refused with the path of the wrong member (golden/pods_errors.json). */
 #include "kit.h"
 
 #include <stdlib.h>
@@ -65,7 +65,7 @@ static void check_case(const json_t *c)
     json_object_foreach (json_object_get(c, "has"), key, v) {
         kit_assert_json(json_object_get(out, key), v, name);
     }
-    /* A client can send back all that GET answers. */
+    /* A client can send the result of GET back, and the pod stays the same. */
     struct mu_app *again = pod_of(out, name);
     assert_true(mu_app_same_config(pod, again));
     assert_int_equal(pod->instances, again->instances);
@@ -129,15 +129,15 @@ static void a_pod_needs_what_its_containers_and_its_executor_need(void **state)
     assert_int_equal(pod->disk_milli, (5 + 0 + 0 + 1) * 1000);
     assert_int_equal(pod->gpus, 1);
     assert_int_equal(pod->port_count, 3);
-    /* The index counts the endpoints of the container. */
+    /* port_index is an index into the endpoints of the container. */
     assert_int_equal(pod->pod->containers[0].checks.v[0].port_index, 1);
     assert_int_equal(pod->pod->containers[1].checks.v[0].port_index, 0);
     mu_app_unref(pod);
     json_decref(cases);
 }
 
-/* With an image, the words are arguments of its entrypoint, unless the pod replaces
- * that. */
+/* If a container has an image, argv holds the arguments for the image's entrypoint. With
+ * overrideEntrypoint, argv replaces the entrypoint. */
 static void commands_take_the_form_that_the_agent_runs(void **state)
 {
     (void)state;

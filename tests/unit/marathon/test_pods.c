@@ -17,7 +17,7 @@ static json_t *body_of(const struct mu_http_exchange *x)
     return body;
 }
 
-/* Clients find out with HEAD whether a server has pods. The server answers it with the
+/* Clients find out with HEAD whether a server has pods. The server answers HEAD with the
  * handler of GET. */
 static void pods_are_supported_even_if_there_are_none(void **state)
 {
@@ -44,7 +44,7 @@ static void a_created_pod_is_answered_when_it_is_stored(void **state)
     assert_string_equal(json_string_value(json_object_get(body, "id")), "/shop/pod");
     assert_string_equal(json_string_value(json_object_get(body, "version")), FAKE_WALL);
     json_decref(body);
-    /* The apps do not show it. */
+    /* /v2/apps does not show the pod. */
     fake_expect(f, "GET", "/v2/apps", NULL, 200, "{\"apps\":[]}");
     fake_expect(f, "GET", "/v2/apps/shop/pod", NULL, 404,
                 "{\"message\":\"App '/shop/pod' does not exist\"}");

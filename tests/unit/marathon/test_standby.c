@@ -1,5 +1,6 @@
-/* A master that does not lead passes requests on. While no leader is known, it keeps them
- * for a while. It never sends a request again that may have been carried out. */
+/* A master that does not lead forwards requests to the leader. While no leader is known,
+ * this master keeps the requests for a while. If the leader may have carried out a
+ * change, the master never sends that change again. */
 #include "fake.h"
 
 #include <errno.h>
@@ -70,7 +71,7 @@ static void without_a_leader_a_request_waits_for_one(void **state)
     fake_advance(f, 100);
     fake_call_answer(f, 200, json, "{}");
     fake_expect_answer(x, 200, "{}");
-    /* The same when this process becomes the leader. */
+    /* A waiting request is also answered when this process becomes the leader. */
     x = fake_ask(f, "GET", "/v2/apps", NULL);
     fake_call_answer(f, -ECONNREFUSED, NULL, "");
     f->leader_host = NULL;
@@ -108,7 +109,7 @@ static void a_change_that_was_not_sent_waits_for_a_leader(void **state)
     fake_advance(f, 100);
     fake_call_answer(f, 201, json, "{}");
     fake_expect_answer(x, 201, "{}");
-    /* The attempt to connect has used up the time. */
+    /* The attempt to connect takes longer than a request may wait for a leader. */
     x = fake_ask(f, "POST", "/v2/apps", "{}");
     fake_advance(f, 6000);
     fake_call_answer(f, -EHOSTUNREACH, NULL, "");
@@ -130,7 +131,7 @@ static void what_a_leader_may_have_done_is_not_sent_again(void **state)
     fake_advance(f, 100);
     fake_call_answer(f, 200, json, "{}");
     fake_expect_answer(x, 200, "{}");
-    /* A change may be sent again if the leader has refused to take it. */
+    /* A change may be sent again if the leader has refused it with X-Muster-Not-Taken. */
     x = fake_ask(f, "POST", "/v2/apps", "{}");
     fake_call_answer(f, 503, not_taken, "");
     fake_advance(f, 100);
@@ -161,8 +162,8 @@ static void requests_do_not_go_in_circles(void **state)
     fake_close(f);
 }
 
-/* Any proxy may add its own Via header, even one whose name is similar to this
- * master's. */
+/* Any proxy may add a Via header. A name that only resembles this master's name must not
+ * be mistaken for a loop. */
 static void request_through_a_foreign_proxy_is_passed_on(void **state)
 {
     (void)state;
@@ -179,7 +180,8 @@ static void request_through_a_foreign_proxy_is_passed_on(void **state)
     fake_close(f);
 }
 
-/* The leader's name may be known only to clients, so the standby uses its address. */
+/* Perhaps only clients can resolve the leader's host name, so the standby connects to the
+ * leader's IP address. */
 static void the_leader_is_connected_to_by_address(void **state)
 {
     (void)state;
@@ -355,8 +357,8 @@ static void another_leader_ends_the_wait_for_the_old_one(void **state)
     fake_close(f);
 }
 
-/* A change that waits for another one has not been sent to the core. So the next leader
- * can get it when this leadership ends. */
+/* A change that waits for an earlier change has not been sent to the core. So this master
+ * can forward the waiting change to the next leader when it loses the leadership. */
 static void changes_that_only_waited_go_to_the_next_leader(void **state)
 {
     (void)state;
@@ -456,7 +458,7 @@ static void stop_answers_what_is_kept_and_what_is_under_way(void **state)
     assert_int_equal(fake_ask(f, "GET", "/v2/apps", NULL)->status, 0);
     f->leader_host = NULL;
     assert_int_equal(fake_ask(f, "GET", "/v2/apps", NULL)->status, 0);
-    fake_close(f); /* which fails if an exchange, a timer or a call is left */
+    fake_close(f); /* fails the test if an exchange, a timer or a call is left */
 }
 
 int main(void)

@@ -1,6 +1,6 @@
-/* The speed and the memory of native containers. The benchmark prints numbers and checks
- * none. Goals: less than 10 ms for a launch, more than 300 launches per second, and less
- * than 1 MB for each running task beside the task itself. */
+/* The speed and the memory of native containers. The benchmark prints its results but
+ * does not check them. Goals: less than 10 ms for a launch, more than 300 launches per
+ * second, and less than 1 MB of overhead for each running task. */
 #include "kit.h"
 
 #include <dirent.h>

@@ -7,15 +7,16 @@
 
 struct fake_images {
     struct nat_image image;
-    const char *refusal; /* NULL: there is an image */
-    bool is_slow;        /* nobody gets the image before the wait is cancelled */
+    const char *refusal; /* the store's error; NULL: no error */
+    bool is_slow;        /* a request for the image is never answered */
     int users;           /* containers that use the image */
     int kept;
 };
 
 extern struct fake_images fake_images;
 
-/* Make the image's files below dir. Returns false if this host has no static busybox. */
+/* Create the image's files below dir. Returns false if this host has no static
+ * busybox. */
 bool fake_images_fill(const char *dir);
 
 #endif

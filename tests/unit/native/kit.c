@@ -55,10 +55,10 @@ static void on_exited(void *arg,
 
 static const struct mu_containerizer_events events = {on_exited};
 
-/* The root group of this program alone. Several programs may run at once with the same
- * container ids. No folder of the path is shared, so that no program removes it while
- * another one creates its own groups below. The second process of a test inherits the
- * name. */
+/* The name of this test program's root cgroup. Several test programs may run at once with
+ * the same container ids, so each has its own root. They do not share any folder of the
+ * path, because one program could remove a shared folder while another program creates
+ * groups in it. A child process that plays the agent inherits the name. */
 static const char *kit_cgroup_root(void)
 {
     static const char name[] = "MUSTER_TEST_CGROUP_ROOT";
@@ -78,8 +78,8 @@ char *kit_cgroup(const char *controller, const char *name)
 static const char *const controllers[] = {"cpu",     "cpuacct", "memory",
                                           "systemd", "unified", "."};
 
-/* Remove the root groups. This fails while containers are in them, so the last one
- * removes them. */
+/* Remove the root cgroups. The removal fails while they contain containers, so it
+ * succeeds only in the last kit_close(). */
 static void remove_cgroup_roots(void)
 {
     for (size_t i = 0; i < sizeof(controllers) / sizeof(controllers[0]); i++) {
@@ -156,7 +156,7 @@ static void stop_plugin(struct kit *k)
 {
     bool stopped = false;
     k->plugin->stop(k->instance, set_flag, &stopped);
-    assert_false(stopped); /* never inside the call */
+    assert_false(stopped); /* callbacks never run inside the call */
     kit_wait(k, &stopped);
     k->plugin->destroy(k->instance);
 }
@@ -250,7 +250,7 @@ void kit_launch_task(struct kit *k,
     spec.agent_label = k->work_dir;
     struct mu_error err;
     int rc = k->ops->launch(k->instance, &spec, on_launched, out, &err);
-    assert_false(out->done); /* never inside the call */
+    assert_false(out->done); /* callbacks never run inside the call */
     if (rc < 0) {
         out->done = true;
         out->status = rc;
@@ -454,7 +454,7 @@ size_t kit_count_processes(const struct kit *k, const char *id)
     struct dirent *e;
     while ((e = readdir(d)) != NULL) {
         if (e->d_name[0] >= '1' && e->d_name[0] <= '9') {
-            count += has_environment(e->d_name, entry); /* a zombie has none */
+            count += has_environment(e->d_name, entry); /* false for a zombie */
         }
     }
     closedir(d);
@@ -463,7 +463,7 @@ size_t kit_count_processes(const struct kit *k, const char *id)
 
 void kit_wait_processes(struct kit *k, const char *id, size_t count)
 {
-    while (kit_count_processes(k, id) < count) { /* the test's time limit ends this */
+    while (kit_count_processes(k, id) < count) { /* or until the test times out */
         kit_pause(k, 5);
     }
 }

@@ -16,7 +16,7 @@
 
 struct kit_exit {
     struct mu_container_id id;
-    struct mu_container_exit how; /* its message is NULL: see text */
+    struct mu_container_exit how; /* how.message is NULL; use `text` */
     char text[256];
 };
 
@@ -34,7 +34,7 @@ struct kit {
     const struct mu_containerizer_ops *ops;
     void *instance;
     struct flags *flags;
-    const struct mu_flags *values; /* belong to flags */
+    const struct mu_flags *values; /* owned by `flags` */
     char *work_dir;
     bool owns_work_dir;
     bool changed; /* set by each exit event */
@@ -54,8 +54,9 @@ struct kit_answer {
     char text[512];
 };
 
-/* launcher is "linux" or "posix". If work_dir is NULL, the kit makes one and removes it
- * at the end. extra is one more flag, such as "--cgroups_enable_cfs", or NULL. */
+/* launcher is "linux" or "posix". If work_dir is NULL, the kit creates a directory and
+ * removes it at the end. extra is one more flag, such as "--cgroups_enable_cfs", or
+ * NULL. */
 struct kit *kit_open(const char *launcher, const char *work_dir, const char *extra);
 /* Stop the plugin. The containers go on running. */
 void kit_close(struct kit *k);
@@ -65,8 +66,8 @@ void kit_restart(struct kit *k);
 /* A task with a shell command, 64 MB and 0.1 cpus. The caller may change it before the
  * launch. */
 struct mu_task_info *kit_task(const char *command);
-/* Start a launch. It takes over the reference to task. *out is filled when the answer
- * comes. */
+/* Start a launch. This function takes over the reference to task. *out is filled when the
+ * answer arrives. */
 void kit_launch_task(struct kit *k,
                      const char *id,
                      struct mu_task_info *task,
@@ -78,8 +79,8 @@ int kit_destroy(struct kit *k, const char *id); /* waits; returns the status */
 void kit_wait(struct kit *k, const bool *flag);
 const struct kit_exit *kit_wait_exit(struct kit *k, const char *id);
 const struct kit_exit *kit_find_exit(const struct kit *k, const char *id);
-/* Recover with these ids as known containers, and wait. launched: their launches
- * succeeded before the agent stopped. The results are in k->recovered. */
+/* Recover with these ids as known containers, and wait. `launched` is true if their
+ * launches succeeded before the agent stopped. The results are in k->recovered. */
 void kit_recover(struct kit *k, const char *const *ids, size_t count, bool launched);
 const struct kit_recovered *kit_find_recovered(const struct kit *k, const char *id);
 int kit_kill(struct kit *k, const char *id, int signal_number);
@@ -96,14 +97,14 @@ char *kit_sandbox(const struct kit *k, const char *id); /* the caller frees */
  * count. */
 size_t kit_count_processes(const struct kit *k, const char *id);
 
-/* Wait until at least that many can be counted. While the kernel loads a program, the
- * process has no environment and is not counted. */
+/* Wait until kit_count_processes() returns at least `count`. While the kernel loads a
+ * program, the process has no environment and is not counted. */
 void kit_wait_processes(struct kit *k, const char *id, size_t count);
 /* Fails the test if a process, cgroup, state directory or mount is left. */
 void kit_assert_nothing_left(const struct kit *k, const char *id);
 /* The path of a file or group below this program's root group. The caller frees it. */
 char *kit_cgroup(const char *controller, const char *name);
-bool kit_has_memory_cgroup(void); /* while a kit with launcher=linux is open */
+bool kit_has_memory_cgroup(void); /* needs an open kit with launcher=linux */
 bool kit_is_root(void);
 
 #endif

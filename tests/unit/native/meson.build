@@ -1,4 +1,4 @@
-# The plugin is linked in, so that its parts can be tested one by one and the whole under sanitizers and valgrind.
+# The plugin is linked in, so that tests can call its parts directly, and so that sanitizers and valgrind check the whole plugin.
 if dep_cmocka.found() and 'containerizer_mesos' in plugin_targets
     native_lib = plugin_parts['containerizer_mesos']
     native_inc = [inc_plugins, include_directories('../../../plugins/containerizer/mesos')]

@@ -1,5 +1,5 @@
-/* The life of a container: first stories in the pure state machine, then random events.
- * After each event, the test checks the machine's invariants. */
+/* Tests the state machine of a native container, first with fixed scenarios and then with
+ * random events. After each event, the test checks the machine's invariants. */
 #include <errno.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -275,7 +275,8 @@ static void recovery_of_a_living_container(void **state)
          .type = NAT_EV_ENDED, .status = &exit_1);
 }
 
-/* The supervisor is still setting the container up when adopt_ms is over. */
+/* The supervisor is still setting the container up when the recovery stops waiting for it
+ * (adopt_ms). */
 static void a_start_that_fails_after_the_recovery_ends_the_container(void **state)
 {
     (void)state;
@@ -373,7 +374,8 @@ static void count_effects(struct walk *w, const struct nat_effects *fx)
     }
 }
 
-/* An event that can come in this state, or one that comes late. */
+/* Return a random event. It may be an event that this state expects, or a late event of
+ * an earlier state. */
 static struct nat_event random_event(struct walk *w, const struct nat_machine *c)
 {
     static const struct nat_status statuses[] = {

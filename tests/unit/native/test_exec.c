@@ -1,5 +1,6 @@
-/* Programs beside a container's command. tests/contract/containerizer_exec.c tests what
- * all containerizers must do. This file tests the rest. */
+/* Tests additional programs that run in a native container (exec).
+ * tests/contract/containerizer_exec.c tests what all containerizers must do. This file
+ * tests the rest. */
 #include "kit.h"
 
 #include <errno.h>
@@ -29,7 +30,7 @@ struct program {
     bool has_output, ended;
     char out[4096];
     size_t len;
-    struct mu_exec_exit how; /* message is NULL: see text */
+    struct mu_exec_exit how; /* how.message is NULL; use `text` */
     char text[256];
 };
 
@@ -161,7 +162,8 @@ static void descriptors_and_signals_are_clean(void **state)
                                "100\n200\n");
 }
 
-/* The program must be in the container's own groups. Their names end with its id. */
+/* The program must be in the container's own groups. The names of these groups end with
+ * the container's id. */
 static void assert_same_groups(struct kit *k)
 {
     struct program p;
@@ -229,7 +231,7 @@ static void program_that_cannot_be_killed_is_not_waited_for_long(void **state)
     struct program p;
     begin(k, &p, "echo up; exec sleep 1000", false);
     kit_wait(k, &p.has_output);
-    /* The helper stands still, as if the kernel delayed it. */
+    /* Stop the helper, to simulate a process that hangs in the kernel. */
     assert_true(signal_helpers(SIGSTOP) > 0);
     k->ops->exec_kill(p.x);
     kit_wait(k, &p.ended);
@@ -292,7 +294,7 @@ static void death_of_the_agent_ends_the_program_and_not_the_container(void **sta
     kit_wait_processes(k, "c1", 3);
     assert_int_equal(kill(agent, SIGKILL), 0);
     assert_int_equal(waitpid(agent, NULL, 0), agent);
-    while (kit_count_processes(k, "c1") > 1) { /* the test's time-out ends it */
+    while (kit_count_processes(k, "c1") > 1) { /* or until the test times out */
         kit_pause(k, 5);
     }
     kit_recover(k, c1, 1, true);
@@ -308,7 +310,7 @@ static void death_of_the_agent_ends_the_program_and_not_the_container(void **sta
 int main(int argc, char **argv)
 {
     own_path = argv[0];
-    (void)signal(SIGPIPE, SIG_IGN); /* the agent does the same */
+    (void)signal(SIGPIPE, SIG_IGN); /* the agent also ignores this signal */
     if (argc == 4 && strcmp(argv[1], "agent") == 0) {
         return play_agent(argv);
     }

@@ -41,7 +41,7 @@ static void out_of_memory_is_reported_as_such(void **state)
     }
     struct mu_task_info *t = kit_task("");
     free(t->command.value);
-    /* The kernel kills the child. The shell itself would go on. */
+    /* The kernel kills the child. The outer shell would continue without it. */
     t->command.value = mu_xasprintf("sh -c '%s'; sleep 1000", balloon);
     mu_resources_release(&t->resources);
     assert_int_equal(mu_resources_parse("cpus:1;mem:32", "*", &t->resources, NULL), 0);
@@ -124,8 +124,9 @@ static void what_a_task_nests_in_its_cgroup_is_removed(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
-/* Use the unified hierarchy as the only one. It has no controllers here. But groups,
- * their kill file and starting a process inside them work as on a host with only v2. */
+/* Use only the unified hierarchy of a host with cgroup v1. That hierarchy has no
+ * controllers. But the test can create groups, start a process in them and use
+ * cgroup.kill, as on a host with only v2. */
 static void v2_group_holds_and_ends_the_container(void **state)
 {
     (void)state;
@@ -164,7 +165,7 @@ static void write_text(const char *dir, const char *name, const char *text)
 
 /* In a container with a cgroup namespace, an agent finds a root group that contains
  * processes and has the cpu controller. The kernel then lets no process enter new groups
- * below it. Here, a threaded group has the same effect. */
+ * below that root group. Here, a threaded group has the same effect. */
 static void tasks_run_without_groups_that_cannot_be_entered(void **state)
 {
     (void)state;
@@ -208,15 +209,15 @@ static void trial_that_was_cut_off_is_cleaned_up(void **state)
     if (root[0] == '\0') {
         skip();
     }
-    /* There is no such process. */
+    /* No process has the pid 999999999. */
     mu_auto_free char *old = mu_xasprintf("%s/trial-999999999", root);
     mu_auto_free char *other = mu_xasprintf("%s/trial-%d", root, (int)getppid());
     assert_int_equal(mkdir(old, 0755), 0);
     assert_int_equal(mkdir(other, 0755), 0);
     nat_cgroups_try(&layout, &missing);
     bool is_gone = access(old, F_OK) < 0, stays = access(other, F_OK) == 0;
-    /* Look at our own directories only: those of other tests come and go, and find fails
-     * when one of them vanishes. */
+    /* Search only the directories of this test. Other tests create and remove their
+     * directories meanwhile, and `find` fails if a directory vanishes. */
     mu_auto_free char *clean = mu_xasprintf(
         "for d in /sys/fs/cgroup/%s* /sys/fs/cgroup/*/%s* /sys/fs/cgroup/*/*/%s*; do "
         "[ ! -d $d ] || find $d -depth -type d -delete || exit 1; done",
@@ -271,8 +272,8 @@ static void delegated_group_that_cannot_be_entered_is_dropped(void **state)
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
-/* Move this process. A service manager kills all processes in the agent's group when it
- * stops the agent. */
+/* Move this process into the cgroup `dir`. A service manager kills all processes in the
+ * agent's group when it stops the agent. */
 static void move_to_group(const char *dir, bool is_v2)
 {
     mu_auto_free char *file =

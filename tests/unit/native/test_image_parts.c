@@ -1,5 +1,5 @@
-/* The pure parts of the store of images: names, the image's configuration, messages of
- * programs, and the choice of the image to remove. */
+/* The pure parts of the store of images: names, the image's configuration, error messages
+ * of tools such as skopeo, and the choice of the image to remove. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -97,7 +97,7 @@ static void what_is_no_name_is_refused_with_the_name(void **state)
         }
         assert_non_null(strstr(err.text, "image '"));
     }
-    /* It would not fit into a file name. */
+    /* This name is too long for a file name. */
     memset(text, 'a', sizeof(text));
     text[sizeof(text) - 1] = '\0';
     assert_int_equal(nat_image_name_parse(text, &hub, &(struct nat_image_name){0}, NULL),
@@ -249,7 +249,8 @@ static void the_oldest_image_that_nobody_uses_goes_first(void **state)
     char name[] = "first";
     assert_string_equal(nat_stock_oldest(&s, is_excluded, name)->digest, c);
 
-    /* A name moves to another image, and goes with it. */
+    /* A name can move to another image. When that image is removed, the name is removed
+     * too. */
     nat_stock_name(&s, "first", c);
     assert_string_equal(nat_stock_find(&s, "first")->digest, c);
     nat_stock_drop(&s, nat_stock_find(&s, "first")->digest);

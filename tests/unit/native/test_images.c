@@ -1,6 +1,6 @@
 /* The store of images with a real loop and real directories. Small scripts stand in for
- * skopeo and umoci. They note each call in the file `log`, and files beside them make a
- * step fail or hang. */
+ * skopeo and umoci. The scripts record each call in the file `log`. A file `fail.STEP` or
+ * `hang.STEP` in their directory makes that step fail or hang. */
 #include "kit.h"
 
 #include <errno.h>
@@ -22,11 +22,13 @@
 
 #define A16 "aaaaaaaaaaaaaaaa"
 #define C16 "cccccccccccccccc"
-/* The digest of the manifest depends on the name, that of the configuration does not. */
+/* The digest of the image's configuration. The scripts report the same digests for every
+ * image name. */
 #define CONFIG C16 C16 C16 C16
 
-/* `step` notes a call, and then does what the test wants of it. A pull that hangs has a
- * child, which must end, too. */
+/* The shell function `step` records a call, and then fails or hangs if the test has asked
+ * for that. A step that hangs has a child process, which must also end when the pull is
+ * cancelled. */
 static const char common[] =
     "#!/bin/sh\n"
     "dir=$(dirname \"$0\")\n"
@@ -194,7 +196,7 @@ static struct nat_image_wait *get(struct fixture *x,
         &(struct nat_image_ask){
             .name = name, .force = force, .sandbox = sandbox, .container = &id},
         on_image, out);
-    assert_false(out->done); /* never inside the call */
+    assert_false(out->done); /* callbacks never run inside the call */
     return w;
 }
 
@@ -240,7 +242,7 @@ static size_t count_work(const struct fixture *x)
     mu_auto_free char *command = mu_xasprintf("%s/images/work/.", x->work_dir);
     struct stat st;
     assert_int_equal(stat(command, &st), 0);
-    return st.st_nlink - 2; /* each directory in it has a link to it */
+    return st.st_nlink - 2; /* each subdirectory adds one link */
 }
 
 /* Wait until the directories of pulls are removed. */
@@ -349,7 +351,7 @@ static void a_missing_program_is_named(void **state)
     struct fixture *x = *state;
     struct answer a;
     remove_text(x, "umoci");
-    /* The agent's own PATH may have the real one. */
+    /* The agent's own PATH may contain the real programs. */
     struct nat_instance *n = x->k->instance;
     free(n->path);
     n->path = mu_xstrdup(x->bin);
@@ -384,7 +386,7 @@ static void a_pull_ends_when_nobody_waits_for_it(void **state)
     struct nat_image_wait *first = get(x, "c1", "busybox", false, NULL, &a);
     wait_for_hang(x);
     struct nat_image_wait *second = get(x, "c2", "busybox", false, NULL, &b);
-    kit_pause(x->k, 50); /* the search for credentials is over */
+    kit_pause(x->k, 50); /* let the search for credentials finish */
     mu_buf_init(&text, 200);
     assert_int_equal(nat_images_progress(second, &mark, &text), 0);
     assert_non_null(strstr(mu_buf_str(&text), "pulling image 'busybox:latest'"));
@@ -396,7 +398,7 @@ static void a_pull_ends_when_nobody_waits_for_it(void **state)
     int pid = 0;
     assert_int_equal(sscanf(pid_text, "%d", &pid), 1);
     kit_pause(x->k, 50);
-    assert_int_equal(kill(pid, 0), 0); /* the second one still waits */
+    assert_int_equal(kill(pid, 0), 0); /* `second` still waits, so the pull runs */
     nat_images_cancel(second);
     wait_for_clean_work(x);
     assert_int_equal(kill(pid, 0), -1);
@@ -413,7 +415,8 @@ static uint64_t fast_now_ms(const struct mu_host *h)
     return now_ms += 10;
 }
 
-/* A look at the progress takes time itself. */
+/* The clock advances each time it is read. The store must not mistake this for a pull
+ * that has stalled. */
 static void a_pull_that_goes_on_is_not_given_up(void **state)
 {
     struct fixture *x = *state;
@@ -460,7 +463,7 @@ static void a_wait_can_be_cancelled_at_every_moment(void **state)
     get_now(x, "c2", &a);
     release(x, "c2");
     prune(x, NULL);
-    assert_false(exists(a.rootfs)); /* no use is left */
+    assert_false(exists(a.rootfs)); /* no container uses the image */
 }
 
 static void images_that_nobody_uses_can_be_removed(void **state)
@@ -570,7 +573,8 @@ static void after_a_restart_containers_keep_their_images(void **state)
     assert_false(exists(a.rootfs));
 }
 
-/* The agent stops while a program works. The next one finds no half of an image. */
+/* The agent stops while skopeo or umoci runs. The next agent must not find an incomplete
+ * image. */
 static void a_stop_in_each_step_leaves_nothing_behind(void **state)
 {
     static const char *const steps[] = {"inspect", "copy", "unpack"};
@@ -602,8 +606,8 @@ static void leftovers_of_a_crash_are_not_taken_for_images(void **state)
     get_now(x, "c1", &a);
     wait_for_clean_work(x);
     kit_close(x->k);
-    /* The agent died while it removed the image: the files are in work/, but the names
-     * and the use are still there. */
+    /* The agent died while it removed the image: the files are in work/, but the store
+     * still records the image's names and the container that uses the image. */
     mu_auto_free char *image = mu_xasprintf("%s/images/images/" CONFIG, x->work_dir);
     mu_auto_free char *gone = mu_xasprintf("%s/images/work/gone", x->work_dir);
     mu_auto_free char *link = mu_xasprintf("%s/images/work/link", x->work_dir);

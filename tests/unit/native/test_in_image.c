@@ -1,4 +1,5 @@
-/* Containers that run in an image, on the real kernel. Only root may mount. */
+/* Containers that run in an image, on the real kernel. The tests need root, because they
+ * mount file systems. */
 #include "kit.h"
 
 #include <errno.h>
@@ -42,7 +43,7 @@ static int close_kit(void **state)
     return 0;
 }
 
-/* A task in the image. command NULL: the image's own. */
+/* A task in the image. If command is NULL, the task runs the image's command. */
 static struct mu_task_info *task(const char *command)
 {
     struct mu_task_info *t = kit_task(command != NULL ? command : "");
@@ -102,7 +103,7 @@ static void container_has_its_own_files(void **state)
     static char after[4096];
     read_host_file("/etc/hosts", after, sizeof(after));
     assert_string_equal(after, hosts);
-    /* The image itself is as before. */
+    /* The image itself is unchanged. */
     mu_auto_free char *path = mu_xasprintf("%s/srv/file", image_dir);
     read_host_file(path, after, sizeof(after));
     assert_string_equal(after, "below\n");
@@ -136,7 +137,7 @@ static void sandbox_environment_and_user_are_those_of_the_image(void **state)
 static void named_user_is_that_of_the_host(void **state)
 {
     assert_int_equal(chmod(((struct kit *)*state)->work_dir, 0755), 0);
-    /* The image's setuid programs do not make it root. */
+    /* The image's setuid programs must not give the task root's rights. */
     struct mu_task_info *t = task("id -u; grep nosuid /proc/mounts | grep -c ' / '");
     t->command.user = mu_xstrdup("nobody");
     assert_string_equal(output_of(*state, t), "65534\n1\n");
@@ -265,8 +266,9 @@ static void assert_exec(struct kit *k, const char *command, const char *expected
     assert_string_equal(p.out, expected);
 }
 
-/* A container may replace the directory in which its programs start by a link to one of
- * the host's directories that a new process has open. */
+/* A container may replace the working directory of its programs with a link to
+ * /proc/self/fd/N. The new process may have a directory of the host open under that
+ * descriptor. */
 static void link_does_not_lead_a_program_to_the_host(void **state)
 {
     struct kit *k = *state;
@@ -296,7 +298,7 @@ static void programs_and_a_later_agent_find_the_same_container(void **state)
     struct kit *k = *state;
     fake_images.image.user = "app";
     fake_images.image.workdir = "/srv";
-    /* The user may not write to "/", but to the sandbox. */
+    /* The user may not write to "/", so the test provides /file as a volume. */
     struct mu_task_info *t = task("echo up; exec sleep 1000");
     mu_auto_free char *dir = mu_xasprintf("%s/file", k->work_dir);
     FILE *f = fopen(dir, "w");

@@ -1,5 +1,5 @@
-/* How resources become cgroup settings, and how the plugin finds out what a host has. The
- * hosts are fake directory trees. */
+/* How resources become cgroup settings, and how the plugin detects the cgroups of a host.
+ * The hosts are fake directory trees. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -333,8 +333,8 @@ static void v2_usage_is_read(void **state)
     assert_int_equal(nat_usage_read(&l, "other", 0, &u), -ESRCH);
 }
 
-/* Without groups, the figures come from /proc, which forgets processes that have ended.
- */
+/* Without cgroups, the usage comes from /proc, which does not list processes that have
+ * ended. */
 static void time_of_ended_processes_counts(void **state)
 {
     (void)state;
@@ -358,7 +358,7 @@ static void time_of_ended_processes_counts(void **state)
     close(ends[0]);
     struct mu_container_usage u;
     int rc = nat_usage_read(&none, "id", pid, &u);
-    /* If a check below fails, nothing may be left. */
+    /* Kill the processes before the checks, so that a failed check leaves none behind. */
     nat_procs_signal_below(pid, SIGKILL);
     assert_int_equal(waitpid(pid, NULL, 0), pid);
     assert_int_equal(rc, 0);

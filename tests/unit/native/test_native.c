@@ -1,5 +1,5 @@
-/* The native containerizer on the real kernel: once with all that root may do
- * (launcher=linux), and once without (launcher=posix). */
+/* The native containerizer on the real kernel: once with the namespaces and cgroups that
+ * need root (launcher=linux), and once without them (launcher=posix). */
 #include "kit.h"
 
 #include <errno.h>
@@ -115,14 +115,14 @@ static struct kept read_kept(const struct kit *k, const char *id)
         assert_int_equal(fread(r.text, 1, (size_t)(r.size - r.from), f), r.size - r.from);
     }
     /* The supervisor frees the old blocks before it writes the mark that the caller looks
-     * for. So the number of blocks is right now. */
+     * for. So the number of blocks is up to date if the mark was read above. */
     assert_int_equal(fstat(fileno(f), &st), 0);
     r.blocks = st.st_blocks * 512;
     fclose(f);
     return r;
 }
 
-/* The lines behind the mark must be numbers without a gap, up to the last one. */
+/* The lines after the mark must be consecutive numbers that end with `last`. */
 static void expect_newest(const struct kept *r, long last)
 {
     char *line = strstr(r->text, CUT_MARK);
@@ -138,7 +138,8 @@ static void expect_newest(const struct kept *r, long last)
     assert_int_equal(expected, last + 1);
 }
 
-/* The command writes nothing more. Wait until its output is within the limit. */
+/* Wait until stderr equals `said`, which shows that the command has stopped writing. Then
+ * wait until stdout is within the limit. */
 static void expect_bounded(struct kit *k, const char *id, const char *said, long last)
 {
     while (strcmp(kit_output(k, id, "stderr"), said) != 0) {
@@ -283,7 +284,7 @@ static void program_that_does_not_exist_fails_the_launch(void **state)
     assert_string_equal(a.text, "exec '/no/such': no such file or directory");
     assert_int_equal(k->exit_count, 0);
     kit_assert_nothing_left(k, "c1");
-    assert_int_equal(kit_destroy(k, "c1"), 0); /* the plugin does not know it any more */
+    assert_int_equal(kit_destroy(k, "c1"), 0); /* the plugin has forgotten c1 */
 }
 
 static void shell_command_that_does_not_exist_exits_127(void **state)
@@ -329,7 +330,7 @@ static void state_directory_that_cannot_be_made_fails_the_launch(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
-/* Somebody has emptied the work_dir. */
+/* An operator has emptied the work_dir. */
 static void missing_parent_of_the_state_directories_is_made_again(void **state)
 {
     struct kit *k = *state;
@@ -436,7 +437,7 @@ static void destroy_right_after_launch_answers_both(void **state)
         kit_launch_task(k, "c1", kit_task("sleep 100"), &launched);
         if (turns < 6) {
             test_host_turn(k->th, turns);
-        } else { /* while a worker starts it, or later */
+        } else { /* while a worker starts the container, or later */
             kit_pause(k, (uint64_t)turns - 6);
         }
         kit_destroy_async(k, "c1", &destroyed);
@@ -475,8 +476,8 @@ static void death_of_the_nursery_is_made_up_for(void **state)
     kit_launch(k, "c1", "exec sleep 1000");
     pid_t first = n->nursery.pid;
     assert_int_equal(kill(first, SIGKILL), 0);
-    kit_launch(k, "c2", "exec sleep 1000"); /* without it */
-    kit_launch(k, "c3", "exec sleep 1000"); /* with the next one */
+    kit_launch(k, "c2", "exec sleep 1000"); /* starts without a nursery (nursery.h) */
+    kit_launch(k, "c3", "exec sleep 1000"); /* starts through a new nursery */
     assert_int_not_equal(n->nursery.pid, first);
     assert_int_equal(k->exit_count, 0);
     for (char id[] = "c1"; id[1] <= '3'; id[1]++) {
@@ -551,7 +552,7 @@ static void usage_counts_the_container(void **state)
 
 static void on_child(int number)
 {
-    (void)number; /* it only interrupts calls, as in the agent */
+    (void)number; /* SIGCHLD only interrupts system calls, as in the agent */
 }
 
 static void hundred_containers_come_and_go(void **state)
@@ -575,7 +576,7 @@ static void hundred_containers_come_and_go(void **state)
         kit_wait(k, &answers[i].done);
         assert_int_equal(answers[i].status, 0);
     }
-    /* The ends of containers have not disturbed it. */
+    /* The exits of containers have not ended the nursery (see nursery.h). */
     assert_int_equal(n->nursery.pid, nursery);
     assert_true(n->nursery.fd >= 0);
     assert_int_equal(sigaction(SIGCHLD, &before, NULL), 0);
@@ -644,8 +645,7 @@ static void volume_of_a_missing_host_path_fails_the_launch(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
-/* Launch a task with a volume in a sandbox where somebody has made the link etc -> /etc.
- */
+/* Launch a task with a volume in a sandbox that contains the link etc -> /etc. */
 static int launch_beside_link(struct kit *k, const char *id, const char *container_path)
 {
     mu_auto_free char *sandbox = kit_sandbox(k, id);
@@ -700,7 +700,7 @@ static void absolute_volume_covers_a_host_path(void **state)
     assert_string_equal(a.text, "");
     kit_wait_exit(k, "c1");
     assert_string_equal(kit_output(k, "c1", "stdout"), "mark\nread-only\n");
-    assert_int_equal(access("/mnt/mark", F_OK), -1); /* the host does not see it */
+    assert_int_equal(access("/mnt/mark", F_OK), -1); /* the host does not see the mount */
     assert_int_equal(kit_destroy(k, "c1"), 0);
     t = kit_task("true");
     add_volume(t, "/no/such/mount/point", host_dir, false);

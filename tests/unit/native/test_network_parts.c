@@ -1,4 +1,5 @@
-/* Configuration files of CNI, what plugins read, and what they answer. */
+/* Tests the parts for CNI networks: the configuration files, the input of the CNI
+ * plugins, and their results. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -81,7 +82,7 @@ static void a_plugin_gets_the_last_result(void **state)
                        cases[i].version);
         struct nat_record *r = make(text, &none);
         assert_int_equal(nat_record_take(r, "{\"ips\":[]}", &err), 0);
-        /* The record survives the agent. */
+        /* Store and load the record, as when the agent restarts. */
         char *stored = nat_record_encode(r);
         nat_record_free(r);
         r = nat_record_decode(stored);
@@ -204,7 +205,8 @@ static void a_network_is_found_by_its_name(void **state)
     assert_string_equal(nat_record_type(r, 0), "plug");
     assert_string_equal(nat_record_path(r), path);
     nat_record_free(r);
-    /* The damaged file may be the one that is wanted. */
+    /* The error names the damaged file, because that file may define the wanted
+     * network. */
     assert_int_equal(nat_config_find(dir, path, "text", &none, &r, &err), MU_E_INVALID);
     assert_non_null(strstr(err.text, "a.json', line 1"));
     assert_int_equal(nat_config_find(dir, path, "m", &none, &r, &err), MU_E_NOT_FOUND);

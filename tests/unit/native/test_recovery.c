@@ -1,6 +1,6 @@
-/* What happens to containers when the agent stops or is killed. They go on running. The
- * next agent takes them over, learns how they ended, and destroys orphans. A second
- * process of this program plays the agent that is killed. */
+/* What happens to containers when the agent stops or is killed. The containers go on
+ * running. The next agent takes them over, learns how they ended, and destroys orphans. A
+ * second process of this program plays the agent that is killed. */
 #include "kit.h"
 
 #include <errno.h>
@@ -163,7 +163,7 @@ static void container_survives_a_stopped_agent_again_and_again(void **state)
     make_fifo(k, "c1", &fifo);
     kit_launch(k, "c1", "read x < go; exit 6");
     int64_t pid = 0;
-    for (int i = 0; i < 6; i++) { /* more agents than a supervisor has places for */
+    for (int i = 0; i < 6; i++) { /* more agents than NAT_CLIENTS_MAX */
         kit_close(k);
         k = kit_open(launcher, *state, NULL);
         kit_recover(k, c1, 1, true);
@@ -190,7 +190,7 @@ static void supervisor_killed_without_an_agent_is_lost_entirely(void **state)
     assert_false(e->how.has_status);
     assert_int_equal(kit_count_processes(k, "c1"), 0);
     kit_close(k);
-    /* Once more, with the result from the state directory. */
+    /* Recover once more. This agent reads the result from the state directory. */
     k = kit_open(launcher, *state, NULL);
     kit_recover(k, c1, 1, true);
     const struct kit_recovered *r = kit_find_recovered(k, "c1");
@@ -221,7 +221,7 @@ static void containers_of_an_emptied_work_dir_are_ended(void **state)
     struct kit *k = kit_open(launcher, *state, NULL);
     kit_wait_processes(k, "c1", 1);
     kit_recover(k, NULL, 0, true);
-    while (kit_count_processes(k, "c1") > 0) { /* the test's time limit ends this */
+    while (kit_count_processes(k, "c1") > 0) { /* or until the test times out */
         kit_pause(k, 10);
     }
     kit_close(k);
@@ -248,7 +248,7 @@ static void unlaunched_without_trace_never_started(void **state)
     kit_recover(k, c1, 1, false);
     assert_false(kit_find_recovered(k, "c1")->is_running);
     assert_false(kit_find_recovered(k, "c1")->has_exit);
-    kit_launch(k, "c1", "exit 4"); /* so the agent may launch it */
+    kit_launch(k, "c1", "exit 4"); /* the agent may now launch c1 */
     assert_int_equal(WEXITSTATUS(kit_wait_exit(k, "c1")->how.wait_status), 4);
     assert_int_equal(kit_destroy(k, "c1"), 0);
     kit_close(k);
@@ -355,7 +355,7 @@ static void agent_may_stop_in_the_middle_of_everything(void **state)
 {
     for (int turns = 0; turns < 8; turns++) {
         struct kit *k = kit_open(launcher, *state, NULL);
-        kit_recover(k, NULL, 0, true); /* the containers of the last round */
+        kit_recover(k, NULL, 0, true); /* destroys the previous round's container */
         struct kit_answer a = {0}, b = {0};
         kit_launch_task(k, "c1", kit_task("sleep 1000"), &a);
         test_host_turn(k->th, turns);

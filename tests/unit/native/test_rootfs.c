@@ -1,5 +1,5 @@
-/* The command and the user of a container with an image. Also files that are found, made
- * and removed below a directory that somebody else has filled. */
+/* The command and the user of a container with an image. Also tests how files are opened,
+ * created and removed in a directory tree whose contents cannot be trusted. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -34,8 +34,8 @@ static void fill(struct mu_strings *out, const char *words)
     free(copy);
 }
 
-/* The table of Mesos' isolator docker/runtime. expected: the program, and then all of
- * argv. */
+/* The cases follow the table of Mesos' isolator docker/runtime. `expected` has the
+ * program, a colon, and all of argv. */
 static void command_comes_from_the_task_or_the_image(void **state)
 {
     static const struct {
@@ -179,7 +179,7 @@ static void links_of_the_image_do_not_lead_to_the_host(void **state)
     /* The host has this file and this user. */
     link_in(dir, "etc/passwd", "/etc/passwd");
     assert_true(nat_passwd_find(dir, NULL, "nobody", &u, &err) < 0);
-    /* A mount point below such a link is made in the image. */
+    /* A mount point below such a link is created inside the image. */
     link_in(dir, "up", "../../../..");
     link_in(dir, "dangling", "/no/such/place");
     int root = open(dir, O_PATH | O_DIRECTORY);
@@ -245,7 +245,8 @@ static void keep_swapping(void *arg)
     }
 }
 
-/* siblings.c opens /dev/shm of a container that runs, and that may change its files. */
+/* siblings.c opens /dev/shm of a running container, which may change its files at the
+ * same time. */
 static void old_kernels_stay_inside_while_the_files_change(void **state)
 {
     const char *dir = *state;
@@ -286,7 +287,7 @@ static void trees_of_any_depth_are_removed(void **state)
     link_in(top, "link", "../kept");
     int at = open(top, O_RDONLY | O_DIRECTORY);
     for (int i = 0; i < 300; i++) {
-        /* The kernel accepts no path of this length. */
+        /* 300 of these names form a path that is longer than PATH_MAX. */
         static const char name[] = "a-long-name-of-a-directory";
         assert_int_equal(mkdirat(at, name, 0755), 0);
         int next = openat(at, name, O_RDONLY | O_DIRECTORY);
@@ -294,14 +295,14 @@ static void trees_of_any_depth_are_removed(void **state)
         close(at);
         at = next;
     }
-    /* The removal uses such names itself. */
+    /* nat_tree_remove() itself uses names such as ".muster-3". */
     assert_int_equal(mkdirat(at, ".muster-3", 0755), 0);
     put(top, ".muster-5", "");
     close(at);
     int parent = open(dir, O_RDONLY | O_DIRECTORY);
     assert_int_equal(nat_tree_remove(parent, "tree"), 0);
     assert_int_equal(access(top, F_OK), -1);
-    assert_int_equal(nat_tree_remove(parent, "tree"), 0); /* there is none */
+    assert_int_equal(nat_tree_remove(parent, "tree"), 0); /* it is already gone */
     assert_int_equal(faccessat(parent, "kept/file", F_OK, 0), 0);
     close(parent);
 }

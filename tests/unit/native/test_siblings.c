@@ -1,4 +1,4 @@
-/* The lock with which the containers of a group start one after the other. */
+/* Tests the lock that makes the containers of a task group start one after the other. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,7 +13,8 @@
 
 #include "helper/siblings.h"
 
-/* A task of the group may open the directory, too. */
+/* A task of the group can open the group's directory too, and can hold the lock for
+ * ever. */
 static void a_task_that_keeps_the_lock_stops_no_other(void **state)
 {
     (void)state;

@@ -13,7 +13,8 @@
 
 static const char *launcher; /* the launcher of this group of tests */
 
-/* Prints "up" when it can handle the signal. To end properly, it needs other programs. */
+/* A program that prints "up" when it is ready to handle SIGTERM. Its handler starts
+ * another process, which must be allowed to finish. */
 #define PROGRAM                                                                          \
     "sh -c 'trap \"sleep 0.3; echo clean end; exit\" TERM; echo up; "                    \
     "while :; do sleep 0.01; done'"

@@ -1,5 +1,5 @@
-/* Frames and fields. The plugin encodes them, and the supervisor decodes them, and the
- * other way round. */
+/* Tests the frames and fields that the plugin and a container's supervisor send to each
+ * other. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -95,8 +95,8 @@ static void damaged_frames_are_refused(void **state)
     assert_int_equal(fault.err, EPROTO);
 }
 
-/* Flip, cut and stretch frames. The decoder must not crash or read outside the frame.
- * Sanitizers see that. */
+/* Overwrite random bytes of a frame. The decoder must not crash or read outside the
+ * frame. Sanitizers detect such reads. */
 static void random_damage_is_survived(void **state)
 {
     (void)state;
