@@ -3,6 +3,7 @@ import { strict as assert } from "node:assert";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { chromium, type Page, type Request } from "playwright-core";
+import type { Definition } from "../../plugins/api/ui/page/data/types";
 import { Cluster, until } from "./cluster";
 import { Masters, PASSWORD } from "./masters";
 import { Proxy } from "./proxy";
@@ -14,6 +15,20 @@ const STRANGE_NAME = "muster.example.net";
 const FLAGS = [`--host-resolver-rules=MAP ${STRANGE_NAME} 127.0.0.1`, "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
 
 type Tests<C extends Cluster> = [string, (w: { cluster: C; page: Page }) => Promise<void>][];
+
+async function definitionOf(cluster: Cluster, id: string): Promise<Definition> {
+  return ((await cluster.ask("GET", `/v2/apps${id}`)) as { app: Definition }).app;
+}
+
+async function openEditor(cluster: Cluster, page: Page, id: string): Promise<void> {
+  await page.goto(`${cluster.url}/ui/apps${id}`);
+  await page.getByRole("link", { name: "Edit", exact: true }).click();
+}
+
+async function saveEditor(page: Page): Promise<void> {
+  await page.getByRole("button", { name: "Save and deploy" }).click();
+  await page.getByLabel("JSON").waitFor({ state: "detached" });
+}
 
 const tests: Tests<Cluster> = [
   ["an empty cluster says what to do next", async ({ cluster, page }) => {
@@ -204,6 +219,20 @@ const tests: Tests<Cluster> = [
     await page.locator(".facts div", { hasText: "Role" }).getByText("*", { exact: true }).waitFor();
     await page.locator("td a.name").first().click();
     await page.waitForURL(/\/ui\/tasks\//);
+  }],
+
+  ["a clone and an edited app keep their secrets", async ({ cluster, page }) => {
+    const secrets = { db: { source: "shop/db" }, spare: { source: "shop/spare" } };
+    await cluster.ask("POST", "/v2/apps", { id: "/vault", cmd: "true", instances: 0, env: { PASSWORD: { secret: "db" } }, secrets, labels: { a: "b" } });
+    await page.goto(`${cluster.url}/ui/create?from=/vault`);
+    await page.getByRole("button", { name: "Create" }).click();
+    await page.getByRole("heading", { name: "vault-copy" }).waitFor();
+    assert.deepEqual((await definitionOf(cluster, "/vault-copy")).secrets, secrets);
+    /* When a member is removed, the page replaces the whole definition. */
+    await openEditor(cluster, page, "/vault");
+    await page.getByLabel("JSON").fill(JSON.stringify({ ...JSON.parse(await page.getByLabel("JSON").inputValue()), labels: undefined }));
+    await saveEditor(page);
+    assert.deepEqual((await definitionOf(cluster, "/vault")).secrets, secrets);
   }],
 
   ["a proxy can show the page below a path", async ({ cluster, page }) => {

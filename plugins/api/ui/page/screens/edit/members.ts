@@ -43,7 +43,7 @@ export function openProblems(problems: readonly Problem[], sent: Definition, now
 }
 
 /* Members that the server adds to a definition, and that no client sends back. */
-const COMPUTED = ["version", "versionInfo", "deployments", "tasks", "tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "lastTaskFailure", "ports", "uris", "secrets"];
+const COMPUTED = ["version", "versionInfo", "deployments", "tasks", "tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "lastTaskFailure", "ports", "uris"];
 
 export function editable(definition: Definition): Definition {
   return Object.fromEntries(Object.entries(definition).filter(([key]) => !COMPUTED.includes(key)));
