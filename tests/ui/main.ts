@@ -4,6 +4,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { chromium, type Page, type Request } from "playwright-core";
 import type { Definition } from "../../plugins/api/ui/page/data/types";
+import { withMember } from "../../plugins/api/ui/page/screens/edit/members";
 import { Cluster, until } from "./cluster";
 import { Masters, PASSWORD } from "./masters";
 import { Proxy } from "./proxy";
@@ -233,6 +234,26 @@ const tests: Tests<Cluster> = [
     await page.getByLabel("JSON").fill(JSON.stringify({ ...JSON.parse(await page.getByLabel("JSON").inputValue()), labels: undefined }));
     await saveEditor(page);
     assert.deepEqual((await definitionOf(cluster, "/vault")).secrets, secrets);
+  }],
+
+  ...["DOCKER", "MESOS"].map((type): Tests<Cluster>[number] => [`a new image changes nothing else in a ${type} container`, async ({ cluster, page }) => {
+    const id = `/image-${type.toLowerCase()}`;
+    const container = { type, docker: { image: "old", forcePullImage: true }, volumes: [{ containerPath: "/data", hostPath: "/srv", mode: "RO" }], portMappings: [{ containerPort: 80 }] };
+    await cluster.ask("POST", "/v2/apps", { id, instances: 0, container, networks: [{ mode: "container/bridge" }] });
+    const before = await definitionOf(cluster, id);
+    await openEditor(cluster, page, id);
+    await page.getByLabel("Image").clear();
+    await page.getByLabel("Image").pressSequentially("new");
+    await saveEditor(page);
+    assert.deepEqual((await definitionOf(cluster, id)).container, withMember(before, "container.docker.image", "new").container);
+  }]),
+
+  ["an app whose image is removed runs directly on a host", async ({ cluster, page }) => {
+    await cluster.ask("POST", "/v2/apps", { id: "/image-none", cmd: "true", instances: 0, container: { docker: { image: "old" } } });
+    await openEditor(cluster, page, "/image-none");
+    await page.getByLabel("Image").clear();
+    await saveEditor(page);
+    assert.equal((await definitionOf(cluster, "/image-none")).container ?? null, null);
   }],
 
   ["a proxy can show the page below a path", async ({ cluster, page }) => {

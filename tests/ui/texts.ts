@@ -2,7 +2,7 @@
 import { strict as assert } from "node:assert";
 import { withChanges } from "../../plugins/api/ui/page/data/apps";
 import type { AppRow } from "../../plugins/api/ui/page/data/types";
-import { cloned, editable, member, openProblems, problemsAt, withMember } from "../../plugins/api/ui/page/screens/edit/members";
+import { afterImageChange, cloned, editable, member, openProblems, problemsAt, withMember } from "../../plugins/api/ui/page/screens/edit/members";
 import { readable } from "../../plugins/api/ui/page/data/http";
 import { kindsOf } from "../../plugins/api/ui/page/parts/kinds";
 import { linesOf } from "../../plugins/api/ui/page/screens/apps/filter";
@@ -80,6 +80,16 @@ export const texts: [string, () => void][] = [
     assert.equal(member(start, "container.docker.image"), "x");
     assert.equal(member(start, "cmd.value"), undefined);
     assert.deepEqual(editable({ id: "a", tasks: [], version: "x", cmd: "true" }), { id: "a", cmd: "true" });
+  }],
+  ["a container without an image is removed only if it has no settings", () => {
+    const after = (container: object) => afterImageChange({ container }).container;
+    const docker = { forcePullImage: false, parameters: [], privileged: false };
+    const volumes = [{ containerPath: "/data" }];
+    assert.deepEqual(after({ docker: { image: "x" } }), { type: "DOCKER", docker: { image: "x" } });
+    assert.equal(after({ type: "DOCKER", docker, volumes: [] }), undefined);
+    assert.deepEqual(after({ type: "DOCKER", docker, volumes }), { type: "DOCKER", volumes });
+    assert.deepEqual(after({ type: "DOCKER", docker: { privileged: true } }), { type: "DOCKER", docker: { privileged: true } });
+    assert.deepEqual(after({ type: "MESOS", docker, volumes: [] }), { type: "MESOS", volumes: [] });
   }],
   ["a clone gets service ports of its own", () => {
     const ports = [{ port: 10000, name: "http" }];

@@ -2,7 +2,7 @@
  * form has all members. */
 import { type FormProps, NumberField, PairsField, TextField } from "./fields";
 import { Checks, Ports } from "./lists";
-import { member, withMember } from "./members";
+import { afterImageChange, isSet, member, withMember } from "./members";
 
 interface Props extends FormProps {
   isNew: boolean;
@@ -17,13 +17,12 @@ function Image(p: FormProps) {
   const networks = member(p.definition, "networks") as { mode?: string }[] | undefined;
   const mode = networks?.[0]?.mode ?? "host";
   const hasImage = typeof member(p.definition, "container.docker.image") === "string";
-  const setImage = (next: typeof p.definition) => {
-    const image = member(next, "container.docker.image");
-    p.onChange(typeof image === "string" ? withMember(next, "container.type", "DOCKER") : withMember(next, "container", undefined));
-  };
+  /* Without an image, the server accepts only a MESOS container that has no `docker`. */
+  const needsImage = !hasImage && isSet(p.definition.container) && (member(p.definition, "container.type") !== "MESOS" || isSet(member(p.definition, "container.docker")));
+  const hint = needsImage ? 'The container has settings that need an image. To run the command directly on a host, remove "container" from the JSON.' : "Leave it empty to run the command directly on a host.";
   return (
     <>
-      <TextField {...p} onChange={setImage} path="container.docker.image" label="Image" placeholder="nginx:1.25" hint="Leave it empty to run the command directly on a host." />
+      <TextField {...p} onChange={(next) => p.onChange(afterImageChange(next))} path="container.docker.image" label="Image" placeholder="nginx:1.25" hint={hint} />
       {hasImage && (
         <label className="field">Network
           <select value={mode} onChange={(e) => p.onChange(withMember(p.definition, "networks", [{ mode: e.target.value }]))}>

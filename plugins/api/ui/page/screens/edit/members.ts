@@ -20,6 +20,27 @@ export function withMember(definition: Definition, path: string, value: Json): D
   return copy;
 }
 
+/* Return true if the value holds anything but the defaults that the server writes for a
+ * container: false, empty lists and empty objects. */
+export function isSet(value: Json): boolean {
+  if (Array.isArray(value)) return value.length > 0;
+  if (typeof value === "object" && value !== null) return Object.values(value).some(isSet);
+  return value !== undefined && value !== null && value !== false;
+}
+
+/* Adjust the container after its image has changed. The field is often empty only while
+ * the user replaces the image, so this function never removes a setting. It removes
+ * `docker` and the container only if they hold nothing else, because the server refuses
+ * them without an image. */
+export function afterImageChange(definition: Definition): Definition {
+  const type = member(definition, "container.type") ?? "DOCKER";
+  if (typeof member(definition, "container.docker.image") === "string") return withMember(definition, "container.type", type);
+  const next = isSet(member(definition, "container.docker")) ? definition : withMember(definition, "container.docker", undefined);
+  /* The type MESOS is a setting too, because DOCKER is the default. */
+  const hasSettings = type !== "DOCKER" || isSet(withMember(next, "container.type", undefined).container);
+  return hasSettings ? next : withMember(next, "container", undefined);
+}
+
 /* "/container/docker/image" for "container.docker.image": how the server names a member. */
 const serverPath = (path: string) => `/${path.replace(/\./g, "/")}`;
 
