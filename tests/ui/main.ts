@@ -1,5 +1,6 @@
 /* Uses the web page as a person does, with a real cluster behind it. */
 import { strict as assert } from "node:assert";
+import { createHash } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { chromium, type Page, type Request } from "playwright-core";
@@ -254,6 +255,26 @@ const tests: Tests<Cluster> = [
     await page.getByLabel("Image").clear();
     await saveEditor(page);
     assert.equal((await definitionOf(cluster, "/image-none")).container ?? null, null);
+  }],
+
+  ["a terminal takes a paste that is longer than one frame", async ({ cluster, page }) => {
+    await page.goto(`${cluster.url}/ui/apps/shop/clock`);
+    const opened = page.waitForEvent("websocket", (socket) => socket.url().includes("/ui/exec/"));
+    await page.getByRole("tab", { name: "Terminal" }).click();
+    let output = "";
+    (await opened).on("framereceived", (frame) => (output += frame.payload.toString()));
+    /* The border between two frames falls inside a character of three bytes. */
+    const text = "€".repeat(300_000);
+    const input = page.locator(".terminal textarea");
+    await input.pressSequentially(`stty raw -echo; echo "<$((6*7))>"; head -c ${Buffer.byteLength(text)} | sha256sum\n`);
+    await until("the shell reads", async () => output.includes("<42>"));
+    await input.evaluate((element, pasted) => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData("text/plain", pasted);
+      element.dispatchEvent(new ClipboardEvent("paste", { clipboardData }));
+    }, text);
+    const sum = createHash("sha256").update(text).digest("hex");
+    await until("the program has read the whole text", async () => output.includes(sum));
   }],
 
   ["a proxy can show the page below a path", async ({ cluster, page }) => {

@@ -12,6 +12,9 @@ enum Frame {
 }
 
 const HEAD = 5;
+/* The agent kills the program if a frame has more bytes of data (MST_FRAME_MAX in
+ * plugins/api/muster/agent/exec_frames.h). */
+const DATA_MAX = 65_536;
 
 export interface ProgramEvents {
   onOutput: (bytes: Uint8Array) => void;
@@ -89,7 +92,11 @@ export function runProgram(task: string, args: string[], rows: number, columns: 
     else if (socket.readyState === WebSocket.OPEN) socket.send(frame(type, data));
   };
   return {
-    write: (text) => send(Frame.Input, new TextEncoder().encode(text)),
+    write: (text) => {
+      const bytes = new TextEncoder().encode(text);
+      /* An empty text sends nothing, because an empty frame would end the input. */
+      for (let at = 0; at < bytes.length; at += DATA_MAX) send(Frame.Input, bytes.subarray(at, at + DATA_MAX));
+    },
     resize: (r, c) => send(Frame.Size, new Uint8Array([r >> 8, r & 255, c >> 8, c & 255])),
     stop: () => {
       hasEnded = true;
