@@ -277,6 +277,25 @@ const tests: Tests<Cluster> = [
     await until("the program has read the whole text", async () => output.includes(sum));
   }],
 
+  ["the output shows where a part is missing", async ({ cluster, page }) => {
+    await cluster.ask("POST", "/v2/apps", { id: "/counter", cmd: "seq 600; printf half; sleep 1000", cpus: 0.1, mem: 32 });
+    const log = page.getByRole("log");
+    const rows = log.locator("div > div");
+    await page.goto(`${cluster.url}/ui/apps/counter`);
+    await log.getByText("half").waitFor();
+    /* The page may have followed the task from its first line. After a reload, it reads only the last lines. */
+    await page.reload();
+    await log.getByText("half").waitFor();
+    await log.evaluate((element) => element.scrollTo(0, 0));
+    await log.getByText("Earlier output is not shown").waitFor();
+    /* An agent that has deleted old output answers from a later offset than the page asked for. */
+    await page.route(/\/output\?.*offset=/, (route) => route.fulfill({ headers: { "Muster-Offset": "100000" }, body: "later\n" }), { times: 1 });
+    await page.getByRole("button", { name: "Follow", exact: true }).click();
+    await log.getByText("later").waitFor();
+    assert.deepEqual((await rows.allTextContents()).slice(-3), ["half", "Output is missing here. The host deleted it before the page could read it.", "later"]);
+    await cluster.ask("DELETE", "/v2/apps/counter?force=true");
+  }],
+
   ["a proxy can show the page below a path", async ({ cluster, page }) => {
     const proxy = new Proxy(cluster.url);
     const url = await proxy.start();

@@ -36,7 +36,10 @@ export function follow(task: string, stream: Stream, to: Follower): () => void {
       const from = Number(answer.headers.get("Muster-Offset") ?? next ?? 0);
       const bytes = await answer.arrayBuffer();
       if (isStopped) return;
-      if (from > (next ?? 0)) to.onGap();
+      if (from > (next ?? 0)) {
+        decoder.decode(); /* drops the first half of a character whose rest is in the gap */
+        to.onGap();
+      }
       next = from + bytes.byteLength;
       if (bytes.byteLength > 0) to.onText(decoder.decode(bytes, { stream: true }));
       to.onProblem(null);

@@ -12,20 +12,34 @@ const PADDING = 10;
 const SPARE = 150;
 const MAX_LINES = 50_000;
 
+/* Stands among the lines at a place where output is missing. */
+const GAP = null;
+type Row = string | typeof GAP;
+
 interface Lines {
-  all: string[];
-  isCut: boolean;
+  /* The last row is the line that the program has not ended yet. It may be empty. */
+  all: Row[];
   error: Failed | null;
   isKnown: boolean;
 }
 
-const NONE: Lines = { all: [], isCut: false, error: null, isKnown: false };
+const NONE: Lines = { all: [], error: null, isKnown: false };
 
-function append(old: string[], text: string): string[] {
+function append(old: Row[], text: string): Row[] {
   const fresh = text.split("\n");
-  const last = old.length === 0 ? "" : old[old.length - 1];
+  const last = old[old.length - 1] ?? "";
   const all = old.slice(0, -1).concat(last + fresh[0], fresh.slice(1));
-  return all.length > MAX_LINES ? all.slice(-MAX_LINES) : all;
+  return all.length > MAX_LINES ? [GAP, ...all.slice(-MAX_LINES)] : all;
+}
+
+/* The text after a gap begins a new line, because it does not continue the last line. */
+function appendGap(old: Row[]): Row[] {
+  const ended = old[old.length - 1] === "" ? old.slice(0, -1) : old;
+  return ended[ended.length - 1] === GAP ? old : [...ended, GAP, ""];
+}
+
+function Gap({ isFirst }: { isFirst: boolean }) {
+  return <div className="gap">{isFirst ? "Earlier output is not shown. Download has all output that the host still keeps." : "Output is missing here. The host deleted it before the page could read it."}</div>;
 }
 
 function useLines(task: string, stream: Stream): Lines {
@@ -34,7 +48,7 @@ function useLines(task: string, stream: Stream): Lines {
     setLines(NONE);
     return follow(task, stream, {
       onText: (text) => setLines((l) => ({ ...l, all: append(l.all, text) })),
-      onGap: () => setLines((l) => ({ ...l, isCut: true })),
+      onGap: () => setLines((l) => ({ ...l, all: appendGap(l.all) })),
       onProblem: (error) => setLines((l) => (l.isKnown && l.error?.message === error?.message ? l : { ...l, error, isKnown: true })),
     });
   }, [task, stream]);
@@ -61,7 +75,7 @@ export function Output({ task, stream, isTall, hasEnded, tabs }: OutputProps) {
   /* The empty string after the last line break is not a line. */
   const all = useMemo(() => (lines.all[lines.all.length - 1] === "" ? lines.all.slice(0, -1) : lines.all), [lines.all]);
   const find = search.toLowerCase();
-  const hits = useMemo(() => (find === "" ? [] : all.flatMap((l, n) => (l.toLowerCase().includes(find) ? [n] : []))), [all, find]);
+  const hits = useMemo(() => (find === "" ? [] : all.flatMap((l, n) => (l?.toLowerCase().includes(find) ? [n] : []))), [all, find]);
   const current = hits.length === 0 ? -1 : hits[((hit % hits.length) + hits.length) % hits.length];
 
   useLayoutEffect(() => {
@@ -105,7 +119,7 @@ export function Output({ task, stream, isTall, hasEnded, tabs }: OutputProps) {
         {lines.error === null && lines.isKnown && all.length === 0 && <p className="hint">{stream === "stdout" ? "The program has written nothing yet." : "The program has reported no errors."}</p>}
         <div style={{ paddingTop: first * LINE_HEIGHT, height: all.length * LINE_HEIGHT + (all.length > 0 ? PADDING : 0) }}>
           {all.slice(first, end).map((line, n) => (
-            <Line key={first + n} line={line} find={find} isHit={first + n === current} />
+            line === GAP ? <Gap key={first + n} isFirst={first + n === 0} /> : <Line key={first + n} line={line} find={find} isHit={first + n === current} />
           ))}
         </div>
       </div>
