@@ -296,6 +296,18 @@ const tests: Tests<Cluster> = [
     await cluster.ask("DELETE", "/v2/apps/counter?force=true");
   }],
 
+  ["the picture of many hosts says what its squares show", async ({ cluster, page }) => {
+    const { nodes } = (await cluster.ask("GET", "/muster/nodes")) as { nodes: object[] };
+    const host = (n: number) => ({ ...nodes[0], id: `id-${n}`, hostname: `host-${n}`, total: { cpus: 4, mem: 1000 }, reserved: { cpus: 3, mem: 100 } });
+    await page.route(/\/muster\/nodes/, (route) => route.fulfill({ json: { nodes: Array.from({ length: 13 }, (_, n) => host(n)) } }));
+    try {
+      await page.goto(`${cluster.url}/ui/cluster`);
+      await page.getByRole("list", { name: /memory or CPUs, whichever is larger/ }).getByRole("listitem", { name: "host-0: 75 % reserved" }).waitFor();
+    } finally {
+      await page.unrouteAll({ behavior: "ignoreErrors" });
+    }
+  }],
+
   ["a proxy can show the page below a path", async ({ cluster, page }) => {
     const proxy = new Proxy(cluster.url);
     const url = await proxy.start();

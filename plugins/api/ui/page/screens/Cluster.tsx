@@ -80,7 +80,7 @@ export function NodeMeters({ node }: { node: Node }) {
  * whichever is larger. */
 function Picture({ nodes }: { nodes: Node[] }) {
   return (
-    <div className="picture" role="list" aria-label="Reserved memory of each host">
+    <div className="picture" role="list" aria-label="Reserved share of each host's memory or CPUs, whichever is larger">
       {nodes.map((n) => {
         const part = n.total.mem ? Math.max((n.reserved.mem ?? 0) / n.total.mem, n.total.cpus ? (n.reserved.cpus ?? 0) / n.total.cpus : 0) : 0;
         const text = `${n.hostname}: ${Math.round(part * 100)} % reserved${n.why ? `, ${n.why}` : ""}`;
