@@ -36,12 +36,12 @@ function decode(text: string): string {
   }
 }
 
-/* Go to an address of the page. With isSmall, the address replaces the current history
- * entry, so the change adds no step for "back". Filters use isSmall while the user
- * types. */
-export function go(to: string, isSmall = false): void {
+/* Go to an address of the page. With replacesEntry, the address replaces the current
+ * history entry, so the change adds no step for "back". Filters use replacesEntry while
+ * the user types. */
+export function go(to: string, replacesEntry = false): void {
   if (base() + to === address()) return;
-  if (isSmall) {
+  if (replacesEntry) {
     history.replaceState(null, "", base() + to);
   } else {
     history.pushState(null, "", base() + to);

@@ -69,7 +69,6 @@ export const stopTask = (id: string, isScaled: boolean, force = false) =>
 export const stopDeployment = (id: string, isForced: boolean) =>
   change("DELETE", `/v2/deployments/${encodeURIComponent(id)}`, undefined, isForced);
 
-export const createGroup = (id: string) => change("POST", "/v2/groups", { id });
 export const deleteGroup = (id: string, force = false) => change("DELETE", `/v2/groups${inUrl(id)}`, undefined, force);
 export const scaleGroup = (id: string, scaleBy: number, force = false) =>
   change("PUT", `/v2/groups${inUrl(id)}`, { scaleBy }, force);

@@ -9,10 +9,9 @@ interface DialogProps {
   title: string;
   onClose: () => void;
   children: ReactNode;
-  isWide?: boolean;
 }
 
-export function Dialog({ title, onClose, children, isWide }: DialogProps) {
+export function Dialog({ title, onClose, children }: DialogProps) {
   const ref = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = ref.current;
@@ -22,7 +21,7 @@ export function Dialog({ title, onClose, children, isWide }: DialogProps) {
   /* A click whose target is the dialog element itself has hit the dimmed backdrop, so it
    * closes the dialog. */
   return (
-    <dialog ref={ref} className={isWide ? "wide-dialog" : ""} aria-label={title} onCancel={(e) => { e.preventDefault(); onClose(); }} onClick={(e) => e.target === ref.current && onClose()}>
+    <dialog ref={ref} aria-label={title} onCancel={(e) => { e.preventDefault(); onClose(); }} onClick={(e) => e.target === ref.current && onClose()}>
       <div className="dialog">
         <h2>{title}</h2>
         {children}
