@@ -131,6 +131,42 @@ static void the_missing_resource_is_named_with_the_best_host(void **state)
     mst_room_release(&room);
 }
 
+static void resources_that_fit_only_on_different_hosts_are_named(void **state)
+{
+    static const struct {
+        int64_t cpus, mem, disk;
+        uint32_t gpus;
+        const char *amounts;
+    } cases[] = {
+        {1000, GB, 50 * GB, 1, "50 GB of disk and 1 GPU"},
+        {3000, GB, 0, 2, "3 CPUs and 2 GPUs"},
+        {1000, 12 * GB, 50 * GB, 0, "12 GB of memory and 50 GB of disk"},
+        {3000, 12 * GB, 50 * GB, 2, "3 CPUs, 12 GB of memory, 50 GB of disk and 2 GPUs"},
+    };
+    struct mst_room room = {0};
+    (void)state;
+    add_host(&room, "a", "cpus:4;mem:8192;disk:102400", "mem:1024");
+    add_host(&room, "b", "cpus:2;mem:16384;disk:10240;gpus:2", "mem:1024");
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct mu_app *app = mu_app_create();
+        struct mu_buf out, expected;
+        app->cpus_milli = cases[i].cpus;
+        app->mem_milli = cases[i].mem;
+        app->disk_milli = cases[i].disk;
+        app->gpus = cases[i].gpus;
+        mu_buf_init(&out, 1000);
+        mu_buf_init(&expected, 1000);
+        (void)mu_buf_printf(&expected, "no single host has %s free at the same time",
+                            cases[i].amounts);
+        assert_true(mst_room_explain(&room, app, &out));
+        assert_string_equal(mu_buf_str(&out), mu_buf_str(&expected));
+        mu_buf_release(&expected);
+        mu_buf_release(&out);
+        mu_app_unref(app);
+    }
+    mst_room_release(&room);
+}
+
 static void without_agents_that_is_the_reason(void **state)
 {
     struct mst_room room = {0};
@@ -152,6 +188,7 @@ int main(void)
         cmocka_unit_test(spans_are_rounded_up),
         cmocka_unit_test(numbers_have_at_most_two_decimals),
         cmocka_unit_test(the_missing_resource_is_named_with_the_best_host),
+        cmocka_unit_test(resources_that_fit_only_on_different_hosts_are_named),
         cmocka_unit_test(without_agents_that_is_the_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,13 +8,13 @@
 #include "verdict/words.h"
 
 static const struct {
-    const char *resource, *word;
+    const char *resource, *word, *singular;
     bool is_size; /* in MiB */
 } kinds[MST_ROOM_KINDS] = {
-    {"cpus", "CPUs", false},
-    {"mem", "memory", true},
-    {"disk", "disk", true},
-    {"gpus", "GPUs", false},
+    {"cpus", "CPUs", "CPU", false},
+    {"mem", "memory", "memory", true},
+    {"disk", "disk", "disk", true},
+    {"gpus", "GPUs", "GPU", false},
 };
 
 void mst_room_add(struct mst_room *r,
@@ -83,19 +83,44 @@ explain_one(const struct mst_room *r, size_t k, int64_t wanted, struct mu_buf *o
 }
 
 /* One host can have enough CPUs, while only another host has enough memory. A task needs
- * both on the same host. */
-static bool fits_somewhere(const struct mst_room *r, const int64_t wanted[MST_ROOM_KINDS])
+ * both on the same host. Store the result of the search in r->fits and r->is_scarce. */
+static void search_hosts(struct mst_room *r, const int64_t wanted[MST_ROOM_KINDS])
 {
-    for (size_t i = 0; i < r->count; i++) {
-        bool fits = true;
+    memset(r->is_scarce, 0, sizeof(r->is_scarce));
+    r->fits = false;
+    for (size_t i = 0; i < r->count && !r->fits; i++) {
+        r->fits = true;
         for (size_t k = 0; k < MST_ROOM_KINDS; k++) {
-            fits = fits && wanted[k] <= r->v[i].free[k];
-        }
-        if (fits) {
-            return true;
+            if (wanted[k] > r->v[i].free[k]) {
+                r->is_scarce[k] = true;
+                r->fits = false;
+            }
         }
     }
-    return false;
+}
+
+/* Write a list such as "3 CPUs, 5 GB of memory and 1 GPU". A resource of which every host
+ * has enough is not the reason, so the list leaves it out. */
+static void put_scarce(const struct mst_room *r,
+                       const int64_t wanted[MST_ROOM_KINDS],
+                       struct mu_buf *out)
+{
+    size_t left = 0;
+    for (size_t k = 0; k < MST_ROOM_KINDS; k++) {
+        left += r->is_scarce[k];
+    }
+    for (size_t k = 0; k < MST_ROOM_KINDS; k++) {
+        if (!r->is_scarce[k]) {
+            continue;
+        }
+        left--;
+        put_amount(out, k, wanted[k]);
+        (void)mu_buf_puts(out, kinds[k].is_size ? " of " : " ");
+        (void)mu_buf_puts(out, wanted[k] == 1000 ? kinds[k].singular : kinds[k].word);
+        if (left > 0) {
+            (void)mu_buf_puts(out, left > 1 ? ", " : " and ");
+        }
+    }
 }
 
 bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_buf *out)
@@ -117,15 +142,13 @@ bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_bu
      * hosts. So remember the last answer. */
     if (!r->was_asked || memcmp(r->asked, wanted, sizeof(wanted)) != 0) {
         memcpy(r->asked, wanted, sizeof(wanted));
-        r->fits = fits_somewhere(r, wanted);
+        search_hosts(r, wanted);
         r->was_asked = true;
     }
     if (!r->fits) {
         (void)mu_buf_puts(out, "no single host has ");
-        mst_put_number(out, app->cpus_milli);
-        (void)mu_buf_puts(out, " CPUs and ");
-        mst_put_size(out, app->mem_milli);
-        (void)mu_buf_puts(out, " of memory free at the same time");
+        put_scarce(r, wanted, out);
+        (void)mu_buf_puts(out, " free at the same time");
     }
     return !r->fits;
 }

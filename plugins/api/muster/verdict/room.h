@@ -23,6 +23,9 @@ struct mst_room {
      * Thousands of waiting apps often want the same resources. */
     int64_t asked[MST_ROOM_KINDS];
     bool was_asked, fits;
+    /* For each resource, whether some host has too little of it free. Valid only if
+     * `fits` is false. */
+    bool is_scarce[MST_ROOM_KINDS];
 };
 
 void mst_room_add(struct mst_room *r,
