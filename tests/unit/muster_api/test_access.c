@@ -665,6 +665,49 @@ static void an_agent_decides_about_each_task(void **state)
     close_world(w);
 }
 
+/* The registry refuses such an app, but the plugin must not rely on that. */
+static void an_app_that_is_too_long_gives_an_error_and_no_half_json(void **state)
+{
+    (void)state;
+    const size_t len = (size_t)17 * 1024 * 1024;
+    bool has_reason = false;
+    struct world *w = open_world(MU_ROLE_MASTER);
+    mu_auto_free char *cmd = mu_xasprintf("%*s", (int)len, "");
+    mu_text_set(&w->apps[0]->cmd, cmd);
+    assert_int_equal(ask(w, "/muster/apps?since=", "too long", &has_reason), 500);
+    assert_true(has_reason);
+    mu_text_set(&w->apps[0]->cmd, "true");
+    assert_int_equal(ask(w, "/muster/apps?since=", NULL, NULL), 200);
+    close_world(w);
+}
+
+/* Like core_query(), but with registries whose problems have 18 MB together. */
+static int query_with_many_problems(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    enum { ROWS = 600 };
+    if (type != MU_Q_REGISTRY) {
+        return core_query(c, type, key, cb, arg);
+    }
+    mu_auto_free char *text = mu_xasprintf("%*s", 30000, "a quorum");
+    const struct mu_registry_row row = {.plugin = "zk", .waiting_for = text};
+    for (int i = 0; i < ROWS; i++) {
+        cb(arg, &row);
+    }
+    return ROWS;
+}
+
+static void too_many_problems_give_an_error_and_no_half_json(void **state)
+{
+    (void)state;
+    bool has_reason = false;
+    struct world *w = open_world(MU_ROLE_MASTER);
+    w->core.query = query_with_many_problems;
+    assert_int_equal(ask(w, "/muster/status", "too long", &has_reason), 500);
+    assert_true(has_reason);
+    close_world(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -674,6 +717,8 @@ int main(void)
         cmocka_unit_test(a_master_decides_before_it_asks_an_agent),
         cmocka_unit_test(each_way_to_a_program_names_its_action),
         cmocka_unit_test(an_agent_decides_about_each_task),
+        cmocka_unit_test(an_app_that_is_too_long_gives_an_error_and_no_half_json),
+        cmocka_unit_test(too_many_problems_give_an_error_and_no_half_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

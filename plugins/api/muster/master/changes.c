@@ -1,6 +1,7 @@
 /* See changes.h. */
 #include "master/changes.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -93,6 +94,9 @@ static struct mst_changes *open_changes(struct mst *m)
 struct look {
     struct mst_changes *c;
     struct mst_cluster cluster;
+    /* The JSON of an app is longer than APP_TEXT_MAX, so the ledger has only its start.
+     */
+    bool has_overflow;
 };
 
 /* If the app's usage has hardly changed, replace it in `crowd` with the values that the
@@ -132,6 +136,7 @@ static void on_app(void *arg, const void *row)
     mu_jw_object_begin(&w);
     enum mst_status status = mst_write_app_members(&w, &facts);
     mu_jw_object_end(&w);
+    l->has_overflow = l->has_overflow || !mu_buf_ok(&text);
     mst_ledger_put(&l->c->ledger, r->app->id, mu_buf_str(&text), text.len, &used);
     mu_buf_release(&text);
     l->c->is_moving =
@@ -147,8 +152,8 @@ static bool is_old(const struct mst_changes *c, uint64_t now_ms)
            (c->is_moving && age_ms >= MOVING_MS) || (has_event && age_ms >= SHARED_MS);
 }
 
-/* Take a new snapshot if the last snapshot is too old. Return 0 or the code of the query
- * that failed. */
+/* Take a new snapshot if the last snapshot is too old. Return 0, the code of the query
+ * that failed, or -E2BIG if the JSON of an app is too long. */
 static int look(struct mst_changes *c)
 {
     struct look l = {.c = c};
@@ -164,6 +169,9 @@ static int look(struct mst_changes *c)
         c->is_moving = false;
         rc = plug_view(&all, MU_Q_APPS, NULL, on_app, &l);
         rc = rc < 0 ? rc : plug_view(&all, MU_Q_PODS, NULL, on_app, &l);
+    }
+    if (rc >= 0 && l.has_overflow) {
+        rc = -E2BIG;
     }
     if (rc >= 0) {
         mst_ledger_end(&c->ledger);

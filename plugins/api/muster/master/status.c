@@ -302,7 +302,13 @@ void mst_on_status(void *arg,
     mu_jw_kv_int(&o.w, "deployments", s.deployments);
     mu_jw_key(&o.w, "problems");
     mu_jw_raw(&o.w, problems.data, problems.len);
-    mst_object_reply(&o, m, x);
+    if (mu_buf_ok(&problems)) {
+        mst_object_reply(&o, m, x);
+    } else {
+        /* The list of problems ends in the middle, so the answer is not valid JSON. */
+        mst_object_drop(&o);
+        mst_refuse(m, x, 500, MST_TOO_LONG);
+    }
     for (size_t i = 0; i < sizeof(s.by_status) / sizeof(s.by_status[0]); i++) {
         mu_buf_release(&s.by_status[i].names);
     }

@@ -1,6 +1,7 @@
 /* See answers.h. */
 #include "requests/answers.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -41,7 +42,7 @@ void mst_object_reply(struct mst_object *o, struct mst *m, struct mu_http_exchan
     if (mu_buf_ok(&o->body)) {
         reply(m, x, 200, &o->body);
     } else {
-        mst_refuse(m, x, 500, "The answer is too long.");
+        mst_refuse(m, x, 500, MST_TOO_LONG);
     }
     mu_buf_release(&o->body);
 }
@@ -91,6 +92,9 @@ void mst_refuse_code(struct mst *m, struct mu_http_exchange *x, int code)
     case MU_E_UNSUPPORTED:
     case MU_E_INVALID: /* the core does not know this query type */
         mst_refuse(m, x, 501, "This process does not know that.");
+        break;
+    case -E2BIG:
+        mst_refuse(m, x, 500, MST_TOO_LONG);
         break;
     default:
         mst_refuse(m, x, 500, "The request failed: %s.", mu_strerror(code));

@@ -29,7 +29,10 @@ void mst_refuse(struct mst *m,
 /* The text of a 403 for a user who may see the task, but may not access its files or its
  * container. */
 #define MST_TASK_FORBIDDEN "You may not do this with the task: --acls does not allow it."
-/* Answer with the HTTP error that matches this error code of core->query(). */
+/* The text of a 500 for an answer, or a part of it, that overflows its buffer. */
+#define MST_TOO_LONG "The answer is too long."
+/* Answer with the HTTP error that matches this error code of core->query(). -E2BIG means
+ * that a buffer has overflowed. */
 void mst_refuse_code(struct mst *m, struct mu_http_exchange *x, int code);
 
 /* ---- members that several objects have ---- */
