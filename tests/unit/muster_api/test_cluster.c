@@ -122,7 +122,7 @@ static void the_tasks_of_an_app_are_summed_up(void **state)
     mu_app_unref(w.app);
 }
 
-static void the_usage_of_a_node_is_that_of_its_host_if_known(void **state)
+static void the_usage_of_a_node_is_the_sum_of_its_tasks(void **state)
 {
     (void)state;
     for (int has_host = 0; has_host < 2; has_host++) {
@@ -135,7 +135,7 @@ static void the_usage_of_a_node_is_that_of_its_host_if_known(void **state)
         mst_cluster_count_tasks(&c);
         const struct mst_node *n = mst_index_find(&c.nodes, "node-1");
         assert_non_null(n);
-        assert_int_equal(n->used_cpus_milli, has_host ? 100 : 200);
+        assert_int_equal(n->used_cpus_milli, 200);
         n = mst_index_find(&c.nodes, "node-2");
         assert_non_null(n);
         assert_false(n->is_measured);
@@ -148,7 +148,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_tasks_of_an_app_are_summed_up),
-        cmocka_unit_test(the_usage_of_a_node_is_that_of_its_host_if_known),
+        cmocka_unit_test(the_usage_of_a_node_is_the_sum_of_its_tasks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,42 +73,26 @@ static void on_agent(void *arg, const void *row)
     }
 }
 
-static void
-add_to_node(struct mst_node *n, const struct mu_usage_sample *s, bool is_whole)
-{
-    if (is_whole) {
-        /* A row for the whole host replaces the sum over its tasks, because it covers the
-         * tasks and all other programs on the host. */
-        n->used_cpus_milli = 0;
-        n->used_mem_bytes = 0;
-        n->is_whole = true;
-    } else if (n->is_whole) {
-        return; /* the host's numbers contain the task */
-    }
-    n->is_measured = true;
-    n->used_cpus_milli += s->cpu_milli;
-    n->used_mem_bytes += s->mem_bytes;
-}
-
 static void on_usage(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
     const struct mu_usage_row *u = row;
     struct mst_node *n = u->agent_id != NULL ? index_find(&c->nodes, u->agent_id) : NULL;
-    /* A task that has just started has no sample yet. */
-    if (u->sample_count == 0) {
+    /* A task that has just started has no sample yet. The row type also allows a row for
+     * a whole host, which would count the host's tasks twice. */
+    if (u->sample_count == 0 || u->task_id == NULL) {
         return;
     }
     const struct mu_usage_sample *last = &u->samples[u->sample_count - 1];
     if (n != NULL) {
-        add_to_node(n, last, u->task_id == NULL);
+        n->is_measured = true;
+        n->used_cpus_milli += last->cpu_milli;
+        n->used_mem_bytes += last->mem_bytes;
     }
-    if (u->task_id != NULL) {
-        struct mst_usage *out = index_add(&c->usages, sizeof(*out));
-        out->id = keep(c, u->task_id);
-        out->cpu_milli = last->cpu_milli;
-        out->mem_bytes = last->mem_bytes;
-    }
+    struct mst_usage *out = index_add(&c->usages, sizeof(*out));
+    out->id = keep(c, u->task_id);
+    out->cpu_milli = last->cpu_milli;
+    out->mem_bytes = last->mem_bytes;
 }
 
 static void on_queued(void *arg, const void *row)

@@ -21,9 +21,8 @@ struct mst_node {
     const char *id;
     const char *host;
     uint32_t tasks; /* that have not ended, of all frameworks */
-    /* The measured usage, summed up over the agent's tasks. A row for the whole host
-     * would replace this sum and set is_whole, but MU_Q_USAGE has only rows of tasks. */
-    bool is_measured, is_whole;
+    /* The measured usage, summed up over the agent's tasks. */
+    bool is_measured;
     int64_t used_cpus_milli;
     uint64_t used_mem_bytes;
 };
