@@ -91,7 +91,7 @@ void mst_refuse_code(struct mst *m, struct mu_http_exchange *x, int code)
         break;
     case MU_E_UNSUPPORTED:
     case MU_E_INVALID: /* the core does not know this query type */
-        mst_refuse(m, x, 501, "This process does not know that.");
+        mst_refuse(m, x, 501, "This master or agent does not support this request.");
         break;
     case -E2BIG:
         mst_refuse(m, x, 500, MST_TOO_LONG);
