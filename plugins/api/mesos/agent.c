@@ -265,5 +265,5 @@ void mso_on_agent_state(void *arg,
     (void)plug_view(&wr.viewer, MU_Q_LOCAL_AGENT, NULL, write_agent, &wr);
     mso_write_flags(&wr.viewer, &wr.o.w);
     write_frameworks(&wr);
-    mso_object_reply(&wr.o, r->mso, x, req);
+    mso_object_reply(&wr.o, r->mso, x);
 }

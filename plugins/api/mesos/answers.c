@@ -95,10 +95,8 @@ void mso_list_begin(struct mso_object *o)
 
 void mso_object_reply(struct mso_object *o,
                       const struct mso *m,
-                      struct mu_http_exchange *x,
-                      const struct mu_http_request *req)
+                      struct mu_http_exchange *x)
 {
-    (void)req;
     if (o->is_list) {
         mu_jw_array_end(&o->w);
     } else {

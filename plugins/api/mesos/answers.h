@@ -51,7 +51,6 @@ void mso_list_begin(struct mso_object *o);
 /* Answer with the object, and release it. */
 void mso_object_reply(struct mso_object *o,
                       const struct mso *m,
-                      struct mu_http_exchange *x,
-                      const struct mu_http_request *req);
+                      struct mu_http_exchange *x);
 
 #endif

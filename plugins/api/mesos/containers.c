@@ -204,7 +204,7 @@ static void reply(struct writer *wr,
      * from the user. */
     (void)m->core->query(m->core, MU_Q_LOCAL_USAGE, NULL, take_reading, wr);
     (void)plug_view(&viewer, MU_Q_LOCAL_TASKS, NULL, write_container, wr);
-    mso_object_reply(&wr->o, m, x, req);
+    mso_object_reply(&wr->o, m, x);
     for (size_t i = 0; i < wr->count; i++) {
         free(wr->readings[i].task_id);
         free(wr->readings[i].framework_id);
@@ -288,5 +288,5 @@ void mso_on_containerizer(void *arg,
     mu_jw_array_begin(&o.w);
     (void)plug_view(&viewer, MU_Q_LOCAL_TASKS, NULL, write_pending, &o.w);
     mu_jw_array_end(&o.w);
-    mso_object_reply(&o, route->mso, x, req);
+    mso_object_reply(&o, route->mso, x);
 }

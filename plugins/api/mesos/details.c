@@ -41,7 +41,7 @@ static void write_optional(struct mu_jw *w, const char *key, const char *value)
 
 /* Write the rest of a reservation: PRINCIPAL,KEY=VALUE,... This splits `rest` in
  * place. */
-static void write_maker(struct mu_jw *w, char *rest)
+static void write_principal_and_labels(struct mu_jw *w, char *rest)
 {
     write_optional(w, "principal", next_value(&rest, ','));
     if (rest[0] == '\0') {
@@ -87,7 +87,7 @@ static void write_reservation(struct mu_jw *w, const char *type, char *value)
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "type", type);
     mu_jw_kv_string(w, "role", next_value(&value, ','));
-    write_maker(w, value);
+    write_principal_and_labels(w, value);
     mu_jw_object_end(w);
 }
 
@@ -129,7 +129,7 @@ static void write_old_reservation(struct mu_jw *w, const char *details)
         (void)next_value(&rest, ',');
         mu_jw_key(w, "reservation");
         mu_jw_object_begin(w);
-        write_maker(w, rest);
+        write_principal_and_labels(w, rest);
         mu_jw_object_end(w);
     }
     free(value);

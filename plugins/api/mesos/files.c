@@ -317,5 +317,5 @@ void mso_on_files_debug(void *arg,
     struct mso_object o;
     mso_object_begin(&o);
     r->mso->core->file_roots(r->mso->core, role_of(r), req->principal, write_root, &o.w);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }

@@ -51,11 +51,12 @@ void mso_on_version(void *arg,
                     struct mu_http_exchange *x,
                     const struct mu_http_request *req)
 {
+    (void)req;
     const struct mso_route *r = arg;
     struct mso_object o;
     mso_object_begin(&o);
     mso_write_build(&o.w);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }
 
 void mso_on_flags(void *arg,
@@ -68,7 +69,7 @@ void mso_on_flags(void *arg,
     mso_viewer_init(r, req, &viewer);
     mso_object_begin(&o);
     mso_write_flags(&viewer, &o.w);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }
 
 static void write_number(void *arg, const char *name, double value)
@@ -105,13 +106,14 @@ void mso_on_metrics(void *arg,
     mso_viewer_init(r, req, &viewer);
     mso_object_begin(&o);
     plug_view_metrics(&viewer, write_number, &o.w);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }
 
 void mso_on_system_stats(void *arg,
                          struct mu_http_exchange *x,
                          const struct mu_http_request *req)
 {
+    (void)req;
     /* Mesos has the same numbers in /metrics/snapshot, under other names. */
     static const char *const load[] = {"avg_load_1min", "avg_load_5min",
                                        "avg_load_15min"};
@@ -122,5 +124,5 @@ void mso_on_system_stats(void *arg,
     mso_object_begin(&o);
     write_load(&o.w, load);
     write_system(&o.w, memory);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }

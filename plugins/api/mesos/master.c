@@ -148,5 +148,5 @@ void mso_on_master_registry(void *arg,
     mso_object_begin(&o);
     (void)plug_view(&v, MU_Q_MASTER, NULL, write_master, &o.w);
     write_registry(&v, &o.w);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }

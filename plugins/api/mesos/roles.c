@@ -89,5 +89,5 @@ void mso_on_roles(void *arg,
     mu_jw_array_begin(&o.w);
     (void)plug_view(&v, MU_Q_ROLES, NULL, write_role, &o.w);
     mu_jw_array_end(&o.w);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }

@@ -193,7 +193,7 @@ void mso_on_tasks(void *arg,
     }
     mso_object_begin(&o);
     write_page(&p, &o);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
     mu_buf_release(&p.text);
     free(p.role);
     free(p.v);

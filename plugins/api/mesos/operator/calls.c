@@ -89,7 +89,6 @@ void mso_call_begin(struct mso_call *c, const char *type)
 {
     char name[64];
     lower(type, name);
-    c->type = type;
     mu_buf_init(&c->text, (size_t)2 * MU_HTTP_BODY_MAX);
     mu_jw_init(&c->w, &c->text);
     mu_jw_object_begin(&c->w);

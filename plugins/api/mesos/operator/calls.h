@@ -10,7 +10,6 @@
 
 /* A call of Mesos' v1 operator API that is being written. */
 struct mso_call {
-    const char *type; /* "TEARDOWN" */
     struct mu_buf text;
     struct mu_jw w; /* writes into the object with the parameters */
 };

@@ -124,5 +124,5 @@ void mso_on_registrar(void *arg,
     mu_jw_object_end(&o.w);
     write_list(&v, &o.w, "weights", MU_Q_ROLES, write_weight);
     write_list(&v, &o.w, "quota_configs", MU_Q_ROLES, write_quota);
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }

@@ -77,5 +77,5 @@ void mso_on_stats(void *arg,
         mu_jw_key(&o.w, stats[i].name);
         mu_jw_double(&o.w, s.v[i]);
     }
-    mso_object_reply(&o, r->mso, x, req);
+    mso_object_reply(&o, r->mso, x);
 }
