@@ -262,7 +262,7 @@ static void seek(struct zkl *l)
         /* All servers were tried. Do not begin the next round at once, so that many
          * clients do not flood a server that is starting. */
         l->pause = l->host->timer_start(l->host, pause_ms(l), on_pause_over, l);
-    } else if (!zks_servers_are_looked_up(l->servers)) {
+    } else if (!zks_servers_is_look_up_running(l->servers)) {
         l->host->log(l->host, MU_WARN,
                      "no ZooKeeper server has a known address, trying again",
                      "servers=%s error=%s retry_ms=%" PRIu64, l->url->hosts,

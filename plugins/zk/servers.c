@@ -160,7 +160,7 @@ static void on_looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo 
     uv_freeaddrinfo(list);
     if (s->closed_cb == NULL) {
         s->found_cb(s->arg);
-    } else if (!zks_servers_are_looked_up(s)) {
+    } else if (!zks_servers_is_look_up_running(s)) {
         /* This was the last look-up that used the memory. */
         finish(s);
     }
@@ -172,8 +172,8 @@ static void look_up(struct server *v)
 {
     struct zks_servers *s = v->all;
     uint64_t now_ms = s->host->now_ms(s->host);
-    bool is_new = v->asked_ms != 0 && now_ms < v->asked_ms + LOOK_UP_EVERY_MS;
-    if (v->is_address || v->is_asked || is_new) {
+    bool was_asked_recently = v->asked_ms != 0 && now_ms < v->asked_ms + LOOK_UP_EVERY_MS;
+    if (v->is_address || v->is_asked || was_asked_recently) {
         return;
     }
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
@@ -194,7 +194,7 @@ void zks_servers_look_up(struct zks_servers *s)
     }
 }
 
-bool zks_servers_are_looked_up(const struct zks_servers *s)
+bool zks_servers_is_look_up_running(const struct zks_servers *s)
 {
     for (size_t i = 0; i < s->count; i++) {
         if (s->servers[i].is_asked) {
@@ -269,7 +269,7 @@ void zks_servers_close(struct zks_servers *s, mu_cb closed_cb, void *arg)
             (void)uv_cancel((uv_req_t *)&s->servers[i].request);
         }
     }
-    if (!zks_servers_are_looked_up(s)) {
+    if (!zks_servers_is_look_up_running(s)) {
         (void)s->host->timer_start(s->host, 0, finish, s);
     }
 }

@@ -22,7 +22,7 @@ struct zks_servers *zks_servers_open(const struct mu_host *host,
  * ago. */
 void zks_servers_look_up(struct zks_servers *s);
 /* Return true while a look-up is running. */
-bool zks_servers_are_looked_up(const struct zks_servers *s);
+bool zks_servers_is_look_up_running(const struct zks_servers *s);
 /* The number of known addresses. */
 size_t zks_servers_count(const struct zks_servers *s);
 void zks_servers_begin_round(struct zks_servers *s);

@@ -2,9 +2,9 @@
  *
  * All paths begin with <path>/registry/<store>.
  *
- * - /fence names the writer, as "EPOCH TAKING". It changes when a master takes the store
- *   over, and when a series begins or ends. Each batch checks its version, and each
- *   writer watches it.
+ * - /fence names the writer, as "EPOCH TAKEOVER_ID". It changes when a master takes the
+ *   store over, and when a series begins or ends. Each batch checks its version, and
+ *   each writer watches it.
  * - /last is the number of the last batch. Each batch sets it, and expects the version
  *   that the previous batch has left.
  * - /b00 to /b3f are 64 buckets, so that each list of children fits into one answer of
@@ -17,9 +17,9 @@
  *   requests (series.h). Meanwhile the fence contains ZKR_EPOCH_SERIES instead of the
  *   epoch.
  *
- * TAKING is a random number that identifies one takeover. A master draws a new number
- * each time that it takes the store over. <set> names the chunks that belong together. It
- * contains the TAKING, so no name is used twice.
+ * TAKEOVER_ID is a random number that identifies one takeover. A master draws a new
+ * number each time that it takes the store over. <set> names the chunks that belong
+ * together. It contains the TAKEOVER_ID, so no name is used twice.
  *
  * An entry's data is "V" and the value, or "C<count> <length> <set>" if the value is in
  * chunks. */
@@ -66,7 +66,7 @@ uint32_t zkr_chunks_of(size_t len);
 struct zkr_fence {
     uint64_t epoch;
     /* A random number. It distinguishes two writers of the same epoch. */
-    uint64_t taking;
+    uint64_t takeover_id;
 };
 /* Decode the data of the nodes `fence`, `last` and `series`. If `fence` or `last` is
  * empty, no master has written the store yet, and the results are 0. */

@@ -31,7 +31,7 @@ struct zkr_recovery {
     struct zkr_reading reading;
     /* A series that its writer has not finished. If series.count is 0, there is none. */
     struct zkr_ref series;
-    uint64_t found_taking; /* the TAKING of its writer: see layout.h */
+    uint64_t found_takeover_id; /* the TAKEOVER_ID of its writer: see layout.h */
     /* How many times the node `series` was missing. */
     unsigned missed;
     struct mu_registry_op *ops; /* the series' operations; they point into `reading` */
@@ -281,7 +281,8 @@ static void take(struct mu_registry_store *s, int32_t version)
     const struct zkr_ref *series = &s->recovery->series;
     struct zkr_plan p = {0};
     char text[ZKR_SERIES_TEXT_MAX];
-    zkr_fence_format(text, series->count > 0 ? ZKR_EPOCH_SERIES : s->epoch, s->taking);
+    zkr_fence_format(text, series->count > 0 ? ZKR_EPOCH_SERIES : s->epoch,
+                     s->takeover_id);
     push_text(&p, s->root, "/fence", text, version);
     if (series->count > 0) {
         zkr_series_format(text, s->epoch, series);
@@ -348,7 +349,7 @@ static void make_all(struct mu_registry_store *s)
 }
 
 /* Decide whether this master may take the store over. f describes the last writer: it has
- * that writer's epoch, and `taking`, the random number that identifies its takeover
+ * that writer's epoch, and `takeover_id`, the random number that identifies its takeover
  * (layout.h). */
 static void look_at_fence(struct mu_registry_store *s, const struct zkr_fence *f)
 {
@@ -359,7 +360,7 @@ static void look_at_fence(struct mu_registry_store *s, const struct zkr_fence *f
                       ", which is above %" PRIu64,
                       s->name, f->epoch, s->epoch);
         fail(s, MU_E_FENCED, err.text);
-    } else if (f->epoch == s->epoch && f->taking == s->taking) {
+    } else if (f->epoch == s->epoch && f->takeover_id == s->takeover_id) {
         taken(s, s->read_fence); /* we have taken it already, but the answer was lost */
     } else {
         take(s, s->read_fence);
@@ -374,7 +375,7 @@ on_series(struct mu_registry_store *s, void *subject, const struct zks_answer *a
 {
     (void)subject;
     struct mu_error err;
-    struct zkr_fence f = {.taking = s->recovery->found_taking};
+    struct zkr_fence f = {.takeover_id = s->recovery->found_takeover_id};
     if (a->rc == ZNONODE && s->recovery->missed++ < MISSED_MAX) {
         begin_again(s, ZKR_RETRY_MS);
     } else if (a->rc == ZNONODE) {
@@ -406,7 +407,7 @@ on_fence(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
     } else {
         s->read_fence = a->stat.version;
         if (f.epoch == ZKR_EPOCH_SERIES) {
-            s->recovery->found_taking = f.taking;
+            s->recovery->found_takeover_id = f.takeover_id;
             zkr_get(s, "/series", on_series);
         } else {
             look_at_fence(s, &f);
@@ -438,7 +439,7 @@ void zkr_recovery_begin(struct mu_registry_store *s,
     zkr_store_enter(s, ZKR_RECOVERING);
     /* The answer to our write of the fence may be lost. This random number then shows
      * whether the fence is ours (look_at_fence()). */
-    s->taking = s->host->random(s->host);
+    s->takeover_id = s->host->random(s->host);
     zkr_entries_release(&s->entries);
     zkr_recovery_resume(s);
 }

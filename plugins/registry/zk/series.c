@@ -110,19 +110,19 @@ void zkr_series_format(char *out, uint64_t epoch, const struct zkr_ref *ref)
                    ref->set);
 }
 
-void zkr_fence_format(char *out, uint64_t epoch, uint64_t taking)
+void zkr_fence_format(char *out, uint64_t epoch, uint64_t takeover_id)
 {
-    (void)snprintf(out, ZKR_SERIES_TEXT_MAX, "%" PRIu64 " %" PRIu64, epoch, taking);
+    (void)snprintf(out, ZKR_SERIES_TEXT_MAX, "%" PRIu64 " %" PRIu64, epoch, takeover_id);
 }
 
 /* The first two operations of each plan. The sender adds the versions and the number
  * (plan.h). */
 static void
-begin_plan(struct zkr_plan *p, const char *root, uint64_t epoch, uint64_t taking)
+begin_plan(struct zkr_plan *p, const char *root, uint64_t epoch, uint64_t takeover_id)
 {
     *p = (struct zkr_plan){0};
     char text[ZKR_SERIES_TEXT_MAX];
-    zkr_fence_format(text, epoch, taking);
+    zkr_fence_format(text, epoch, takeover_id);
     /* Other plans only check the fence. The first and the last plan of a series change
      * it. */
     struct zks_op *fence = zkr_plan_push(p, ZKS_OP_SET, root, "/fence");
@@ -140,7 +140,7 @@ void zkr_series_begin(struct zkr_plan *out_plan,
 {
     *out_ref = (struct zkr_ref){.count = zkr_chunks_of(len), .len = len};
     (void)snprintf(out_ref->set, sizeof(out_ref->set), "%s", set);
-    begin_plan(out_plan, root, ZKR_EPOCH_SERIES, writer->taking);
+    begin_plan(out_plan, root, ZKR_EPOCH_SERIES, writer->takeover_id);
     zkr_plan_write_chunks(out_plan, root, out_ref, data);
     char text[ZKR_SERIES_TEXT_MAX];
     zkr_series_format(text, writer->epoch, out_ref);
@@ -153,7 +153,7 @@ void zkr_series_end(struct zkr_plan *out_plan,
                     const struct zkr_fence *writer,
                     const struct zkr_ref *ref)
 {
-    begin_plan(out_plan, root, writer->epoch, writer->taking);
+    begin_plan(out_plan, root, writer->epoch, writer->takeover_id);
     (void)zkr_plan_push(out_plan, ZKS_OP_DELETE, root, "/series");
     zkr_plan_drop_chunks(out_plan, root, ref);
 }

@@ -41,6 +41,6 @@ void zkr_series_end(struct zkr_plan *out_plan,
 /* Write the data of the nodes `series` and `fence`. out has ZKR_SERIES_TEXT_MAX bytes. */
 #define ZKR_SERIES_TEXT_MAX (ZKR_SET_MAX + 48)
 void zkr_series_format(char *out, uint64_t epoch, const struct zkr_ref *ref);
-void zkr_fence_format(char *out, uint64_t epoch, uint64_t taking);
+void zkr_fence_format(char *out, uint64_t epoch, uint64_t takeover_id);
 
 #endif

@@ -78,7 +78,7 @@ struct mu_registry_store {
     void *arg;
     enum zkr_phase phase;
     /* The content of the node `fence` while this store writes. */
-    uint64_t epoch, taking;
+    uint64_t epoch, takeover_id;
     int32_t fence; /* the version of the node `fence` */
     /* A batch that changes the fence was sent and not answered yet. */
     bool is_fence_moving;

@@ -316,7 +316,7 @@ static void resolved(struct mu_registry_store *s)
 static bool is_ours(const struct mu_registry_store *s, const struct zkr_fence *f)
 {
     return (f->epoch == s->epoch || f->epoch == ZKR_EPOCH_SERIES) &&
-           f->taking == s->taking;
+           f->takeover_id == s->takeover_id;
 }
 
 /* Return true if the server has returned data that is older than what this writer has
@@ -475,7 +475,8 @@ static int may_commit(const struct mu_registry_store *s, struct mu_error *err)
 /* A unique name for the chunks of the next batch. */
 static void next_set(const struct mu_registry_store *s, char *out)
 {
-    (void)snprintf(out, ZKR_SET_MAX, "%" PRIx64 "-%" PRIx64, s->taking, s->number + 1);
+    (void)snprintf(out, ZKR_SET_MAX, "%" PRIx64 "-%" PRIx64, s->takeover_id,
+                   s->number + 1);
 }
 
 static void enqueue(struct mu_registry_store *s,
@@ -518,7 +519,7 @@ static void enqueue_series(struct mu_registry_store *s,
         ops += fits;
         count -= fits;
     }
-    const struct zkr_fence writer = {s->epoch, s->taking};
+    const struct zkr_fence writer = {s->epoch, s->takeover_id};
     zkr_series_end(&plan, s->root, &writer, ref);
     enqueue(s, &plan, NULL, NULL);
 }
@@ -549,7 +550,7 @@ static int commit_series(struct mu_registry_store *s,
                        "limit of %u bytes",
                        count, len, ZKR_SERIES_MAX);
     }
-    const struct zkr_fence writer = {s->epoch, s->taking};
+    const struct zkr_fence writer = {s->epoch, s->takeover_id};
     struct zkr_plan plan;
     struct zkr_ref ref;
     char set[ZKR_SET_MAX];

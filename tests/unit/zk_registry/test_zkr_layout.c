@@ -152,11 +152,11 @@ static void fence_is_two_numbers_or_nobody(void **state)
         assert_int_equal(zkr_fence_parse(bad[i], strlen(bad[i]), &f, &err), MU_E_CORRUPT);
     }
     assert_int_equal(zkr_fence_parse("1 2\0", 4, &f, &err), MU_E_CORRUPT);
-    assert_true(f.epoch == 9 && f.taking == 9); /* a failed call does not change f */
+    assert_true(f.epoch == 9 && f.takeover_id == 9); /* a failed call does not change f */
     assert_int_equal(zkr_fence_parse(text, strlen(text), &f, &err), 0);
-    assert_true(f.epoch == UINT64_C(4611686018427387905) && f.taking == UINT64_MAX);
+    assert_true(f.epoch == UINT64_C(4611686018427387905) && f.takeover_id == UINT64_MAX);
     assert_int_equal(zkr_fence_parse("", 0, &f, &err), 0);
-    assert_true(f.epoch == 0 && f.taking == 0);
+    assert_true(f.epoch == 0 && f.takeover_id == 0);
 }
 
 static void last_is_a_number_or_none(void **state)
@@ -187,7 +187,7 @@ static void the_mark_of_a_series_reads_as_an_epoch_above_all(void **state)
     zkr_fence_format(text, ZKR_EPOCH_SERIES, 5);
     assert_string_equal(text, "18446744073709551615 5");
     assert_int_equal(zkr_fence_parse(text, strlen(text), &f, &err), 0);
-    assert_true(f.epoch == UINT64_MAX && f.taking == 5);
+    assert_true(f.epoch == UINT64_MAX && f.takeover_id == 5);
 }
 
 static void a_series_comes_back_and_a_cut_one_is_refused(void **state)

@@ -131,10 +131,10 @@ is_taken(struct zkr_kit *k, struct zkr_fence *f, const struct world_op *series)
             zkr_series_parse(series->data, series->len, &f->epoch, &ref, &err), 0);
     }
     assert_true(f->epoch >= k->fence.epoch);
-    assert_int_not_equal(f->taking, k->fence.taking);
-    char taking[24];
-    snprintf(taking, sizeof(taking), "%" PRIu64, f->taking);
-    assert_null(mu_omap_put(&k->taken, taking, model_text(k)));
+    assert_int_not_equal(f->takeover_id, k->fence.takeover_id);
+    char takeover_id[24];
+    snprintf(takeover_id, sizeof(takeover_id), "%" PRIu64, f->takeover_id);
+    assert_null(mu_omap_put(&k->taken, takeover_id, model_text(k)));
     k->fence = *f;
 }
 
@@ -146,7 +146,7 @@ static void is_written(struct zkr_kit *k, struct kit_batch *b, uint64_t number)
     k->last = number;
     if (!k->has_series) {
         assert_non_null(b);
-        assert_true(b->taking == k->fence.taking);
+        assert_true(b->takeover_id == k->fence.takeover_id);
         batch_is_done(k, b);
     }
 }
@@ -173,7 +173,7 @@ static void on_written(void *arg, const struct world_request *r)
     uint64_t number;
     if (fence != NULL && fence->len > 0) { /* the node was not just created */
         assert_int_equal(zkr_fence_parse(fence->data, fence->len, &f, &err), 0);
-        if (f.taking != k->fence.taking) {
+        if (f.takeover_id != k->fence.takeover_id) {
             is_taken(k, &f, series);
         }
     }
@@ -229,9 +229,10 @@ static void on_recovered(void *arg, int status, const char *text)
     free(w->text);
     w->text = mu_xstrdup(text);
     if (status == 0) {
-        char taking[24];
-        snprintf(taking, sizeof(taking), "%" PRIu64, w->store->taking);
-        assert_string_equal(mu_buf_str(&w->entries), mu_omap_get(&w->kit->taken, taking));
+        char takeover_id[24];
+        snprintf(takeover_id, sizeof(takeover_id), "%" PRIu64, w->store->takeover_id);
+        assert_string_equal(mu_buf_str(&w->entries),
+                            mu_omap_get(&w->kit->taken, takeover_id));
     }
     if (w->then != NULL) {
         w->then(w);
@@ -321,7 +322,7 @@ struct kit_batch *kit_commit(struct zkr_kit *k,
     *b = (struct kit_batch){.kit = k,
                             .number = k->count,
                             .writer = writer,
-                            .taking = k->writers[writer].store->taking,
+                            .takeover_id = k->writers[writer].store->takeover_id,
                             .count = count + 1,
                             .status = KIT_PENDING};
     b->ops = mu_xcalloc(b->count, sizeof(*b->ops));

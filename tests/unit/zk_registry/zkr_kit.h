@@ -3,7 +3,7 @@
  * results. At every write and every answer it checks:
  *
  *     - Each batch is carried out whole, once, and in the order of the commits, and only
- *       for the writer that took the store last. A taking never lowers the epoch.
+ *       for the writer that took the store last. A takeover never lowers the epoch.
  *     - Each commit is answered once and in order. Status 0 means that the batch has been
  *       carried out, MU_E_FENCED that it has not and never will be (kit_finish).
  *     - A successful recovery returns exactly the map of the moment when it took the
@@ -23,7 +23,7 @@
 struct kit_batch {
     struct zkr_kit *kit;
     size_t number, writer;
-    uint64_t taking; /* the writer's taking number at the commit */
+    uint64_t takeover_id; /* the writer's takeover id at the commit */
     struct mu_registry_op *ops;
     size_t count;
     int status;
@@ -55,7 +55,7 @@ struct zkr_kit {
     struct kit_batch **batches;
     size_t count;
     struct mu_omap model; /* key -> text of its value */
-    /* Taking number as text -> the map at that moment, as text. */
+    /* Takeover id as text -> the map at that moment, as text. */
     struct mu_omap taken;
     struct zkr_fence fence; /* of the writer that took the store last */
     /* A batch that exceeds one request is being written in several (a series). */

@@ -66,8 +66,8 @@ bool rlog_incoming_is_counted(const struct rlog_incoming *d)
 
 static void tell_alias(struct rlog_incoming *d, const char *what, const char *other)
 {
-    if (!d->is_alias_told) {
-        d->is_alias_told = true;
+    if (!d->is_alias_logged) {
+        d->is_alias_logged = true;
         d->links->host->log(d->links->host, MU_WARN, what, "log=%s address=%s same_as=%s",
                             d->links->name, d->address, other);
     }
@@ -122,7 +122,7 @@ on_headers(void *arg, int status, const struct mu_http_header *headers, size_t c
     }
     d->id = id;
     d->pause_ms = PAUSE_MIN_MS;
-    d->is_told_off = d->is_alias_told = false;
+    d->is_unreachable_logged = d->is_alias_logged = false;
     await_sign(d);
     rlog_outgoing_check(d->links, d->id);
 }
@@ -215,10 +215,10 @@ static void on_done(void *arg, const struct mu_http_answer *answer)
                    l->host->master_address(l->host));
         d->pause_ms = PAUSE_SELF_MS;
     } else if (d->alias_of == 0 && id == 0 && d->pause_ms >= PAUSE_MAX_MS &&
-               !d->is_told_off) {
+               !d->is_unreachable_logged) {
         /* Log this only once, and only after several attempts. A master that is being
          * restarted does not need a warning. */
-        d->is_told_off = true;
+        d->is_unreachable_logged = true;
         char text[32];
         (void)snprintf(text, sizeof(text), "HTTP %d", answer->status);
         l->host->log(l->host, MU_WARN, "another master's log cannot be reached",

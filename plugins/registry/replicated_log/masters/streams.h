@@ -34,9 +34,9 @@ struct rlog_incoming {
     /* The address is not in the list any more. The struct is freed when the call ends. */
     bool is_gone;
     /* It was logged that the address cannot be reached. */
-    bool is_told_off;
+    bool is_unreachable_logged;
     /* It was logged that the address is not needed. */
-    bool is_alias_told;
+    bool is_alias_logged;
 };
 
 /* A stream that another replica has requested. This replica sends on it. */
