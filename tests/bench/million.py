@@ -3,7 +3,7 @@
 
     million.py BUILD_DIR [AGENTS [TASKS]]
 
-A client asks for one app again and again, and the story notes its longest wait."""
+A client asks for one app again and again, and the benchmark records its longest wait."""
 import collections
 import http.client
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a request costs beside apps that have nothing to do with it: instructions of the master, counted by valgrind.
+"""Count the master's instructions for a request with valgrind, while many unrelated apps exist.
 
     tests/bench/request_cost.py BUILD_DIR [APPS...]        APPS: how many wait for resources that no agent has (default: 0 1000)
 

@@ -8,9 +8,6 @@ import threading
 import time
 import urllib.parse
 
-TERMINAL = {"TASK_FINISHED", "TASK_FAILED", "TASK_KILLED", "TASK_ERROR", "TASK_LOST", "TASK_DROPPED", "TASK_GONE",
-            "TASK_GONE_BY_OPERATOR"}
-
 
 class Refused(Exception):
     """The master has answered with an error. args: status, text."""
@@ -92,13 +89,6 @@ class Scheduler:
         if answer.status not in (200, 202):
             raise Refused(answer.status, text)
         return answer.status
-
-    def disconnect(self):
-        """End the connection, as a scheduler that dies does."""
-        if self.connection.sock is not None:
-            self.connection.sock.close()
-        self.answer.fp.raw._sock.close() if getattr(self.answer.fp, "raw", None) else None
-        self.answer.close()
 
     # ---- events ----
 

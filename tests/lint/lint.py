@@ -271,7 +271,7 @@ def check_named_files(lint, path, lines):
     for number, line in enumerate(lines, 1):
         for match in NAMED.finditer(line):
             name = match.group(1)
-            if re.search(r"[{*]|^/|^build/|\.so$|^\.\.", name) or "." not in name + "/.":
+            if re.search(r"[{*]|^/|^build/|\.so$|^\.\.", name):
                 continue
             if name.endswith("/") or re.search(r"\.\w+$", name):
                 found = any((base / name).exists() for base in

@@ -2,8 +2,8 @@
 """Run clang-tidy with the checks of .clang-tidy. Prints its findings; exit 1 if there are any, 77 if clang-tidy 14 is missing.
 
 Usage: tidy.py BUILD_DIR              all files of core/ and plugins/, as CI does
-       tidy.py BUILD_DIR --changed    those that differ from the last commit
-       tidy.py BUILD_DIR FILE...      these
+       tidy.py BUILD_DIR --changed    the files that differ from the last commit
+       tidy.py BUILD_DIR FILE...      the named files
 
 The static analyser takes 95 % of the time, so it runs only on files that are named or changed.
 

@@ -3,7 +3,7 @@
 
     tests/stored/make.py MUSTER DIRECTORY [--newer]
 
-MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also store what commit 9420823 does not know.
+MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 
 It runs as root in namespaces of its own, so the data has neither paths nor names of this host. See README.md for what is in a set."""
 import json

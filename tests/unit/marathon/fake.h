@@ -36,7 +36,6 @@ struct mu_http_exchange {
     char *answer_headers;                   /* "Name: value\n" each */
     struct mu_buf body;
     bool streaming, bounded, ended, aborted, gone;
-    size_t bound; /* not used */
     mu_http_closed_cb closed_cb;
     void *closed_arg;
     mu_cb drain_cb;

@@ -430,7 +430,9 @@ static void a_stream_has_only_events_about_visible_apps(void **state)
     c.f->principal = "ops";
     struct mu_http_exchange *ops = fake_ask_with(c.f, "GET", "/v2/events", headers, NULL);
     for (size_t i = 0; i < 2; i++) {
-        const struct fake_app *a = &c.f->apps[i];
+        /* The apps are sorted, and each team's pod comes before its app "web". */
+        const struct fake_app *a = &c.f->apps[2 * i + 1];
+        assert_string_equal(a->app->id, i == 0 ? "/team-a/web" : "/team-b/web");
         struct mu_event post = {.type = MU_EV_API_POST, .app = a->app, .uri = "/v2/apps"};
         const struct mu_app_task_row task = {
             .id = a->tasks[0].id, .app_id = a->app->id, .host = "h", .app = a->app};

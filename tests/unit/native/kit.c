@@ -134,7 +134,6 @@ struct kit *kit_open(const char *launcher, const char *work_dir, const char *ext
 {
     struct kit *k = MU_NEW(struct kit);
     k->th = test_host_open();
-    k->owns_work_dir = work_dir == NULL;
     k->work_dir = mu_xstrdup(work_dir != NULL ? work_dir : k->th->work_dir);
     k->host = *k->th->host;
     k->host.work_dir = kit_work_dir;

@@ -36,7 +36,6 @@ struct kit {
     struct flags *flags;
     const struct mu_flags *values; /* owned by `flags` */
     char *work_dir;
-    bool owns_work_dir;
     bool changed; /* set by each exit event */
     /* The task that kit_recover() names for each container. NULL: a shell command. */
     struct mu_task_info *known_task;
