@@ -6,7 +6,7 @@ if dep_cmocka.found() and 'containerizer_mesos' in plugin_targets
         '../../../plugins/containerizer/mesos/helper/enter.c', '../../../plugins/containerizer/mesos/helper/inside.c',
         '../../../plugins/containerizer/mesos/helper/siblings.c', include_directories: native_inc,
         c_args: '-DBUILD_ROOT="@0@"'.format(meson.project_build_root()), dependencies: test_dep)
-    foreach name : ['container', 'exec_end', 'image_parts', 'limits', 'network_parts', 'rootfs', 'siblings', 'wire']
+    foreach name : ['container', 'exec_end', 'image_parts', 'limits', 'network_parts', 'procs', 'rootfs', 'siblings', 'wire']
         exe = executable('test_native_' + name, 'test_@0@.c'.format(name),
             include_directories: native_inc, link_with: [native_kit, native_lib], dependencies: test_dep)
         test('native_' + name, exe, suite: 'unit', timeout: 60)

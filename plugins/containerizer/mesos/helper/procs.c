@@ -178,25 +178,26 @@ void nat_procs_release(struct nat_procs *p)
     *p = (struct nat_procs){0};
 }
 
-/* Add the children that one thread has forked. -ENOENT: this kernel has no such lists. */
+/* Add the children that one thread has forked. -ENOENT: this kernel has no such lists.
+ * -E2BIG: the thread has too many children for the buffer. */
 static int
 add_children_of_thread(const char *task_dir, const char *tid, struct nat_procs *out)
 {
     char path[320];
-    /* The buffer holds about 600 pids. A later pass finds the others. */
-    char text[4096];
+    char text[4096]; /* about 600 pids */
     snprintf(path, sizeof(path), "%s/%s/children", task_dir, tid);
     long len = nat_read_file(AT_FDCWD, path, text, sizeof(text));
     if (len < 0) {
         return (int)len;
     }
+    if ((size_t)len >= sizeof(text) - 1) {
+        return -E2BIG;
+    }
     const char *at = text;
     while (*at >= '0' && *at <= '9') {
         struct nat_proc one;
         pid_t pid = (pid_t)nat_scan_u64(&at);
-        /* If the text fills the buffer, its last number may be cut off. */
-        bool is_whole = *at != '\0' || (size_t)len < sizeof(text) - 1;
-        if (is_whole && nat_proc_read(pid, &one) == 0 && !add_proc(out, &one)) {
+        if (nat_proc_read(pid, &one) == 0 && !add_proc(out, &one)) {
             return -ENOMEM;
         }
     }
@@ -215,7 +216,7 @@ static int add_children(pid_t parent, struct nat_procs *out)
     const struct dirent *e;
     int rc = 0;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): a stream of its own */
-    while (rc != -ENOMEM && (e = readdir(d)) != NULL) {
+    while (rc != -ENOMEM && rc != -E2BIG && (e = readdir(d)) != NULL) {
         if (e->d_name[0] != '.') {
             rc = add_children_of_thread(dir, e->d_name, out);
         }
@@ -256,18 +257,20 @@ static int filter_below(pid_t root, struct nat_procs *out)
 }
 
 /* Follow the kernel's lists of children, because that costs less than reading all
- * processes of the host. Kernels without CONFIG_PROC_CHILDREN have no such lists. */
+ * processes of the host. Read all processes only if a list is too long, or if the kernel
+ * has no such lists (CONFIG_PROC_CHILDREN). */
 int nat_procs_below(pid_t root, struct nat_procs *out)
 {
     *out = (struct nat_procs){0};
     int rc = add_children(root, out);
-    if (rc < 0 && rc != -ENOMEM && out->count == 0) {
-        rc = filter_below(root, out);
-    }
+    bool has_no_lists = rc < 0 && rc != -ENOMEM && out->count == 0;
     /* The list grows while this loop runs, so the loop also reaches the children of
      * children. */
-    for (size_t i = 0; rc != -ENOMEM && i < out->count; i++) {
+    for (size_t i = 0; rc != -ENOMEM && rc != -E2BIG && i < out->count; i++) {
         rc = add_children(out->v[i].pid, out); /* other errors: the process ended */
+    }
+    if (has_no_lists || rc == -E2BIG) {
+        rc = filter_below(root, out);
     }
     if (rc == -ENOMEM) {
         nat_procs_release(out);
