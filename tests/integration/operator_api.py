@@ -151,6 +151,14 @@ def an_operation_is_listed_until_its_framework_acknowledges_it():
         wait(lambda: good(c.port, "GET_OPERATIONS") == {}, "the list is empty again")
 
 
+def too_many_resources_are_a_bad_request():
+    with Cluster(docker="") as c:
+        agent = request(c.port, "GET", "/slaves")[2]["slaves"][0]["id"]
+        cpu = {"name": "cpus", "type": "SCALAR", "scalar": named(0.001), "reservations": [{"type": "DYNAMIC", "role": "eng"}]}
+        status, text = v1(c.port, "RESERVE_RESOURCES", {"agent_id": named(agent), "resources": [cpu] * 501})
+        check(status == 400 and "More than 500 resources" in text, "501 resources", status, text)
+
+
 def form(port, path, **fields):
     return request(port, "POST", path, urllib.parse.urlencode(fields), {"Content-Type": "application/x-www-form-urlencoded"})[::2]
 
@@ -206,4 +214,4 @@ def the_old_endpoints_do_the_same():
 if __name__ == "__main__":
     main(the_old_endpoints_do_the_same, an_operation_is_listed_until_its_framework_acknowledges_it,
          an_answer_shows_the_cluster, weights_and_quotas_are_set_and_read, a_person_sees_and_changes_what_the_rules_allow,
-         a_master_tells_about_itself, a_framework_is_torn_down, an_agent_is_marked_gone)
+         a_master_tells_about_itself, a_framework_is_torn_down, an_agent_is_marked_gone, too_many_resources_are_a_bad_request)

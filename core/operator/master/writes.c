@@ -13,6 +13,7 @@ static int http_status(int status)
 {
     switch (status) {
     case MU_E_INVALID:
+    case MU_E_LIMIT:
         return 400;
     case -EACCES:
         return 403;
