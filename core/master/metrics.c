@@ -185,7 +185,9 @@ static void put_operations(const struct master *m, const struct out *o)
 }
 
 struct sums {
-    uint32_t connected, deactivated, disconnected;
+    uint32_t connected, deactivated, disconnected; /* frameworks */
+    /* Connected agents that an operator has deactivated or drained. */
+    uint32_t deactivated_agents;
     /* These are doubles, because absurd amounts that agents report could overflow
      * integers. */
     double total[4], used[4], offered[4];
@@ -207,6 +209,7 @@ static struct sums sum_up(const struct master *m)
     }
     mu_map_foreach (e, &m->leadership->agents) {
         const struct master_agent *a = e->value;
+        s.deactivated_agents += a->state == AGENT_ACTIVE && a->drain.deactivated ? 1 : 0;
         /* Only the resources of registered agents are part of the cluster. */
         for (size_t i = 0; master_agent_is_registered(a) && i < 4; i++) {
             s.total[i] +=
@@ -281,9 +284,9 @@ void master_metrics(const struct master *m,
     put(&o, "outstanding_offers",
         m->leadership != NULL ? (double)m->leadership->offers.count : 0);
     put(&o, "slaves_connected", in[AGENT_ACTIVE]);
-    put(&o, "slaves_active", in[AGENT_ACTIVE]);
+    put(&o, "slaves_active", in[AGENT_ACTIVE] - s.deactivated_agents);
     put(&o, "slaves_disconnected", in[AGENT_DISCONNECTED]);
-    put(&o, "slaves_inactive", in[AGENT_DISCONNECTED]);
+    put(&o, "slaves_inactive", in[AGENT_DISCONNECTED] + s.deactivated_agents);
     put(&o, "slaves_unreachable", in[AGENT_UNREACHABLE]);
     put(&o, "slaves_recovered", in[AGENT_RECOVERED]);
     put(&o, "slaves_gone", in[AGENT_GONE]);

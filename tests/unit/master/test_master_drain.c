@@ -102,6 +102,34 @@ static void a_deactivated_agent_gets_no_offers(void **state)
     kit_destroy(&k);
 }
 
+static void assert_agent_metrics(struct kit *k, int connected, int active, int inactive)
+{
+    assert_int_equal((int)kit_metric(k, "master/slaves_connected"), connected);
+    assert_int_equal((int)kit_metric(k, "master/slaves_active"), active);
+    assert_int_equal((int)kit_metric(k, "master/slaves_inactive"), inactive);
+}
+
+static void the_metrics_count_a_deactivated_agent_as_inactive(void **state)
+{
+    (void)state;
+    struct kit k;
+    start(&k);
+    uint64_t agent = kit_register(&k, "host1");
+    (void)kit_register(&k, "host2");
+    assert_agent_metrics(&k, 2, 2, 0);
+    assert_int_equal(order(&k, MU_ORDER_DEACTIVATE), 0);
+    assert_agent_metrics(&k, 2, 1, 1);
+    /* An agent that is both deactivated and disconnected counts once. */
+    kit_close(&k, agent);
+    assert_agent_metrics(&k, 1, 1, 1);
+    (void)kit_reregister(&k, S0, "host1");
+    assert_int_equal(order(&k, MU_ORDER_REACTIVATE), 0);
+    assert_agent_metrics(&k, 2, 2, 0);
+    assert_int_equal(drain(&k, -1, false), 0);
+    assert_agent_metrics(&k, 2, 1, 1);
+    kit_destroy(&k);
+}
+
 static void a_change_counts_when_the_registry_has_it(void **state)
 {
     (void)state;
@@ -501,6 +529,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deactivated_agent_gets_no_offers),
+        cmocka_unit_test(the_metrics_count_a_deactivated_agent_as_inactive),
         cmocka_unit_test(a_change_counts_when_the_registry_has_it),
         cmocka_unit_test(an_unreachable_agent_can_be_deactivated),
         cmocka_unit_test(orders_that_cannot_be_carried_out_are_refused),
