@@ -235,14 +235,20 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
     mu_buf_init(&frame, MU_MESSAGE_MAX + 32);
     message_encode(&body, msg);
     recordio_encode(&frame, mu_buf_str(&body), body.len);
-    int rc = mu_buf_ok(&body) && mu_buf_ok(&frame)
-                 ? s->host->http_stream_write(l->exchange, frame.data, frame.len)
-                 : -E2BIG;
-    if (rc < 0) { /* after a failed write, the server calls on_agent_gone() */
-        s->host->log(s->host, MU_WARN,
-                     "agent link: message not sent, the agent will come back",
-                     "link=%" PRIu64 " type=%s error=%s", link,
-                     mu_msg_type_name((enum mu_msg_type)msg->type), mu_strerror(rc));
+    const char *type = mu_msg_type_name((enum mu_msg_type)msg->type);
+    if (!mu_buf_ok(&body) || !mu_buf_ok(&frame)) {
+        s->host->log(
+            s->host, MU_WARN,
+            "agent link: message is too large and is dropped, the link stays open",
+            "link=%" PRIu64 " type=%s max_bytes=%zu", link, type, (size_t)MU_MESSAGE_MAX);
+    } else {
+        int rc = s->host->http_stream_write(l->exchange, frame.data, frame.len);
+        if (rc < 0) { /* after a failed write, the server calls on_agent_gone() */
+            s->host->log(s->host, MU_WARN,
+                         "agent link: message not sent, the agent will come back",
+                         "link=%" PRIu64 " type=%s error=%s", link, type,
+                         mu_strerror(rc));
+        }
     }
     mu_buf_release(&body);
     mu_buf_release(&frame);

@@ -33,7 +33,8 @@ struct link_server *link_server_create(const struct mu_host *host,
 int link_server_start(struct link_server *s, struct mu_error *err);
 /* Call this after the HTTP server has stopped or all links are closed. */
 void link_server_destroy(struct link_server *s);
-/* Does nothing if the link is unknown. */
+/* Does nothing if the link is unknown. A message over MU_MESSAGE_MAX is logged and
+ * dropped, and the link stays open. */
 void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg *msg);
 void link_server_close(struct link_server *s, uint64_t link);
 void link_server_close_all(struct link_server *s);
