@@ -639,8 +639,9 @@ struct mu_core {
 
     /* Since 0.8. Read a view in parts, so that a long answer does not delay other
      * requests. The cluster may change between two parts. Each row then shows its object
-     * at that time, and no object is reported twice. MU_Q_TASKS and MU_Q_APP_TASKS have
-     * several parts, and other views have one. type and key are those of query(). */
+     * at that time, and no object is reported twice. MU_Q_APP_TASKS has several parts.
+     * MU_Q_TASKS has several parts only if key is a framework's id, and one part if key
+     * is NULL. Other views have one part. type and key are those of query(). */
     struct mu_reader *(*read_begin)(const struct mu_core *c,
                                     uint32_t type,
                                     const char *key);
