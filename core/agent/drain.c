@@ -17,10 +17,10 @@ void agent_drain_on_message(struct agent *a, const struct mu_msg *m)
                                   .mark_gone = m->mark_gone,
                                   .began_ms = began_ms};
     }
-    if (was_draining != a->drain.is_on) {
-        agent_log(a, MU_INFO, "%s",
-                  a->drain.is_on ? "draining: an operator takes the tasks away"
-                                 : "draining is over");
+    if (!was_draining && a->drain.is_on) {
+        agent_log(a, MU_INFO, "draining: an operator takes the tasks away");
+    } else if (was_draining && !a->drain.is_on) {
+        agent_log(a, MU_INFO, "draining is over");
     }
 }
 

@@ -243,9 +243,12 @@ void agent_on_registered(struct agent *a, const struct mu_msg *m)
     /* The master may have changed, so send all unacknowledged updates again. */
     if (first) {
         agent_drain_forget(a);
-        agent_log(a, MU_INFO, "%s with the master: agent=%s",
-                  m->type == MU_MSG_REGISTERED ? "registered" : "re-registered",
-                  a->info.id.s);
+        if (m->type == MU_MSG_REGISTERED) {
+            agent_log(a, MU_INFO, "registered with the master: agent=%s", a->info.id.s);
+        } else {
+            agent_log(a, MU_INFO, "re-registered with the master: agent=%s",
+                      a->info.id.s);
+        }
         agent_update_resend_all(a);
         reservations_report_anew(a);
         agent_progress_tell_anew(a);
