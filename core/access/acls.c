@@ -84,7 +84,7 @@ static int read_names(struct reader *r, const json_t *values, struct set *out)
     for (size_t i = 0; i < json_array_size(values); i++) {
         const char *name = json_string_value(json_array_get(values, i));
         if (name == NULL) {
-            return refuse(r, "the values must be texts");
+            return refuse(r, "the values must be strings");
         }
         MU_VEC_PUSH(&out->names, mu_xstrdup(name));
     }
@@ -193,8 +193,9 @@ static int read_all(struct reader *r, json_t *root, struct acls *a)
         r->place = (struct json_place){.index = {member}, .depth = 1};
         if (strcmp(key, "permissive") == 0) {
             a->is_permissive = json_is_true(value);
-            status =
-                json_is_boolean(value) ? 0 : refuse(r, "expected true or false after it");
+            status = json_is_boolean(value)
+                         ? 0
+                         : refuse(r, "the value of this key must be true or false");
         } else if (action < 0) {
             status = refuse_action(r, key);
         } else {

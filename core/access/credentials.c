@@ -116,7 +116,7 @@ static int add_object(struct credentials *c,
     json_place_find(text, place, &e.line, &column);
     if (e.principal == NULL || e.secret == NULL) {
         return refuse(
-            &e, "a credential needs a \"principal\" and a \"secret\", both texts", err);
+            &e, "a credential needs a \"principal\" and a \"secret\", both strings", err);
     }
     return add(c, &e, err);
 }

@@ -81,7 +81,7 @@ static int read_limit(json_t *json, struct bucket *out, struct mu_error *err)
         } else if (strcmp(key, "capacity") == 0) {
             status = read_number(value, key, 1, &out->capacity, err);
         } else {
-            status = refuse(err, key, "is no key of a limit");
+            status = refuse(err, key, "is not a known key of a limit");
         }
         if (status < 0) {
             return status;
@@ -134,7 +134,7 @@ static int read_all(json_t *root, struct rate_limits *r, struct mu_error *err)
         } else if (strcmp(key, "aggregate_default_capacity") == 0) {
             status = read_number(value, key, 1, &r->others.capacity, err);
         } else {
-            status = refuse(err, key, "is no key of the rate limits");
+            status = refuse(err, key, "is not a known key of the rate limits");
         }
         if (status < 0) {
             return status;

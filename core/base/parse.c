@@ -110,7 +110,7 @@ int mu_parse_rate(const char *text,
 {
     const char *slash = strchr(text, '/');
     if (slash == NULL) {
-        return mu_fail(err, MU_E_INVALID, "'%s' has not the form N/DURATION", text);
+        return mu_fail(err, MU_E_INVALID, "'%s' does not have the form N/DURATION", text);
     }
     mu_auto_free char *count_text = mu_xstrndup(text, (size_t)(slash - text));
     uint64_t count = 0;
@@ -120,11 +120,11 @@ int mu_parse_rate(const char *text,
         status = mu_duration_parse(slash + 1, &per_ms, err);
     }
     if (status < 0) {
-        return mu_wrap(err, status, "'%s' has not the form N/DURATION", text);
+        return mu_wrap(err, status, "'%s' does not have the form N/DURATION", text);
     }
     if (count == 0 || count > UINT32_MAX || per_ms == 0) {
-        return mu_fail(err, MU_E_INVALID, "'%s' is no rate: both numbers must be above 0",
-                       text);
+        return mu_fail(err, MU_E_INVALID,
+                       "'%s' is not a valid rate: both numbers must be above 0", text);
     }
     *out_count = (uint32_t)count;
     *out_per_ms = per_ms;

@@ -14,7 +14,8 @@ static int parse_one(char *pair, uint64_t *out_milli, struct mu_error *err)
 {
     char *equals = strchr(pair, '=');
     if (equals == NULL) {
-        return mu_fail(err, MU_E_INVALID, "'%.200s' has not the form ROLE=WEIGHT", pair);
+        return mu_fail(err, MU_E_INVALID, "'%.200s' does not have the form ROLE=WEIGHT",
+                       pair);
     }
     *equals = '\0';
     int status = mu_role_check(pair, err);

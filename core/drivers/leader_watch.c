@@ -169,10 +169,9 @@ static void rest(struct leader_watch *w, const char *why)
     if (!w->was_told && w->pause_ms >= PAUSE_TOLD_MS) {
         w->was_told = true;
         log_member(w, MU_INFO,
-                   w->is_known
-                       ? "the leading master does not answer, which proves nothing"
-                       : "the leading master cannot be watched from here, so "
-                         "ZooKeeper alone will tell when it is gone",
+                   w->is_known ? "the leading master does not answer, but may still run"
+                               : "the leading master cannot be watched from here, so "
+                                 "ZooKeeper alone will tell when it is gone",
                    why);
     }
     /* The short pauses at the beginning find a process that is just ending. The long
@@ -192,7 +191,8 @@ static void prove(struct leader_watch *w, const char *proof)
     struct mu_error err;
     int rc = w->cfg.depose(w->cfg.arg, &w->member, proof, &err);
     if (rc < 0) {
-        log_member(w, MU_WARN, "it is not deposed: trying again", err.text);
+        log_member(w, MU_WARN, "could not depose the leading master: trying again",
+                   err.text);
     }
     /* Normally the election names another leader soon. If it does not, check the deposed
      * master again. */

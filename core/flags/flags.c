@@ -393,7 +393,7 @@ static void unknown(struct parse *p, const char *name)
     if (nearest != NULL) {
         complain(p, "unknown flag '--%s'; did you mean '--%s'?", name, nearest);
     } else {
-        complain(p, "unknown flag '--%s'; --help lists those there are", name);
+        complain(p, "unknown flag '--%s'; --help lists all flags", name);
     }
 }
 

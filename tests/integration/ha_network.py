@@ -144,7 +144,7 @@ def masters_cannot_see_each_other():
 
 def masters_reject_each_other():
     """A firewall refuses connections as the kernel of a dead leader's host does. A standby may depose the leader only if the leader is really dead."""
-    unsure, gone = "which proves nothing", "the leading master is gone"
+    unsure, gone = "but may still run", "the leading master is gone"
     for answer in ("tcp-reset", "icmp-port-unreachable"):
         with HaCluster(masters=2, agents=1, docker="", hosts_=True) as c:
             want = begin(c)

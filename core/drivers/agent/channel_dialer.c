@@ -181,7 +181,7 @@ void channel_dialer_dial(struct channel_dialer *d, const char *master, const cha
         return;
     }
     if (stats.adopted_open + d->dial_count >= SERVED_MAX) {
-        tell(d, master, "too many of them are open");
+        tell(d, master, "too many connections for logs and files are open");
         return;
     }
     struct dial *l = MU_NEW(struct dial);

@@ -97,7 +97,8 @@ static void mistakes_are_refused_with_their_place(void **state)
         const char *text, *error;
     } cases[] = {
         {"[]", "not a JSON object"},
-        {"{\"permissive\": 1}", "line 1 column 2: expected true or false after it"},
+        {"{\"permissive\": 1}",
+         "line 1 column 2: the value of this key must be true or false"},
         {"{\"permissive\": true,\n  \"view_task\": []}",
          "line 2 column 3: unknown action 'view_task', did you mean 'view_tasks'?"},
         {"{\"qqqqqqqq\": []}", "line 1 column 2: unknown action 'qqqqqqqq'"},
@@ -114,7 +115,7 @@ static void mistakes_are_refused_with_their_place(void **state)
         {"{\"view_tasks\": [{\"users\": {\"value\": [\"a\"]}}]}",
          "line 1 column 18: unknown key 'value'"},
         {"{\"view_tasks\": [{\"users\": {\"values\": [1]}}]}",
-         "line 1 column 18: the values must be texts"},
+         "line 1 column 18: the values must be strings"},
         {"{\"view_tasks\": [{\"users\": \"ann\"}]}",
          "line 1 column 18: expected {\"type\": \"ANY\"}, {\"type\": \"NONE\"} or "
          "{\"values\": [...]}"},

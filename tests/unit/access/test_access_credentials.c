@@ -56,10 +56,10 @@ static void errors_name_the_line_and_no_secret(void **state)
                        "send it"},
         {"{\"credentials\":\n[{\"principal\": \"a\", \"secret\": \"b\"},\n"
          "{\"principal\": \"hidden\"}]}",
-         "line 3: a credential needs a \"principal\" and a \"secret\", both texts"},
+         "line 3: a credential needs a \"principal\" and a \"secret\", both strings"},
         {"{\"x\": [\"]\", {}],\n\"credentials\": [\n\n{\"principal\": 1, \"secret\": "
          "\"hidden\"}]}",
-         "line 4: a credential needs a \"principal\" and a \"secret\", both texts"},
+         "line 4: a credential needs a \"principal\" and a \"secret\", both strings"},
         {"{\"credentials\": 1}", "\"credentials\" is not a list"},
         {"{\"credentials\": [{\"principal\": \"a\", \"secret\": \"\"}]}",
          "line 1: the principal or the secret is empty"},

@@ -121,9 +121,9 @@ static void role_weights(void **state)
     } cases[] = {
         {"prod=2", "prod:2000 ", NULL},
         {"a/b=0.5,*=1e3,c=0.001", "a/b:500 *:1000000 c:1 ", NULL},
-        {"", "", "'' has not the form ROLE=WEIGHT"},
-        {"a=1,", "a:1000 ", "'' has not the form ROLE=WEIGHT"},
-        {"a", "", "'a' has not the form ROLE=WEIGHT"},
+        {"", "", "'' does not have the form ROLE=WEIGHT"},
+        {"a=1,", "a:1000 ", "'' does not have the form ROLE=WEIGHT"},
+        {"a", "", "'a' does not have the form ROLE=WEIGHT"},
         {"a//b=1", "", "role 'a//b' has an empty component"},
         {"a=x", "", "the weight of role 'a'"},
         {"a=0", "", "'0' of role 'a' is not between"},

@@ -280,7 +280,7 @@ static void every_mistake_is_reported(void **state)
         "--switch_user: 'maybe' is neither true nor false\n",
         "--zk is given twice\n",
         "'--=1' is not a flag\n",
-        "unknown flag '--quite_something_else'; --help lists those there are\n",
+        "unknown flag '--quite_something_else'; --help lists all flags\n",
         "MUSTER_CACHE_SIZE: ",
     };
     const char *errors = mu_buf_str(&x.errors);
