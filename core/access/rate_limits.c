@@ -72,7 +72,7 @@ static int read_limit(json_t *json, struct bucket *out, struct mu_error *err)
     }
     json_object_foreach (json, key, value) {
         if (strcmp(key, "principal") == 0 && json_string_length(value) > 0) {
-            free(out->principal); /* jansson has refused duplicates, so it is NULL */
+            /* jansson has refused duplicate keys, so this branch runs at most once. */
             out->principal = mu_xstrdup(json_string_value(value));
         } else if (strcmp(key, "principal") == 0) {
             status = refuse(err, key, "must be a name");

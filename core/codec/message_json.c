@@ -424,7 +424,6 @@ static void require_members(struct mu_jr *r, const struct mu_msg *m)
         {MU_MSG_RUN_TASK, "frameworks", offsetof(struct mu_msg, frameworks)},
         {MU_MSG_RUN_GROUP, "tasks", offsetof(struct mu_msg, tasks)},
         {MU_MSG_RUN_GROUP, "frameworks", offsetof(struct mu_msg, frameworks)},
-        {MU_MSG_UPDATE_FRAMEWORK, "framework", offsetof(struct mu_msg, framework)},
         {MU_MSG_APPLY, "operations", offsetof(struct mu_msg, operations)},
         {MU_MSG_OPERATION_STATUS, "operation_statuses",
          offsetof(struct mu_msg, operation_statuses)},

@@ -14,11 +14,6 @@ static const char *const type_names[MU_MSG_TYPE_COUNT] = {[MU_MSG_NONE] = "NONE"
 #undef MU_MSG_NAME
 };
 
-static char *copy_text(const char *s)
-{
-    return s == NULL ? NULL : mu_xstrdup(s);
-}
-
 void mu_framework_info_release(struct mu_framework_info *f)
 {
     free(f->name);
@@ -38,13 +33,13 @@ void mu_framework_info_copy(struct mu_framework_info *dst,
 {
     /* This copies the id and the numbers. The lines below duplicate the strings. */
     *dst = *src;
-    dst->name = copy_text(src->name);
-    dst->user = copy_text(src->user);
-    dst->role = copy_text(src->role);
-    dst->hostname = copy_text(src->hostname);
-    dst->principal = copy_text(src->principal);
-    dst->webui_url = copy_text(src->webui_url);
-    dst->driver = copy_text(src->driver);
+    dst->name = mu_xstrdup(src->name);
+    dst->user = mu_xstrdup(src->user);
+    dst->role = mu_xstrdup(src->role);
+    dst->hostname = mu_xstrdup(src->hostname);
+    dst->principal = mu_xstrdup(src->principal);
+    dst->webui_url = mu_xstrdup(src->webui_url);
+    dst->driver = mu_xstrdup(src->driver);
     dst->roles = (struct mu_strings){0};
     mu_strings_copy(&dst->roles, &src->roles);
     dst->labels = (struct mu_pairs){0};
@@ -65,9 +60,9 @@ void mu_agent_info_copy(struct mu_agent_info *dst, const struct mu_agent_info *s
 {
     *dst = (struct mu_agent_info){
         .id = src->id,
-        .hostname = copy_text(src->hostname),
-        .ip = copy_text(src->ip),
-        .version = copy_text(src->version),
+        .hostname = mu_xstrdup(src->hostname),
+        .ip = mu_xstrdup(src->ip),
+        .version = mu_xstrdup(src->version),
         .port = src->port,
         .abilities = src->abilities,
     };
@@ -93,12 +88,12 @@ void mu_offer_copy(struct mu_offer *dst, const struct mu_offer *src)
         .id = src->id,
         .framework_id = src->framework_id,
         .agent_id = src->agent_id,
-        .hostname = copy_text(src->hostname),
-        .ip = copy_text(src->ip),
-        .version = copy_text(src->version),
+        .hostname = mu_xstrdup(src->hostname),
+        .ip = mu_xstrdup(src->ip),
+        .version = mu_xstrdup(src->version),
         .port = src->port,
         .abilities = src->abilities,
-        .role = copy_text(src->role),
+        .role = mu_xstrdup(src->role),
         .unavailable = src->unavailable,
     };
     mu_resources_copy(&dst->resources, &src->resources);
@@ -208,11 +203,11 @@ void mu_msg_copy(struct mu_msg *dst, const struct mu_msg *src)
         .grace_ms = src->grace_ms,
         .mark_gone = src->mark_gone,
         .latest_state = src->latest_state,
-        .text = copy_text(src->text),
+        .text = mu_xstrdup(src->text),
         .abilities = src->abilities,
         .executor_id = src->executor_id,
         .exit_status = src->exit_status,
-        .operation_id = copy_text(src->operation_id),
+        .operation_id = mu_xstrdup(src->operation_id),
     };
     mu_msg_set_data(dst, src->data, src->data_len);
     mu_strings_copy(&dst->roles, &src->roles);
@@ -263,7 +258,7 @@ void mu_msg_copy(struct mu_msg *dst, const struct mu_msg *src)
 void mu_msg_set_text(struct mu_msg *m, const char *text)
 {
     free(m->text);
-    m->text = copy_text(text);
+    m->text = mu_xstrdup(text);
 }
 
 struct mu_framework_info *mu_msg_set_framework(struct mu_msg *m,
@@ -343,7 +338,7 @@ void mu_msg_add_usage(struct mu_msg *m,
 {
     m->usages = grow(m->usages, m->usage_count, sizeof(*m->usages));
     m->usages[m->usage_count++] =
-        (struct mu_task_usage){copy_text(task_id), copy_text(framework_id), *sample};
+        (struct mu_task_usage){mu_xstrdup(task_id), mu_xstrdup(framework_id), *sample};
 }
 
 void mu_msg_set_data(struct mu_msg *m, const void *data, size_t len)

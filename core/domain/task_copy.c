@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "domain/reservation.h"
+#include "domain/texts.h"
 
 void task_command_copy(struct mu_command *dst, const struct mu_command *src)
 {
@@ -61,15 +62,10 @@ struct mu_task_info *task_info_copy(const struct mu_task_info *src)
 
 /* ---- comparison ---- */
 
-static bool same_text(const char *a, const char *b)
-{
-    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 bool task_command_equal(const struct mu_command *a, const struct mu_command *b)
 {
     return a->has_value == b->has_value && a->shell == b->shell &&
-           same_text(a->value, b->value) && same_text(a->user, b->user) &&
+           texts_equal(a->value, b->value) && texts_equal(a->user, b->user) &&
            mu_strings_equal(&a->args, &b->args) && mu_pairs_equal(&a->env, &b->env) &&
            mu_uris_equal(&a->uris, &b->uris);
 }
@@ -108,9 +104,9 @@ static bool same_volumes(const struct mu_executor_info *a,
 static bool same_container(const struct mu_container_info *a,
                            const struct mu_container_info *b)
 {
-    return a->type == b->type && same_text(a->image, b->image) &&
-           a->network == b->network && same_text(a->network_name, b->network_name) &&
-           same_text(a->hostname, b->hostname) && a->privileged == b->privileged &&
+    return a->type == b->type && texts_equal(a->image, b->image) &&
+           a->network == b->network && texts_equal(a->network_name, b->network_name) &&
+           texts_equal(a->hostname, b->hostname) && a->privileged == b->privileged &&
            a->force_pull == b->force_pull && same_ports(&a->ports, &b->ports) &&
            mu_pairs_equal(&a->parameters, &b->parameters);
 }
@@ -134,7 +130,7 @@ bool executor_info_equal(const struct mu_executor_info *a,
     return a == b || same_wire(a, b) ||
            (a->type == b->type && strcmp(a->id.s, b->id.s) == 0 &&
             strcmp(a->framework_id.s, b->framework_id.s) == 0 &&
-            same_text(a->name, b->name) && same_text(a->source, b->source) &&
+            texts_equal(a->name, b->name) && texts_equal(a->source, b->source) &&
             a->has_shutdown_grace == b->has_shutdown_grace &&
             a->shutdown_grace_ms == b->shutdown_grace_ms &&
             mu_resources_equal(&a->resources, &b->resources) &&

@@ -34,11 +34,10 @@
 
 enum link_state { LINK_IDLE, LINK_OFFERED, LINK_OPENING, LINK_OPEN, LINK_WAITING };
 
-/* One HTTP call, with the link it belongs to. */
+/* One HTTP call to the master. */
 struct call {
     struct link_client *client;
     struct link_call *http;
-    uint64_t link;
     struct mu_buf refusal; /* body of an error answer */
 };
 
@@ -395,7 +394,7 @@ static void start_call(struct link_client *c, bool is_stream)
     mu_buf_init(&url, 1024);
     mu_buf_printf(&url, "http://%s%s", c->target, c->dialect->path);
     struct call *call = MU_NEW(struct call);
-    *call = (struct call){.client = c, .link = c->link};
+    *call = (struct call){.client = c};
     mu_buf_init(&call->refusal, REFUSAL_MAX);
     const struct mu_http_header headers[] = {
         {"Content-Type", "application/json"},

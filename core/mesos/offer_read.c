@@ -17,10 +17,8 @@ static void read_resources(const Mesos__V1__Offer *m, struct mu_resources *out)
         if (rc == 0) {
             rc = mu_resources_add(out, &one, &err);
         }
+        (void)rc; /* skip a resource that the app scheduler cannot use */
         mu_resources_release(&one);
-        if (rc < 0) {
-            continue; /* the app scheduler cannot use it */
-        }
     }
 }
 

@@ -28,7 +28,5 @@ void agent_guest_end(struct agent *a,
 void agent_guest_kill(struct agent *a, struct task *t, const uint64_t *grace_ms);
 /* The executor reports the state of its task t. */
 void agent_guest_on_update(struct agent *a, struct task *t, const struct mu_msg *m);
-/* Give the container of e the resources of the executor and of all its tasks. */
-void agent_guests_limit(struct agent *a, const struct executor *e);
 
 #endif

@@ -175,8 +175,7 @@ static void push(size_t *count, Mesos__V1__Task ***v, Mesos__V1__Task *task)
 {
     /* The memory doubles whenever the count reaches a power of two. */
     if ((*count & (*count - 1)) == 0) {
-        *v =
-            mu_xrealloc(*v, (*count > 0 ? *count * 2 : 1) * sizeof(struct mu_task_row *));
+        *v = mu_xrealloc(*v, (*count > 0 ? *count * 2 : 1) * sizeof(Mesos__V1__Task *));
     }
     (*v)[(*count)++] = task;
 }
