@@ -38,7 +38,7 @@ static int find_word(int argc, const char *const *argv)
 
 /* Return false if the two words start a master or an agent. `muster agent` runs an agent,
  * but `muster agent join` is a command for users. */
-static bool is_role_command(const char *word, const char *next)
+static bool is_user_command(const char *word, const char *next)
 {
     char name[NAME_MAX_BYTES];
     if (strcmp(word, "agent") != 0 && strcmp(word, "master") != 0) {
@@ -53,7 +53,7 @@ bool cli_is_called(int argc, const char *const *argv)
     int at = find_word(argc, argv);
     return at < argc &&
            (cli_command_find(argv[at]) != NULL || cli_command_is_group(argv[at])) &&
-           is_role_command(argv[at], at + 1 < argc ? argv[at + 1] : "");
+           is_user_command(argv[at], at + 1 < argc ? argv[at + 1] : "");
 }
 
 size_t cli_first_words(const char **out, size_t most)

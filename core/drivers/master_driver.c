@@ -57,7 +57,7 @@ struct master_driver {
     bool stepping;
     /* The driver logs this step's event itself, so the machine's log lines become debug
      * lines. */
-    bool tells;
+    bool is_event_logged;
     int waits; /* parts of the stop that have not ended */
     mu_cb stopped_cb;
     void *stopped_arg;
@@ -135,7 +135,7 @@ static void apply(struct master_driver *r, struct master_effect *fx)
         r->self_lost = mu_xstrdup(fx->text);
         break;
     case MASTER_FX_LOG:
-        log_line_send(r->host, r->tells ? MU_DEBUG : fx->level, fx->text);
+        log_line_send(r->host, r->is_event_logged ? MU_DEBUG : fx->level, fx->text);
         break;
     }
 }
@@ -171,11 +171,11 @@ static void step(struct master_driver *r, struct master_event *ev)
 }
 
 /* A step for an event that this driver has already logged, with more details. */
-static void step_told(struct master_driver *r, struct master_event *ev)
+static void step_already_logged(struct master_driver *r, struct master_event *ev)
 {
-    r->tells = true;
+    r->is_event_logged = true;
     step(r, ev);
-    r->tells = false;
+    r->is_event_logged = false;
 }
 
 static void on_deadline(void *arg)
@@ -478,7 +478,7 @@ static void on_leader(void *arg, const struct mu_member *leader)
 {
     struct master_driver *r = arg;
     struct master_event ev = {.type = MASTER_EV_LEADER, .leader = leader};
-    step_told(r, &ev);
+    step_already_logged(r, &ev);
     forget_drivers_of_others(r);
     r->cfg.leader(r->cfg.arg, leader);
 }
@@ -488,7 +488,7 @@ static void on_elected(void *arg, uint64_t epoch)
     struct master_driver *r = arg;
     r->scheduler_link = link_server_new_number(r->links);
     struct master_event ev = {.type = MASTER_EV_ELECTED, .epoch = epoch};
-    step_told(r, &ev);
+    step_already_logged(r, &ev);
     /* The step can end the leadership again, for example because the lease has
      * expired. */
     if (candidate_leads(r->candidate)) {
@@ -515,7 +515,7 @@ static void on_standing_by(void *arg, const char *why)
         r->on_news(r->news_arg, NULL);
     }
     struct master_event ev = {.type = MASTER_EV_LOST, .text = why};
-    step_told(r, &ev);
+    step_already_logged(r, &ev);
 }
 
 void master_driver_abdicate(struct master_driver *r)

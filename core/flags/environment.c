@@ -222,9 +222,9 @@ static bool take_for_scheduler(const struct environment *e,
             return true;
         }
     }
-    bool is_other = strcmp(full_name, "plugin_dir") == 0 ||
-                    strcmp(full_name, "zk_session_timeout") == 0;
-    return (!is_other && take_marathons(e, full_name, is_bool, out)) ||
+    bool differs_in_marathon = strcmp(full_name, "plugin_dir") == 0 ||
+                               strcmp(full_name, "zk_session_timeout") == 0;
+    return (!differs_in_marathon && take_marathons(e, full_name, is_bool, out)) ||
            take_libprocess(e, full_name, is_bool, out);
 }
 
@@ -244,8 +244,9 @@ environment_find(const struct environment *e, const char *full_name, uint32_t ty
     }
     /* MESOS_MASTER tells agents where the master is. A master may read the same
      * environment file, but must ignore this variable. */
-    bool is_agents = is_master && strcmp(full_name, "master") == 0;
-    if (!is_agents && take_by_any_name(e, ENVIRONMENT_MESOS, full_name, is_bool, &out)) {
+    bool is_only_for_agents = is_master && strcmp(full_name, "master") == 0;
+    if (!is_only_for_agents &&
+        take_by_any_name(e, ENVIRONMENT_MESOS, full_name, is_bool, &out)) {
         return out;
     }
     for (size_t i = 0; is_master && i < MU_COUNT_OF(marathon_names); i++) {

@@ -214,11 +214,9 @@ static void say_goodbye(struct http_conn *c)
         uv_stream_get_write_queue_size(&c->io.stream) > 0) {
         return;
     }
-    struct mu_buf *sealed = &c->server->sealed;
-    mu_buf_clear(sealed);
-    tls_session_finish(c->tls, sealed);
-    if (sealed->len > 0) {
-        uv_buf_t buf = uv_buf_init(sealed->data, (unsigned)sealed->len);
+    const struct mu_buf *encrypted = http_tls_finish(c);
+    if (encrypted->len > 0) {
+        uv_buf_t buf = uv_buf_init(encrypted->data, (unsigned)encrypted->len);
         (void)uv_try_write(&c->io.stream, &buf, 1); /* the client may have gone */
     }
 }
@@ -231,7 +229,7 @@ void http_conn_close(struct http_conn *c)
     /* Count the connection as closed now. libuv closes the descriptor at once, only the
      * callback comes later. */
     c->server->stats.adopted_open -= c->is_adopted ? 1 : 0;
-    http_share_sub(c->address, HTTP_GOOD_CONNECTIONS, 1);
+    http_share_sub(c->address, HTTP_RESOURCE_CONNECTIONS, 1);
     if (c->counted) {
         c->server->stats.connections_open--;
     } else {
@@ -354,9 +352,9 @@ int http_conn_write_wire(struct http_conn *c, const char *data, size_t len)
 
 static int write_tls(struct http_conn *c, const uv_buf_t *bufs, size_t count)
 {
-    int status = http_tls_seal(c, bufs, count);
-    const struct mu_buf *sealed = &c->server->sealed;
-    return status < 0 ? status : http_conn_write_wire(c, sealed->data, sealed->len);
+    int status = http_tls_encrypt(c, bufs, count);
+    const struct mu_buf *encrypted = &c->server->encrypted;
+    return status < 0 ? status : http_conn_write_wire(c, encrypted->data, encrypted->len);
 }
 
 int http_conn_write(struct http_conn *c, const uv_buf_t *bufs, size_t count)
@@ -457,15 +455,15 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
 {
     const struct http_server *s = c->server;
     enum http_tls_news news = http_tls_receive(c, data, len);
-    if (http_conn_write_wire(c, s->sealed.data, s->sealed.len) < 0) {
+    if (http_conn_write_wire(c, s->encrypted.data, s->encrypted.len) < 0) {
         http_conn_close(c);
     } else if (news == HTTP_TLS_PLAIN) {
         http_conn_feed(c, data, len);
     } else if (news == HTTP_TLS_WRONG) {
         c->linger = true;
         c->events->refuse(c, 400, "this port speaks TLS: use https://");
-    } else if (s->opened.len > 0) {
-        http_conn_feed(c, s->opened.data, s->opened.len);
+    } else if (s->decrypted.len > 0) {
+        http_conn_feed(c, s->decrypted.data, s->decrypted.len);
     }
     if (c->state == CONN_CLOSED) {
         return; /* closed, or taken over by a handler */
@@ -505,14 +503,14 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     }
 }
 
-static bool is_between_requests(const struct http_conn *c)
+static bool expects_request(const struct http_conn *c)
 {
     return c->state == CONN_IDLE || c->state == CONN_HEAD || c->state == CONN_BODY;
 }
 
 static bool may_process(const struct http_conn *c)
 {
-    return is_between_requests(c) && http_conn_unsent(c) <= HTTP_UNSENT_HIGH;
+    return expects_request(c) && http_conn_unsent(c) <= HTTP_UNSENT_HIGH;
 }
 
 void http_conn_update_reading(struct http_conn *c)
@@ -617,7 +615,7 @@ void http_conn_feed_eof(struct http_conn *c)
     c->eof = true;
     c->reading = false;
     /* The rest of an incomplete request can never come. */
-    if (is_between_requests(c) && c->pending.len == 0) {
+    if (expects_request(c) && c->pending.len == 0) {
         http_conn_close(c);
     } else if (c->state == CONN_EXCHANGE) {
         if (!http_conn_outlives_eof(c)) {
@@ -639,7 +637,7 @@ static void resume(struct http_conn *c)
     if (c->pending.len == 0) {
         mu_buf_release(&c->pending);
         mu_buf_init(&c->pending, HTTP_PENDING_MAX + HTTP_READ_MAX);
-        if (c->eof && is_between_requests(c)) {
+        if (c->eof && expects_request(c)) {
             http_conn_finish(c);
         }
     }
@@ -659,9 +657,8 @@ void http_conn_finish(struct http_conn *c)
     (void)http_conn_flush(c); /* a failure closes the connection */
     if (c->tls != NULL && c->state != CONN_CLOSED) {
         /* close_notify behind the answer shows the client that the answer is complete. */
-        mu_buf_clear(&c->server->sealed);
-        tls_session_finish(c->tls, &c->server->sealed);
-        if (http_conn_write_wire(c, c->server->sealed.data, c->server->sealed.len) < 0) {
+        const struct mu_buf *encrypted = http_tls_finish(c);
+        if (http_conn_write_wire(c, encrypted->data, encrypted->len) < 0) {
             http_conn_close(c);
         }
     }
@@ -791,7 +788,7 @@ struct http_conn *http_conn_create(struct http_server *s,
         s->stats.connections_open++;
     } else {
         s->refused_open++;
-        s->stats.refused[HTTP_GOOD_CONNECTIONS]++;
+        s->stats.refused[HTTP_RESOURCE_CONNECTIONS]++;
     }
     s->stats.connections_total++;
     move(c, CONN_IDLE);

@@ -220,7 +220,7 @@ struct http_server {
     struct http_gate gate;
     uint64_t crowd_told_until;
     struct mu_map shares; /* http_share.c */
-    uint64_t share_told_until[HTTP_GOOD_COUNT];
+    uint64_t share_told_until[HTTP_RESOURCE_COUNT];
     size_t refused_open; /* open connections beyond max_connections */
     uv_idle_t idle;      /* active while deferred is not empty */
     uv_timer_t stop_timer;
@@ -231,7 +231,7 @@ struct http_server {
     struct mu_buf scratch; /* heads of answers */
     struct mu_buf packed;  /* compressed bodies */
     /* For TLS: decrypted input, encrypted output, and the parts of one record. */
-    struct mu_buf opened, sealed, record;
+    struct mu_buf decrypted, encrypted, record;
     uint64_t tls_told_until;
     unsigned tls_told;
     struct http_deflater *deflater;

@@ -76,8 +76,8 @@ static bool close_an_idle_one(struct http_conn *newest)
             continue;
         }
         spare = spare != NULL ? spare : c;
-        if (http_share_held(c->address, HTTP_GOOD_CONNECTIONS) >=
-            http_share_held(newest->address, HTTP_GOOD_CONNECTIONS)) {
+        if (http_share_held(c->address, HTTP_RESOURCE_CONNECTIONS) >=
+            http_share_held(newest->address, HTTP_RESOURCE_CONNECTIONS)) {
             spare = c;
             break;
         }
@@ -157,7 +157,7 @@ const char *http_crowd_refuse(struct http_conn *c, const char *path)
     }
     /* A shortage of files is not charged to any client. While files run short, only the
      * exempt requests above are served. */
-    return http_share_refuse(c, is_short ? NULL : c->address, HTTP_GOOD_CONNECTIONS,
+    return http_share_refuse(c, is_short ? NULL : c->address, HTTP_RESOURCE_CONNECTIONS,
                              count_connections(s), 0,
                              is_short ? 0 : max - max / RESERVE / 2);
 }
@@ -186,10 +186,10 @@ static const char *enter(struct http_conn *c)
     struct http_listener *l = c->listener;
     size_t max = c->server->cfg.max_event_streams;
     const char *why =
-        http_share_refuse(c, c->client, HTTP_GOOD_STREAMS, l->event_streams, 1, max);
+        http_share_refuse(c, c->client, HTTP_RESOURCE_STREAMS, l->event_streams, 1, max);
     if (why == NULL) {
         l->event_streams++;
-        http_share_add(c->client, HTTP_GOOD_STREAMS, 1);
+        http_share_add(c->client, HTTP_RESOURCE_STREAMS, 1);
     } else if (l->event_streams >= max &&
                uv_now(c->server->loop) >= l->events_told_until) {
         l->events_told_until = uv_now(c->server->loop) + TOLD_MS;
@@ -216,7 +216,7 @@ void http_crowd_leave(struct http_conn *c)
 {
     if (c->is_event_stream) {
         c->listener->event_streams--;
-        http_share_sub(c->client, HTTP_GOOD_STREAMS, 1);
+        http_share_sub(c->client, HTTP_RESOURCE_STREAMS, 1);
         c->is_event_stream = false;
     }
 }
@@ -244,7 +244,7 @@ const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken)
                              .address = http_share_hold(c->address),
                              .client = http_share_hold(c->client)};
     /* The stream is still charged to the address as a connection. */
-    http_share_add(t->address, HTTP_GOOD_CONNECTIONS, 1);
+    http_share_add(t->address, HTTP_RESOURCE_CONNECTIONS, 1);
     *out_taken = t;
     return NULL;
 }
@@ -252,8 +252,8 @@ const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken)
 void http_crowd_give_back(struct http_taken *t)
 {
     t->listener->event_streams--;
-    http_share_sub(t->address, HTTP_GOOD_CONNECTIONS, 1);
-    http_share_sub(t->client, HTTP_GOOD_STREAMS, 1);
+    http_share_sub(t->address, HTTP_RESOURCE_CONNECTIONS, 1);
+    http_share_sub(t->client, HTTP_RESOURCE_STREAMS, 1);
     http_share_drop(t->address);
     http_share_drop(t->client);
     free(t);

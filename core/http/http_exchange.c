@@ -168,8 +168,8 @@ static const char *refuse_answer(struct http_conn *c, size_t len)
         return NULL;
     }
     /* A client that has read everything gets an answer of any length. */
-    bool is_behind = http_share_held(c->client, HTTP_GOOD_ANSWERS) > 0;
-    return http_share_refuse(c, c->client, HTTP_GOOD_ANSWERS, s->unsent_held,
+    bool is_behind = http_share_held(c->client, HTTP_RESOURCE_ANSWERS) > 0;
+    return http_share_refuse(c, c->client, HTTP_RESOURCE_ANSWERS, s->unsent_held,
                              is_behind ? len : 0, s->cfg.max_unsent);
 }
 

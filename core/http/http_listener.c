@@ -128,7 +128,7 @@ static void accept_one(const struct http_socket *sock, uv_stream_t *listening)
         char address[sizeof(c->peer)];
         http_share_address(c->peer, address);
         c->address = http_share_get(s, address);
-        http_share_add(c->address, HTTP_GOOD_CONNECTIONS, 1);
+        http_share_add(c->address, HTTP_RESOURCE_CONNECTIONS, 1);
     }
     http_tls_begin(c, sock->tls);
     http_listener_welcome(c);

@@ -53,7 +53,8 @@ static const char *refuse_body(struct http_conn *c, size_t more)
     const struct http_server *s = c->server;
     const char *target = mu_buf_str(&c->head) + c->url.at;
     return http_share_refuse(c, http_share_is_exempt(target) ? NULL : c->address,
-                             HTTP_GOOD_BODIES, s->bodies_held, more, s->cfg.max_bodies);
+                             HTTP_RESOURCE_BODIES, s->bodies_held, more,
+                             s->cfg.max_bodies);
 }
 
 const char *http_parse_count_body(struct http_conn *c)
@@ -61,8 +62,8 @@ const char *http_parse_count_body(struct http_conn *c)
     struct http_server *s = c->server;
     size_t held = is_counted(c) ? held_by(&c->body) + held_by(&c->inflated) : 0;
     s->bodies_held += held - c->body_held; /* unsigned: the difference may wrap */
-    http_share_sub(c->address, HTTP_GOOD_BODIES, c->body_held);
-    http_share_add(c->address, HTTP_GOOD_BODIES, held);
+    http_share_sub(c->address, HTTP_RESOURCE_BODIES, c->body_held);
+    http_share_add(c->address, HTTP_RESOURCE_BODIES, held);
     c->body_held = held;
     return held > 0 ? refuse_body(c, 0) : NULL;
 }

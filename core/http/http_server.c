@@ -43,8 +43,8 @@ struct http_server *http_server_create(uv_loop_t *loop,
     mu_buf_init(&s->packed, 256 * 1024 * 1024);
     /* These buffers need no limit, because the sizes of reads and writes are limited
      * elsewhere. */
-    mu_buf_init(&s->opened, SIZE_MAX / 4);
-    mu_buf_init(&s->sealed, SIZE_MAX / 4);
+    mu_buf_init(&s->decrypted, SIZE_MAX / 4);
+    mu_buf_init(&s->encrypted, SIZE_MAX / 4);
     mu_buf_init(&s->record, SIZE_MAX / 4);
     s->date_second = -1;
     (void)snprintf(s->body_limit_text, sizeof(s->body_limit_text),
@@ -82,8 +82,8 @@ void http_server_destroy(struct http_server *s)
     free(s->hostname);
     mu_buf_release(&s->scratch);
     mu_buf_release(&s->packed);
-    mu_buf_release(&s->opened);
-    mu_buf_release(&s->sealed);
+    mu_buf_release(&s->decrypted);
+    mu_buf_release(&s->encrypted);
     mu_buf_release(&s->record);
     free(s);
 }

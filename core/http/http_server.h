@@ -26,20 +26,19 @@ struct http_server;
 struct tls_context;
 struct uv_loop_s;
 
-/* The limited resources of the server ("goods"), which clients share: see
- * http_share.h. */
-enum http_good {
-    HTTP_GOOD_CONNECTIONS,
-    HTTP_GOOD_STREAMS, /* endless answers, and connections that handlers took over */
-    HTTP_GOOD_BODIES,  /* bytes of large request bodies */
-    HTTP_GOOD_ANSWERS, /* bytes of answers that clients have yet to read */
-    HTTP_GOOD_COUNT,
+/* The limited resources of the server, which clients share: see http_share.h. */
+enum http_resource {
+    HTTP_RESOURCE_CONNECTIONS,
+    HTTP_RESOURCE_STREAMS, /* endless answers, and connections that handlers took over */
+    HTTP_RESOURCE_BODIES,  /* bytes of large request bodies */
+    HTTP_RESOURCE_ANSWERS, /* bytes of answers that clients have yet to read */
+    HTTP_RESOURCE_COUNT,
 };
 
 struct http_server_stats {
     uint64_t connections_open, connections_total;
-    uint64_t refused[HTTP_GOOD_COUNT]; /* answered with 503, or closed */
-    uint64_t connections_max;          /* the limit of open connections */
+    uint64_t refused[HTTP_RESOURCE_COUNT]; /* answered with 503, or closed */
+    uint64_t connections_max;              /* the limit of open connections */
     uint64_t streams_open; /* those open connections that handlers have taken over */
     uint64_t adopted_open; /* open connections from http_server_adopt() */
     uint64_t requests;

@@ -20,7 +20,7 @@
 struct http_share {
     struct http_server *server;
     size_t refs;
-    size_t held[HTTP_GOOD_COUNT];
+    size_t held[HTTP_RESOURCE_COUNT];
     char client[]; /* its key in server->shares */
 };
 
@@ -28,21 +28,24 @@ struct http_share {
  * `own` if this client holds too much. */
 static const struct {
     const char *name, *all, *own;
-} texts[HTTP_GOOD_COUNT] = {
-    [HTTP_GOOD_CONNECTIONS] = {"connections", "too many connections, please try again",
-                               "you or your proxy hold too many connections"},
-    [HTTP_GOOD_STREAMS] = {"streams", "too many open streams on this port",
-                           "you or your proxy hold too many open streams on this port"},
-    [HTTP_GOOD_BODIES] = {"bodies", "too many large requests at a time, please try again",
-                          "you or your proxy send too many large requests at a time"},
-    [HTTP_GOOD_ANSWERS] =
+} texts[HTTP_RESOURCE_COUNT] = {
+    [HTTP_RESOURCE_CONNECTIONS] = {"connections",
+                                   "too many connections, please try again",
+                                   "you or your proxy hold too many connections"},
+    [HTTP_RESOURCE_STREAMS] =
+        {"streams", "too many open streams on this port",
+         "you or your proxy hold too many open streams on this port"},
+    [HTTP_RESOURCE_BODIES] = {"bodies",
+                              "too many large requests at a time, please try again",
+                              "you or your proxy send too many large requests at a time"},
+    [HTTP_RESOURCE_ANSWERS] =
         {"answers", "too many clients have yet to read large answers, please try again",
          "you or your proxy have yet to read too many large answers"},
 };
 
 bool http_share_is_exempt(const char *target)
 {
-    static const char *const first[] = {
+    static const char *const exempt_paths[] = {
         "/health",
         "/master/health",
         "/slave(1)/health",
@@ -55,8 +58,8 @@ bool http_share_is_exempt(const char *target)
         "/slave(1)/api/v1/executor",
     };
     size_t len = strcspn(target, "?#");
-    for (size_t i = 0; i < sizeof(first) / sizeof(first[0]); i++) {
-        if (len == strlen(first[i]) && memcmp(target, first[i], len) == 0) {
+    for (size_t i = 0; i < sizeof(exempt_paths) / sizeof(exempt_paths[0]); i++) {
+        if (len == strlen(exempt_paths[i]) && memcmp(target, exempt_paths[i], len) == 0) {
             return true;
         }
     }
@@ -118,56 +121,56 @@ void http_share_drop(struct http_share *h)
     }
 }
 
-void http_share_add(struct http_share *h, enum http_good good, size_t amount)
+void http_share_add(struct http_share *h, enum http_resource resource, size_t amount)
 {
     if (h != NULL) {
-        h->held[good] += amount;
+        h->held[resource] += amount;
     }
 }
 
-void http_share_sub(struct http_share *h, enum http_good good, size_t amount)
+void http_share_sub(struct http_share *h, enum http_resource resource, size_t amount)
 {
     if (h != NULL) {
-        MU_ASSERT(h->held[good] >= amount);
-        h->held[good] -= amount;
+        MU_ASSERT(h->held[resource] >= amount);
+        h->held[resource] -= amount;
     }
 }
 
-size_t http_share_held(const struct http_share *h, enum http_good good)
+size_t http_share_held(const struct http_share *h, enum http_resource resource)
 {
-    return h != NULL ? h->held[good] : 0;
+    return h != NULL ? h->held[resource] : 0;
 }
 
 static void
-tell(const struct http_conn *c, const struct http_share *h, enum http_good good)
+tell(const struct http_conn *c, const struct http_share *h, enum http_resource resource)
 {
     struct http_server *s = c->server;
     uint64_t now = uv_now(s->loop);
-    if (now >= s->share_told_until[good]) {
-        s->share_told_until[good] = now + TOLD_MS;
+    if (now >= s->share_told_until[resource]) {
+        s->share_told_until[resource] = now + TOLD_MS;
         http_log(s, MU_WARN, "one client holds too much: it gets 503 for more",
                  "client=%.100s what=%s holds=%zu listener=%s", h->client,
-                 texts[good].name, h->held[good], c->listener->name);
+                 texts[resource].name, h->held[resource], c->listener->name);
     }
 }
 
 const char *http_share_refuse(struct http_conn *c,
                               const struct http_share *h,
-                              enum http_good good,
+                              enum http_resource resource,
                               size_t all,
                               size_t more,
                               size_t max)
 {
     bool is_full = all > max || more > max - all;
     bool is_scarce = is_full || all + more > max - max / RESERVE;
-    bool has_little = h == NULL || h->held[good] + more <= max / LITTLE;
+    bool has_little = h == NULL || h->held[resource] + more <= max / LITTLE;
     if (!is_full && (!is_scarce || has_little)) {
         return NULL;
     }
-    c->server->stats.refused[good]++;
+    c->server->stats.refused[resource]++;
     if (has_little) {
-        return texts[good].all;
+        return texts[resource].all;
     }
-    tell(c, h, good);
-    return texts[good].own;
+    tell(c, h, resource);
+    return texts[resource].own;
 }

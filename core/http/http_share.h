@@ -36,9 +36,9 @@ struct http_share *http_share_get(struct http_server *s, const char *client);
 struct http_share *http_share_hold(struct http_share *h); /* adds a reference */
 void http_share_drop(struct http_share *h);
 /* Add `amount` to what the client holds, or subtract it. */
-void http_share_add(struct http_share *h, enum http_good good, size_t amount);
-void http_share_sub(struct http_share *h, enum http_good good, size_t amount);
-size_t http_share_held(const struct http_share *h, enum http_good good);
+void http_share_add(struct http_share *h, enum http_resource resource, size_t amount);
+void http_share_sub(struct http_share *h, enum http_resource resource, size_t amount);
+size_t http_share_held(const struct http_share *h, enum http_resource resource);
 
 /* Decide whether the client may get `more` units of a resource. All clients together hold
  * `all` units, and the limit is `max`. Returns NULL if the client may. Otherwise, counts
@@ -46,7 +46,7 @@ size_t http_share_held(const struct http_share *h, enum http_good good);
  * for each resource. */
 const char *http_share_refuse(struct http_conn *c,
                               const struct http_share *h,
-                              enum http_good good,
+                              enum http_resource resource,
                               size_t all,
                               size_t more,
                               size_t max);

@@ -44,7 +44,7 @@ static void tell(struct http_conn *c, const char *reason)
 static enum http_tls_news become_plain(struct http_conn *c, bool is_allowed)
 {
     struct http_server *s = c->server;
-    size_t waiting = tls_session_take_waiting(c->tls, &s->sealed);
+    size_t waiting = tls_session_take_waiting(c->tls, &s->encrypted);
     tls_session_destroy(c->tls);
     c->tls = NULL;
     if (!is_allowed) {
@@ -57,8 +57,8 @@ enum http_tls_news http_tls_receive(struct http_conn *c, const char *data, size_
 {
     struct http_server *s = c->server;
     enum http_first_byte expected = c->first_byte;
-    mu_buf_clear(&s->opened);
-    mu_buf_clear(&s->sealed);
+    mu_buf_clear(&s->decrypted);
+    mu_buf_clear(&s->encrypted);
     c->first_byte = FIRST_BYTE_SEEN;
     if (expected != FIRST_BYTE_SEEN && !tls_is_first_byte(data[0])) {
         return become_plain(c, expected == FIRST_BYTE_ANY);
@@ -66,18 +66,18 @@ enum http_tls_news http_tls_receive(struct http_conn *c, const char *data, size_
     if (tls_session_state(c->tls) == TLS_FAILED) {
         return HTTP_TLS_DATA; /* TLS has already failed, so ignore further input */
     }
-    if (tls_session_receive(c->tls, data, len, &s->opened, &s->sealed) < 0) {
+    if (tls_session_receive(c->tls, data, len, &s->decrypted, &s->encrypted) < 0) {
         tell(c, tls_session_error(c->tls));
         return HTTP_TLS_FAILED;
     }
     return HTTP_TLS_DATA;
 }
 
-int http_tls_seal(struct http_conn *c, const uv_buf_t *parts, size_t count)
+int http_tls_encrypt(struct http_conn *c, const uv_buf_t *parts, size_t count)
 {
     struct http_server *s = c->server;
     size_t total = 0;
-    mu_buf_clear(&s->sealed);
+    mu_buf_clear(&s->encrypted);
     for (size_t i = 0; i < count; i++) {
         total += parts[i].len;
     }
@@ -86,11 +86,19 @@ int http_tls_seal(struct http_conn *c, const uv_buf_t *parts, size_t count)
         for (size_t i = 0; i < count; i++) {
             (void)mu_buf_append(&s->record, parts[i].base, parts[i].len);
         }
-        return tls_session_send(c->tls, s->record.data, total, &s->sealed);
+        return tls_session_send(c->tls, s->record.data, total, &s->encrypted);
     }
     int status = 0;
     for (size_t i = 0; i < count && status == 0; i++) {
-        status = tls_session_send(c->tls, parts[i].base, parts[i].len, &s->sealed);
+        status = tls_session_send(c->tls, parts[i].base, parts[i].len, &s->encrypted);
     }
     return status;
+}
+
+const struct mu_buf *http_tls_finish(struct http_conn *c)
+{
+    struct mu_buf *encrypted = &c->server->encrypted;
+    mu_buf_clear(encrypted);
+    tls_session_finish(c->tls, encrypted);
+    return encrypted;
 }

@@ -14,15 +14,17 @@ struct tls_context;
 void http_tls_begin(struct http_conn *c, const struct tls_context *tls);
 
 enum http_tls_news {
-    HTTP_TLS_DATA,   /* server->opened has bytes for the parser, perhaps none */
+    HTTP_TLS_DATA,   /* server->decrypted has bytes for the parser, perhaps none */
     HTTP_TLS_PLAIN,  /* plain HTTP: allowed, or already answered */
     HTTP_TLS_WRONG,  /* plain HTTP, which this port refuses */
     HTTP_TLS_FAILED, /* TLS has failed; the reason is logged */
 };
-/* Pass received bytes to c->tls. Afterwards, server->opened holds the decrypted input,
- * and server->sealed holds the bytes that the caller must send. */
+/* Pass received bytes to c->tls. Afterwards, server->decrypted holds the decrypted input,
+ * and server->encrypted holds the bytes that the caller must send. */
 enum http_tls_news http_tls_receive(struct http_conn *c, const char *data, size_t len);
-/* Encrypt the parts. The result is server->sealed. Returns 0 or a negative code. */
-int http_tls_seal(struct http_conn *c, const uv_buf_t *parts, size_t count);
+/* Encrypt the parts. The result is server->encrypted. Returns 0 or a negative code. */
+int http_tls_encrypt(struct http_conn *c, const uv_buf_t *parts, size_t count);
+/* End the TLS session. Returns server->encrypted, with the last bytes to send. */
+const struct mu_buf *http_tls_finish(struct http_conn *c);
 
 #endif

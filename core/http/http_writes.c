@@ -24,7 +24,7 @@ static void on_written(uv_write_t *req, int status)
     struct http_conn *c = w->conn;
     http_written_cb cb = w->cb;
     c->server->unsent_held -= w->len;
-    http_share_sub(w->client, HTTP_GOOD_ANSWERS, w->len);
+    http_share_sub(w->client, HTTP_RESOURCE_ANSWERS, w->len);
     http_share_drop(w->client);
     mu_list_remove(&w->link);
     free(w);
@@ -63,7 +63,7 @@ int http_writes_add(struct http_conn *c,
     mu_list_append(&c->writes, &w->link);
     c->server->unsent_held += rest;
     w->client = http_share_hold(c->client);
-    http_share_add(w->client, HTTP_GOOD_ANSWERS, rest);
+    http_share_add(w->client, HTTP_RESOURCE_ANSWERS, rest);
     c->queued_total += rest;
     return 0;
 }

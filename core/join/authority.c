@@ -240,7 +240,7 @@ int authority_first_cert(const char *text, char **out_cert, struct mu_error *err
 }
 
 int authority_fingerprint(const char *cert_text,
-                          char out[AUTHORITY_PRINT_SIZE],
+                          char out[AUTHORITY_FINGERPRINT_SIZE],
                           struct mu_error *err)
 {
     int status = start(err);
@@ -252,7 +252,7 @@ int authority_fingerprint(const char *cert_text,
     X509 *cert = read_cert(cert_text);
     bool is_done = cert != NULL && X509_digest(cert, EVP_sha256(), digest, &len) == 1;
     X509_free(cert);
-    if (!is_done || len != (AUTHORITY_PRINT_SIZE - 1) / 2) {
+    if (!is_done || len != (AUTHORITY_FINGERPRINT_SIZE - 1) / 2) {
         return fail(err, "the certificate");
     }
     for (unsigned i = 0; i < len; i++) {

@@ -37,9 +37,9 @@ MU_NODISCARD int
 authority_first_cert(const char *text, char **out_cert, struct mu_error *err);
 
 /* The SHA-256 of a certificate, in hexadecimal digits. */
-enum { AUTHORITY_PRINT_SIZE = 65 };
+enum { AUTHORITY_FINGERPRINT_SIZE = 65 };
 MU_NODISCARD int authority_fingerprint(const char *cert,
-                                       char out[AUTHORITY_PRINT_SIZE],
+                                       char out[AUTHORITY_FINGERPRINT_SIZE],
                                        struct mu_error *err);
 
 #endif

@@ -16,7 +16,7 @@
 
 /* The lengths of a token's parts, in hexadecimal digits. The secret has 160 random
  * bits. */
-enum { ID_LEN = 12, SECRET_LEN = 40, PRINT_LEN = 64, FILE_MAX = 1024 };
+enum { ID_LEN = 12, SECRET_LEN = 40, FINGERPRINT_LEN = 64, FILE_MAX = 1024 };
 
 static const char digits[] = "0123456789abcdef";
 
@@ -79,8 +79,8 @@ const char *join_token_fingerprint(const char *text)
     if (!has_digits(text, ID_LEN, '.') || !has_digits(secret, SECRET_LEN, '.')) {
         return NULL;
     }
-    const char *print = secret + SECRET_LEN + 1;
-    return has_digits(print, PRINT_LEN, '\0') ? print : NULL;
+    const char *fingerprint = secret + SECRET_LEN + 1;
+    return has_digits(fingerprint, FINGERPRINT_LEN, '\0') ? fingerprint : NULL;
 }
 
 int join_token_take(const char *dir,

@@ -16,7 +16,7 @@
 #include "join/authority.h"
 #include "system/file.h"
 
-enum { FILE_MAX = 1024 * 1024, SECRET_LEN = 24, OPEN = 0644, SECRET = 0600 };
+enum { FILE_MAX = 1024 * 1024, SECRET_LEN = 24, MODE_PUBLIC = 0644, MODE_PRIVATE = 0600 };
 
 /* The files that a master sends to a joining host. The host ignores all other files in
  * the answer. */
@@ -25,12 +25,12 @@ static const struct {
     unsigned mode;
     bool for_agents;
 } shared[] = {
-    {"ca.pem", OPEN, true},
-    {"member.json", SECRET, true},
-    {"credentials.json", SECRET, false},
-    {"acls.json", OPEN, false},
-    {"ca.key", SECRET, false},
-    {"agent.json", SECRET, false},
+    {"ca.pem", MODE_PUBLIC, true},
+    {"member.json", MODE_PRIVATE, true},
+    {"credentials.json", MODE_PRIVATE, false},
+    {"acls.json", MODE_PUBLIC, false},
+    {"ca.key", MODE_PRIVATE, false},
+    {"agent.json", MODE_PRIVATE, false},
 };
 
 /* Agents run other people's programs, so an agent's credential must not be enough to
@@ -132,7 +132,7 @@ static int write_credentials(const char *dir,
     json_t *file = json_pack("{s:o}", "credentials", list);
     mu_auto_free char *text = json_dumps(file, JSON_INDENT(1));
     json_decref(file);
-    return write_one(dir, name, text, SECRET, err);
+    return write_one(dir, name, text, MODE_PRIVATE, err);
 }
 
 static int write_all_credentials(const char *dir, char *password, struct mu_error *err)
@@ -159,8 +159,8 @@ static int write_authority(const char *dir, struct mu_error *err)
     mu_auto_free char *cert = NULL;
     int status = authority_make_key(&key, &open_key, err);
     status = status < 0 ? status : authority_create(key, &cert, err);
-    status = status < 0 ? status : write_one(dir, "ca.key", key, SECRET, err);
-    return status < 0 ? status : write_one(dir, "ca.pem", cert, OPEN, err);
+    status = status < 0 ? status : write_one(dir, "ca.key", key, MODE_PRIVATE, err);
+    return status < 0 ? status : write_one(dir, "ca.pem", cert, MODE_PUBLIC, err);
 }
 
 int secure_dir_sign(const char *dir,
@@ -189,7 +189,7 @@ static int write_acls(const char *dir, struct mu_error *err)
     }
     mu_auto_free char *text = json_dumps(file, JSON_INDENT(1));
     json_decref(file);
-    return write_one(dir, "acls.json", text, OPEN, err);
+    return write_one(dir, "acls.json", text, MODE_PUBLIC, err);
 }
 
 int secure_dir_create(const char *dir,
@@ -210,8 +210,8 @@ int secure_dir_create(const char *dir,
     status = status < 0 ? status : authority_make_key(&key, &open_key, err);
     status = status < 0 ? status
                         : secure_dir_sign(dir, open_key, names, name_count, &cert, err);
-    status = status < 0 ? status : write_one(dir, "host.key", key, SECRET, err);
-    status = status < 0 ? status : write_one(dir, "host.pem", cert, OPEN, err);
+    status = status < 0 ? status : write_one(dir, "host.key", key, MODE_PRIVATE, err);
+    status = status < 0 ? status : write_one(dir, "host.pem", cert, MODE_PUBLIC, err);
     if (status == 0) {
         *out_password = mu_xstrdup(password);
     }
@@ -271,8 +271,8 @@ int secure_dir_import(const char *dir,
     if (status == 0 && json_object_get(files, "acls.json") == NULL) {
         status = write_acls(dir, err);
     }
-    status = status < 0 ? status : write_one(dir, "host.key", key, SECRET, err);
-    return status < 0 ? status : write_one(dir, "host.pem", cert, OPEN, err);
+    status = status < 0 ? status : write_one(dir, "host.key", key, MODE_PRIVATE, err);
+    return status < 0 ? status : write_one(dir, "host.pem", cert, MODE_PUBLIC, err);
 }
 
 int secure_dir_write_profile(const char *dir,
@@ -285,7 +285,7 @@ int secure_dir_write_profile(const char *dir,
                              "ca", ca, "user", "admin", "password", password);
     mu_auto_free char *text = json_dumps(file, JSON_INDENT(1));
     json_decref(file);
-    return write_one(config_dir, "client.json", text, SECRET, err);
+    return write_one(config_dir, "client.json", text, MODE_PRIVATE, err);
 }
 
 /* ---- flags ---- */
@@ -342,7 +342,7 @@ static int add_flags(const char *path, const char *flags, struct mu_error *err)
     }
     mu_buf_init(&text, (size_t)2 * FILE_MAX);
     merge(before != NULL ? before : "", flags, &text);
-    status = file_write_text(path, mu_buf_str(&text), OPEN, err);
+    status = file_write_text(path, mu_buf_str(&text), MODE_PUBLIC, err);
     mu_buf_release(&text);
     return status;
 }

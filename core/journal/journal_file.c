@@ -169,7 +169,7 @@ static int write_tmp(const struct journal_file *f,
     }
     uint8_t header[JOURNAL_HEADER_BYTES];
     journal_header_encode(&to->id, header);
-    to->next_seq = 1 + journal_group_seal(data, len, &to->id, JOURNAL_HEADER_BYTES, 1);
+    to->next_seq = 1 + journal_group_finish(data, len, &to->id, JOURNAL_HEADER_BYTES, 1);
     to->end = JOURNAL_HEADER_BYTES + len;
     rc = write_all(fd, header, sizeof(header), 0);
     if (rc == 0) {
@@ -364,7 +364,7 @@ static int append(struct journal_file *f, uint8_t *data, size_t len, bool reserv
         return f->missing;
     }
     uint64_t before = f->end;
-    uint64_t count = journal_group_seal(data, len, &f->id, f->end, f->next_seq);
+    uint64_t count = journal_group_finish(data, len, &f->id, f->end, f->next_seq);
     int rc = write_all(f->fd, data, len, f->end);
     if (rc == 0 && reserves) {
         reserve(f, len, f->end + len);

@@ -111,11 +111,11 @@ frame_crc(const uint8_t *frame, const struct journal_id *id, uint64_t offset)
     return mu_crc32c(mu_crc32c(0, place, sizeof(place)), frame, AT_CRC);
 }
 
-uint64_t journal_group_seal(uint8_t *data,
-                            size_t len,
-                            const struct journal_id *id,
-                            uint64_t group,
-                            uint64_t first_seq)
+uint64_t journal_group_finish(uint8_t *data,
+                              size_t len,
+                              const struct journal_id *id,
+                              uint64_t group,
+                              uint64_t first_seq)
 {
     uint64_t count = 0;
     size_t at = 0;

@@ -44,17 +44,17 @@ MU_NODISCARD int journal_header_decode(const uint8_t *data,
                                        struct mu_error *err);
 
 /* Write the part of a frame that is known when a record is queued: its marker and length.
- * The caller puts the payload at out + JOURNAL_FRAME_BYTES. journal_group_seal() adds the
- * rest. */
+ * The caller puts the payload at out + JOURNAL_FRAME_BYTES. journal_group_finish() adds
+ * the rest. */
 void journal_frame_begin(enum journal_frame_kind kind, uint32_t len, uint8_t *out);
 /* Add numbers, group and checksums to the frames in data. The caller then writes data at
  * file offset `group` with a single write. The first frame gets the number first_seq.
  * Returns the number of frames. */
-uint64_t journal_group_seal(uint8_t *data,
-                            size_t len,
-                            const struct journal_id *id,
-                            uint64_t group,
-                            uint64_t first_seq);
+uint64_t journal_group_finish(uint8_t *data,
+                              size_t len,
+                              const struct journal_id *id,
+                              uint64_t group,
+                              uint64_t first_seq);
 
 /* Reads a file whose bytes the caller feeds in order. Initialise it with
  * journal_scan_init(). */

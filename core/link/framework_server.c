@@ -267,8 +267,8 @@ bool framework_server_send(struct framework_server *s,
 {
     const struct framework_link *l = find_link(s, link);
     if (l != NULL) {
-        const struct scheduler_reader reader = {s->self, l->capabilities};
-        scheduler_events_each(msg, &reader, on_event, l->stream);
+        const struct scheduler_recipient recipient = {s->self, l->capabilities};
+        scheduler_events_each(msg, &recipient, on_event, l->stream);
     }
     return l != NULL;
 }

@@ -541,7 +541,7 @@ void link_client_send(struct link_client *c, uint64_t link, const struct mu_msg 
     }
 }
 
-void link_client_is_welcome(struct link_client *c)
+void link_client_on_welcome(struct link_client *c)
 {
     c->backoff_ms = BACKOFF_MIN_MS;
 }

@@ -43,7 +43,7 @@ struct link_dialect {
     /* The body of each call is one message, without RecordIO's length prefix. */
     bool has_single_calls;
     /* The master can refuse the client on an open stream. So the pauses between attempts
-     * keep growing until the owner calls link_client_is_welcome(). */
+     * keep growing until the owner calls link_client_on_welcome(). */
     bool has_welcome;
     /* Called when the master has refused a call. Return true if the link is still usable,
      * and false to connect again. If this pointer is NULL, the client always connects
@@ -68,7 +68,7 @@ const char *link_client_master(const struct link_client *c);
 /* Does nothing if `link` is not the current link. */
 void link_client_send(struct link_client *c, uint64_t link, const struct mu_msg *msg);
 /* With has_welcome: the master has accepted the client. */
-void link_client_is_welcome(struct link_client *c);
+void link_client_on_welcome(struct link_client *c);
 /* Close this link. `up` follows with a new link after the pause. */
 void link_client_reconnect(struct link_client *c, uint64_t link);
 /* No event follows this call. cb runs when all HTTP calls have ended. */

@@ -144,7 +144,7 @@ static void on_subscribed(struct scheduler_client *c, const struct mu_msg *msg)
     c->beat_ms = msg->heartbeat_ms;
     free(mu_steal(&c->told));
     fixed_masters_link_works(c->fixed);
-    link_client_is_welcome(c->link);
+    link_client_on_welcome(c->link);
     c->host->log(c->host, MU_INFO, "connected to the master", "master=%s id=%s",
                  link_client_master(c->link), msg->text);
 }

@@ -174,7 +174,7 @@ void master_on_entry(struct master *m, const struct master_record *record)
     a->is_stale = is_stale;
     a->drain = record->drain;
     a->drain_written = record->drain;
-    master_leaving_note(m, a);
+    master_leaving_mark_if_affected(m, a);
 }
 
 void master_on_recovered(struct master *m, int status, const char *text)

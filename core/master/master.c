@@ -121,7 +121,7 @@ static void fire(struct master *m, const struct master_timer *t, uint64_t due_ms
         master_registry_warn(m);
         break;
     case TIMER_INVERSE:
-        master_leaving_look(m, ((struct master_inverse *)t->owner)->agent);
+        master_leaving_mark(m, ((struct master_inverse *)t->owner)->agent);
         break;
     }
 }

@@ -78,7 +78,7 @@ struct master_agent {
     struct mu_list executors;  /* struct master_executor.on_agent */
     struct mu_list operations; /* unacknowledged operations: offers/feedback.h */
     uint32_t operation_count;
-    /* Read `free` with master_agent_free(), which updates it. */
+    /* Read `free` with master_agent_free_resources(), which updates it. */
     struct mu_resources used, offered, free;
     bool free_stale;           /* `free` must be computed again */
     size_t declined;           /* used by decline.c during one call */
@@ -357,7 +357,7 @@ struct leadership {
     } machines;
     struct {                   /* leaving.h */
         struct mu_list agents; /* struct master_agent.leaving */
-        bool saw_all_return;   /* drain.c has seen failover.is_over */
+        bool saw_failover_end; /* drain.c has seen failover.is_over */
     } leaving;
     struct {             /* orders.h */
         bool is_writing; /* the registry is storing new settings */

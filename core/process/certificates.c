@@ -16,7 +16,7 @@
 
 /* The time between two calls of tls_context_refresh(). That function reloads a changed
  * file only when two calls in a row have seen the same new file. */
-#define LOOK_MS 2000u
+#define REFRESH_MS 2000u
 
 struct certificates {
     const struct mu_host *host;
@@ -29,11 +29,11 @@ struct certificates {
     struct mu_timer *timer;
 };
 
-static void look(void *arg)
+static void refresh_contexts(void *arg)
 {
     struct certificates *c = arg;
     const struct mu_host *h = c->host;
-    c->timer = h->timer_start(h, LOOK_MS, look, c);
+    c->timer = h->timer_start(h, REFRESH_MS, refresh_contexts, c);
     struct tls_context *const all[] = {c->ports, c->marathon, c->leader};
     for (size_t i = 0; i < MU_COUNT_OF(all); i++) {
         if (all[i] != NULL) {
@@ -136,7 +136,7 @@ int certificates_open(struct rt_host *services,
         return status;
     }
     if (c->ports != NULL || c->marathon != NULL) {
-        look(c);
+        refresh_contexts(c);
     }
     *out = c;
     return 0;
@@ -169,7 +169,7 @@ const struct tls_context *certificates_for_marathon(const struct certificates *c
     return c->marathon;
 }
 
-bool certificates_close_plain(const struct certificates *c)
+bool certificates_is_plain_port_closed(const struct certificates *c)
 {
     return c->leader != NULL;
 }

@@ -28,6 +28,6 @@ const struct tls_context *certificates_for_members(const struct certificates *c)
  * no such port. */
 const struct tls_context *certificates_for_marathon(const struct certificates *c);
 /* Returns whether the app scheduler's plain port stays closed. */
-bool certificates_close_plain(const struct certificates *c);
+bool certificates_is_plain_port_closed(const struct certificates *c);
 
 #endif

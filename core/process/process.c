@@ -440,9 +440,9 @@ static int listen_for_marathon(struct process *p, struct mu_error *err)
         "marathon", "https_port", ip != NULL ? ip : o->marathon_ip,
         (uint16_t)mu_flags_int(o->flags, "https_port"), certificates_for_marathon(c)};
     uint16_t *port = &p->rt.marathon_port;
-    p->rt.has_tls = usual.tls != NULL || certificates_close_plain(c);
+    p->rt.has_tls = usual.tls != NULL || certificates_is_plain_port_closed(c);
     uint16_t second;
-    if (certificates_close_plain(c)) {
+    if (certificates_is_plain_port_closed(c)) {
         return listen_one(p, &secure, port, err);
     }
     int status = listen_one(p, &usual, port, err);

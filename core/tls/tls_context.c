@@ -127,7 +127,8 @@ static int set_rules(const struct tls_settings *s, SSL_CTX *ctx, struct mu_error
     return 0;
 }
 
-static int dress(const struct material *m, SSL_CTX *ctx, struct mu_error *err)
+static int
+use_identity_and_trust(const struct material *m, SSL_CTX *ctx, struct mu_error *err)
 {
     if (m->identity.cert != NULL &&
         SSL_CTX_use_cert_and_key(ctx, m->identity.cert, m->identity.key,
@@ -148,7 +149,7 @@ make_server(const struct tls_settings *s, struct material *m, struct mu_error *e
     MU_ASSERT(m->server != NULL); /* fails only without memory */
     int status = set_rules(s, m->server, err);
     if (status == 0) {
-        status = dress(m, m->server, err);
+        status = use_identity_and_trust(m, m->server, err);
     }
     /* Clients can resume sessions with tickets, which need no memory in this process. */
     (void)SSL_CTX_set_session_cache_mode(m->server, SSL_SESS_CACHE_OFF);
@@ -169,7 +170,7 @@ make_client(const struct tls_settings *s, struct material *m, struct mu_error *e
     MU_ASSERT(m->client != NULL); /* fails only without memory */
     int status = set_rules(s, m->client, err);
     if (status == 0) {
-        status = dress(m, m->client, err);
+        status = use_identity_and_trust(m, m->client, err);
     }
     SSL_CTX_set_verify(m->client, s->verify_server ? SSL_VERIFY_PEER : SSL_VERIFY_NONE,
                        NULL);
@@ -334,5 +335,5 @@ int tls_context_apply(const struct tls_context *c, SSL_CTX *client)
      * HTTP itself shows whether an answer is complete, and libcurl then reports the same
      * error as without TLS. */
     (void)SSL_CTX_set_options(client, SSL_OP_IGNORE_UNEXPECTED_EOF);
-    return status < 0 ? status : dress(&c->now, client, NULL);
+    return status < 0 ? status : use_identity_and_trust(&c->now, client, NULL);
 }

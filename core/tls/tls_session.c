@@ -201,7 +201,7 @@ static void fail(struct tls_session *s)
     ERR_clear_error();
 }
 
-static void seal(struct tls_session *s, const char *data, size_t len)
+static void encrypt_data(struct tls_session *s, const char *data, size_t len)
 {
     while (len > 0 && s->state != TLS_FAILED) {
         int part = len < INT_MAX ? (int)len : INT_MAX;
@@ -222,7 +222,7 @@ static void advance(struct tls_session *s)
     int result = SSL_do_handshake(s->ssl);
     if (result == 1) {
         s->state = TLS_OPEN;
-        seal(s, s->waiting.data, s->waiting.len);
+        encrypt_data(s, s->waiting.data, s->waiting.len);
         mu_buf_release(&s->waiting);
         mu_buf_init(&s->waiting, SIZE_MAX / 4);
         if (s->is_finished) {
@@ -287,7 +287,7 @@ int tls_session_send(struct tls_session *s,
         return mu_buf_append(&s->waiting, data, len);
     }
     s->wire = wire;
-    seal(s, data, len);
+    encrypt_data(s, data, len);
     s->wire = NULL;
     return s->state == TLS_FAILED ? -EPIPE : 0;
 }

@@ -96,8 +96,8 @@ static void build(struct image *m, const uint8_t *plan, size_t count)
         on_record(&m->written, m->data + m->len + JOURNAL_FRAME_BYTES, len);
         m->len += JOURNAL_FRAME_BYTES + len;
         if ((plan[i] & 0x80) != 0 || i + 1 == count) {
-            seq += journal_group_seal(m->data + start, m->len - start, &id,
-                                      JOURNAL_HEADER_BYTES + start, seq);
+            seq += journal_group_finish(m->data + start, m->len - start, &id,
+                                        JOURNAL_HEADER_BYTES + start, seq);
             start = m->len;
         }
     }

@@ -59,8 +59,8 @@ static void put_frame(struct mu_buf *group, const struct mu_buf *entry)
 static void write_group(struct disk *d, struct mu_buf *group, size_t written)
 {
     uint64_t offset = d->file.len;
-    uint64_t count = journal_group_seal((uint8_t *)group->data, group->len, &d->id,
-                                        offset, d->next_seq);
+    uint64_t count = journal_group_finish((uint8_t *)group->data, group->len, &d->id,
+                                          offset, d->next_seq);
     (void)mu_buf_append(&d->file, group->data, written);
     if (written == group->len) {
         d->next_seq += count;

@@ -100,7 +100,7 @@ static int make_token(struct cli_session *s, bool is_master)
     const char *role = is_master ? "master" : "agent";
     struct mu_error err;
     struct mu_strings names = {0};
-    char print[AUTHORITY_PRINT_SIZE], token[JOIN_TOKEN_TEXT_SIZE];
+    char fingerprint[AUTHORITY_FINGERPRINT_SIZE], token[JOIN_TOKEN_TEXT_SIZE];
     mu_auto_free char *host = mu_xstrdup(s->args.words.v[0]);
     mu_auto_free char *dir = secure_dir(s);
     mu_auto_free char *tokens = mu_xasprintf("%s/tokens", dir);
@@ -116,9 +116,9 @@ static int make_token(struct cli_session *s, bool is_master)
         cli_hint(s, "'muster init' makes one.");
         return CLI_FAILED;
     }
-    status = status < 0 ? status : authority_fingerprint(ca, print, &err);
+    status = status < 0 ? status : authority_fingerprint(ca, fingerprint, &err);
     status = status < 0 ? status
-                        : join_token_make(tokens, &invitation, print,
+                        : join_token_make(tokens, &invitation, fingerprint,
                                           rt_clock_wall_ms() / 1000, token, &err);
     if (status < 0) {
         return report(s, status, &err);
@@ -179,13 +179,13 @@ static int take_answer(struct cli_session *s,
 static int join(struct cli_session *s, bool is_master)
 {
     const char *token = s->args.words.v[1];
-    const char *print = join_token_fingerprint(token);
+    const char *fingerprint = join_token_fingerprint(token);
     struct mu_error err;
     mu_auto_free char *address = NULL;
     mu_auto_free char *key = NULL;
     mu_auto_free char *public_key = NULL;
     json_t *answer = NULL;
-    if (print == NULL) {
+    if (fingerprint == NULL) {
         cli_error(s, "This is not a token. It has three parts with dots between them.");
         return CLI_USAGE;
     }
@@ -197,9 +197,9 @@ static int join(struct cli_session *s, bool is_master)
     mu_auto_free char *dir = secure_dir(s);
     int status = secure_dir_check(dir, &err);
     status = status < 0 ? status : authority_make_key(&key, &public_key, &err);
-    status = status < 0
-                 ? status
-                 : cli_join_request(address, token, print, public_key, &answer, &err);
+    status = status < 0 ? status
+                        : cli_join_request(address, token, fingerprint, public_key,
+                                           &answer, &err);
     status = status < 0 ? status : take_answer(s, address, key, answer, &err);
     bool was_master = json_is_true(json_object_get(answer, "is_master"));
     json_decref(answer);

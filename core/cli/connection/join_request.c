@@ -120,7 +120,7 @@ static int ask(const char *address,
 /* Fetch the certificate of the cluster's authority. The server cannot be verified yet, so
  * the request carries no secret, and the answer must match the token's fingerprint. */
 static int find_authority(const char *address,
-                          const char *print,
+                          const char *fingerprint,
                           char **out_ca,
                           struct mu_error *err)
 {
@@ -129,13 +129,13 @@ static int find_authority(const char *address,
     if (status < 0) {
         return status;
     }
-    char actual[AUTHORITY_PRINT_SIZE];
+    char actual[AUTHORITY_FINGERPRINT_SIZE];
     const char *sent = json_string_value(json_object_get(answer, "authority"));
     /* The fingerprint covers one certificate. libcurl would trust every certificate in
      * the string, so drop any that the server has appended. */
     mu_auto_free char *ca = NULL;
     if (sent == NULL || authority_first_cert(sent, &ca, NULL) < 0 ||
-        authority_fingerprint(ca, actual, NULL) < 0 || strcmp(actual, print) != 0) {
+        authority_fingerprint(ca, actual, NULL) < 0 || strcmp(actual, fingerprint) != 0) {
         status =
             mu_fail(err, MU_E_INVALID,
                     "%s does not belong to the cluster that has made the token", address);
@@ -148,7 +148,7 @@ static int find_authority(const char *address,
 
 int cli_join_request(const char *address,
                      const char *token,
-                     const char *print,
+                     const char *fingerprint,
                      const char *public_key,
                      json_t **out_answer,
                      struct mu_error *err)
@@ -158,7 +158,7 @@ int cli_join_request(const char *address,
     if (status < 0) {
         return status;
     }
-    status = find_authority(address, print, &ca, err);
+    status = find_authority(address, fingerprint, &ca, err);
     if (status == 0) {
         json_t *request = json_pack("{s:s, s:s}", "token", token, "key", public_key);
         mu_auto_free char *body = json_dumps(request, 0);

@@ -10,12 +10,12 @@
  * frees *out. */
 MU_NODISCARD int cli_join_address(const char *url, char **out, struct mu_error *err);
 
-/* Send the token and this host's public key to the master at `address`. `print` is the
- * fingerprint of the cluster's certificate authority. The token is sent only to a server
+/* Send the token and this host's public key to the master at `address`. `fingerprint`
+ * identifies the cluster's certificate authority. The token is sent only to a server
  * whose certificate this authority has signed. The caller releases *out_answer. */
 MU_NODISCARD int cli_join_request(const char *address,
                                   const char *token,
-                                  const char *print,
+                                  const char *fingerprint,
                                   const char *public_key,
                                   json_t **out_answer,
                                   struct mu_error *err);

@@ -175,23 +175,14 @@ static void append_held(struct cli_filter *f, struct mu_buf *out)
     f->held_len = 0;
 }
 
-/* Return true if more bytes are needed to interpret the held bytes. If the held bytes are
- * a complete colour, append them to `out`. */
-static bool is_incomplete(struct cli_filter *f, struct mu_buf *out)
+/* Return true if more bytes are needed to interpret the held bytes. */
+static bool is_incomplete(const struct cli_filter *f)
 {
     if (f->held[0] == ESCAPE) {
-        enum colour colour = find_colour(f->held, f->held_len);
-        if (colour == COLOUR_PART) {
-            /* A colour has only a few numbers. A longer sequence is no colour, and
-             * becomes visible. */
-            return f->held_len < sizeof(f->held);
-        }
-        if (colour == COLOUR_WHOLE) {
-            (void)mu_buf_append(out, f->held, f->held_len);
-            f->is_coloured = true;
-            f->held_len = 0;
-        }
-        return false;
+        /* A colour has only a few numbers. A longer sequence is no colour, and becomes
+         * visible. */
+        return find_colour(f->held, f->held_len) == COLOUR_PART &&
+               f->held_len < sizeof(f->held);
     }
     return mu_utf8_whole(f->held, f->held_len) < f->held_len;
 }
@@ -221,7 +212,11 @@ static void take_byte(struct cli_filter *f, char c, struct mu_buf *out)
         return;
     }
     f->held[f->held_len++] = c;
-    if (!is_incomplete(f, out)) {
+    if (f->held[0] == ESCAPE && find_colour(f->held, f->held_len) == COLOUR_WHOLE) {
+        (void)mu_buf_append(out, f->held, f->held_len);
+        f->is_coloured = true;
+        f->held_len = 0;
+    } else if (!is_incomplete(f)) {
         append_held(f, out);
     }
 }

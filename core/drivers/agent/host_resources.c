@@ -51,7 +51,7 @@ static uint64_t disk_here(const char *dir)
  * the directory. For a disk of type MOUNT, require that a file system is already mounted
  * at the directory. Without that mount, the data of tasks would fill the file system that
  * contains the directory. */
-static int check_disks(const struct mu_resources *disks, struct mu_error *err)
+static int prepare_disks(const struct mu_resources *disks, struct mu_error *err)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < disks->count; i++) {
@@ -79,7 +79,7 @@ static int add_disks(const char *text,
 {
     struct mu_resources disks = {0};
     int rc = resources_json_disks(text, role, &disks, err);
-    rc = rc == 0 ? check_disks(&disks, err) : rc;
+    rc = rc == 0 ? prepare_disks(&disks, err) : rc;
     rc = rc == 0 ? mu_resources_add(out, &disks, err) : rc;
     mu_resources_release(&disks);
     return rc;

@@ -28,7 +28,7 @@ static void complete_task(const struct agent_driver_config *cfg,
                           struct mu_task_info *t)
 {
     choose_user(cfg, msg, &t->command);
-    volumes_mount(work_dir, &t->resources, &t->container.volumes);
+    volumes_add_to_container(work_dir, &t->resources, &t->container.volumes);
     mount_points_add(work_dir, &t->externals, &t->container.volumes);
     if (t->container.type == MU_CONTAINER_DOCKER && !t->has_kill_grace) {
         t->has_kill_grace = true;
@@ -54,8 +54,8 @@ void task_defaults_apply(const struct agent_driver_config *cfg,
         complete_task(cfg, work_dir, msg, task.out);
         if (executor.in != NULL) {
             choose_user(cfg, msg, &executor.out->command);
-            volumes_mount(work_dir, &executor.out->resources,
-                          &executor.out->container.volumes);
+            volumes_add_to_container(work_dir, &executor.out->resources,
+                                     &executor.out->container.volumes);
         }
     }
 }

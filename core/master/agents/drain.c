@@ -45,7 +45,7 @@ void master_drain_on_stored(struct master *m,
 {
     if (!is_same(&a->drain, drain)) {
         a->drain = *drain;
-        master_leaving_look(m, a);
+        master_leaving_mark(m, a);
     }
 }
 
@@ -79,7 +79,7 @@ void master_drain_on_return(struct master *m, struct master_agent *a)
 {
     a->drain_told = (struct master_drain){0};
     tell(m, a);
-    master_leaving_look(m, a);
+    master_leaving_mark(m, a);
 }
 
 /* ---- tasks ---- */
@@ -232,11 +232,11 @@ static void settle(struct master *m, struct master_agent *a)
 void master_drains_settle(struct master *m)
 {
     struct leadership *l = m->leadership;
-    if (l->failover.is_over && !l->leaving.saw_all_return) {
-        l->leaving.saw_all_return = true;
+    if (l->failover.is_over && !l->leaving.saw_failover_end) {
+        l->leaving.saw_failover_end = true;
         /* way_of() stops waiting for frameworks, so check all agents again. */
         mu_map_foreach (e, &l->agents) {
-            master_leaving_note(m, e->value);
+            master_leaving_mark_if_affected(m, e->value);
         }
     }
     struct mu_list *node;

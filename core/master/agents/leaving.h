@@ -6,7 +6,7 @@
 #include "master/structs.h"
 
 /* Mark agent a, whatever its state is. */
-static inline void master_leaving_look(struct master *m, struct master_agent *a)
+static inline void master_leaving_mark(struct master *m, struct master_agent *a)
 {
     if (!mu_list_linked(&a->leaving)) {
         mu_list_append(&m->leadership->leaving.agents, &a->leaving);
@@ -14,11 +14,12 @@ static inline void master_leaving_look(struct master *m, struct master_agent *a)
 }
 /* Call this when a task, executor or operation on agent a has begun or ended. The agent
  * is marked only if it has a drain, planned maintenance or inverse offers. */
-static inline void master_leaving_note(struct master *m, struct master_agent *a)
+static inline void master_leaving_mark_if_affected(struct master *m,
+                                                   struct master_agent *a)
 {
     if (a->drain.state != MU_DRAIN_NONE || a->unavailable.is_set ||
         !mu_list_empty(&a->inverse)) {
-        master_leaving_look(m, a);
+        master_leaving_mark(m, a);
     }
 }
 

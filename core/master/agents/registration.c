@@ -113,7 +113,7 @@ static void open_for_work(struct master *m, struct master_agent *a)
         allocator_add_agent(&m->leadership->allocator, &a->alloc, &a->info.resources);
         a->in_allocator = true;
     }
-    master_leaving_note(m, a);
+    master_leaving_mark_if_affected(m, a);
     allocator_activate_agent(&m->leadership->allocator, &a->alloc,
                              master_agent_may_be_offered(a));
     if (a->state == AGENT_ACTIVE) {

@@ -60,7 +60,7 @@ void master_agent_on_ping_timer(struct master *m, struct master_agent *a, uint64
     master_timer_set(m, &a->timer, TIMER_PING, m->cfg.agent_ping_timeout_ms);
     master_repeat_unkept_updates(m, a);
     /* The registry may have failed to store that the agent is drained. Try again. */
-    master_leaving_note(m, a);
+    master_leaving_mark_if_affected(m, a);
 }
 
 void master_agent_expire(struct master *m, struct master_agent *a)

@@ -45,7 +45,7 @@ void master_executor_destroy(struct master *m, struct master_executor *e)
     mu_list_remove(&e->on_agent);
     mu_list_remove(&e->of_framework);
     master_agent_book_executor(m, e, NULL, -1);
-    master_leaving_note(m, e->agent);
+    master_leaving_mark_if_affected(m, e->agent);
     mu_executor_info_unref(e->info);
     free(e);
 }

@@ -97,10 +97,10 @@ void master_roles_suppress(struct master *m,
 {
     struct allocator *al = &m->leadership->allocator;
     struct master_roles roles = master_framework_roles(&f->info);
-    const struct master_roles wanted = {(const char *const *)suppressed->v,
-                                        suppressed->count};
+    const struct master_roles to_suppress = {(const char *const *)suppressed->v,
+                                             suppressed->count};
     for (size_t i = 0; i < roles.count; i++) {
-        if (has_role(wanted, roles.v[i])) {
+        if (has_role(to_suppress, roles.v[i])) {
             allocator_suppress(al, &f->alloc, roles.v[i]);
         } else {
             allocator_unsuppress(al, &f->alloc, roles.v[i]);

@@ -107,9 +107,9 @@ void master_machines_take(struct master *m, const struct maintenance *schedule)
         if (!is_same(&when, &a->unavailable)) {
             a->unavailable = when;
             master_agent_rescind_offers(m, a);
-            master_leaving_look(m, a);
+            master_leaving_mark(m, a);
         }
-        master_leaving_note(m, a); /* its machine may be down now */
+        master_leaving_mark_if_affected(m, a); /* its machine may be down now */
     }
     if (m->mode == MASTER_LEADING) {
         warn_of_strangers(m);

@@ -9,7 +9,7 @@
 #include "master/structs.h"
 #include "master/tasks/descriptions.h"
 
-const struct mu_resources *master_agent_free(struct master_agent *a)
+const struct mu_resources *master_agent_free_resources(struct master_agent *a)
 {
     if (!a->free_stale) {
         return &a->free;
@@ -93,11 +93,11 @@ static void book(struct master *m, const struct booking *b, int sign)
 {
     struct master_agent *a = b->a;
     const struct mu_resources *r = b->r;
-    bool fits =
-        sign < 0 || a->is_taking_tasks || mu_resources_contains(master_agent_free(a), r);
+    bool fits = sign < 0 || a->is_taking_tasks ||
+                mu_resources_contains(master_agent_free_resources(a), r);
     if (!fits && !mu_list_empty(&a->offers)) {
         master_agent_rescind_offers(m, a); /* a task uses resources that are offered */
-        fits = mu_resources_contains(master_agent_free(a), r);
+        fits = mu_resources_contains(master_agent_free_resources(a), r);
     }
     /* Many tasks start on an agent one after another, so keep `free` up to date. */
     bool keeps_free = sign > 0 && fits && !a->is_taking_tasks && !a->is_irregular &&

@@ -10,7 +10,7 @@
 #include "master/structs.h"
 
 /* Return the resources that are neither used nor offered. The agent owns the result. */
-const struct mu_resources *master_agent_free(struct master_agent *a);
+const struct mu_resources *master_agent_free_resources(struct master_agent *a);
 /* Add up the resources that the tasks and executors of agent a use. Check that the agent
  * has that much. */
 void master_agent_recount(struct master_agent *a);

@@ -204,7 +204,7 @@ void master_on_operation_status(struct master *m,
         send_ack(m, a, &msg->framework_id, s);
         if (o != NULL) {
             drop(m, a, o);
-            master_leaving_note(m, a);
+            master_leaving_mark_if_affected(m, a);
         }
         return;
     }
@@ -237,7 +237,7 @@ void master_on_acknowledge_operation(struct master *m,
     /* If the link is closed, the agent reports the end again when it is back. */
     send_ack(m, a, &f->info.id, &o->status);
     drop(m, a, o);
-    master_leaving_note(m, a);
+    master_leaving_mark_if_affected(m, a);
 }
 
 /* ---- reconciliation ---- */

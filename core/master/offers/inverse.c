@@ -150,11 +150,11 @@ void master_inverse_on_connect(struct master *m, struct master_framework *f)
     /* The new scheduler may have other capabilities, such as MU_CAP_MOVES. So drain.c
      * must check all agents of the framework again. */
     mu_list_foreach (node, &f->live) {
-        master_leaving_note(m,
-                            mu_list_entry(node, struct master_task, of_framework)->agent);
+        master_leaving_mark_if_affected(
+            m, mu_list_entry(node, struct master_task, of_framework)->agent);
     }
     mu_list_foreach (node, &f->executors) {
-        master_leaving_note(
+        master_leaving_mark_if_affected(
             m, mu_list_entry(node, struct master_executor, of_framework)->agent);
     }
 }

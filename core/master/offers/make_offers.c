@@ -15,7 +15,8 @@
 static const struct mu_resources *free_of(void *arg, struct alloc_agent *alloc)
 {
     (void)arg;
-    return master_agent_free(mu_container_of(alloc, struct master_agent, alloc));
+    return master_agent_free_resources(
+        mu_container_of(alloc, struct master_agent, alloc));
 }
 
 /* As in Mesos, agents with GPUs are kept for frameworks that know about GPUs. These are

@@ -153,11 +153,11 @@ static int order_conversion(struct master *m,
                             const struct mu_resources *to,
                             struct mu_error *err)
 {
-    if (!mu_resources_contains(master_agent_free(a), from)) {
+    if (!mu_resources_contains(master_agent_free_resources(a), from)) {
         master_agent_rescind_offers(m, a);
     }
     struct mu_resources free_now = {0};
-    mu_resources_copy(&free_now, master_agent_free(a));
+    mu_resources_copy(&free_now, master_agent_free_resources(a));
     bool is_done = convert(m, a, &free_now, from, to);
     if (!is_done) {
         struct mu_buf text;

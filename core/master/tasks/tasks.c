@@ -48,7 +48,7 @@ struct master_task *master_task_create(struct master *m,
     /* The callers have checked that f has no live task with this id. */
     t->id = mu_map_add(&f->tasks, info->id.s, t);
     count_in_state(m, t, 1);
-    master_leaving_note(m, a);
+    master_leaving_mark_if_affected(m, a);
     return t;
 }
 
@@ -66,7 +66,7 @@ void master_task_set_state(struct master *m, struct master_task *t, uint32_t sta
         m->terminal[state]++;
         t->framework->counts->terminal[state]++;
         t->framework->ended_count++;
-        master_leaving_note(m, t->agent);
+        master_leaving_mark_if_affected(m, t->agent);
     } else if (was_terminal && !is_terminal) {
         t->framework->ended_count--;
     }
@@ -158,7 +158,7 @@ static void detach(struct master *m, struct master_task *t)
     mu_list_remove(&t->on_agent);
     t->agent->task_count--;
     mu_list_remove(&t->of_framework);
-    master_leaving_note(m, t->agent);
+    master_leaving_mark_if_affected(m, t->agent);
     t->agent = NULL;
     master_task_set_unacknowledged(t, NULL);
 }

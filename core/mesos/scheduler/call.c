@@ -420,7 +420,7 @@ static void read_inverse_answer(const scheduler_call *c, struct mu_msg *out)
 /* Read the calls that change the framework's settings: SUBSCRIBE, UPDATE_FRAMEWORK,
  * REVIVE and SUPPRESS. */
 static void
-read_wishes(const scheduler_call *c, const char *principal, struct mu_msg *out)
+read_settings(const scheduler_call *c, const char *principal, struct mu_msg *out)
 {
     if (c->type == TYPE(SUBSCRIBE)) {
         read_framework(c->subscribe->framework_info, c->subscribe->suppressed_roles,
@@ -474,6 +474,6 @@ void scheduler_call_read(const scheduler_call *c,
     } else if (c->type == TYPE(RECONCILE_OPERATIONS)) {
         read_reconcile_operations(c->reconcile_operations, out);
     } else {
-        read_wishes(c, principal, out);
+        read_settings(c, principal, out);
     }
 }

@@ -91,7 +91,7 @@ write_operation(event *e, const struct mu_operation_status *s, uint32_t capabili
 }
 
 static Mesos__V1__TaskStatus *create_status(const struct mu_msg *msg,
-                                            const struct scheduler_reader *reader)
+                                            const struct scheduler_recipient *recipient)
 {
     const struct mesos_status_more more = {
         .executor_id = &msg->executor_id,
@@ -101,7 +101,7 @@ static Mesos__V1__TaskStatus *create_status(const struct mu_msg *msg,
         .results = &msg->results,
     };
     Mesos__V1__TaskStatus *m = mesos_status_create(&msg->statuses[0], &more);
-    if ((reader->capabilities & MU_CAP_MUSTER) != 0) {
+    if ((recipient->capabilities & MU_CAP_MUSTER) != 0) {
         m->muster = mesos_muster_status_create(&msg->results);
     }
     return m;
@@ -109,15 +109,15 @@ static Mesos__V1__TaskStatus *create_status(const struct mu_msg *msg,
 
 /* Returns false if the message is not for schedulers. */
 static bool
-fill(event *e, const struct mu_msg *msg, const struct scheduler_reader *reader)
+fill(event *e, const struct mu_msg *msg, const struct scheduler_recipient *recipient)
 {
     e->has_type = 1;
     switch (msg->type) {
     case MU_MSG_SUBSCRIBED:
-        write_subscribed(e, msg, reader->master);
+        write_subscribed(e, msg, recipient->master);
         return true;
     case MU_MSG_OFFERS:
-        write_offers(e, msg, reader->capabilities);
+        write_offers(e, msg, recipient->capabilities);
         return true;
     case MU_MSG_INVERSE_OFFERS:
         write_inverse_offers(e, msg);
@@ -130,7 +130,7 @@ fill(event *e, const struct mu_msg *msg, const struct scheduler_reader *reader)
         }
         e->type = TYPE(UPDATE);
         e->update = CREATE(scheduler__event__update);
-        e->update->status = create_status(msg, reader);
+        e->update->status = create_status(msg, recipient);
         return true;
     case MU_MSG_FAILURE:
         write_failure(e, msg);
@@ -139,7 +139,7 @@ fill(event *e, const struct mu_msg *msg, const struct scheduler_reader *reader)
         write_message(e, msg);
         return true;
     case MU_MSG_OPERATION_STATUS:
-        write_operation(e, &msg->operation_statuses[0], reader->capabilities);
+        write_operation(e, &msg->operation_statuses[0], recipient->capabilities);
         return true;
     case MU_MSG_ERROR:
         e->type = TYPE(ERROR);
@@ -170,7 +170,7 @@ static void write_rescind(event *e, uint32_t type, const struct mu_offer_id *id)
 }
 
 void scheduler_events_each(const struct mu_msg *msg,
-                           const struct scheduler_reader *reader,
+                           const struct scheduler_recipient *recipient,
                            void (*cb)(void *arg, const event *e),
                            void *arg)
 {
@@ -183,7 +183,7 @@ void scheduler_events_each(const struct mu_msg *msg,
     }
     if (!is_rescind) {
         event *e = CREATE(scheduler__event);
-        if (fill(e, msg, reader)) {
+        if (fill(e, msg, recipient)) {
             cb(arg, e);
         }
         mesos_message_destroy(&e->base);

@@ -8,7 +8,7 @@
 #include "mesos/scheduler.pb-c.h"
 
 /* The details of a scheduler's connection that its events depend on. */
-struct scheduler_reader {
+struct scheduler_recipient {
     const struct mu_member *master; /* the sender, for SUBSCRIBED */
     uint32_t capabilities;          /* enum mu_framework_capability */
 };
@@ -17,7 +17,7 @@ struct scheduler_reader {
  * event, but RESCIND becomes one event for each offer. An event is valid only until cb
  * returns. */
 void scheduler_events_each(const struct mu_msg *msg,
-                           const struct scheduler_reader *reader,
+                           const struct scheduler_recipient *recipient,
                            void (*cb)(void *arg,
                                       const Mesos__V1__Scheduler__Event *event),
                            void *arg);

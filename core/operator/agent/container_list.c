@@ -116,7 +116,7 @@ static void add_nested(void *arg, const char *id, const char *root)
 void containers_list(void *arg, struct operator_call *c)
 {
     const struct agent_calls *a = arg;
-    const Mesos__V1__Agent__Call__GetContainers *wish =
+    const Mesos__V1__Agent__Call__GetContainers *options =
         ((const Mesos__V1__Agent__Call *)c->message)->get_containers;
     struct list l = {0};
     plug_viewer_init_person(&l.viewer, a->host, a->core, c->principal);
@@ -124,7 +124,7 @@ void containers_list(void *arg, struct operator_call *c)
     /* This only adds statistics to the containers that the caller may see, so it needs no
      * other permission. */
     (void)a->core->query(a->core, MU_Q_LOCAL_USAGE, NULL, add_statistics, &l);
-    if (wish != NULL && wish->show_nested) {
+    if (options != NULL && options->show_nested) {
         nested_each(agent_driver_nested(a->driver), add_nested, &l);
     }
     mu_map_release(&l.by_id);

@@ -69,7 +69,7 @@ static void on_started(void *arg, int status, const char *text)
 static int launch(const struct agent_calls *a,
                   struct operator_call *c,
                   const struct process_form *form,
-                  const struct launch_wish *wish,
+                  const struct launch_parameters *parameters,
                   const char *id,
                   struct mu_error *err)
 {
@@ -81,7 +81,7 @@ static int launch(const struct agent_calls *a,
         user = root.info->command.user != NULL ? root.info->command.user
                                                : root.framework->user;
     }
-    int rc = launch_read(wish, user, &l, err);
+    int rc = launch_read(parameters, user, &l, err);
     MU_VEC(const char *) argv = {0};
     for (size_t i = 0; i < l.argv.count; i++) {
         MU_VEC_PUSH(&argv, l.argv.v[i]);
@@ -119,10 +119,10 @@ static void begin_launch(const struct agent_calls *a,
 {
     char id[NESTED_ID_MAX];
     struct mu_error err;
-    struct launch_wish wish = launch_wish_of(message_of(c));
+    struct launch_parameters parameters = launch_parameters_of(message_of(c));
     enum mu_action action =
         form != NULL ? MU_ACTION_RUN_IN_CONTAINERS : MU_ACTION_LAUNCH_CONTAINERS;
-    if (wish.container_id->parent == NULL) {
+    if (parameters.container_id->parent == NULL) {
         bool is_nested = strcmp(c->type, "LAUNCH_CONTAINER") != 0;
         mu_auto_free char *text = mu_xasprintf(
             is_nested ? "Failed to validate agent::Call: Expecting "
@@ -135,10 +135,10 @@ static void begin_launch(const struct agent_calls *a,
         operator_call_refuse(c, 400, text);
         return;
     }
-    if (!begin(a, c, wish.container_id, action, id)) {
+    if (!begin(a, c, parameters.container_id, action, id)) {
         return;
     }
-    int rc = launch(a, c, form, &wish, id, &err);
+    int rc = launch(a, c, form, &parameters, id, &err);
     if (rc == MU_E_EXISTS) {
         operator_call_done(c, 202);
     } else if (rc < 0) {

@@ -4,18 +4,18 @@
 #include <stdint.h>
 #include <string.h>
 
-struct launch_wish launch_wish_of(const Mesos__V1__Agent__Call *call)
+struct launch_parameters launch_parameters_of(const Mesos__V1__Agent__Call *call)
 {
     if (call->type == MESOS__V1__AGENT__CALL__TYPE__LAUNCH_CONTAINER) {
         const Mesos__V1__Agent__Call__LaunchContainer *m = call->launch_container;
-        return (struct launch_wish){m->container_id, m->command, m->container,
-                                    m->n_resources, m->n_limits};
+        return (struct launch_parameters){m->container_id, m->command, m->container,
+                                          m->n_resources, m->n_limits};
     }
     const Mesos__V1__Agent__Call__LaunchNestedContainer *m =
         call->type == MESOS__V1__AGENT__CALL__TYPE__LAUNCH_NESTED_CONTAINER
             ? call->launch_nested_container
             : call->launch_nested_container_session;
-    return (struct launch_wish){m->container_id, m->command, m->container, 0, 0};
+    return (struct launch_parameters){m->container_id, m->command, m->container, 0, 0};
 }
 
 static int refuse(struct mu_error *err, const char *what, const char *why)
@@ -101,29 +101,29 @@ static uint16_t size_of(uint32_t n)
     return n <= UINT16_MAX ? (uint16_t)n : 0;
 }
 
-int launch_read(const struct launch_wish *wish,
+int launch_read(const struct launch_parameters *parameters,
                 const char *user,
                 struct launch *out,
                 struct mu_error *err)
 {
     *out = (struct launch){0};
-    if (wish->resource_count > 0 || wish->limit_count > 0) {
+    if (parameters->resource_count > 0 || parameters->limit_count > 0) {
         return refuse(err, "resources",
                       "shares the resources and limits of its parent: leave them out");
     }
-    if (wish->container != NULL) {
-        int rc = check_container(wish->container, err);
+    if (parameters->container != NULL) {
+        int rc = check_container(parameters->container, err);
         if (rc < 0) {
             return rc;
         }
-        const Mesos__V1__TTYInfo *tty = wish->container->tty_info;
+        const Mesos__V1__TTYInfo *tty = parameters->container->tty_info;
         out->has_terminal = tty != NULL;
         if (tty != NULL && tty->window_size != NULL) {
             out->rows = size_of(tty->window_size->rows);
             out->columns = size_of(tty->window_size->columns);
         }
     }
-    return read_command(wish->command, user, out, err);
+    return read_command(parameters->command, user, out, err);
 }
 
 void launch_release(struct launch *l)

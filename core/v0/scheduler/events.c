@@ -132,7 +132,8 @@ void v0_events_each(const struct mu_msg *msg,
                     v0_event_cb cb,
                     void *arg)
 {
-    const struct scheduler_reader v1 = {reader->master, reader->framework->capabilities};
+    const struct scheduler_recipient v1 = {reader->master,
+                                           reader->framework->capabilities};
     struct job j = {
         .msg = msg,
         .reader = reader,

@@ -164,7 +164,7 @@ static void one_connection_too_many_is_told_so(void **state)
         fx_turn(f, -1, 100);
         fx_stats(f, &stats);
         if (stats.connections_open < 2) {
-            assert_int_equal(stats.refused[HTTP_GOOD_CONNECTIONS], 1);
+            assert_int_equal(stats.refused[HTTP_RESOURCE_CONNECTIONS], 1);
             break;
         }
     }

@@ -72,11 +72,11 @@ static bool subscribe(struct fx *f, const char *from, const char *name)
     return f->write_status == 0;
 }
 
-static uint64_t refused(struct fx *f, enum http_good good)
+static uint64_t refused(struct fx *f, enum http_resource resource)
 {
     struct http_server_stats stats;
     fx_stats(f, &stats);
-    return stats.refused[good];
+    return stats.refused[resource];
 }
 
 static void others_find_a_connection(void **state)
@@ -92,7 +92,7 @@ static void others_find_a_connection(void **state)
     expect(f, GREEDY, hello, 503, "you or your proxy hold too many connections");
     expect(f, GREEDY, hello, 503, "you or your proxy hold too many connections");
     expect(f, OTHER, hello, 200, "hello");
-    assert_int_equal(refused(f, HTTP_GOOD_CONNECTIONS), 2);
+    assert_int_equal(refused(f, HTTP_RESOURCE_CONNECTIONS), 2);
     /* Two refusals cause only one log line, because the server logs this at most once a
      * minute. */
     const char *line = strstr(mu_buf_str(&f->log), "one client holds too much");
@@ -112,7 +112,7 @@ static void others_find_an_event_stream(void **state)
     assert_false(subscribe(f, GREEDY, ""));
     assert_true(subscribe(f, OTHER, ""));
     assert_false(subscribe(f, OTHER, "")); /* OTHER has its share now */
-    assert_int_equal(refused(f, HTTP_GOOD_STREAMS), 2);
+    assert_int_equal(refused(f, HTTP_RESOURCE_STREAMS), 2);
     fx_close(f);
 }
 
@@ -140,7 +140,7 @@ static void others_can_send_large_bodies(void **state)
     int n = snprintf(head, sizeof(head),
                      "POST /echo HTTP/1.1\r\n" HOST "Content-Length: %d\r\n\r\n", SIZE);
     /* Send all but the last byte of each body. */
-    for (int i = 0; refused(f, HTTP_GOOD_BODIES) == 0; i++) {
+    for (int i = 0; refused(f, HTTP_RESOURCE_BODIES) == 0; i++) {
         struct http_server_stats before;
         assert_true(i <= ALL / SIZE);
         int fd = fx_connect_from(f, GREEDY);
@@ -174,7 +174,7 @@ static void others_get_large_answers(void **state)
     static const char more[] = "GET /big?n=36000000 HTTP/1.1\r\n" HOST "\r\n";
     expect(f, GREEDY, more, 503, "you or your proxy have yet to read too many");
     expect(f, OTHER, more, 200, "");
-    assert_int_equal(refused(f, HTTP_GOOD_ANSWERS), 1);
+    assert_int_equal(refused(f, HTTP_RESOURCE_ANSWERS), 1);
     fx_close(f);
 }
 

@@ -38,15 +38,15 @@ static void put_group(struct image *m, const char *const *texts, size_t count)
         m->group_start[m->count] = start;
         m->ends[m->count++] = m->len;
     }
-    m->next_seq += journal_group_seal(m->data + start, m->len - start, &test_id,
-                                      JOURNAL_HEADER_BYTES + start, m->next_seq);
+    m->next_seq += journal_group_finish(m->data + start, m->len - start, &test_id,
+                                        JOURNAL_HEADER_BYTES + start, m->next_seq);
 }
 
 static void put_seal(struct image *m)
 {
     journal_frame_begin(JOURNAL_SEAL, 0, m->data + m->len);
-    m->next_seq += journal_group_seal(m->data + m->len, JOURNAL_FRAME_BYTES, &test_id,
-                                      JOURNAL_HEADER_BYTES + m->len, m->next_seq);
+    m->next_seq += journal_group_finish(m->data + m->len, JOURNAL_FRAME_BYTES, &test_id,
+                                        JOURNAL_HEADER_BYTES + m->len, m->next_seq);
     m->len += JOURNAL_FRAME_BYTES;
 }
 
@@ -297,7 +297,7 @@ static void record_that_holds_frames_is_no_proof_of_damage_when_torn(void **stat
     journal_frame_begin(JOURNAL_RECORD, (uint32_t)inner.len, m.data);
     memcpy(m.data + JOURNAL_FRAME_BYTES, inner.data, inner.len);
     m.len = JOURNAL_FRAME_BYTES + inner.len;
-    journal_group_seal(m.data, m.len, &test_id, JOURNAL_HEADER_BYTES, 1);
+    journal_group_finish(m.data, m.len, &test_id, JOURNAL_HEADER_BYTES, 1);
     struct journal_scan s;
     struct records r = {0};
     assert_int_equal(scan_all(m.data, m.len - 1, &s, &r, NULL), 0);

@@ -174,12 +174,12 @@ static void a_rescind_is_one_event_for_each_offer(void **state)
         "{\"type\":\"RESCIND\",\"rescind\":{\"offer_id\":{\"value\":\"o1\"}}}",
         "{\"type\":\"RESCIND\",\"rescind\":{\"offer_id\":{\"value\":\"o2\"}}}"};
     const char *const *expected = events;
-    const struct scheduler_reader reader = {0};
+    const struct scheduler_recipient recipient = {0};
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_RESCIND);
     mu_msg_add_offer_id(&msg, &(struct mu_offer_id){"o1"});
     mu_msg_add_offer_id(&msg, &(struct mu_offer_id){"o2"});
-    scheduler_events_each(&msg, &reader, compare, &expected);
+    scheduler_events_each(&msg, &recipient, compare, &expected);
     assert_ptr_equal(expected, events + 2);
     mu_msg_release(&msg);
 }
@@ -195,7 +195,7 @@ static void an_inverse_offer_asks_to_leave_an_agent(void **state)
         "}}"
         "]}}"};
     const char *const *expected = events;
-    const struct scheduler_reader reader = {0};
+    const struct scheduler_recipient recipient = {0};
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_INVERSE_OFFERS);
     const struct mu_offer offer = {.id = {"o1"},
@@ -203,7 +203,7 @@ static void an_inverse_offer_asks_to_leave_an_agent(void **state)
                                    .agent_id = {"a"},
                                    .unavailable = {.is_set = true, .start_ns = 5}};
     mu_msg_add_offer(&msg, &offer);
-    scheduler_events_each(&msg, &reader, compare, &expected);
+    scheduler_events_each(&msg, &recipient, compare, &expected);
     assert_ptr_equal(expected, events + 1);
     mu_msg_release(&msg);
 }
@@ -238,12 +238,12 @@ static void the_first_event_names_the_master(void **state)
     const char *const *expected = events;
     const struct mu_member master = {
         .id = "m", .hostname = "h", .ip = "127.0.0.1", .port = 5050, .version = "1"};
-    const struct scheduler_reader reader = {.master = &master};
+    const struct scheduler_recipient recipient = {.master = &master};
     struct mu_msg msg;
     mu_msg_init(&msg, MU_MSG_SUBSCRIBED);
     (void)snprintf(msg.framework_id.s, sizeof(msg.framework_id.s), "f");
     msg.heartbeat_ms = 15000;
-    scheduler_events_each(&msg, &reader, compare, &expected);
+    scheduler_events_each(&msg, &recipient, compare, &expected);
     assert_ptr_equal(expected, events + 1);
     mu_msg_release(&msg);
 }

@@ -179,7 +179,7 @@ static void a_task_gets_its_volumes(void **state)
     struct mu_volumes out = {0};
     assert_int_equal(mu_resources_add_scalar(&r, "disk", VOLUME, 1000, NULL), 0);
     assert_int_equal(mu_resources_add_scalar(&r, "disk", ROLE, 1000, NULL), 0);
-    volumes_mount(x->th->work_dir, &r, &out);
+    volumes_add_to_container(x->th->work_dir, &r, &out);
     assert_int_equal(out.count, 1);
     mu_auto_free char *path = in(x, DIRECTORY);
     assert_string_equal(out.v[0].host_path, path);

@@ -61,8 +61,9 @@ static void finish(void *arg)
 {
     struct order *o = arg;
     struct attacher *a = o->of;
-    bool is_left = o->is_attach ? o->status < 0 && !o->may_be_attached : o->status == 0;
-    if (is_left) {
+    bool is_detached =
+        o->is_attach ? o->status < 0 && !o->may_be_attached : o->status == 0;
+    if (is_detached) {
         mount_point_remove(a->cfg.work_dir, o->path);
     }
     struct agent_event ev = {.type = o->is_attach ? AGENT_EV_ATTACHED : AGENT_EV_DETACHED,

@@ -132,9 +132,9 @@ int volumes_check(const char *work_dir,
     return status;
 }
 
-void volumes_mount(const char *work_dir,
-                   const struct mu_resources *r,
-                   struct mu_volumes *out)
+void volumes_add_to_container(const char *work_dir,
+                              const struct mu_resources *r,
+                              struct mu_volumes *out)
 {
     struct resource_details d;
     for (size_t i = 0; i < r->count; i++) {

@@ -52,8 +52,8 @@ void volumes_directories(const char *work_dir,
                          const struct mu_resources *r,
                          struct mu_strings *out);
 /* Append the persistent volumes in r to the volumes of a container. */
-void volumes_mount(const char *work_dir,
-                   const struct mu_resources *r,
-                   struct mu_volumes *out);
+void volumes_add_to_container(const char *work_dir,
+                              const struct mu_resources *r,
+                              struct mu_volumes *out);
 
 #endif
