@@ -507,7 +507,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_right_password_lets_in),
         cmocka_unit_test(scripts_of_a_page_get_no_challenge),
-        cmocka_unit_test(scripts_of_a_page_get_no_challenge),
         cmocka_unit_test(guesses_have_to_wait),
         cmocka_unit_test(bearer_tokens_and_sessions_let_in),
         cmocka_unit_test(the_rules_of_acls_decide),

@@ -371,9 +371,6 @@ static void updates_wait_for_the_master_and_go_out_at_reregistration(void **stat
     world_exit(&w, world_container(&w, "t"), 0, false);
     world_pass(&w, 60000);
     assert_string_equal(world_states(&w, "t", states, sizeof(states)), "TASK_RUNNING");
-    struct mu_msg none;
-    mu_msg_init(&none, MU_MSG_PING);
-    mu_msg_release(&none);
     w.link++;
     struct agent_event up = {.type = AGENT_EV_MASTER, .now = w.now, .link = w.link};
     agent_step(w.a, &up, &fx);
@@ -622,13 +619,8 @@ static void a_crash_at_any_point_starts_once_and_tells_the_end(void **state)
             world_init(&w);
             world_boot(&w);
             world_settle(&w);
-            size_t durable = w.journal.count;
             script(kill);
             for (size_t i = 0; i < steps && world_step(&w); i++) {
-                durable = w.due.count > 0 &&
-                                  w.due.v[w.due.count - 1].ev.type == AGENT_EV_JOURNALLED
-                              ? durable
-                              : w.journal.count;
             }
             /* A crash may lose the records for which the agent has not received
              * AGENT_EV_JOURNALLED yet, because they need not be durable. */

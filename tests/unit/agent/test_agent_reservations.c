@@ -298,12 +298,10 @@ static void nothing_changes_while_the_journal_fails(void **state)
     assert_int_equal(state_of(4), MU_OPERATION_FAILED);
 }
 
-/* Crash after `steps` events. The journal loses the records that were not acknowledged
- * yet, if `loses` is true. */
-static void crash_after(size_t steps, bool loses)
+/* Crash the agent and start it again. If `loses` is true, the journal loses the records
+ * that were not acknowledged yet. */
+static void crash_and_boot(bool loses)
 {
-    for (size_t i = 0; i < steps && world_step(&w); i++) {
-    }
     size_t open = 0;
     for (size_t i = 0; i < w.due.count; i++) {
         open += w.due.v[i].ev.type == AGENT_EV_JOURNALLED;
@@ -337,7 +335,7 @@ static void a_crash_at_any_point_keeps_the_data_of_a_new_volume(void **state)
             }
             unsigned before =
                 world_volume(&w, VOLUME) != NULL ? world_volume(&w, VOLUME)->data : 0;
-            crash_after(0, loses == 1);
+            crash_and_boot(loses == 1);
             world_settle(&w);
             if (before == 2) {
                 assert_int_equal(world_volume(&w, VOLUME)->data, 2);

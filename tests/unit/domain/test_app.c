@@ -1,7 +1,7 @@
 /* The app definition. The test changes each member once. This proves that clone,
  * comparison and release forget no member. The sanitizer's leak check tests the
  * release. */
-#include "cm.h"
+#include "unit/base/cm.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* Ids, uuids, roles. */
-#include "cm.h"
+#include "unit/base/cm.h"
 
 #include <muster/buf.h>
 #include <muster/ids.h>

@@ -1,6 +1,6 @@
 /* Reservations and volumes: their text in the member `role`, and how operations change a
  * list of resources. */
-#include "cm.h"
+#include "unit/base/cm.h"
 
 #include <muster/resources.h>
 

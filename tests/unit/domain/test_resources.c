@@ -1,6 +1,6 @@
 /* Resources: special cases, errors and the text form. test_resources_model.c tests the
  * rules of their arithmetic. */
-#include "cm.h"
+#include "unit/base/cm.h"
 
 #include <muster/resources.h>
 

@@ -4,7 +4,7 @@
  *
  * One range resource uses small numbers (from 31000). A second one uses the highest
  * 64-bit numbers. */
-#include "cm.h"
+#include "unit/base/cm.h"
 
 #include <muster/resources.h>
 

@@ -1,5 +1,5 @@
 /* Task states, the lists in task.h, the shared task description, and attributes. */
-#include "cm.h"
+#include "unit/base/cm.h"
 
 #include <muster/task.h>
 

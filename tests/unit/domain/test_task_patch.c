@@ -1,6 +1,6 @@
 /* A patch holds the difference between a task description and a base description.
  * Applying the patch to the base must restore the task description. */
-#include "cm.h"
+#include "unit/base/cm.h"
 
 #include <string.h>
 

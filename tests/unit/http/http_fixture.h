@@ -47,7 +47,7 @@ struct fx {
 
     /* What the handlers of fx_open() have seen, and what they hold. */
     struct mu_http_exchange *held; /* the exchange that /hold or /stream keeps */
-    int calls, closed, drained;
+    int calls, closed;
     int write_status; /* result of the last stream write */
     char seen_body[256];
     size_t seen_body_len;

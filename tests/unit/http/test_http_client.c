@@ -28,7 +28,6 @@ struct got {
     struct mu_buf body; /* collected or streamed */
     int pieces;
     struct mu_http_call *cancel_at_piece;
-    size_t length_at_headers;
 };
 
 static struct cx *cx_open(void)

@@ -107,10 +107,12 @@ static void operation_of_another_type_is_refused(void **state)
     (void)state;
     struct accepting a;
     begin(&a);
-    add_operation(&a, 11, "grow"); /* Mesos' GROW_VOLUME */
+    add_operation(&a, 13, "disk"); /* Mesos' CREATE_DISK */
     send(&a);
     const struct mu_msg *msg = kit_expect(&a.k, a.link, MU_MSG_OPERATION_STATUS);
     assert_int_equal(msg->operation_statuses[0].state, MU_OPERATION_ERROR);
+    assert_string_equal(msg->operation_statuses[0].message,
+                        "This master does not support the operation");
     kit_destroy(&a.k);
 }
 

@@ -78,7 +78,7 @@ static void each_broken_plugin_is_refused_with_its_reason(void **state)
         char start[512];
         snprintf(start, sizeof(start), "plugin '%s/api_%s.so': %s", BROKEN_DIR,
                  cases[i].name, cases[i].text);
-        if (strstr(start, err.text) == NULL && strstr(err.text, cases[i].text) == NULL) {
+        if (strncmp(err.text, start, strlen(start)) != 0) {
             fail_msg("case %s: %s", cases[i].name, err.text);
         }
     }
