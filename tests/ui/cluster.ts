@@ -1,4 +1,4 @@
-/* A real `muster local` on free ports, which ends with the test. */
+/* Runs a real `muster local` on free ports, and stops it when the tests end. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
@@ -8,8 +8,9 @@ import { join } from "node:path";
 const WAIT_MS = 60_000;
 export const MUSTER = process.env.MUSTER_TEST_BINARY ?? "build/muster";
 
-/* The kernel takes the ports of clients from 32768 on, so no connection gets one of these
- * before Muster listens. */
+/* Find free ports between 10000 and 20000. The kernel gives outgoing connections ports
+ * from 32768 upwards, so no connection can take a chosen port before Muster listens on
+ * it. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
@@ -22,8 +23,8 @@ export async function freePorts(count: number): Promise<number[]> {
   return [...ports];
 }
 
-/* The first true value of condition(). Time limits are generous, because they only end tests
- * that fail. */
+/* Poll condition() until it returns a truthy value, and return that value. The time limit
+ * is generous, because only a failing test has to wait for it. */
 export async function until<T>(text: string, condition: () => Promise<T | false | undefined>): Promise<T> {
   const end = Date.now() + WAIT_MS;
   for (;;) {
@@ -84,8 +85,8 @@ export class Cluster {
     return readFileSync(join(this.dir, "log"), "utf8");
   }
 
-  /* Tasks outlive Muster, so they are ended first. /v2/tasks does not list tasks that still have
-   * to stop, but /muster/tasks does. */
+  /* Stop all tasks first, because they would keep running after Muster is killed. Poll
+   * /muster/tasks, because /v2/tasks does not list tasks that are still stopping. */
   async end(): Promise<void> {
     if (this.process === null) await this.start();
     await this.ask("DELETE", "/v2/groups/?force=true").catch(() => undefined);

@@ -1,4 +1,5 @@
-/* The linter of the web page and its tests. `run` copies this file beside the packages that it imports. */
+/* The ESLint configuration for the web page. The script `run` copies this file into the
+ * folder where npm has installed the packages that are imported below. */
 import hooks from "eslint-plugin-react-hooks";
 import tseslint from "typescript-eslint";
 

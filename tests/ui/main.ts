@@ -12,7 +12,9 @@ import { Proxy } from "./proxy";
 import { ClosedCluster, signIn, signInTests, useTerminal } from "./signin";
 import { texts } from "./texts";
 
-/* A name that a stranger could point at this host. */
+/* A host name that Muster does not know. An attacker could make such a name resolve to
+ * this host (DNS rebinding), so Muster accepts no changes from a page that was opened
+ * under this name. */
 const STRANGE_NAME = "muster.example.net";
 const FLAGS = [`--host-resolver-rules=MAP ${STRANGE_NAME} 127.0.0.1`, "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
 
@@ -187,7 +189,8 @@ const tests: Tests<Cluster> = [
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await page.getByText(/is being drained: \d+ tasks? left/).waitFor();
-    /* There is no other host. */
+    /* The tasks keep waiting, because the cluster has no other host for their
+     * replacements. */
     await page.getByText("waits for its replacement on another host").first().waitFor();
     await page.getByRole("button", { name: "Reactivate" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Reactivate" }).click();
@@ -196,7 +199,8 @@ const tests: Tests<Cluster> = [
   }],
 
   ["a host shows what is offered, and the cluster sums it up", async ({ cluster, page }) => {
-    /* The app scheduler answers offers at once, so one that stays is put into the master's answers. */
+    /* The app scheduler answers offers at once, so the page would rarely see a real
+     * offer. The test therefore inserts an offer into the master's answers. */
     const offered = { cpus: 2, mem: 4 * 1024 ** 3 };
     await page.route(/\/muster\/nodes/, async (route) => {
       const response = await route.fetch();
@@ -263,7 +267,8 @@ const tests: Tests<Cluster> = [
     await page.getByRole("tab", { name: "Terminal" }).click();
     let output = "";
     (await opened).on("framereceived", (frame) => (output += frame.payload.toString()));
-    /* The border between two frames falls inside a character of three bytes. */
+    /* "€" has three bytes in UTF-8, so the boundary between two frames falls inside a
+     * character. */
     const text = "€".repeat(300_000);
     const input = page.locator(".terminal textarea");
     await input.pressSequentially(`stty raw -echo; echo "<$((6*7))>"; head -c ${Buffer.byteLength(text)} | sha256sum\n`);
@@ -283,12 +288,14 @@ const tests: Tests<Cluster> = [
     const rows = log.locator("div > div");
     await page.goto(`${cluster.url}/ui/apps/counter`);
     await log.getByText("half").waitFor();
-    /* The page may have followed the task from its first line. After a reload, it reads only the last lines. */
+    /* The page may have followed the task from its first line. After a reload, the page
+     * reads only the last lines. */
     await page.reload();
     await log.getByText("half").waitFor();
     await log.evaluate((element) => element.scrollTo(0, 0));
     await log.getByText("Earlier output is not shown").waitFor();
-    /* An agent that has deleted old output answers from a later offset than the page asked for. */
+    /* Imitate an agent that has deleted old output. Such an agent answers from a later
+     * offset than the page asked for. */
     await page.route(/\/output\?.*offset=/, (route) => route.fulfill({ headers: { "Muster-Offset": "100000" }, body: "later\n" }), { times: 1 });
     await page.getByRole("button", { name: "Follow", exact: true }).click();
     await log.getByText("later").waitFor();
@@ -316,7 +323,8 @@ const tests: Tests<Cluster> = [
       await page.goto(`${url}/`);
       let hasNews = false;
       (await news).on("framereceived", () => (hasNews = true));
-      /* The first change may come before the socket is open. */
+      /* Repeat the change, because the first change may happen before the socket is
+       * open. */
       await until("news come through the proxy", async () => {
         await cluster.ask("PUT", "/v2/apps/news", { cmd: "true", instances: 0, labels: { at: String(Date.now()) } });
         return hasNews;
@@ -375,7 +383,8 @@ async function testPage<C extends Cluster>(cluster: C, all: Tests<C>): Promise<n
   page.setDefaultTimeout(60_000);
   page.on("pageerror", (error) => complaints.push(error.message));
   page.on("console", (message) => message.text().includes("Content Security Policy") && complaints.push(message.text()));
-  /* This header makes browsers open a dialog for a password. */
+  /* No answer may have the header WWW-Authenticate, because it makes browsers open their
+   * own password dialog. */
   page.on("response", (answer) => "www-authenticate" in answer.headers() && complaints.push(`a challenge from ${answer.url()}`));
   let failed = 0;
   try {
@@ -402,7 +411,7 @@ async function testPage<C extends Cluster>(cluster: C, all: Tests<C>): Promise<n
   return failed;
 }
 
-/* The page is open on a standby while the leading master dies. */
+/* Open the page on a standby master, then kill the leading master. */
 async function testFailover(): Promise<number> {
   const masters = new Masters(`zk://${process.env.MUSTER_TEST_ZK}/muster`);
   const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: FLAGS });

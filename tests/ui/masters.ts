@@ -1,4 +1,5 @@
-/* Two masters and an agent beside a real ZooKeeper. master-1 leads first. Everybody must sign in. */
+/* Runs two masters and an agent that use a real ZooKeeper. master-1 is the first leader.
+ * Reading and changing both need a sign-in. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,7 +1,7 @@
-# npm installs the tools. Without it, the tests are skipped.
+# npm installs the tools. Without npm, the tests are skipped.
 if has_ui
     ui_tests = find_program('run')
-    # It mostly waits for npm, so it does not hold up the integration tests.
+    # page_lint mostly waits for npm. It is in the suite 'tidy', so that it does not delay the integration tests.
     test('page_lint', ui_tests, args: [meson.project_build_root(), 'lint'], suite: 'tidy', timeout: 1800)
     test('page', ui_tests, args: [meson.project_build_root(), 'browser'], suite: 'integration', timeout: 900,
         workdir: meson.project_build_root(), depends: [muster, muster_container, all_plugins])

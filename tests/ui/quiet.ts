@@ -1,12 +1,15 @@
-/* What an open page costs: node tests.cjs URL SECONDS. Prints one line of JSON for tests/bench/ui.py when the
- * page has settled, one after SECONDS in which nothing has changed, and one after a change of one app. */
+/* Measures the network traffic of an open page. Usage: tests/ui/run BUILD_DIR quiet URL
+ * SECONDS. The program prints three lines of JSON for tests/bench/ui.py. They give the
+ * bytes for loading the page, for SECONDS without any change, and for a change of one
+ * app. */
 import { createServer, connect, type AddressInfo } from "node:net";
 import { chromium, type Page } from "playwright-core";
 
 const SETTLE_MS = 3_000;
 const pause = (ms: number) => new Promise((done) => setTimeout(done, ms));
 
-/* Counts all bytes between the browser and the master, in both directions. */
+/* Start a TCP proxy that counts all bytes between the browser and the master, in both
+ * directions. */
 async function counted(url: string): Promise<{ url: string; bytes: () => number; close: () => void }> {
   const to = new URL(url);
   let bytes = 0;

@@ -1,4 +1,5 @@
-/* Tests of the page on a cluster that `muster init` has closed. */
+/* Tests of the page on a "closed" cluster, which `muster init` has secured with TLS,
+ * passwords and access rules. */
 import { strict as assert } from "node:assert";
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -14,7 +15,8 @@ type Rules = Record<string, unknown[] | undefined>;
 const READER = "reader";
 const SECRET = "only for reading";
 
-/* `muster local` with the files of a master. It has the user "admin", and one who may only read. */
+/* Runs `muster local` with the configuration that `muster init` writes for a master. The
+ * cluster has the user "admin", and a second user who may only read. */
 export class ClosedCluster extends Cluster {
   protected override readonly scheme = "https";
   private readonly config = join(this.dir, "config");
@@ -29,7 +31,8 @@ export class ClosedCluster extends Cluster {
         rules[action] = [rule(object), ...(rules[action] ?? [])];
       }
     });
-    /* The certificate is from an authority that the test does not know. */
+    /* Skip the check of the certificate, because Node.js does not know the authority that
+     * has signed it. */
     process.env.NODE_TLS_REJECT_UNAUTHORIZED = "0";
   }
 
@@ -61,13 +64,15 @@ export class ClosedCluster extends Cluster {
 }
 
 export async function signIn(page: Page, user: string, password: string): Promise<void> {
-  await page.locator(".sign-in button[type=submit]:enabled").waitFor(); /* the last attempt is over */
+  /* Wait until the previous attempt has ended. */
+  await page.locator(".sign-in button[type=submit]:enabled").waitFor();
   await page.getByLabel("User").fill(user);
   await page.getByLabel("Password").fill(password);
   await page.keyboard.press("Enter");
 }
 
-/* Open a shell in the container on the screen, and see it answer. */
+/* Open a shell in the container of the task that the page shows, and check that the shell
+ * answers. */
 export async function useTerminal(page: Page): Promise<void> {
   const opened = page.waitForEvent("websocket", (socket) => socket.url().includes("/ui/exec/"));
   await page.getByRole("tab", { name: "Terminal" }).click();
@@ -82,7 +87,9 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.goto(`${cluster.url}/ui/apps/clock`);
     await signIn(page, "guest", "wrong");
     await page.getByRole("alert").getByText("The name or the password is wrong.").waitFor();
-    /* Slow guesses may come after the time to wait, which becomes longer each time. */
+    /* After wrong passwords, the master refuses further attempts for a while. On a slow
+     * machine, the next guess may arrive after this delay. So keep guessing, because the
+     * delay grows with each wrong guess. */
     let guesses = 0;
     await until("guesses have to wait", async () => {
       const answer = page.waitForResponse((one) => one.request().method() === "POST" && one.url().endsWith("/muster/session"));
@@ -116,8 +123,9 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
   ["when the session ends, the screen stays, and the change goes on after the form", async ({ cluster, page }) => {
     await page.getByLabel("Name", { exact: true }).fill("late");
     await page.getByLabel("Command", { exact: true }).fill("sleep 1000");
-    /* The end comes exactly with this request. Otherwise another one could notice it before, and the form
-     * would cover the button. */
+    /* End the session exactly when the page sends this request. If the session ended
+     * earlier, another request could get a 401 first, and the sign-in form would cover
+     * the "Create" button. */
     await page.route("**/v2/apps", async (route) => {
       await page.context().clearCookies();
       await route.fulfill({ status: 401 });

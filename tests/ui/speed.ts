@@ -1,5 +1,6 @@
-/* How quick the page is: node speed.cjs URL. Prints the figures as one line of JSON for
- * tests/bench/ui.py, and fails for no figure. */
+/* Measures the speed of the page. Usage: tests/ui/run BUILD_DIR speed URL. The program
+ * prints the figures as one line of JSON for tests/bench/ui.py. It does not check the
+ * figures against any limit. */
 import { chromium, type Page } from "playwright-core";
 
 const VIEWS = 7;
@@ -11,8 +12,8 @@ declare global {
   }
 }
 
-/* Runs in the page. The time counts from the begin of the navigation until the frame with the first
- * app is drawn. */
+/* Runs in the page. Records the time from the start of the navigation until the browser
+ * has drawn the first app. */
 function noteFirstRow(): void {
   const look = () => {
     if (document.querySelector("table.apps a.name") !== null) {
@@ -24,7 +25,8 @@ function noteFirstRow(): void {
   seen.observe(document, { childList: true, subtree: true });
 }
 
-/* Runs in the page. Scrolls down and up by 80 pixels a frame, and returns the times between frames. */
+/* Runs in the page. Scrolls down and up by 80 pixels per frame, and returns the times
+ * between frames. */
 async function scroll(ms: number): Promise<number[]> {
   const gaps: number[] = [];
   const begin = performance.now();
@@ -54,7 +56,7 @@ async function main(): Promise<void> {
   const first: number[] = [];
   let gaps: number[] = [];
   for (let view = 0; view < VIEWS; view++) {
-    /* A context of its own has an empty cache, like the browser of a new user. */
+    /* A new context has an empty cache, like the browser of a new user. */
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
     const page = await context.newPage();
     await page.addInitScript(noteFirstRow);

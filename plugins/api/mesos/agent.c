@@ -1,7 +1,7 @@
 /* The agent's /state. Muster runs most tasks without an executor process. Clients of
- * Mesos expect one, so the container of such a task is shown as an executor, like the
- * command executor of Mesos. A task that runs in an executor of its framework is listed
- * inside that executor. */
+ * Mesos expect an executor, so the container of such a task is shown as an executor, like
+ * the command executor of Mesos. A task that runs in an executor of its framework is
+ * listed inside that executor. */
 #include "agent.h"
 
 #include <stdio.h>
@@ -98,8 +98,8 @@ static void write_tasks(struct writer *wr, const char *key, enum place place)
     mu_jw_array_end(&wr->o.w);
 }
 
-/* Write the executor of t with all its tasks, unless it was already written for another
- * of its tasks. */
+/* Write the executor of t with all its tasks, unless this executor was already written
+ * for an earlier task. */
 static void write_own_executor(struct writer *wr, const struct mu_local_task_row *t)
 {
     const struct mu_executor_info *e = t->info->executor;

@@ -34,7 +34,7 @@ void mso_reply_json(const struct mso *m,
                     size_t len);
 
 /* Send an answer that is written in pieces, with this content type (common/pieces.h). p
- * is destroyed at the end. */
+ * is destroyed when the answer ends. */
 struct plug_pieces;
 void mso_send_pieces(struct mso *m, struct plug_pieces *p, const char *type);
 

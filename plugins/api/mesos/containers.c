@@ -51,8 +51,8 @@ static void take_reading(void *arg, const void *data)
 }
 
 /* Find the reading of t, or return NULL. Readings and tasks have the same order, so the
- * search starts after the last match. It skips the readings of tasks that the person may
- * not see. */
+ * search starts after the last match. The search skips the readings of tasks that the
+ * user may not see. */
 static const struct reading *find_reading(struct writer *wr, const struct mu_task_info *t)
 {
     for (size_t i = wr->next; i < wr->count; i++) {
@@ -199,9 +199,9 @@ static void reply(struct writer *wr,
     struct plug_viewer viewer;
     mso_viewer_init(r, req, &viewer);
     mso_list_begin(&wr->o);
-    /* Collect the readings first, because write_container() looks them up. It does so
-     * only for visible tasks, so this query need not leave out the tasks that are hidden
-     * from the user. */
+    /* Collect the readings first, because write_container() looks them up. This query may
+     * include tasks that are hidden from the user, because write_container() runs only
+     * for visible tasks. */
     (void)m->core->query(m->core, MU_Q_LOCAL_USAGE, NULL, take_reading, wr);
     (void)plug_view(&viewer, MU_Q_LOCAL_TASKS, NULL, write_container, wr);
     mso_object_reply(&wr->o, m, x);

@@ -116,9 +116,9 @@ static void write_reservations(struct mu_jw *w, const char *role, const char *de
     mu_jw_array_end(w);
 }
 
-/* If a resource has only one reservation, and it is dynamic, Mesos also writes it as the
- * member `reservation`. This is the older format, from before Mesos could refine (stack)
- * reservations. */
+/* If the only reservation of a resource is dynamic, Mesos also writes this reservation as
+ * the member `reservation`. This is the older format, from before Mesos could refine
+ * (stack) reservations. */
 static void write_old_reservation(struct mu_jw *w, const char *details)
 {
     const char *at = details;

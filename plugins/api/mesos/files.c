@@ -148,8 +148,8 @@ static void write_piece(struct mu_jw *w, const struct mu_file_part *part)
     mu_jw_object_end(w);
 }
 
-/* JSON can need six characters for one byte. The core limits the size of a directory
- * listing. */
+/* The size limit of an answer. It is large because JSON may escape one byte as six
+ * characters. The core limits the size of a directory listing. */
 #define ANSWER_MAX ((size_t)512 * 1024 * 1024)
 
 static void on_part(void *arg, const struct mu_file_part *part)
@@ -245,7 +245,7 @@ static uint32_t role_of(const struct mso_route *r)
     return r->is_agent ? MU_ROLE_AGENT : MU_ROLE_MASTER;
 }
 
-/* No file has a longer path. */
+/* The maximum length of a file's path. */
 #define PATH_BYTES 4096
 
 static void start(const struct mso_route *r,

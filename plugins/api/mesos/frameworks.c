@@ -49,8 +49,8 @@ static void end_tasks(struct mso_frameworks *f)
         mu_jw_array_end(&f->apart[i].w);
         mu_jw_key(f->w, keys[i]);
         mu_jw_raw(f->w, mu_buf_str(text), text->len);
-        /* If one list was too long, the whole answer must fail. Otherwise it would
-         * silently omit tasks. */
+        /* If a list has overflowed its buffer, the whole answer must fail. Otherwise the
+         * answer would silently omit tasks. */
         f->w->out->overflow |= text->overflow;
     }
 }

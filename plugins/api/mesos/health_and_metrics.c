@@ -33,7 +33,7 @@ void mso_on_health(void *arg,
 {
     (void)req;
     const struct mso_route *r = arg;
-    struct mu_buf unwell; /* empty: the process is well */
+    struct mu_buf unwell; /* empty if the process is healthy */
     mu_buf_init(&unwell, 8192);
     (void)r->mso->core->query(r->mso->core, r->is_agent ? MU_Q_LOCAL_AGENT : MU_Q_PROCESS,
                               NULL, r->is_agent ? take_unwell_agent : take_unwell,

@@ -6,7 +6,7 @@
 
 #include <muster/buf.h>
 
-/* Clients should get the host name. The name can be missing if another system announced
+/* Prefer the host name. The name can be missing if a system other than Muster announced
  * the leader. */
 const char *mso_host_of(const struct mu_member *member)
 {

@@ -77,7 +77,8 @@ static void write_store(void *arg, const void *data)
 
 static void write_registry(const struct plug_viewer *v, struct mu_jw *w)
 {
-    /* Mesos has no such member. It shows people the state of this master's registry. */
+    /* Muster adds this member, which Mesos does not have. It shows the state of this
+     * master's registry. */
     mu_jw_key(w, "registry");
     mu_jw_object_begin(w);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, write_store, w);

@@ -19,7 +19,7 @@ mso_query_id(const struct mu_http_request *req, const char *name, char out[MU_ID
 size_t
 mso_query_size(const struct mu_http_request *req, const char *name, size_t otherwise)
 {
-    char text[19]; /* no number of 18 digits overflows */
+    char text[19]; /* 18 digits always fit into 64 bits */
     size_t number = 0;
     int len = mu_http_query_get(req->query, name, 0, text, sizeof(text));
     if (len <= 0 || text[strspn(text, "0123456789")] != '\0') {

@@ -59,8 +59,8 @@ static size_t standard_index(const char *name)
     return i;
 }
 
-/* Write the sum of all resources with the name of r->v[at]. They follow each other,
- * because the list is sorted by name. Returns their number. */
+/* Write the sum of all resources with the name of r->v[at]. These resources are adjacent,
+ * because the list is sorted by name. Returns how many resources were added up. */
 static size_t write_sum(struct mu_jw *w, const struct mu_resources *r, size_t at)
 {
     static char any[] = "*";

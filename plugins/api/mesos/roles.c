@@ -13,7 +13,7 @@ static void add_unreserved(struct mu_resources *sum, const struct mu_resources *
     for (size_t i = 0; i < more->count; i++) {
         const struct mu_resources one = {.v = &more->v[i], .count = 1, .cap = 1};
         if (strcmp(more->v[i].role, "*") == 0 && mu_resources_add(sum, &one, NULL) < 0) {
-            return; /* fails only if the sum overflows */
+            return; /* the sum has overflowed */
         }
     }
 }

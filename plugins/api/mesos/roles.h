@@ -1,4 +1,4 @@
-/* GET /roles: the roles of the cluster, with their quotas and what they hold. */
+/* GET /roles: the roles of the cluster, with their quotas and allocated resources. */
 #ifndef MSO_ROLES_H
 #define MSO_ROLES_H
 

@@ -27,7 +27,7 @@ struct counts {
     uint32_t of[MU_TASK_STATE_COUNT];
 };
 
-/* An agent. It borrows the ids of the frameworks that have tasks there. */
+/* An agent. It borrows the ids of the frameworks that have tasks on this agent. */
 struct agent {
     char *id;
     struct counts tasks;
@@ -155,8 +155,8 @@ static void write_agent(void *arg, const void *row)
     mu_jw_object_end(w);
 }
 
-/* Returns NULL if the framework was already completed when the counting began, or if it
- * has registered since then. */
+/* Returns NULL if the framework was already completed when the counting began, or if the
+ * framework registered after the counting began. */
 static const struct framework *find_framework(const struct summary *s, const char *id)
 {
     for (size_t i = 0; i < s->framework_count; i++) {

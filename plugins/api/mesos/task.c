@@ -100,7 +100,8 @@ static void write_role(struct mu_jw *w, const struct mso_task *t)
                        : r->count > 0        ? r->v[0].role
                                              : "*";
     mu_jw_key(w, "role");
-    /* Details of a reservation may follow the role of a resource. */
+    /* In a resource, the role may be followed by a space and the details of a
+     * reservation. Write only the role. */
     mu_jw_string_len(w, role, strcspn(role, " "));
 }
 

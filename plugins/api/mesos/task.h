@@ -1,4 +1,5 @@
-/* Writes a task in the form of Mesos' v0 endpoints. Masters and agents both show it. */
+/* Writes a task in the form of Mesos' v0 endpoints. Masters and agents both use this
+ * form. */
 #ifndef MSO_TASK_H
 #define MSO_TASK_H
 
@@ -11,8 +12,8 @@ struct mso_task {
     uint32_t state;
     const struct mu_task_status *statuses;
     size_t count;
-    /* The role of the task's framework, or NULL if it is not known. It is shown if the
-     * task names no role itself. */
+    /* The role of the task's framework, or NULL if it is not known. This role is shown if
+     * the task has no role of its own. */
     const char *role;
 };
 /* Write the name that Mesos gives to the command executor of a task. */

@@ -20,7 +20,7 @@
 struct entry {
     int64_t began_ms;  /* the time of the first status */
     size_t number;     /* the row's index among the matching tasks */
-    size_t place;      /* on the page */
+    size_t place;      /* the row's position on the page */
     size_t begin, end; /* its JSON in page.text */
 };
 

@@ -42,8 +42,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/frameworks/{id}", mst_on_framework, MU_ACTION_VIEW_FRAMEWORKS},
     {"GET", "/muster/roles", mst_on_roles, MU_ACTION_VIEW_ROLES},
     {"POST", "/muster/operator", mst_on_operator, MU_ACTION_OPERATE},
-    /* The master passes the following requests on to an agent. A path that is not listed
-     * by name may start a program, so it needs the permission to run programs in
+    /* The master passes the following requests on to an agent. A path that matches only
+     * {rest...} may start a program, so it needs the permission to run programs in
      * containers. */
     {"GET", "/muster/tasks/{task}/usage", mst_on_task_rest, MU_ACTION_VIEW_TASKS},
     {"GET", "/muster/tasks/{task}/output", mst_on_task_rest, MU_ACTION_ACCESS_SANDBOXES},
@@ -96,7 +96,8 @@ static int add_all(struct mst *m,
 }
 
 /* Older versions of the plugin `marathon` register /metrics/prometheus themselves on
- * their port. They must still work beside this plugin, so -EEXIST is not an error. */
+ * their port. These versions must still work together with this plugin, so -EEXIST is not
+ * an error. */
 static int
 add_metrics_of_master(struct mst *m, const char *listener, struct mu_error *err)
 {
@@ -107,8 +108,9 @@ add_metrics_of_master(struct mst *m, const char *listener, struct mu_error *err)
 int mst_routes_add(struct mst *m, struct mu_error *err)
 {
     int rc = 0;
-    /* The web page is on both ports of a master, and a page can only talk to its own
-     * port. An app scheduler without a master has only the Marathon port. */
+    /* The web page is served on both ports of a master, and a page can send requests only
+     * to the port that served it. So both ports get these endpoints. An app scheduler
+     * without a master has only the Marathon port. */
     if ((m->roles & MU_ROLE_MASTER) != 0) {
         rc = add_metrics_of_master(m, "master", err);
         rc = rc < 0 ? rc : add_all(m, "master", of_master, PLUG_COUNT_OF(of_master), err);

@@ -14,8 +14,8 @@
 enum {
     /* After an event, wait this long for further events, and send all in one message. */
     COLLECT_MS = 200,
-    /* Every message makes all pages read something, so a busy cluster sends at most one
-     * message in this time. */
+    /* Every message makes all pages send requests, so at most one message is sent in this
+     * time. */
     PACE_MS = 1000,
     PING_MS = 30 * 1000,
     PAGES_MAX = 1000,
@@ -29,7 +29,8 @@ struct reader {
     struct reader *next;
     struct news *news;
     struct plug_viewer viewer;
-    char *principal; /* for the viewer, because a socket outlives its request */
+    /* The viewer's own copy of the user name, because a socket outlives its request. */
+    char *principal;
     struct websocket *socket;
 };
 

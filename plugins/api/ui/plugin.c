@@ -1,8 +1,8 @@
 /* The api plugin `ui`: Muster's web page at / and /ui/ on the ports of a master.
  *
- * The page is a program in the browser that reads Muster's HTTP APIs. So every master can
- * serve it, whether it leads or not. Each address below /ui/ answers with the same page,
- * which then shows what the address names. */
+ * The page is a program in the browser that reads Muster's HTTP APIs. So standby masters
+ * can serve the page as well as the leader. Each address below /ui/ answers with the same
+ * page, which then shows what the address names. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,8 +49,8 @@ static bool is_known(const struct mu_http_request *req, const struct page_file *
 }
 
 /* Return true if the client certainly accepts gzip. An entry with a weight, such as
- * "gzip;q=0", may mean the opposite. Such a client gets the plain file, which the core
- * compresses if that is allowed. */
+ * "gzip;q=0", may mean the opposite. In that case, this plugin answers with the plain
+ * file, and the core decides whether to compress the answer. */
 static bool accepts_gzip(const struct mu_http_request *req)
 {
     const char *accepted =
@@ -173,10 +173,9 @@ on_terminal(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
     }
 }
 
-/* A browser hides from its page why a WebSocket was refused. So the page sends a POST to
- * the same address. If the server has refused the WebSocket, its access check refuses the
- * POST for the same reason, which the page can read. This handler runs only if access is
- * allowed. */
+/* A browser does not tell the page why a WebSocket was refused. So the page sends a POST
+ * to the same address. The server's access check refuses this POST for the same reason,
+ * and the page can read that answer. This handler runs only if access is allowed. */
 static void
 on_question(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {

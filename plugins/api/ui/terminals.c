@@ -171,8 +171,8 @@ static const struct websocket_events page_events = {
 
 /* ---- the request ---- */
 
-/* The path and the query are parts of the page's own request line. So they hold no blanks
- * or line ends. */
+/* Write the request for the agent. The path and the query can be copied safely, because
+ * they come from the page's own request line and cannot contain blanks or line ends. */
 static void put_request(const struct mu_http_request *req, struct mu_buf *out)
 {
     const char *task = strrchr(req->path, '/') + 1;

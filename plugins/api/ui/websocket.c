@@ -12,8 +12,9 @@
 #include "common/alloc.h"
 #include "proof.h"
 
-/* Limit for frames queued for a browser that does not read. Owners stop sending long
- * before this. But each ping queues a pong, and a client could ping forever. */
+/* Limit for frames queued for a browser that does not read. The owner of a websocket
+ * stops sending long before this limit. The limit is still needed, because each ping
+ * queues a pong, and a client could ping forever. */
 #define WAITING_FRAMES_MAX 100
 /* Maximum bytes of the reason in a Close frame (RFC 6455, section 5.5). */
 #define REASON_MAX 123

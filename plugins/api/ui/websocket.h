@@ -1,7 +1,7 @@
 /* One WebSocket (RFC 6455) with a browser. wslay handles the frames.
  *
- * The owner gets events from the loop. It may call every function inside an event, also
- * websocket_close(). Loop thread only. */
+ * The owner gets events from the loop. Inside an event, the owner may call any function,
+ * including websocket_close(). Loop thread only. */
 #ifndef UI_WEBSOCKET_H
 #define UI_WEBSOCKET_H
 

@@ -13,8 +13,8 @@
 struct waiting {
     const struct mso *mso;
     struct mu_http_exchange *x;
-    /* The text with which the core's answer begins if it contains the wanted member. NULL
-     * if the client gets only a status. */
+    /* If the core's answer contains the wanted member, the answer begins with this text.
+     * NULL if the client gets only an HTTP status. */
     char *begin;
     const char *otherwise;
 };
@@ -60,7 +60,7 @@ static void on_answer(void *arg, const struct mu_operator_answer *answer)
     free(w);
 }
 
-/* This function takes over `begin` and frees it. */
+/* This function takes ownership of `begin` and frees it. */
 static void operate(const struct mso_route *r,
                     struct mu_http_exchange *x,
                     const struct mu_buf *call,

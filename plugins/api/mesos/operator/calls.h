@@ -11,12 +11,12 @@
 /* A call of Mesos' v1 operator API that is being written. */
 struct mso_call {
     struct mu_buf text;
-    struct mu_jw w; /* writes into the object with the parameters */
+    struct mu_jw w; /* writes the parameters of the call */
 };
 
 /* Begin a call that changes something. The caller writes the parameters to w. */
 void mso_call_begin(struct mso_call *c, const char *type);
-/* Send the call, and answer the exchange with its status. */
+/* Send the call, and answer the HTTP request with the status of the call. */
 void mso_call_send(struct mso_call *c,
                    const struct mso_route *r,
                    struct mu_http_exchange *x);

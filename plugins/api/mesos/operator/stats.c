@@ -6,8 +6,8 @@
 #include "answers.h"
 #include "common/alloc.h"
 
-/* One value of /stats.json: its name there, and the metrics that are added up to compute
- * it. */
+/* One value of /stats.json: its name in that answer, and the metrics whose sum is the
+ * value. */
 struct stat {
     const char *name;
     const char *metrics[4]; /* NULL after the last */

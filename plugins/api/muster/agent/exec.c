@@ -256,8 +256,8 @@ static bool read_request(struct mst *m, struct mu_http_exchange *x, struct wante
     const struct mu_http_request *req = m->host->http_request_of(x);
     const char *upgrade = mu_http_header_get(req->headers, req->header_count, "Upgrade");
     uint64_t rows = 0, columns = 0;
-    /* After the headers, this connection no longer speaks HTTP. A client that does not
-     * know this must not start a program. */
+    /* After the headers, this connection no longer speaks HTTP. So start a program only
+     * for a client that has asked for this upgrade. */
     if (upgrade == NULL || strcasecmp(upgrade, "muster-exec") != 0) {
         mst_refuse(m, x, 426,
                    "This endpoint needs the headers 'Connection: Upgrade' and 'Upgrade: "
@@ -301,8 +301,8 @@ static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted
     struct mu_error err = {.text = "no reason given"};
     struct mst_session *s = PLUG_NEW(struct mst_session);
     *s = (struct mst_session){.m = m};
-    /* Start the program first. As long as the connection speaks HTTP, a failure can have
-     * a proper status. */
+    /* Start the program first. As long as the connection speaks HTTP, a failure can still
+     * be reported with an HTTP status. */
     int rc = m->core->exec(m->core, task_id, &wanted->spec, &program_events, s,
                            &s->program, &err);
     if (rc < 0) {

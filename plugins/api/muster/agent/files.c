@@ -33,7 +33,7 @@ struct file {
     int fd;
     int status; /* a negative errno code */
     int64_t size;
-    struct mu_buf list; /* the JSON object, of which `sent` bytes are sent */
+    struct mu_buf list; /* the JSON listing; `sent` bytes are already sent */
     size_t sent;
 };
 
@@ -175,7 +175,8 @@ static void refuse(const struct file *f, struct mst *m, struct mu_http_exchange 
     case -EACCES:
         mst_refuse(m, x, 403, "The agent may not read '%.512s'.", f->path);
         break;
-    /* Reading worked, so only the limit of f->list can be the cause. */
+    /* There was no read error, so the listing must have exceeded the size limit of
+     * f->list. */
     case 0:
         mst_refuse(m, x, 500, "The directory is too large.");
         break;
@@ -208,7 +209,7 @@ static bool begin(void *source, struct mst *m, struct mu_http_exchange *x)
     mu_buf_init(&disposition, 8192);
     (void)mu_buf_puts(&disposition, "attachment; filename*=UTF-8''");
     put_name(&disposition, f->path);
-    /* A file of a task must never run as a page of this origin. */
+    /* A browser must never run a task's file as a web page of this server's origin. */
     const struct mu_http_header headers[] = {
         {"Content-Type", f->is_list ? "application/json" : "application/octet-stream"},
         {"Cache-Control", "no-store"},

@@ -30,9 +30,11 @@ struct output {
     uint64_t offset, tail, limit;
     /* the work */
     struct mst_output_file file;
-    bool was_missing; /* the file appeared later, so all of it is wanted */
-    int64_t begin;    /* where the answer begins */
-    int status;       /* a negative errno code */
+    /* The file did not exist when the request arrived, so the client gets the whole
+     * file. */
+    bool was_missing;
+    int64_t begin; /* where the answer begins */
+    int status;    /* a negative errno code */
     uint64_t sent;
     /* The task has ended. So the file will not grow any more. */
     bool has_ended;
@@ -73,8 +75,8 @@ static int open_output(struct output *o)
 static enum mst_more read_output(void *source, struct mu_buf *out)
 {
     struct output *o = source;
-    /* Decide this before the file is read. If the task had ended by then, its last output
-     * is already in the file. */
+    /* Decide this before the file is read. If the task has ended before the read, its
+     * last output is already in the file. */
     bool is_last = o->has_ended || !o->follows;
     if (o->file.fd < 0) {
         o->status = open_output(o);
@@ -132,7 +134,8 @@ static bool begin(void *source, struct mst *m, struct mu_http_exchange *x)
         {"X-Content-Type-Options", "nosniff"},
         {"Muster-Offset", offset},
     };
-    /* A compressor would hold back the newest lines. */
+    /* Do not compress output that the client follows, because a compressor would hold
+     * back the newest lines. */
     m->host->http_stream_begin(x, 200, headers, PLUG_COUNT_OF(headers), !o->follows);
     return true;
 }

@@ -81,7 +81,7 @@ void mst_output_tail(struct mst_output_file *f, uint64_t lines)
     int64_t end = size_of(f);
     int64_t at = end;
     char *piece = plug_alloc(STEP_BYTES);
-    /* A file without line ends would otherwise be read completely. */
+    /* Limit the search. Otherwise a file without line ends would be read completely. */
     if (end - first > MST_TAIL_BYTES) {
         first = end - MST_TAIL_BYTES;
     }
@@ -122,8 +122,8 @@ int64_t mst_output_read(struct mst_output_file *f, struct mu_buf *out, size_t ma
             /* Deliver the bytes that were read. The next call then reports the error. */
             return n < 0 && done == 0 ? -errno : (int64_t)done;
         }
-        /* The part may have become a hole while it was read. Then it contains zeros
-         * instead of output. */
+        /* This part of the file may have become a hole during the read. In that case, the
+         * read has returned zeros instead of output. */
         if (oldest(f) > f->offset) {
             continue;
         }

@@ -8,7 +8,7 @@ struct search {
     const struct plug_viewer *viewer;
     enum mu_action action;
     struct mst_sandbox found;
-    bool is_allowed; /* the person may do `action` with the found task */
+    bool is_allowed; /* the user may do `action` with the found task */
 };
 
 static void on_task(void *arg, const void *row)
@@ -35,7 +35,7 @@ static void ignore_row(void *arg, const void *row)
 
 bool mst_task_has_ended(struct mst *m, const char *task_id)
 {
-    /* A task that the agent has forgotten has ended. */
+    /* If the agent no longer knows the task, treat the task as ended. */
     struct plug_viewer all;
     struct search s = {.viewer = &all, .found = {.has_ended = true}};
     plug_viewer_init_all(&all, m->host, m->core);

@@ -16,7 +16,7 @@ struct mst_transfer {
     const struct mst_transfer_ops *ops;
     void *source;
     struct mu_buf piece;
-    enum mst_more more; /* what the last read or look has returned */
+    enum mst_more more; /* the last result of read() or look() */
     bool has_begun;
     bool is_reading; /* a worker is using the source */
 };
@@ -38,8 +38,8 @@ static void on_gone(void *arg)
 {
     struct mst_transfer *t = arg;
     t->x = NULL;
-    /* While a worker uses the source, the transfer must stay. on_read() ends it
-     * afterwards. */
+    /* While a worker uses the source, the transfer must not be freed. on_read() ends the
+     * transfer when the worker is done. */
     if (!t->is_reading) {
         end(t);
     }
@@ -101,7 +101,7 @@ static void on_timer(void *arg)
     m->transfer_timer = NULL;
     for (struct mst_transfer *t = m->transfers, *next; t != NULL; t = next) {
         next = t->next;
-        /* A worker may be using the source of a transfer that reads. */
+        /* Skip a transfer that is reading, because a worker may be using its source. */
         if (!t->is_reading && t->has_begun && t->x != NULL && t->more == MST_WAIT) {
             any = true;
             t->more = t->ops->look(t->source, m);

@@ -42,7 +42,7 @@ static bool may_with_all(const struct plug_viewer *v, enum mu_action action)
     return v->sees_all && plug_may(v, action, NULL);
 }
 
-/* Return true if the person has all these permissions for every task of the agent. */
+/* Return true if the user has all the permissions below for every task of the agent. */
 static bool may_everything(const struct plug_viewer *v)
 {
     return may_with_all(v, MU_ACTION_RUN_IN_CONTAINERS) &&
@@ -76,8 +76,8 @@ static bool may_operate(const struct plug_viewer *v)
     return may;
 }
 
-/* The agent answers with all its tasks. So a person who may see only some of them may not
- * ask, although the master could filter its own answer to a similar request. */
+/* The agent answers with all its tasks. So refuse a user who may see only some tasks. The
+ * master filters its own answers, but does not filter those of an agent. */
 static bool may_ask(const struct plug_viewer *v, const char *path)
 {
     static const struct {
@@ -99,7 +99,7 @@ static bool may_ask(const struct plug_viewer *v, const char *path)
     };
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
         if (strcmp(known[i].path, path) == 0) {
-            /* The agent's log is among the files. */
+            /* The /files endpoints also serve the agent's log. */
             bool has_log = known[i].action == MU_ACTION_ACCESS_SANDBOXES;
             return known[i].action == MU_ACTION_OPEN ||
                    (may_with_all(v, known[i].action) &&
@@ -117,8 +117,8 @@ mst_may_ask_agent(const struct plug_viewer *v, const char *agent_id, const char 
     const char *task = path + sizeof(tasks) - 1;
     const char *slash =
         strncmp(path, tasks, sizeof(tasks) - 1) == 0 ? strchr(task, '/') : NULL;
-    /* The agent also knows tasks that the master has forgotten. Only a person who may do
-     * everything can ask about them. */
+    /* The agent also knows tasks that the master has forgotten. Only a user with all
+     * permissions may ask about such tasks. */
     if (slash != NULL && may_everything(v)) {
         return PLUG_ALLOWED;
     }

@@ -1,4 +1,4 @@
-/* Decides which requests a person may send to agents through this master.
+/* Decides which requests a user may send to agents through this master.
  *
  * An agent trusts its master and does not know who sent the request. So the master
  * decides here, before it opens a channel. */

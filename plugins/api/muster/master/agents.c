@@ -16,9 +16,9 @@ on_refused(void *arg, struct mu_http_exchange *x, int status, const char *text)
 static const struct plug_relay_end relay_end = {.refused = on_refused};
 
 /* An agent is less trusted than the master, and its answers reach browsers with the
- * origin of the master. So nothing in these answers may run as a page of this origin. The
- * connection ends with the answer, so that an agent cannot answer the next request,
- * too. */
+ * origin of the master. So a browser must not run anything in these answers as a web page
+ * of the master's origin. The connection ends with the answer, so that an agent cannot
+ * answer the next request, too. */
 static const char answer_head[] = "Connection: close\r\n"
                                   "Content-Security-Policy: sandbox\r\n"
                                   "X-Content-Type-Options: nosniff\r\n";
@@ -51,14 +51,15 @@ pass(struct mst *m, struct mu_http_exchange *x, const char *agent_id, const char
     }
 }
 
-/* Long enough for all known paths. A longer path needs the strongest permission. */
+/* A buffer that is long enough for all known paths. A longer path is treated as unknown,
+ * so it needs the strongest permission. */
 struct rest {
     char s[1024];
 };
 
 /* Return the decoded path after its first `segments` segments. req->params cannot supply
- * it, because some routes of these handlers spell out the rest of the path and have no
- * parameter for it. */
+ * this part, because some routes of these handlers are fixed paths without a {rest...}
+ * parameter. */
 static struct rest rest_of(const struct mu_http_request *req, size_t segments)
 {
     struct rest rest;

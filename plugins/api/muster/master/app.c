@@ -127,7 +127,8 @@ static void on_deployment(void *arg, const void *row)
     struct writer *wr = arg;
     struct mu_jw *w = &wr->o.w;
     const struct mu_deployment_row *d = row;
-    /* This view of the core has no key, so it answers with all deployments. */
+    /* The core cannot look up a deployment by id, so this callback gets all
+     * deployments. */
     if (strcmp(d->id, wr->deployment) != 0) {
         return;
     }
@@ -167,7 +168,8 @@ static void on_app(void *arg, const void *row)
     mst_write_may_change(w, &wr->cluster.viewer, r->app->id);
     mu_jw_key(w, "definition");
     mu_jw_object_begin(w);
-    /* Users know this form, and can send it back through Marathon's API. */
+    /* Write the definition in Marathon's format, which users know and can send back to
+     * Marathon's API. */
     if (r->app->pod != NULL) {
         mrt_pod_definition_write(w, r->app);
     } else {
@@ -211,7 +213,8 @@ void mst_on_app(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
         return;
     }
     int len = snprintf(id, sizeof(id), "/%s", req->params[0]);
-    /* An id that does not fit is longer than any app's, so the answer is 404. */
+    /* If the id does not fit into the buffer, no app can have this id. So the answer is
+     * 404. */
     bool is_possible = len > 0 && (size_t)len < sizeof(id);
     mst_viewer_init(m, req, &viewer);
     mst_object_begin(&wr.o);

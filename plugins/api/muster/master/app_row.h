@@ -12,9 +12,9 @@
  * app. */
 enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_facts *f);
 
-/* Write whether the person may change the app, so that the web page need not offer
- * changes that would be refused. Nothing is written for an anonymous request, because the
- * user may still give a password for the change. */
+/* Write whether the user may change the app, so that the web page need not offer changes
+ * that would be refused. Nothing is written for an anonymous request, because the user
+ * may still give a password for the change. */
 void mst_write_may_change(struct mu_jw *w,
                           const struct plug_viewer *v,
                           const char *app_id);

@@ -15,8 +15,8 @@
 
 enum {
     /* After an event, a snapshot is reused until it is this old. A web page is notified
-     * of an event after a longer delay (COLLECT_MS in plugins/api/ui/news.c). So its next
-     * request always gets a snapshot that contains the change. */
+     * of an event after a longer delay (COLLECT_MS in plugins/api/ui/news.c). So the
+     * page's next request always gets a snapshot that contains the change. */
     SHARED_MS = 150,
     /* The maximum age while an app waits or fails. The reason that is shown for the app,
      * such as "starts in 5 s", changes without an event. */
@@ -146,7 +146,7 @@ static void on_app(void *arg, const void *row)
 static bool is_old(const struct mst_changes *c, uint64_t now_ms)
 {
     uint64_t age_ms = now_ms - c->looked_ms;
-    /* Without a watch we get no events, so assume that there was one. */
+    /* Without a watch we get no events, so assume that an event has occurred. */
     bool has_event = c->has_event || c->watch == NULL;
     return c->looked_ms == 0 || age_ms >= CALM_MS ||
            (c->is_moving && age_ms >= MOVING_MS) || (has_event && age_ms >= SHARED_MS);

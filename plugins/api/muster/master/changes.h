@@ -1,9 +1,9 @@
 /* GET /muster/apps?since=VERSION: only the apps that have changed.
  *
  * Open web pages poll often, and most of the time nothing has changed. So all pages share
- * one snapshot of the cluster (a "look" in the code). The master renews it after an event
- * of the app scheduler, and from time to time. It drops the snapshot when no page polls
- * any more, or when it loses the leadership. */
+ * one snapshot of the cluster (a "look" in the code). The master renews the snapshot
+ * after an event of the app scheduler, and from time to time. The snapshot is dropped
+ * when no page polls any more, or when the master loses the leadership. */
 #ifndef MST_CHANGES_H
 #define MST_CHANGES_H
 

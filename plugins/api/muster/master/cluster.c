@@ -65,7 +65,8 @@ static void on_agent(void *arg, const void *row)
     struct mst_node *n = index_add(&c->nodes, sizeof(*n));
     n->id = keep(c, a->id);
     n->host = keep(c, a->hostname);
-    /* The core's number includes hidden tasks. */
+    /* The core's count includes tasks that are hidden from the user, so use it only if
+     * the viewer sees all tasks. */
     n->tasks = c->viewer.sees_all ? (uint32_t)a->task_count : 0;
     /* An active agent that waits for something accepts no new tasks. */
     if (a->active && a->waiting_for == NULL) {
@@ -253,8 +254,8 @@ void mst_cluster_add_usage(struct mst_cluster *c)
 {
     const struct mu_core *core = c->viewer.core;
     /* Query without the viewer, because the sum for an agent must include hidden tasks.
-     * This reveals nothing about them, because the usage of a single task is looked up
-     * only for visible tasks. */
+     * This reveals nothing about a single hidden task, because the usage of a single task
+     * is looked up only for visible tasks. */
     (void)core->query(core, MU_Q_USAGE, NULL, on_usage, c);
     index_sort(&c->usages);
 }

@@ -20,16 +20,16 @@ const void *mst_index_find(const struct mst_index *x, const char *id);
 struct mst_node {
     const char *id;
     const char *host;
-    uint32_t tasks; /* that have not ended, of all frameworks */
+    uint32_t tasks; /* live tasks of all frameworks */
     /* The measured usage, summed up over the agent's tasks. */
     bool is_measured;
     int64_t used_cpus_milli;
     uint64_t used_mem_bytes;
 };
 
-/* The members of a task that the app scheduler knows, and the master does not. The master
- * keeps only the last status of each state, so the result of a health check replaces the
- * status that had the task's start time. */
+/* The details of a task that only the app scheduler knows. The start time is such a
+ * detail, because the master keeps only the last status of each state. The result of a
+ * health check replaces the master's status that had the start time. */
 struct mst_app_task {
     const char *id;
     int64_t staged_ms, started_ms, version_ms;
@@ -76,7 +76,7 @@ void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v);
 void mst_cluster_count_tasks(struct mst_cluster *c);
 /* These two functions do the work of mst_cluster_count_tasks() in steps. Count each row
  * of MU_Q_TASKS, and then add the usage. If the viewer sees all tasks, count no rows,
- * because the nodes have their numbers already. */
+ * because the nodes already have the core's task counts. */
 void mst_cluster_count_task(void *arg, const void *row);
 void mst_cluster_add_usage(struct mst_cluster *c);
 void mst_cluster_release(struct mst_cluster *c);

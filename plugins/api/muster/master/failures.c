@@ -55,8 +55,8 @@ static char *format(const struct failure *f)
     return mu_buf_take(&out);
 }
 
-/* Insert the failure in the order of time. Skip it if the list already has its task, or
- * if the list is full of newer failures. */
+/* Insert the failure in the order of time. Skip the failure if the list already has an
+ * entry for the same task, or if the list is full of newer failures. */
 static void add(struct list *l, const struct failure *f)
 {
     size_t at = 0;
@@ -80,7 +80,7 @@ static void add(struct list *l, const struct failure *f)
 
 static bool is_failure(uint32_t state)
 {
-    /* As for Marathon's lastTaskFailure, a task that finished or was killed has not
+    /* As in Marathon's lastTaskFailure, a task that finished or was killed has not
      * failed. */
     return mu_task_state_is_terminal((enum mu_task_state)state) &&
            state != MU_TASK_FINISHED && state != MU_TASK_KILLED;

@@ -6,8 +6,9 @@
 
 #include "common/alloc.h"
 
-/* When the ledger has more entries of deleted apps than this, it removes all these
- * entries. A page with an older change number then reads the whole list again. */
+/* The maximum number of entries for deleted apps. Above this limit, the ledger removes
+ * all such entries. A page with an older change number then reads the whole list
+ * again. */
 #define GONE_MAX 1000
 
 static int compare_ids(const void *a, const void *b)

@@ -15,7 +15,7 @@
 
 #include <muster/json_writer.h>
 
-/* The measured use of an app. It always varies a little. */
+/* The measured resource usage of an app. It always varies a little. */
 struct mst_measured {
     bool is_known;
     int64_t cpus_milli;
@@ -36,8 +36,8 @@ struct mst_ledger {
     /* The entries of the snapshot that is being taken. */
     struct mst_ledger_entry *next;
     size_t next_count, next_cap;
-    /* The number of the last change, and the lowest number since which the ledger knows
-     * all changes. */
+    /* `number` is the number of the last change. The ledger knows all changes after the
+     * number `oldest`. */
     uint64_t number, oldest;
 };
 

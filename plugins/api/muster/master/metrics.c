@@ -1,8 +1,8 @@
 /* See metrics.h.
  *
  * Prometheus wants all samples of one metric together. So the rows are read once, and
- * then written once for each metric. Both are done a little at a time (common/pieces.h),
- * because a cluster can have 100,000 tasks. */
+ * then written once for each metric. Reading and writing are done a little at a time
+ * (common/pieces.h), because a cluster can have 100,000 tasks. */
 #include "master/metrics.h"
 
 #include <stdlib.h>
@@ -223,8 +223,8 @@ static enum step write_host(struct answer *a)
     bool leads = false;
     plug_prom_host(&a->pieces.out, &a->viewer);
     (void)plug_view(&a->viewer, MU_Q_MASTER, NULL, on_master, &leads);
-    /* Prometheus reads every master. If all of them reported the cluster, sums would
-     * count it several times. */
+    /* Prometheus reads every master. If every master reported the apps and agents, sums
+     * would count them several times. */
     if (!leads) {
         return STEP_END;
     }

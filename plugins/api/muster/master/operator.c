@@ -1,4 +1,4 @@
-/* See operator.h. The core checks the call and what the person may do. */
+/* See operator.h. The core checks the call and the user's permissions. */
 #include "master/operator.h"
 
 #include <stdlib.h>

@@ -32,7 +32,8 @@ struct summary {
 static void problem(struct summary *s, const char *prefix, const char *text)
 {
     struct mu_buf sentence;
-    /* The core gives no text for a part that waits for nothing. */
+    /* The text says what a component, such as an agent, waits for. Without a text, there
+     * is no problem to report. */
     if (text == NULL || text[0] == '\0') {
         return;
     }
@@ -66,8 +67,8 @@ static void on_app(void *arg, const void *row)
 
 static void app_problems(struct summary *s)
 {
-    /* The other statuses are normal, so they are not problems. The worst status is
-     * first. */
+    /* The app statuses that count as problems, with the worst status first. All other
+     * statuses are normal. */
     static const enum mst_status bad[] = {MST_FAILING, MST_WAITING, MST_UNHEALTHY};
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         struct trouble *t = &s->by_status[bad[i]];

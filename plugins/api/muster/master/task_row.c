@@ -77,7 +77,8 @@ void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *ou
         .mem_milli = t->app != NULL ? t->app->mem_milli : 0,
         .ports = t->ports,
         .port_count = t->port_count,
-        /* A failed check says more than the state that results from it. */
+        /* Prefer the cause of a failed check, because it is more informative than the
+         * state that results from the failure. */
         .why = cause != NULL ? cause : t->waiting_for,
         /* During the grace period, a task with a failing check is not marked as
          * unhealthy. why_intro then explains that `why` comes from a health check. */
@@ -161,8 +162,9 @@ void mst_view_task(const struct mu_task_row *t, struct mst_task_view *out)
         .mem_milli = mu_resources_scalar(&t->info->resources, "mem"),
         .resources = &t->info->resources,
     };
-    /* The oldest status comes first. Later statuses replace its values. Only the start
-     * time is kept, which is the time of the first TASK_RUNNING. */
+    /* The statuses are sorted oldest first, so values from a later status overwrite
+     * earlier values. The exception is the start time, which comes from the first
+     * TASK_RUNNING. */
     for (size_t i = 0; i < t->status_count; i++) {
         const struct mu_task_status *s = &t->statuses[i];
         if (s->state == MU_TASK_RUNNING && out->started_ms == 0) {

@@ -3,9 +3,9 @@
 
 #include "requests/answers.h"
 
-/* A home is the agent of one instance, with the instance's volumes on that agent. The
- * state "waiting" also covers an instance whose host is away. The member `waiting` of the
- * app gives the reason. */
+/* A "home" is the agent that an instance is bound to, together with the instance's
+ * volumes on that agent. The state "waiting" also covers an instance whose host is away.
+ * The member `waiting` of the app gives the reason. */
 static const char *state_of(const struct mu_home_row *h)
 {
     return h->task_id != NULL ? "used"

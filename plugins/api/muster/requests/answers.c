@@ -23,8 +23,7 @@ reply(struct mst *m, struct mu_http_exchange *x, int status, const struct mu_buf
         {"X-Content-Type-Options", "nosniff"},
         {"Retry-After", "1"},
     };
-    /* Only a 503 has the last header. It tells the client that another attempt makes
-     * sense. */
+    /* Only a 503 has the last header. This header tells the client to try again. */
     size_t count = PLUG_COUNT_OF(headers) - (status == 503 ? 0 : 1);
     m->host->http_reply(x, status, headers, count, mu_buf_str(body), body->len);
 }
@@ -59,7 +58,7 @@ void mst_refuse(
     struct mst_object o;
     va_list ap;
     va_start(ap, fmt);
-    (void)vsnprintf(text, sizeof(text), fmt, ap); /* cut when longer */
+    (void)vsnprintf(text, sizeof(text), fmt, ap); /* truncates a longer text */
     va_end(ap);
     mst_object_begin(&o);
     mu_jw_kv_string(&o.w, "message", text);

@@ -46,9 +46,9 @@ void mst_write_text(struct mu_jw *w, const char *key, const char *text);
 void mst_write_bytes(struct mu_jw *w, const char *key, int64_t mib_milli);
 /* Write an object with the members cpus, mem, disk and gpus. Sizes are in bytes. */
 void mst_write_resources(struct mu_jw *w, const char *key, const struct mu_resources *r);
-/* Write the object "limits" with the members cpus and mem. A task may use as much as it
- * has asked for, unless its app sets another limit. A member is missing if there is no
- * limit. */
+/* Write the object "limits" with the members cpus and mem. By default, the limits are the
+ * resources that the task has reserved. Its app can set other limits. A member is missing
+ * if there is no limit. */
 void mst_write_limits(struct mu_jw *w, const struct mu_task_info *info);
 /* Write an object with a member for each pair. */
 void mst_write_pairs(struct mu_jw *w, const char *key, const struct mu_pairs *pairs);

@@ -4,7 +4,7 @@
 
 #include "instance.h"
 
-/* A longer value is refused. */
+/* The size limit of a parameter's value. A longer value is refused. */
 #define MST_TEXT_MAX 2048
 
 /* The part of a list that the client asked for. */

@@ -12,7 +12,8 @@
 /* An instance that fails again and again runs for a moment in between. Its app must not
  * look healthy in these moments. */
 #define RECENT_MS 15000
-/* For this long, the reason of a running app mentions its last failure. */
+/* For this long after a failure, the explanation of a running app's status mentions the
+ * failure. */
 #define MENTION_MS 600000
 
 const char *mst_status_name(enum mst_status s)
@@ -79,8 +80,8 @@ static const struct mu_task_failure *present_failure(const struct mst_app_facts 
 static bool is_failing(const struct mst_app_facts *f)
 {
     const struct mu_task_failure *last = present_failure(f);
-    /* The scheduler delays a launch after an instance has failed or finished. A service
-     * should do neither. */
+    /* The scheduler delays a launch after an instance has failed or finished. An instance
+     * of a service should never end by itself, so both cases count as failing. */
     if (f->queued != NULL && f->queued->delay_left_ms > 0) {
         return true;
     }
@@ -212,8 +213,8 @@ mention_failure(const struct mst_app_facts *f, const char *intro, struct mu_buf 
     }
 }
 
-/* Explain a deployment that waits for another app. If this app is not ready either, its
- * own reason is written first. */
+/* Explain a deployment that waits for another app. If this app is also not ready, write
+ * the reason for this app first. */
 static void why_deploying_with(const struct mst_app_facts *f, struct mu_buf *out)
 {
     const struct mst_example *e = f->crowd != NULL ? &f->crowd->unchecked : NULL;

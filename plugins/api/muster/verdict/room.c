@@ -70,7 +70,8 @@ explain_one(const struct mst_room *r, size_t k, int64_t wanted, struct mu_buf *o
     (void)mu_buf_printf(out, "%s: ", kinds[k].word);
     put_amount(out, k, wanted);
     if (wanted > largest->total[k]) {
-        /* Waiting does not help, so name the limit that the app has to respect. */
+        /* Even an empty host is too small, so waiting does not help. Name the most that
+         * the app can ask for. */
         (void)mu_buf_puts(out, " wanted, but the largest host has only ");
         put_amount(out, k, largest->total[k]);
         (void)mu_buf_printf(out, " (%s)", largest->name);
@@ -99,8 +100,8 @@ static void search_hosts(struct mst_room *r, const int64_t wanted[MST_ROOM_KINDS
     }
 }
 
-/* Write a list such as "3 CPUs, 5 GB of memory and 1 GPU". A resource of which every host
- * has enough is not the reason, so the list leaves it out. */
+/* Write a list such as "3 CPUs, 5 GB of memory and 1 GPU". If every host has enough of a
+ * resource, that resource is not the reason, and the list leaves it out. */
 static void put_scarce(const struct mst_room *r,
                        const int64_t wanted[MST_ROOM_KINDS],
                        struct mu_buf *out)
@@ -131,8 +132,9 @@ bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_bu
         (void)mu_buf_puts(out, "no agent that takes tasks is connected");
         return true;
     }
-    /* The simplest reason is a single resource of which no host has enough. Only if there
-     * is no such resource, look for a host that has enough of all resources together. */
+    /* First check each resource by itself, because the simplest reason is that no host
+     * has enough of one resource. If each resource is available somewhere, look for a
+     * host that has all resources together. */
     for (size_t k = 0; k < MST_ROOM_KINDS; k++) {
         if (explain_one(r, k, wanted[k], out)) {
             return true;

@@ -23,8 +23,8 @@ struct mst_room {
      * Thousands of waiting apps often want the same resources. */
     int64_t asked[MST_ROOM_KINDS];
     bool was_asked, fits;
-    /* For each resource, whether some host has too little of it free. Valid only if
-     * `fits` is false. */
+    /* For each resource, whether the free amount is too small on at least one host. Valid
+     * only if `fits` is false. */
     bool is_scarce[MST_ROOM_KINDS];
 };
 

@@ -117,8 +117,8 @@ function Form({ canCancel }: { canCancel: boolean }) {
 
 export function SignIn() {
   const all = useShared(waiting);
-  /* Some clusters allow reading without a password, and need one only for changes. So the
-   * user may cancel the form if only changes are waiting. */
+  /* Some clusters allow reading without a password, and need a password only for changes.
+   * So the user may cancel the form if only changes are waiting. */
   return all.length === 0 ? null : <Form canCancel={all.every((one) => one.isChange)} />;
 }
 

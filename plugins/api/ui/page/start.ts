@@ -1,5 +1,5 @@
 /* Asks for the list of apps while the browser still loads the page itself. index.html runs this small script
- * first, and askOnce() of data/http.ts takes the answer. */
+ * first, and askOnce() of data/http.ts picks up the answer. */
 import { changesUrl } from "./data/apps";
 import { FROM_PAGE } from "./data/first";
 import { inRoot } from "./data/root";

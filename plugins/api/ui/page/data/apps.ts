@@ -1,12 +1,12 @@
 /* The list of apps is long and only a few apps change at a time. So the page asks only
- * for the apps that have changed since its last answer, and puts them into the list that
- * it has. */
+ * for the apps that have changed since the last answer, and merges these apps into its
+ * own copy of the list. */
 import type { AppList, AppRow } from "./types";
 
 export const APPS = "/muster/apps";
 
-/* The answer to APPS?since=VERSION. A master of an older version answers with the whole list and
- * has no version. */
+/* The answer to APPS?since=VERSION. A master of an older version answers with the whole
+ * list, without the member `version`. */
 export interface Changes {
   version?: string;
   complete?: boolean;

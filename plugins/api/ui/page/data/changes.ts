@@ -14,7 +14,7 @@ export function inUrl(id: string): string {
   return id.split("/").map(encodeURIComponent).join("/");
 }
 
-/* An app, or a pod. Marathon's API has other addresses for pods. */
+/* An app or a pod. Marathon's API has separate addresses for pods. */
 export type Target = Pick<AppRow, "id" | "containers">;
 
 export const isPod = (definition: Definition): boolean => Array.isArray(definition.containers);
@@ -30,9 +30,9 @@ async function change(method: string, path: string, body?: unknown, force = fals
 
 export const createApp = (app: Definition) => change("POST", isPod(app) ? "/v2/pods" : "/v2/apps", app);
 
-/* Send the members that differ. The server keeps all others. Such a partial update cannot
- * remove a top-level member. So if a member was removed, send the whole definition to
- * replace the old definition. */
+/* Send only the members that have changed. The server keeps all other members. Such a
+ * partial update cannot remove a top-level member. So if a member was removed, send the
+ * whole definition to replace the old definition. */
 export function saveApp(id: string, before: Definition, after: Definition, force: boolean): Promise<Started> {
   /* A pod is always replaced as a whole. */
   if (isPod(before)) return change("PUT", `/v2/pods${inUrl(id)}`, after, force);

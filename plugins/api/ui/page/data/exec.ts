@@ -12,8 +12,8 @@ enum Frame {
 }
 
 const HEAD = 5;
-/* The agent kills the program if a frame has more bytes of data (MST_FRAME_MAX in
- * plugins/api/muster/agent/exec_frames.h). */
+/* The maximum number of data bytes in a frame. The agent kills the program if a frame is
+ * longer (MST_FRAME_MAX in plugins/api/muster/agent/exec_frames.h). */
 const DATA_MAX = 65_536;
 
 export interface ProgramEvents {
@@ -73,7 +73,7 @@ export function runProgram(task: string, args: string[], rows: number, columns: 
     if (type === Frame.Output || type === Frame.Errors) events.onOutput(data);
     else if (type === Frame.End) end(sayEnd(new TextDecoder().decode(data)));
   });
-  /* People begin to type before the connection is made. */
+  /* Frames that wait for the socket to open, because users begin to type before that. */
   let early: Uint8Array[] = [];
   const socket = openSocket(`/ui/exec/${encodeURIComponent(task)}?${query.toString()}`, {
     onMessage: (message) => read(new Uint8Array(message.data as ArrayBuffer)),

@@ -3,8 +3,9 @@
  *
  * The leading master reports over a WebSocket which apps have changed, and the page reads
  * these apps again. These reports are called news. While the page is visible, it also
- * polls everything from time to time. Not all masters send news, and a reason such as
- * "the next one starts in 5 s" changes without an event. */
+ * polls everything from time to time. Polling is needed because not all masters send
+ * news, and because a reason such as "the next one starts in 5 s" changes without an
+ * event. */
 
 import { afterFrame } from "../frame";
 import { Shared } from "./shared";
@@ -25,9 +26,9 @@ const RECONNECT_MS = 10_000;
  * lasts until an operator changes the cluster's access rules. */
 const REFUSED_MS = 60_000;
 
-/* The result of one request. "calm" means that news reports when the answer changes.
- * "moving" means that the answer can also change without news. "failed" means that no
- * master has answered. */
+/* The result of one request. "calm" means that the page gets news when the answer
+ * changes. "moving" means that the answer can also change without news. "failed" means
+ * that no master has answered. */
 export type Outcome = "calm" | "moving" | "failed";
 type Read = () => Promise<Outcome>;
 

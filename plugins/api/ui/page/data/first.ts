@@ -12,8 +12,9 @@ declare global {
   }
 }
 
-/* Browsers open a dialog of their own when a password is missing. The master prevents that for
- * requests with this header, because the page has a form. */
+/* Browsers open a dialog of their own when a password is missing. The page has its own
+ * sign-in form, so it sends this header. The master then answers in a way that does not
+ * open the browser's dialog. */
 export const FROM_PAGE = { "X-Requested-With": "XMLHttpRequest" };
 
 /* Return the first request if it is for this path. Only one caller gets the request,

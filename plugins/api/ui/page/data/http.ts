@@ -56,8 +56,8 @@ const CODES: Record<string, string> = {
   "error.unknown.enum.literal": "is none of the allowed words",
 };
 
-/* Return a clearer text for a code or for one of two common mistakes. The server keeps
- * Marathon's wording for these mistakes, because scripts match it. */
+/* Return a clearer text for a code or for one of two common mistakes. The server cannot
+ * change its messages for these mistakes, because scripts match Marathon's wording. */
 export function readable(text: string, path: string): string {
   if (path === "/id" && text.startsWith("must fully match regular expression")) return "Use lower-case letters, digits and hyphens. A slash makes a group.";
   if (text.startsWith("AppDefinition must either contain one of 'cmd' or 'args'")) return "An app needs an image or a command.";
@@ -76,7 +76,7 @@ async function failureOf(answer: Response): Promise<Failed> {
   }
 }
 
-/* fetch() that throws a Failed for every status but 2xx. */
+/* Like fetch(), but throws a Failed if the status is not 2xx. */
 export async function askOnce(path: string, init: RequestInit = {}, timeoutMs = 20_000): Promise<Response> {
   const first = takeFirst(path);
   const stop = first?.stop ?? new AbortController();

@@ -23,7 +23,8 @@ interface Entry {
   forget?: number;
 }
 
-/* An answer stays for a while after its last reader has gone, so that "back" is instant. */
+/* An answer stays in the cache this long after the last component has stopped showing it.
+ * So the browser's "back" button shows the previous screen at once. */
 const KEEP_MS = 60_000;
 const NOTHING: Answer<never> = {};
 const entries = new Map<string, Entry>();
@@ -60,14 +61,15 @@ async function readData(path: string, e: Entry): Promise<unknown> {
     return withChanges(before as AppList | undefined, (await answer.json()) as Changes);
   }
   const text = await (await ask(path)).text();
-  /* Equal answers keep their object, so that nothing is drawn again. */
+  /* If the answer has not changed, return the same object, so that nothing is drawn
+   * again. */
   if (text === e.text && before !== undefined) return before;
   e.text = text;
   return JSON.parse(text) as unknown;
 }
 
-/* Return true if the news of feed.ts reports every important change of this answer, so
- * that the page can poll it rarely. */
+/* Return true if the master sends news (see feed.ts) for every important change of this
+ * answer. The page can poll such an answer rarely. */
 function isCalm(path: string, data: unknown): boolean {
   return path === APPS ? areCalm(data as AppList) : path === "/muster/status";
 }

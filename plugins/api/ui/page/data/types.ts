@@ -22,7 +22,8 @@ export interface Master {
   ip?: string;
   port?: number;
   status?: "leading" | "standby" | "away";
-  /* When the leader was elected, or when a master that is away has left. */
+  /* For the leader, the time of its election. For a master that is away, the time when it
+   * left. */
   since?: string;
   version?: string;
 }
@@ -204,7 +205,8 @@ export interface Role {
   /* The resources that tasks and executors of this role hold. */
   reserved: Amounts;
   offered: Amounts;
-  /* Reserved for this role by an operator or a framework, even if no task uses it. */
+  /* Reserved for this role by an operator or a framework, even if no task uses these
+   * resources. */
   kept: Amounts;
   /* Both members are missing if the role has no quota. A resource that is missing from
    * `limit` is unlimited. */

@@ -1,5 +1,5 @@
-/* The output of a task, live. It follows the end until the reader scrolls up. Only the lines
- * near the screen are drawn. */
+/* The output of a task, live. The view scrolls to the newest line until the user scrolls
+ * up. Only the lines near the screen are drawn. */
 import { type ReactNode, type UIEvent, useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
 import type { Failed } from "../data/http";
 import { downloadUrl, follow, type Stream } from "../data/output";
@@ -12,7 +12,7 @@ const PADDING = 10;
 const SPARE = 150;
 const MAX_LINES = 50_000;
 
-/* Stands among the lines at a place where output is missing. */
+/* A marker in the list of lines that shows where output is missing. */
 const GAP = null;
 type Row = string | typeof GAP;
 

@@ -40,8 +40,8 @@ export function HostAndPorts({ task }: { task: TaskRow }) {
     <>
       {task.node ? <Link to={toNode(task.node)}>{task.host ?? task.node}</Link> : task.host}
       {ports.slice(0, 3).map((port) => (
-        /* The address can be opened if the app speaks HTTP. The page cannot know that, so
-         * every port is a link. */
+        /* The link works only if the app speaks HTTP. The page cannot know the app's
+         * protocol, so every port is a link. */
         <a key={port} className="port" href={`http://${task.host ?? ""}:${port}/`} target="_blank" rel="noreferrer" title="Open in a new tab">:{port}</a>
       ))}
       {ports.length > 3 && <span className="muted"> +{ports.length - 3}</span>}

@@ -5,7 +5,7 @@ import { inRoot } from "../data/root";
 import type * as Xterm from "../terminal/main";
 
 /* Use bash if the container has it, because it is nicer to use. PROMPT_DIRTRIM shortens
- * the long path of a sandbox in its prompt. */
+ * the long path of a sandbox in the prompt of bash. */
 const SHELL = ["sh", "-c", "export TERM=xterm-256color PROMPT_DIRTRIM=1; command -v bash >/dev/null 2>&1 && exec bash; exec sh"];
 const FILE = "/ui/files/terminal.js";
 

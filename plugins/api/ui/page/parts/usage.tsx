@@ -30,9 +30,9 @@ function Curve({ title, samples, value, limit, text }: CurveProps) {
   const [first, last] = [times[0], times[times.length - 1]];
   const values = samples.map(value);
   const highest = Math.max(...values);
-  /* Show the limit only if the curve exceeds an eighth of it. Otherwise the limit would
-   * press the curve flat. The scale still reaches an eighth of the limit, so that a
-   * nearly idle task looks idle. */
+  /* Show the limit only if the curve exceeds an eighth of the limit. For a lower curve, a
+   * scale up to the limit would make the curve look flat. The scale still reaches an
+   * eighth of the limit, so that a nearly idle task looks idle. */
   const showsLimit = limit !== undefined && limit > 0 && highest > limit / 8;
   const top = Math.max(highest, showsLimit ? limit : (limit ?? 0) / 8) * 1.08 || 1;
   const y = (v: number) => HEIGHT - (v / top) * (HEIGHT - 2) - 1;

@@ -10,7 +10,8 @@ export interface Part {
   below: number;
 }
 
-/* Rows beyond the edges, so that quick scrolling shows no gaps. */
+/* The number of extra rows that are drawn above and below the screen, so that quick
+ * scrolling shows no gaps. */
 const SPARE = 12;
 const STEP = 200;
 
@@ -52,7 +53,7 @@ export function usePart(ref: RefObject<HTMLElement>, heights: readonly number[])
   return cut(heights, view.from, view.to, spare);
 }
 
-/* Whether a media query holds, such as "(max-width: 760px)". */
+/* Whether a media query such as "(max-width: 760px)" matches. */
 export function useMedia(query: string): boolean {
   const [holds, setHolds] = useState(() => matchMedia(query).matches);
   useEffect(() => {

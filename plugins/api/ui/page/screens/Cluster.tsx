@@ -29,8 +29,8 @@ function sumUp(nodes: Node[]): string {
   return `${count(nodes.length, "host")}, ${cpus} and ${sizeOf(sum(nodes, (n) => n.reserved, "mem"), sum(nodes, (n) => n.total, "mem"))} reserved.${offered === "" ? "" : ` ${offered} offered.`}`;
 }
 
-/* Name the host with the most free memory, because that limits the largest instance that
- * can start. */
+/* Name the host with the most free memory, because its free memory limits the size of an
+ * instance that can start. */
 function Room({ nodes }: { nodes: Node[] }) {
   const open = nodes.filter((n) => n.status === "active");
   if (open.length === 0) return null;
@@ -76,8 +76,8 @@ export function NodeMeters({ node }: { node: Node }) {
   );
 }
 
-/* One square for each host, filled to the reserved share of its memory or of its CPUs,
- * whichever is larger. */
+/* One square for each host, filled to show how much of the host is reserved. The fill
+ * level is the reserved share of the memory or of the CPUs, whichever is larger. */
 function Picture({ nodes }: { nodes: Node[] }) {
   return (
     <div className="picture" role="list" aria-label="Reserved share of each host's memory or CPUs, whichever is larger">

@@ -1,4 +1,4 @@
-/* One framework: its roles, what it holds, and its tasks. */
+/* One framework: its roles, its resources, and its tasks. */
 import { useAnswer } from "../data/store";
 import type { FrameworkPage } from "../data/types";
 import { Age, Empty, Loading, Notice, Status } from "../parts/basics";

@@ -18,7 +18,8 @@ function applyCode(style: Set<string>, code: number): void {
   if (isColour) style.add(`c${code % 10}`);
 }
 
-/* A carriage return starts the line again, as progress bars do. */
+/* Split a line into styled spans. Progress bars use a carriage return to overwrite the
+ * line, so only the last version of the line is kept. */
 export function spansOf(line: string): Span[] {
   const text = line.replace(/\r+$/, "").replace(/^.*\r/, "");
   if (!text.includes("\x1b")) return [{ text, style: "" }];

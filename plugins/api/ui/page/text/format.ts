@@ -21,7 +21,8 @@ export function size(bytes: number): string {
   return `${number(bytes / 1024 ** unit)} ${UNITS[unit]}`;
 }
 
-/* "1.3 of 2 GB": both in the unit of the larger one, if that reads well. */
+/* Format two sizes in the unit of the larger size, as in "1.3 of 2 GB". If `part` is less
+ * than a tenth of that unit, each size gets its own unit. */
 export function sizeOf(part: number, whole: number): string {
   const unit = unitOf(Math.max(part, whole));
   return part > 0 && part / 1024 ** unit < 0.1
@@ -29,9 +30,10 @@ export function sizeOf(part: number, whole: number): string {
     : `${number(part / 1024 ** unit)} of ${number(whole / 1024 ** unit)} ${UNITS[unit]}`;
 }
 
-/* "10,000". The first use of Intl in a page makes the browser load the data of its languages, which takes
- * tens of milliseconds. So this function does not use Intl, and each date format is
- * created only when a date is first shown. */
+/* Format a whole number, such as "10,000". This function avoids Intl, because the first
+ * use of Intl makes the browser load its language data, which takes tens of milliseconds.
+ * For the same reason, each date format below is created only when a date is first
+ * shown. */
 export const whole = (n: number): string => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
 
 export function count(n: number, one: string, many = `${one}s`): string {
@@ -77,8 +79,8 @@ export const nameOf = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 export const groupOf = (id: string): string => id.slice(0, id.lastIndexOf("/")) || "/";
 
 /* The end of a task's random part is enough to tell instances apart: "cart.8f2c1a". The
- * beginning of that part is a time, so it is the same for instances that start
- * together. */
+ * beginning of that part encodes a time, so instances that start together have the same
+ * beginning. */
 export function shortTask(id: string): string {
   /* "shop_pod.instance-2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11.web": a container of a pod */
   const container = /^(.*\.(?:instance-)?[0-9a-f-]{36})\.([^.]+)$/.exec(id);
@@ -101,6 +103,6 @@ export function webAddress(text: string): string | null {
   }
 }
 
-/* The server's reasons are phrases. On their own, they read better as sentences. Names, such as
- * "cart.8f2c", keep their first letter. */
+/* Turn a phrase from the server into a sentence, with a capital letter and a full stop. A
+ * name at the beginning, such as "cart.8f2c", is not capitalized. */
 export const sentence = (text: string): string => (/^[a-z]+[ ,:]/.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text) + (/[.!?…]$/.test(text) ? "" : ".");

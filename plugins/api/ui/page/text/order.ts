@@ -1,7 +1,9 @@
-/* The order in which people expect names. */
+/* Sorts names in the order that people expect. */
 
-/* "app-9" comes before "app-10", because every number in a key begins with its length. The codes of "-", ".",
- * "/", digits and small letters already have the right order, and ids have no other characters. */
+/* Return the sort key of a name. The key puts the number of digits in front of each
+ * number, so "app-9" sorts before "app-10". The rest of the name needs no change, because
+ * ids contain only "-", ".", "/", digits and lower-case letters. The codes of these
+ * characters already have the right order. */
 const keyOf = (text: string): string => text.replace(/0*(\d+)/g, (_, digits: string) => `0${String.fromCharCode(digits.length)}${digits}`);
 
 /* With thousands of apps, this is much faster than Intl.Collator. */

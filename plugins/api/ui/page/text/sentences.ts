@@ -42,7 +42,8 @@ const VERBS: Record<string, string> = {
 };
 const NAMES = 6;
 
-/* "Start cart, clock. Scale shop." A step can have thousands of apps, so only the first are named. */
+/* "Start cart, clock. Scale shop." A step can have thousands of apps, so only the first
+ * few apps are named. */
 export function stepText(actions: { action: string; app: string }[]): string {
   const names = new Map<string, string[]>();
   for (const { action, app } of actions) {

@@ -1,4 +1,4 @@
-/* One app: why it is not as it should be, its instances, their output, and its history. */
+/* The screen of one app: its problems, its instances, their output, and its history. */
 import { useState } from "react";
 import { inUrl, stopDeployment } from "../../data/changes";
 import { useAnswer } from "../../data/store";
@@ -25,8 +25,8 @@ const TITLES: Record<string, string> = {
   deploying: "A deployment is running.",
 };
 
-/* The reasons why the instances and the deployment wait, except the main reason, which is
- * shown already. */
+/* Return further reasons why the instances and the deployment wait. The main reason is
+ * left out, because it is already shown. */
 function details(app: AppPage): string[] {
   /* "the deployment: step 1 of 2", "cart.8f2c on host-1: connection refused" */
   const reason = (text: string) => text.replace(/^(the deployment|\S+ on \S+): /, "");
@@ -92,8 +92,8 @@ function mostInteresting(tasks: TaskRow[]): TaskRow | undefined {
 
 function Live({ tasks }: { tasks: TaskRow[] }) {
   const [chosen, setChosen] = useState<string | null>(null);
-  /* The choice stays when another instance becomes interesting, so that the output does
-   * not switch while the user reads it. */
+  /* Keep the chosen instance even if mostInteresting() would now pick another instance,
+   * so that the output does not switch while the user reads it. */
   const task = tasks.find((t) => t.id === chosen) ?? mostInteresting(tasks);
   if (task === undefined) return null;
   if (task.id !== chosen) setChosen(task.id);

@@ -1,5 +1,5 @@
-/* Older versions of an app: how each version differs from the previous version, and a
- * button to return to it. */
+/* Older versions of an app: how each version differs from the previous version, and
+ * buttons to restore a version. */
 import { useEffect, useState } from "react";
 import { returnToVersion, type Target, versionsUrl, versionUrl } from "../../data/changes";
 import { readOnce, useAnswer } from "../../data/store";
@@ -20,7 +20,7 @@ function useDefinitions(app: Target, versions: string[]): Map<string, Definition
     for (const version of wanted.split(" ").filter((v) => v !== "")) {
       readOnce<Definition>(versionUrl({ id, containers: isPod ? [] : undefined }, version)).then(
         (definition) => !isGone && setKnown((old) => new Map(old).set(version, definition)),
-        () => undefined, /* the list goes on without this description */
+        () => undefined, /* the version is listed without a description */
       );
     }
     return () => {

@@ -71,7 +71,7 @@ function Chips({ apps, filter }: { apps: AppRow[]; filter: Filter }) {
   );
 }
 
-/* The search also finds hosts, because people paste their names from logs. */
+/* The search also finds hosts, because people paste host names from logs. */
 function FoundHosts({ words }: { words: string[] }) {
   const { data } = useAnswer<{ nodes: Node[] }>(words.length > 0 ? "/muster/nodes" : null);
   const found = (data?.nodes ?? []).filter((n) => words.every((w) => `${n.hostname} ${n.ip ?? ""} ${n.id}`.toLowerCase().includes(w)));
@@ -87,7 +87,7 @@ function FoundHosts({ words }: { words: string[] }) {
   );
 }
 
-/* Up and down move between the rows' links, as in a file manager. */
+/* The up and down arrow keys move between the rows' links, as in a file manager. */
 function onArrow(event: KeyboardEvent<HTMLElement>): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   const links = [...event.currentTarget.querySelectorAll<HTMLElement>("a.name, button.fold")];

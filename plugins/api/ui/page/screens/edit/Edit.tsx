@@ -11,8 +11,8 @@ import { Form } from "./Form";
 import { cloned, editable, openProblems, problemsAt } from "./members";
 
 const FRESH: Definition = { id: "", instances: 1, cpus: 0.1, mem: 64 };
-/* Members with a field of their own. Problems of other members are shown above the
- * form. */
+/* Members with a field of their own. Validation errors of other members are shown above
+ * the form. */
 const IN_FORM = ["id", "cmd", "instances", "cpus", "mem", "container.docker.image", "container.portMappings", "portDefinitions", "env", "healthChecks", "labels"];
 
 interface EditorProps {

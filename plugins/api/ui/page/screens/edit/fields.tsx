@@ -56,8 +56,8 @@ export function NumberField(p: FieldProps & { unit?: string; standard?: number }
   const change = (next: string) => {
     setText(next);
     const number = Number(next.replace(",", "."));
-    /* Text that is not a number is sent to the server unchanged. The server answers what
-     * is wrong. */
+    /* Text that is not a number is sent to the server unchanged. The server then reports
+     * what is wrong. */
     p.onChange(withMember(p.definition, p.path, next === "" ? undefined : Number.isFinite(number) ? number : next));
   };
   return (
@@ -80,8 +80,9 @@ export function PairsField(p: FieldProps & { names: string; values: string }) {
   const [pairs, setPairs] = useState<Pair[]>([]);
   const others = Object.fromEntries(Object.entries(object).filter(([, value]) => typeof value !== "string"));
   const toObject = (list: Pair[]) => ({ ...others, ...Object.fromEntries(list.filter(([key]) => key !== "")) });
-  /* Follow changes from outside, such as in the JSON. Rows without a name exist in the form
-   * only, so they stay. */
+  /* Update the rows when the definition changes elsewhere, for example in the JSON
+   * editor. Rows without a name exist only in the form, so the comparison ignores
+   * them. */
   const text = JSON.stringify(object);
   useLayoutEffect(() => {
     if (JSON.stringify(toObject(pairs)) !== text) {

@@ -29,9 +29,9 @@ export function isSet(value: Json): boolean {
 }
 
 /* Adjust the container after its image has changed. The field is often empty only while
- * the user replaces the image, so this function never removes a setting. It removes
- * `docker` and the container only if they hold nothing else, because the server refuses
- * them without an image. */
+ * the user replaces the image, so this function never removes a setting. But the server
+ * refuses `docker` and `container` without an image, so this function removes these
+ * objects if they hold no settings. */
 export function afterImageChange(definition: Definition): Definition {
   const type = member(definition, "container.type") ?? "DOCKER";
   if (typeof member(definition, "container.docker.image") === "string") return withMember(definition, "container.type", type);
@@ -55,8 +55,8 @@ export function problemsAt(problems: readonly Problem[], path: string): Problem[
   return problems.filter((p) => p.path === wanted || p.path.startsWith(`${wanted}/`) || p.path.startsWith(`${wanted}(`));
 }
 
-/* The problems that may still exist. A problem is out of date when its member has changed
- * since the definition was sent to the server. */
+/* The problems that may still exist. A problem is out of date when the top-level member
+ * that contains it has changed since the definition was sent to the server. */
 export function openProblems(problems: readonly Problem[], sent: Definition, now: Definition): Problem[] {
   const top = (p: Problem) => p.path.slice(1).split(/[/(]/)[0];
   const value = (definition: Definition, p: Problem) => JSON.stringify(top(p) === "" ? definition : definition[top(p)]);
@@ -70,9 +70,9 @@ export function editable(definition: Definition): Definition {
   return Object.fromEntries(Object.entries(definition).filter(([key]) => !COMPUTED.includes(key)));
 }
 
-/* Return the definition of a new app that is a copy of this app. The service ports are
- * reset, so that the server assigns free ports, because a service port can belong to only
- * one app. With requirePorts, `port` is a host port that the program may need, so it is
+/* Return the definition of a new app that is a copy of this app. A service port can
+ * belong to only one app. So the service ports are reset, and the server assigns free
+ * ports. With requirePorts, `port` is a host port that the program may need, so it is
  * kept. */
 export function cloned(definition: Definition): Definition {
   const copy = { ...definition, id: `${String(definition.id ?? "").replace(/^\//, "")}-copy` };
