@@ -4,8 +4,8 @@
 #include "common/alloc.h"
 
 /* After an internal error of a server, it is unknown whether the server has carried out
- * the request. So report the error as a lost connection, whose outcome is unknown,
- * too. */
+ * the request. A lost connection leaves the same doubt, so report the error as a lost
+ * connection. */
 static int hide_internal_errors(int rc)
 {
     switch (rc) {

@@ -1,8 +1,8 @@
 /* A TCP connection to one ZooKeeper server. It sends and receives frames.
  *
- * All functions and events run on the loop thread, and no event is emitted inside a call.
- * `lost` is emitted at most once and is the last event. The owner must call zkc_close()
- * even after `lost`. */
+ * All functions and events run on the loop thread, and no event is emitted inside a call
+ * of these functions. `lost` is emitted at most once and is the last event. The owner
+ * must call zkc_close() even after `lost`. */
 #ifndef ZK_CONNECTION_H
 #define ZK_CONNECTION_H
 

@@ -19,8 +19,8 @@
             "ZooKeeper gives up a master that is silent for this time."                  \
     }
 
-/* Read and check the flags. needed_by is the subject of the error text if --zk is
- * missing, such as "the registry zk". The caller releases out_url. */
+/* Read and check the flags. needed_by names the caller, such as "the registry zk". The
+ * name appears in the error text if --zk is missing. The caller releases out_url. */
 int zks_flags_read(const struct mu_flags *values,
                    const char *needed_by,
                    struct zks_url *out_url,

@@ -35,7 +35,7 @@
  * DOUBT_MS, the link opens a second connection to the same server, the probe. The kernel
  * of a live host accepts the probe at once, even if the host is busy. If the probe is not
  * accepted within PROBE_MS, the link switches to another server. Agents must not probe.
- * While a server pauses, the probes of hundreds of agents would fill its queue of new
+ * While a server is stalled, the probes of hundreds of agents would fill its queue of new
  * connections. Further probes would time out, and the agents would leave a server that is
  * alive. */
 #define EAGER_PING_PARTS 6u
@@ -79,7 +79,8 @@ static void keep_alive(struct zkl *l);
 
 static void maybe_closed(struct zkl *l)
 {
-    /* Closed connections and a look-up of names still use the link's memory. */
+    /* Wait for connections that are still closing and for look-ups of names, because they
+     * use the link's memory. */
     if (l->is_closing && l->connections == 0 && l->servers == NULL) {
         mu_cb cb = l->closed_cb;
         void *arg = l->closed_arg;
@@ -135,7 +136,7 @@ static void on_closing_late(void *arg)
 {
     struct closing *f = arg;
     f->timer = NULL;
-    /* The server ends the session by itself when the session times out. */
+    /* Stop waiting. The server ends the session by itself when the session times out. */
     close_connection(f);
 }
 
@@ -369,7 +370,7 @@ static void on_probe_late(void *arg)
     lost(l);
 }
 
-/* The link does not send a hello, so the server sends nothing. */
+/* The link sends no hello on the probe connection, so no frame arrives there. */
 static const struct zkc_events probe_events = {on_probe_connected, on_closing_frame,
                                                on_probe_lost};
 
@@ -461,10 +462,11 @@ static void on_frame(void *arg, char *frame, size_t len)
             refused(l, ZAUTHFAILED);
         }
     } else if (number != ZKP_NUMBER_PING) {
-        /* last_change tells the next server which watches have fired already. Only an
-         * answer proves that the server has sent all events up to its number. Since
-         * ZooKeeper 3.9 an event has the number of its change, too, but another event of
-         * the same change may still follow. */
+        /* last_change tells the next server which watches have fired already. So
+         * last_change may advance only to a change number (zxid) whose events have all
+         * arrived. Only the number in an answer proves that. Since ZooKeeper 3.9 an event
+         * carries a change number, too, but another event of the same change may still
+         * follow. */
         if (number != ZKP_NUMBER_EVENT && change > 0) {
             l->last_change = change;
         }

@@ -5,8 +5,8 @@
  *   seeking -> connecting -> greeting -> up -> (lost) -> seeking ...
  *
  * The link sends the URL's credentials first on every connection. All functions and
- * events run on the loop thread, and no event is emitted inside a call, except inside
- * zkl_distrust(). */
+ * events run on the loop thread, and no function except zkl_distrust() emits an event
+ * before it returns. */
 #ifndef ZK_LINK_H
 #define ZK_LINK_H
 
@@ -45,8 +45,8 @@ const struct zkp_session *zkl_session(const struct zkl *l); /* id 0: none yet */
 /* The number (zxid) of the newest change that a server has reported. */
 int64_t zkl_last_change(const struct zkl *l);
 void zkl_send(struct zkl *l, const struct mu_buf *frame); /* only while it is up */
-/* Mark this client as a master. The link then leaves a server sooner if the server's host
- * is lost. */
+/* Mark this client as a master. The link of a master switches to another server sooner if
+ * the server's host is down. */
 void zkl_be_eager(struct zkl *l);
 /* The server has sent invalid data. Switch to the next server. This call emits `down`
  * before it returns. */

@@ -62,7 +62,8 @@ enum zkp_code {
     ZKP_CLOSE = -11,
 };
 
-/* The numbers of frames that are not answered in order. All other requests have numbers
+/* Each frame carries a request number (ZooKeeper's xid). These special numbers mark
+ * frames outside the normal order of requests and answers. Ordinary requests have numbers
  * above 0. */
 enum zkp_number {
     ZKP_NUMBER_EVENT = -1,

@@ -120,7 +120,8 @@ void zks_answer_all(struct zks *s, int rc)
         answer_first(&s->pending, &s->pending_end, &a);
     }
     if (s->is_closing) {
-        /* The timer for the refused requests would fire after the session is freed. */
+        /* Answer the refused requests now, because their timer would fire after the
+         * session is freed. */
         s->host->timer_cancel(s->host, s->refusal);
         s->refusal = NULL;
         answer_refused(s, rc);

@@ -121,7 +121,8 @@ static void take_addresses(struct server *v, const struct addrinfo *list)
         if (a->ai_addrlen <= sizeof(*found)) {
             memcpy(&found[count], a->ai_addr, a->ai_addrlen);
             if (!has_address(v, &found[count])) {
-                /* Try a new address in the present round already. */
+                /* A new address joins the current round, and need not wait for the next
+                 * round. */
                 add_to_round(v->all, &found[count]);
             }
             count++;
@@ -184,8 +185,8 @@ static void look_up(struct server *v)
                                  v->name, v->port, &hints) == 0;
 }
 
-/* The order is random, because the first answer decides to which server a client
- * connects. */
+/* Start at a random name. A client connects to the server whose address is found first,
+ * so a fixed order would send all clients to the same server. */
 void zks_servers_look_up(struct zks_servers *s)
 {
     size_t first = random_below(s, s->count);

@@ -9,8 +9,8 @@
 
 #define RETRY_MIN_MS 1000u
 #define RETRY_MAX_MS 60000u
-/* The shortest wait before the warning that no server answers. It applies if the session
- * timeout is shorter. */
+/* If no server answers within the session timeout, the client logs a warning and starts
+ * again. It waits at least this long, even if the session timeout is shorter. */
 #define CONNECT_MIN_MS 5000u
 /* How often a client that only reads checks whether the base path exists. */
 #define PATH_POLL_MS 500u
@@ -126,8 +126,8 @@ static void step_done(struct step *st, int rc)
 {
     struct zks *s = st->session;
     if (rc == ZOK || rc == ZNODEEXISTS) {
-        /* Another client may create the same path at the same time. That is just as
-         * good. */
+        /* Another client may create the same path at the same time. That counts as a
+         * success, too. */
         s->prepared = st->len;
         s->retry_ms = RETRY_MIN_MS;
         prepare(s);

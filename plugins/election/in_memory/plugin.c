@@ -2,7 +2,7 @@
  * process is the only candidate. It is elected in the next iteration of the event loop
  * after it calls contend(). Several instances of this plugin do not see each other.
  *
- * The methods only store what the core wants, and start a timer. on_turn() alone emits
+ * The methods only store what the core wants, and start a timer. Only on_turn() emits
  * events, in this order: lost, leader(none), the callbacks of withdraw, elected,
  * leader(self), the members. The plugin uses only the timers of the host, so it also runs
  * with virtual time.

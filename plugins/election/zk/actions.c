@@ -9,8 +9,8 @@
 struct zke_action *zke_act(struct zke_machine *m, int type, const char *name)
 {
     if (m->count == ZKE_ACTIONS_MAX) {
-        /* A bug: one step emits at most ZKE_LOOKS_MAX actions ZKE_DO_LOOK and a few other
-         * actions. */
+        /* A bug: one step emits only a few actions, plus at most ZKE_LOOKS_MAX actions of
+         * the type ZKE_DO_LOOK. */
         abort();
     }
     struct zke_action *a = &m->actions[m->count++];

@@ -13,7 +13,8 @@ void zke_note(struct zke_machine *m,
               const char *text,
               const char *znode,
               const char *error);
-/* Return the pause after a refused request, and double it for the next time. */
+/* Return how long to wait after a refused request, and double *delay_ms for the next
+ * refusal. */
 uint64_t zke_next_retry_ms(uint64_t *delay_ms);
 
 #endif

@@ -10,7 +10,7 @@
 /* A withdrawal ends after this time, even if the znode still exists. */
 #define WITHDRAW_MS 1000u
 #define ASKS_PER_TIMEOUT 8u
-/* The lease ends a quarter of the timeout early: see machine.h. */
+/* The lease is shorter than the session timeout by a quarter. machine.h explains why. */
 #define LEASE_MARGIN 4u
 
 #define TO(state) (1u << ZKE_##state)
@@ -94,8 +94,8 @@ void zke_on_created(struct zke_machine *m, const struct zke_event *ev)
         zke_name_parse(ev->name, &label, &number)) {
         take(m, ev);
     } else if (ev->outcome == ZKE_OK) {
-        /* ZooKeeper writes negative numbers after 2^31 znodes. The masters cannot order
-         * such a number among the other numbers. */
+        /* ZooKeeper writes negative numbers after 2^31 znodes. The masters cannot use
+         * such a number to decide which candidate is first. */
         zke_act(m, ZKE_DO_REMOVE, ev->name);
         zke_candidacy_forget(m);
         refused(m, ev,

@@ -19,7 +19,7 @@ void zke_on_contend(struct zke_machine *m);
 void zke_on_withdraw(struct zke_machine *m, uint64_t now_ms);
 
 /* Return true if this master must renew its lease. Only the candidate with the smallest
- * number needs one. */
+ * number needs a lease. */
 bool zke_renews_lease(const struct zke_machine *m);
 /* Tell the core if this master begins or ceases to lead. */
 void zke_settle_leadership(struct zke_machine *m, uint64_t now_ms);

@@ -72,7 +72,7 @@ static void note_members(struct zke_machine *m, const struct zke_event *ev)
         }
         m->has_own = m->has_own || strcmp(ev->names[i], m->own) == 0;
         /* The parent znode has one counter for all its children. So the numbers can be
-         * compared whatever the labels are. */
+         * compared even if the names have different labels (names.h). */
         if (number <= least) {
             least = number;
             (void)snprintf(m->smallest, sizeof(m->smallest), "%s", ev->names[i]);
@@ -109,9 +109,9 @@ void zke_on_listed(struct zke_machine *m, const struct zke_event *ev)
 }
 
 /* Return true if the znode belongs to this session, but is not the znode of this master's
- * current candidacy. A CREATE whose answer was lost has created it. The znode must be
- * deleted, because it has the smallest number, and no other master can lead while it
- * exists. */
+ * current candidacy. Such a znode remains from a CREATE whose answer was lost. The znode
+ * must be deleted, because it has the smallest number, and no other master can lead while
+ * it exists. */
 static bool is_duplicate(const struct zke_machine *m, const struct zke_event *ev)
 {
     return ev->outcome == ZKE_OK && m->session != 0 && ev->owner == m->session &&
@@ -193,7 +193,8 @@ void zke_settle_list(struct zke_machine *m, uint64_t now_ms)
         return;
     }
     if (m->listing) {
-        /* ZooKeeper may never answer a list (MESOS-9426). Only a new session helps. */
+        /* A request to list the children may remain unanswered for ever (MESOS-9426).
+         * Only a new session helps. */
         if (now_ms >= m->list_asked_ms + m->timeout_ms) {
             m->restart_why =
                 "a list of the masters was not answered for the session timeout";
@@ -245,8 +246,8 @@ void zke_settle_leader(struct zke_machine *m, uint64_t now_ms)
         tell(m, &self);
         return;
     }
-    /* This master does not lead. If the core still believes that it does, correct that at
-     * once, and do not wait for a list. */
+    /* This master does not lead. If the core was last told that this master leads, report
+     * "no leader" at once, without waiting for a list. */
     bool told_self = m->told.id != NULL && strcmp(m->told.id, m->self_id) == 0;
     if (m->session == 0 || (!m->listed && told_self)) {
         tell(m, NULL);

@@ -61,7 +61,7 @@ static void arm(struct zke *e);
 static void tell_withdrawn(struct zke *e)
 {
     struct withdrawal *w = e->withdrawals;
-    /* A callback may withdraw again, so it must not find the old list. */
+    /* Detach the list first, because a callback may add another withdrawal. */
     e->withdrawals = NULL;
     while (w != NULL) {
         struct withdrawal done = *w;
@@ -194,8 +194,8 @@ static void ask(struct zke *e, const struct zke_action *a)
         zks_exists(s, path, false, on_answer, question(e, a->name, ZKE_EV_OWNER));
         break;
     case ZKE_DO_ASK: {
-        /* A multi-operation is a write for ZooKeeper, even if it only checks something.
-         * machine.h says why this must be a write. */
+        /* ZooKeeper treats a multi-operation as a write, even if it only checks
+         * something. machine.h explains why this request must be a write. */
         const struct zks_op check = {.kind = ZKS_OP_CHECK, .path = path, .version = -1};
         zks_multi(s, &check, 1, on_answer, question(e, a->name, ZKE_EV_ASKED));
         break;
@@ -302,8 +302,8 @@ static void close_session(struct zke *e)
     struct zks *s = e->session;
     e->session = NULL;
     e->is_closing = true;
-    /* Tell the core that it does not lead any more, before the session ends and another
-     * master can be elected. */
+    /* First tell the core that this master does not lead any more. As soon as the session
+     * ends, another master can be elected. */
     struct zke_event ev = {.type = ZKE_EV_EXPIRED, .text = "the election is stopping"};
     step(e, &ev);
     zks_close(s, on_closed, e);
@@ -328,7 +328,8 @@ static void on_turn(void *arg)
         struct zke_event ev = {.type = c->type};
         if (c->type == ZKE_EV_CONTEND) {
             mu_buf_clear(&e->info);
-            /* Keep the data. When a session has expired, the znode is created again. */
+            /* Keep the data, because the znode must be created again when a session
+             * expires. */
             (void)mu_buf_append(&e->info, c->info.data, c->info.len);
             zke_machine_set_self(e->machine, &c->self);
             /* Only a master that stands for election creates the path (session.h). */
@@ -497,8 +498,8 @@ zke_watch_members(void *instance, mu_members_cb cb, void *arg, struct mu_error *
     return 0;
 }
 
-/* ZooKeeper never gives a number twice, so the znode with this name still belongs to this
- * member. The delete cannot hit a newer candidate. */
+/* ZooKeeper never assigns a sequence number twice, so the name of the znode still
+ * identifies this member. The request cannot delete the znode of a newer candidate. */
 static int zke_depose_marked(void *instance,
                              const struct mu_member *member,
                              uint64_t mark,

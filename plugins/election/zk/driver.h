@@ -2,9 +2,10 @@
  * ZooKeeper session (plugins/zk).
  *
  * The driver queues each call from the core, and passes it to the machine in the next
- * iteration of the event loop. So the core never gets an event inside its own call, and
- * it may call this plugin inside an event. depose, depose_marked, change_mark and
- * lease_ms are not queued. All functions run on the loop thread. */
+ * iteration of the event loop. So the core never gets an event while it is calling this
+ * plugin, and the core may call this plugin from an event callback. Calls of depose,
+ * depose_marked, change_mark and lease_ms are not queued. All functions run on the loop
+ * thread. */
 #ifndef ZKE_DRIVER_H
 #define ZKE_DRIVER_H
 

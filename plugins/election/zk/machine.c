@@ -124,8 +124,8 @@ void zke_step(struct zke_machine *m, const struct zke_event *ev)
     case ZKE_EV_TICK:
         break;
     }
-    /* The consequences follow, always in this order. So the core is notified of a lost
-     * leadership before the znode is deleted. */
+    /* The order of these calls matters: the core must be notified of a lost leadership
+     * before the znode is deleted. */
     zke_settle_leadership(m, ev->now_ms);
     zke_settle_candidacy(m, ev->now_ms);
     zke_settle_list(m, ev->now_ms);

@@ -2,8 +2,8 @@
  * ZooKeeper and from the core go in. Questions to ZooKeeper and messages to the core come
  * out as actions. The driver is driver.c.
  *
- * Each candidate has a znode with a number in its name. The candidate with the smallest
- * number leads, whatever the label before the number is (Mesos' rule).
+ * Each candidate has a znode with a number in its name. As in Mesos, the candidate with
+ * the smallest number leads. The label before the number does not matter.
  *
  * This master's own candidacy has these states:
  *
@@ -13,28 +13,30 @@
  *                                                      |-> IN, or NONE
  *
  * When the session expires, ZooKeeper removes its znodes, and the state becomes NONE.
- * When a leadership ends while the znode may still exist, the state becomes LEAVING,
- * which deletes it. So the next leadership has another znode and a higher epoch.
+ * When a leadership ends while the znode may still exist, the state becomes LEAVING, and
+ * the machine deletes the znode. So the next leadership has another znode and a higher
+ * epoch.
  *
  * A znode that belongs to no session is not a candidate, whatever its name is. This
  * machine ignores it. If this master stands for election, it also deletes the znode,
  * because other masters and agents may wait until the znode is gone.
  *
- * This master leads only if all of this is true: its candidacy is IN, it knows the czxid
- * of its znode (the id of the ZooKeeper transaction that created the znode), that znode
- * has the smallest number in a list that this session has read, and the lease is valid.
+ * This master leads only if four conditions hold. Its candidacy is IN. It knows the czxid
+ * of its znode, which is the id of the ZooKeeper transaction that created the znode. That
+ * znode has the smallest number in a list that this session has read. The lease is valid.
  *
  * The lease: the master with the smallest number asks ZooKeeper eight times per session
  * timeout whether its znode still exists. The question is sent as a write, because only a
- * server that is connected with a quorum can answer a write. A follower that was cut off
- * answers reads for some seconds, while the other servers already end the session. Each
- * answer extends the lease to (time of the question + three quarters of the timeout).
+ * server that is connected with a quorum can answer a write. A ZooKeeper follower that
+ * was cut off from the quorum still answers reads for some seconds, although the other
+ * servers may already be ending the session. Each answer extends the lease to (time of
+ * the question + three quarters of the timeout).
  *
  * The last quarter is a margin, because the servers may learn late that this master is
  * alive. A follower reports its clients to the leading ZooKeeper server every half tick
- * (ZooKeeper's tickTime), which is at most a tenth of a sensible timeout. The follower
- * may have received this master's last request an eighth of the timeout before that
- * report. */
+ * (ZooKeeper's tickTime). With a sensible configuration, half a tick is at most a tenth
+ * of the timeout. The follower may have received this master's last request an eighth of
+ * the timeout before that report. */
 #ifndef ZKE_MACHINE_H
 #define ZKE_MACHINE_H
 
@@ -128,7 +130,8 @@ struct zke_action {
 };
 
 /* This bit makes an epoch higher than all epochs of the in_memory election, which are
- * wall-clock times. So a work directory can move from that election to this one. */
+ * wall-clock times. So a master can switch from the in_memory election to the zk election
+ * and keep its work directory. */
 #define ZKE_EPOCH_BIT (UINT64_C(1) << 62)
 
 struct zke_machine;

@@ -1,6 +1,7 @@
-/* Marks (docs/high-availability.md): a standby may depose a silent leader only while the
- * leader's znode has the mark that the standby knows. The mark is the version of the
- * znode's data in ZooKeeper, so the leader changes it by writing the same data again. */
+/* Changes and checks the mark of the leader's znode (docs/high-availability.md). The mark
+ * is the version of the znode's data in ZooKeeper, so the leader changes the mark by
+ * writing the same data again. A standby may depose a silent leader only while the znode
+ * still has the mark that the standby knows. */
 #ifndef ZKE_MARKS_H
 #define ZKE_MARKS_H
 
@@ -8,7 +9,7 @@
 
 #include "zk/session.h"
 
-/* As the mark for zke_mark_delete(): delete the znode whatever its mark is. */
+/* With this value, zke_mark_delete() deletes the znode without checking its mark. */
 #define ZKE_ANY_MARK 0
 
 /* Write data to the znode at path, and call cb with its new mark. */

@@ -72,7 +72,7 @@ void zke_members_on_listed(struct zke_machine *m, const struct zke_event *ev)
             add_seat(seats, &count, ev->names[i], number);
         }
     }
-    /* Take over what is known about the znodes that were in the last list. */
+    /* Keep the data of the znodes that were already in the last list. */
     for (size_t i = 0; i < count; i++) {
         struct zke_seat *old = find(x, seats[i].name);
         if (old != NULL) {
@@ -149,7 +149,8 @@ void zke_settle_members(struct zke_machine *m)
     bool is_same = x->was_told;
     for (size_t i = 0; i < x->count; i++) {
         const struct zke_seat *seat = &x->seats[i];
-        /* Another znode with this master's id comes from an earlier session. */
+        /* Skip any other znode with this master's id, because it belongs to an earlier
+         * session. */
         if (is_own(m, seat) ||
             (seat->member.id != NULL && strcmp(seat->member.id, m->self_id) != 0)) {
             is_same = is_same && count < x->told_count &&

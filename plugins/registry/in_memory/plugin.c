@@ -49,7 +49,7 @@ struct rim_request {
     struct rim_request *next;
     enum rim_kind kind;
     struct mu_registry_store *store;
-    /* The result, as far as it was known when the request was made. */
+    /* The preliminary result, set when the request is made. */
     int status;
     mu_registry_entry_cb on_entry;
     mu_registry_done_cb done;
@@ -276,7 +276,7 @@ static int rim_recover(struct mu_registry_store *s,
         m->writer->owes_fenced = m->writer->is_recovered;
     }
     m->writer = s;
-    /* The store must not commit until the core has its entries. */
+    /* The store must not commit until the core has received the stored entries. */
     s->is_recovered = false;
     s->owes_fenced = false;
     return 0;

@@ -41,8 +41,8 @@ static void on_rewritten(void *arg, int status)
     struct rlog_driver *d = r->driver;
     bool is_needed = r->is_needed;
     free(r);
-    /* After a failure the old journal remains. That is an error for the machine only if
-     * the rewrite was needed. */
+    /* After a failure the old journal remains. The failure is reported to the machine
+     * only if the machine cannot continue with the old journal (is_needed). */
     if (status < 0) {
         d->host->log(d->host, MU_WARN, "the registry's log could not be rewritten",
                      "path=%s error=%s", d->path, mu_strerror(status));
@@ -54,7 +54,8 @@ static void on_rewritten(void *arg, int status)
     on_durable(d, is_needed ? status : 0);
 }
 
-/* why is the machine's own error text, or NULL if the journal has failed. */
+/* The argument `why` is the machine's own error text, or NULL if the journal has
+ * failed. */
 static void note_failure(struct rlog_driver *d, int status, const char *why)
 {
     /* Later errors are consequences of the first one, so keep the first text. */
@@ -203,7 +204,7 @@ static void note_own_failure(struct rlog_driver *d,
     note_failure(d, status, why);
 }
 
-/* Returns the failure of the machine. 0: none. */
+/* Return the error that has stopped the machine, or 0 if the machine works. */
 static int step_once(struct rlog_driver *d, const struct paxos_event *ev)
 {
     struct paxos_effects fx = {0};

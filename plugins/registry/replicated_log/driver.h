@@ -68,7 +68,8 @@ void rlog_driver_resign(struct rlog_driver *d);
 void rlog_driver_append(struct rlog_driver *d,
                         const struct mu_buf *batch,
                         uint64_t token);
-/* Set the addresses of the masters ("host:port"). A driver without links ignores them. */
+/* Set the addresses of the masters ("host:port"). If the log is not replicated, the
+ * driver ignores them. */
 void rlog_driver_set_peers(struct rlog_driver *d,
                            const char *const *addresses,
                            size_t count);

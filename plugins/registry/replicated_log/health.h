@@ -14,8 +14,8 @@ void rlog_health_publish(const struct rlog_driver *d);
 void rlog_health_retract(const struct rlog_driver *d);
 /* Write the health as members of the JSON object that is open in w. */
 void rlog_health_describe(const struct rlog_driver *d, struct mu_jw *w);
-/* Append why requests to the log are not answered. Append nothing if no reason is
- * known. */
+/* Append a text that explains why requests to the log are not answered. Append nothing if
+ * no reason is known. */
 void rlog_health_explain(const struct rlog_driver *d, struct mu_buf *out);
 
 #endif

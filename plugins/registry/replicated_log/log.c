@@ -8,9 +8,9 @@
 #include "common/alloc.h"
 #include "map/codec.h"
 
-/* The leader gives up when this number of consecutive checks find it cut off from a
- * quorum. The checks take long enough for the ZooKeeper session of a dead master to end,
- * so a dead master is not listed any more. */
+/* The leader gives up if it cannot reach a quorum in this many consecutive checks.
+ * Together the checks take long enough for the ZooKeeper session of a dead master to end.
+ * So a dead master is no longer in the list of masters at the last check. */
 #define CUT_OFF_ROUNDS 4u
 
 struct mu_registry_store {
@@ -19,7 +19,7 @@ struct mu_registry_store {
     const struct mu_registry_events *events;
     void *arg;
     uint64_t epoch;
-    /* The token of the last recover. An earlier recover ends as fenced. */
+    /* The token of the last call of recover. An earlier call fails with MU_E_FENCED. */
     uint64_t recovery;
     bool is_recovered; /* its last recover has succeeded */
     bool owes_fenced;
@@ -264,8 +264,9 @@ static void drain(struct rlog_log *log)
         }
         r = is_last ? NULL : log->requests.first;
     }
-    /* Earlier commits may still succeed, and a new PAXOS_EV_LEAD would end them. So a
-     * recovery that waits for them starts only when it is the first request. */
+    /* Earlier commits may still succeed, and a new PAXOS_EV_LEAD would abort these
+     * commits. So a waiting recovery starts only when it has become the first request in
+     * the queue. */
     if (log->requests.first != NULL &&
         log->requests.first->kind == RLOG_REQUEST_RECOVER &&
         !log->requests.first->is_started) {
@@ -368,7 +369,7 @@ int rlog_store_recover(struct mu_registry_store *s,
     s->is_recovered = false;
     s->owes_fenced = false;
     /* While this replica leads, earlier commits may still succeed. A new PAXOS_EV_LEAD
-     * would end them with an unknown outcome. */
+     * would abort these commits with an unknown outcome. */
     if (!v.leads || log->requests.first == r) {
         start_recovery(log, r);
     } else {

@@ -1,8 +1,8 @@
 /* One log, and the stores that are open on it. driver.c does the I/O.
  *
  * With --quorum=1 a log is open while a store is open on it. A replicated log is open as
- * long as the plugin runs, because a standby votes, too. If the journal fails, the log is
- * closed with its last store. After that, the log may be opened again.
+ * long as the plugin runs, because a standby master votes, too. If the journal fails, the
+ * log is closed when its last store is closed. After that, the log may be opened again.
  *
  * Requests are answered in order. A recovery starts when all earlier requests are
  * answered. But if this replica does not lead, a recovery starts at once, and an older
@@ -31,7 +31,7 @@ struct rlog_log {
     /* The number of consecutive checks that found the writer without a quorum. */
     uint32_t cut_off_rounds;
     bool is_answering;
-    /* The callback of the last store's close. It may be NULL. */
+    /* The callback that was passed when the last store was closed. It may be NULL. */
     mu_cb closed_cb;
     void *closed_arg;
     void (*gone_cb)(struct rlog_log *log); /* removes the log from the owner's list */
@@ -42,14 +42,15 @@ struct rlog_log {
 /* Open or create the journal, and replay it. The caller sets name, quorum, is_replicated,
  * gone_cb, end_cb and owner. The rest of log is zeroed. The log takes the ownership of
  * name. If this fails and log->driver.is_closing is true, the log destroys itself and
- * calls gone_cb. If is_closing is false, the caller destroys the log. */
+ * calls gone_cb. If this fails and is_closing is false, the caller destroys the log. */
 MU_NODISCARD int
 rlog_log_open(struct rlog_log *log, const struct mu_host *host, struct mu_error *err);
 void rlog_log_destroy(struct rlog_log *log);
-/* Call this every few seconds. listed is the number of masters that keep the log,
- * according to ZooKeeper or --log_peers. This function fences the writer (the store that
- * may commit) if enough masters are listed, but four calls in a row find no reachable
- * quorum. The other masters may still reach each other, so one of them can take over. */
+/* Call this every few seconds. `listed` is the number of masters that keep the log,
+ * according to ZooKeeper or --log_peers. Suppose that enough masters for a quorum are
+ * listed, but four calls in a row find that this master cannot reach a quorum. In that
+ * case this function fences the writer (the store that may commit). The other masters may
+ * still reach each other, so one of them can take over. */
 void rlog_log_check_quorum(struct rlog_log *log, size_t listed);
 
 /* The methods of the registry. See kind/registry.h. */

@@ -31,9 +31,9 @@ struct name {
     /* The log could not be opened, and this was logged at told_ms. */
     bool is_out;
     uint64_t told_ms;
-    /* The log could not be written. Until the next on_reopen() the log is not opened when
-     * other masters request it. Otherwise the log would be read again and again while the
-     * disk is full. */
+    /* The log could not be written. Requests of other masters do not open the log again
+     * until on_reopen() has run. Otherwise the log would be read again and again while
+     * the disk is full. */
     bool is_resting;
 };
 
@@ -237,9 +237,10 @@ static bool is_of_the_core(const char *name)
     return strcmp(name, "master") == 0 || strcmp(name, "apps") == 0;
 }
 
-/* Return true if another master may create this log here by asking for it. A standby
- * creates its replicas in this way. The number of logs with unknown names is limited,
- * because any client that can reach the port could fill the disk with such logs. */
+/* Return true if this master may create the log because another master requests it. A
+ * standby master gets its replicas in this way. The number of logs with unknown names is
+ * limited, because any client that can reach the port could fill the disk with such
+ * logs. */
 static bool may_make(const struct rlog *p, const char *name)
 {
     size_t others = 0;

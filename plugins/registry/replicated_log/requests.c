@@ -43,8 +43,8 @@ void rlog_requests_finish(struct rlog_requests *q,
 void rlog_requests_fail(struct rlog_requests *q, int status)
 {
     for (struct rlog_request *r = q->first; r != NULL; r = r->next) {
-        /* Do not fail a close, because a store can be closed although its log has failed.
-         * A request that has its result keeps it. */
+        /* Skip close requests, because a store can be closed although its log has failed.
+         * Also skip requests that have their result already. */
         if (r->kind != RLOG_REQUEST_CLOSE && !r->is_ready) {
             r->is_ready = true;
             r->status = status;

@@ -5,8 +5,8 @@
 
 #include "reading.h"
 
-/* Call this when the store was read and this master is still its writer. If a request
- * fails, the next recovery deletes the chunks. */
+/* Call this after reading the store, if this master is still the store's writer. If a
+ * request fails, the next recovery deletes the chunks. */
 void zkr_garbage_delete(struct mu_registry_store *s, const struct zkr_reading *r);
 
 #endif

@@ -60,8 +60,8 @@ int zkr_entry_parse(const char *data,
 uint32_t zkr_chunks_of(size_t len);
 
 /* This is higher than every epoch. The fence contains it while a series is applied. A
- * master of a version that does not support series refuses a store with a higher epoch
- * than its own. So such a master never reads half of a batch. */
+ * master refuses a store whose epoch is higher than the master's own epoch. So a version
+ * of Muster that does not support series never reads half of a batch. */
 #define ZKR_EPOCH_SERIES UINT64_MAX
 struct zkr_fence {
     uint64_t epoch;

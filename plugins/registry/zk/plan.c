@@ -24,7 +24,7 @@ static size_t cost_of(const struct mu_registry_op *op,
     const struct zkr_entry *old = zkr_entries_get(entries, op->key);
     size_t one = OP_BYTES + root_len + ZKR_SET_MAX;
     /* Each byte of the key may be escaped with three characters. The name of the bucket
-     * is before it. */
+     * precedes the key. */
     size_t bytes = OP_BYTES + root_len + strlen(op->key) * 3 + 8;
     /* Add the operations that delete the old value's chunks. */
     bytes += old != NULL ? old->ref.count * one : 0;
@@ -52,8 +52,8 @@ static int too_many(size_t count, struct mu_error *err)
                    count, ZKR_REQUEST_MAX);
 }
 
-/* Choose the values that are stored in chunks: the biggest ones, until the rest fits into
- * one request. */
+/* Choose which values are stored in chunks. Take the biggest values first, until the rest
+ * of the batch fits into one request. */
 static int choose(bool *in_chunks,
                   size_t root_len,
                   const struct zkr_entries *entries,

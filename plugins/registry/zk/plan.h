@@ -10,8 +10,8 @@
 #include "entries.h"
 #include "zk/session.h"
 
-/* The indexes of the first operations of a plan. The sender (writer.c) sets the versions
- * of the first two, and the number of the batch. The batch's own operations begin at
+/* The indexes of the first operations of a plan. writer.c fills in the versions of the
+ * first two operations, and the number of the batch. The batch's own operations begin at
  * ZKR_PLAN_OWN. */
 enum { ZKR_PLAN_FENCE, ZKR_PLAN_LAST, ZKR_PLAN_OWN };
 
@@ -40,8 +40,8 @@ int zkr_plan_make(struct zkr_plan *out_plan,
                   size_t count,
                   const char *set,
                   struct mu_error *err);
-/* Return how many of the first operations certainly fit into one plan. The result is at
- * least 1. */
+/* Return how many operations from the start of `ops` certainly fit into one plan. The
+ * result is at least 1. */
 size_t zkr_plan_fits(const char *root,
                      const struct zkr_entries *entries,
                      const struct mu_registry_op *ops,

@@ -115,7 +115,7 @@ on_read(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
     r->waiting--;
     if (a->rc == ZNONODE) {
         /* Read the other nodes anyway. on_looked() in recovery.c finds out whether the
-         * store is damaged, or another writer has changed it. */
+         * store is damaged or was changed by another writer. */
         damaged(s, it, it->entry != NULL ? "a piece of it is missing" : "it vanished");
     } else if (a->rc != ZOK) {
         /* done() begins a new round, so the outstanding answers are ignored. */

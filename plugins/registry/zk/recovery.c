@@ -11,7 +11,8 @@
 #include "writer.h"
 
 /* How many times the node `series` may be missing although the fence announces a series.
- * Another writer may just have finished the series, but not again and again. */
+ * The node is missing for a good reason if another writer has just finished the series.
+ * If it is missing again and again, the store is damaged. */
 #define MISSED_MAX 3u
 /* How many times the recovery tries again when ZooKeeper refuses a request. After that
  * the recovery fails, so that another master may try. The first pause lasts REFUSED_MS,
@@ -153,9 +154,9 @@ static const struct mu_registry_op **last_ops(const struct zkr_recovery *r,
     return list;
 }
 
-/* Pass the entries to the core as they will be when the unfinished series is applied. A
- * callback may call recover or close. Such a call sets s->turn, and the remaining entries
- * are not needed. */
+/* Pass the entries to the core, including the changes of the unfinished series. A
+ * callback may call recover or close. Such a call sets s->turn, and the loop then skips
+ * the remaining entries. */
 static void tell_entries(const struct mu_registry_store *s)
 {
     struct zkr_recovery *r = s->recovery;
@@ -274,8 +275,9 @@ static void push_text(
     op->version = version;
 }
 
-/* Write the fence, and expect this version. If there is an unfinished series, the fence
- * still contains ZKR_EPOCH_SERIES, and the node `series` names our epoch. */
+/* Write the fence, provided that its node still has this version. If there is an
+ * unfinished series, the fence still contains ZKR_EPOCH_SERIES, and the node `series`
+ * names our epoch. */
 static void take(struct mu_registry_store *s, int32_t version)
 {
     const struct zkr_ref *series = &s->recovery->series;
@@ -327,8 +329,8 @@ static void make(struct mu_registry_store *s, const char *path)
 
 /* Create the nodes of the store. If the fence exists, a recovery assumes that all the
  * other nodes exist, too. So on_made() creates the fence only after ZooKeeper has
- * confirmed the other nodes. Sending it last would not be enough, because ZooKeeper may
- * throttle one request and carry out the next. */
+ * confirmed the other nodes. Sending the fence's request last would not be enough,
+ * because ZooKeeper may throttle one request and carry out the next. */
 static void make_all(struct mu_registry_store *s)
 {
     char path[ZKR_PATH_MAX];

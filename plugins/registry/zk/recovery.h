@@ -21,8 +21,8 @@
 
 #include "store.h"
 
-/* Begin a recovery. s->epoch must be the epoch of this leadership. The caller must expect
- * the callbacks inside this call. */
+/* Begin a recovery. s->epoch must be the epoch of this leadership. The callbacks may run
+ * inside this call. */
 void zkr_recovery_begin(struct mu_registry_store *s,
                         mu_registry_entry_cb on_entry,
                         mu_registry_done_cb cb,

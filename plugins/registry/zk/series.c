@@ -115,8 +115,8 @@ void zkr_fence_format(char *out, uint64_t epoch, uint64_t takeover_id)
     (void)snprintf(out, ZKR_SERIES_TEXT_MAX, "%" PRIu64 " %" PRIu64, epoch, takeover_id);
 }
 
-/* The first two operations of each plan. The sender adds the versions and the number
- * (plan.h). */
+/* The first two operations of each plan. writer.c adds the versions and the number of the
+ * batch (plan.h). */
 static void
 begin_plan(struct zkr_plan *p, const char *root, uint64_t epoch, uint64_t takeover_id)
 {

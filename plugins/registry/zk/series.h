@@ -2,7 +2,7 @@
  * does no I/O.
  *
  * 1. The first plan stores the whole batch in chunks, and creates the node `series`,
- *    which names them. From then on the batch is valid: if the writer dies, the next
+ *    which names them. From then on the batch is durable: if the writer dies, the next
  *    writer reads the batch from the chunks and applies it.
  * 2. The next plans change the entries, as many at a time as fit into a request.
  * 3. The last plan deletes the node and the chunks.

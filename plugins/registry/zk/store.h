@@ -7,14 +7,14 @@
  *
  * OPEN: the store sends each batch at once, without waiting for the answers to earlier
  * batches. Each batch checks that the node `fence` has the same version as when this
- * writer took the store. It also sets the node `last`, and expects the version that the
- * previous batch leaves there. `last` alone could not stop an old writer: if the new
- * writer changed `last` once, the old writer's first batch would fail, but its second
- * batch would find exactly the version that it expects.
+ * writer took the store. Each batch also sets the node `last`, and expects the version
+ * that the previous batch leaves there. `last` alone could not stop an old writer.
+ * Suppose that the new writer changes `last` once. The old writer's first batch would
+ * fail, but its second batch would find exactly the version that it expects.
  *
- * UNSURE: a batch has failed or its answer was lost. Then all batches that were sent
- * after it fail, too. The store waits until all answers have arrived, and reads `last`
- * and then `fence`.
+ * UNSURE: a batch has failed or its answer was lost. In that case all later batches that
+ * were already sent fail, too. The store waits until all answers have arrived, and reads
+ * `last` and then `fence`.
  * - If `fence` names another writer, the store becomes FENCED.
  * - Otherwise the number in `last` tells which batches were applied. The store sends
  *   the others again.
@@ -27,8 +27,8 @@
  * because another client has changed our nodes. What the writer remembers of the store
  * may be wrong, so only recover() helps.
  *
- * A series (series.h) changes the fence when it begins and when it ends. After
- * these two batches the store sends nothing until they are answered. Only the answer
+ * A series (series.h) changes the fence when it begins and when it ends. After each of
+ * these two batches, the store sends nothing until the answer arrives. Only the answer
  * confirms the new version of the fence. A version that the store merely expects could
  * belong to another writer. */
 #ifndef ZKR_STORE_H
@@ -99,10 +99,10 @@ struct mu_registry_store {
     int32_t read_version, read_fence;
     /* How many times in a row the server was behind. */
     unsigned behind;
-    /* The batch that was first in the queue at the last resolution, that is, when the
-     * store last returned from UNSURE to OPEN. */
+    /* The number of the batch that was first in the queue when the store last returned
+     * from UNSURE to OPEN. */
     uint64_t stuck;
-    /* For how many resolutions in a row that batch was the first. */
+    /* How many times in a row the batch `stuck` had to be sent again. */
     unsigned tries;
     /* Answers to the requests of an earlier round are ignored. */
     uint64_t round;
@@ -153,7 +153,7 @@ void zkr_get(struct mu_registry_store *s,
                               const struct zks_answer *a));
 /* Return true if the answer was lost with the session or the connection. */
 bool zkr_is_lost(int rc);
-/* Call resume(s) after the delay. This replaces an earlier call. */
+/* Call resume(s) after the delay. This cancels a retry that was scheduled earlier. */
 void zkr_retry_later(struct mu_registry_store *s,
                      uint64_t delay_ms,
                      void (*resume)(struct mu_registry_store *s));

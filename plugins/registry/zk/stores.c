@@ -119,9 +119,9 @@ static void end_store(struct mu_registry_store *s)
     void *arg = s->closed_arg;
     mu_registry_done_cb recovered = s->wanted_cb;
     void *recovered_arg = s->wanted_arg;
-    /* First make sure that no answer reaches the store. Then answer the requests that
-     * wait for it. The store is freed before the last two callbacks, because they may
-     * open it again. */
+    /* First make sure that no answer of ZooKeeper reaches the store. Then fail the
+     * pending requests of the core. The store is freed before the last two callbacks,
+     * because these callbacks may open the store again. */
     zkr_store_new_round(s);
     zkr_recovery_end(s, -ECANCELED, "the store is being closed");
     zkr_store_enter(s, ZKR_IDLE);

@@ -156,11 +156,11 @@ static bool may_send(const struct mu_registry_store *s)
 /* Remember why ZooKeeper has refused a batch. Keep only the first reason, because later
  * batches fail as a consequence. A lost answer or a wrong version is not a refusal.
  *
- * ZTHROTTLEDOP counts as a refusal, although an overload passes. A server sends this
- * error only if its throttledOpWaitTime is set. It has not carried out the request, and
- * it asks the client not to retry at once (ZooKeeper Administrator's Guide). It may carry
- * out the requests that follow, but later batches expect another version of `last`, so
- * none of them overtakes the throttled batch.
+ * ZTHROTTLEDOP counts as a refusal, although an overload is only temporary. A server
+ * sends this error only if its throttledOpWaitTime is set. The server has not carried out
+ * the request, and asks the client not to retry at once (ZooKeeper Administrator's
+ * Guide). The server may carry out later requests. But no later batch can overtake the
+ * throttled batch, because later batches expect another version of `last`.
  *
  * No operator is needed: the BROKEN store answers with MU_E_UNKNOWN_OUTCOME, so the
  * master gives up its leadership and stands for election again
@@ -182,7 +182,7 @@ on_committed(struct mu_registry_store *s, void *subject, const struct zks_answer
     if (s->phase != ZKR_OPEN && s->phase != ZKR_UNSURE) {
         return; /* a callback has called recover, which answers all batches */
     }
-    /* The earlier batches are applied, too. */
+    /* If this batch has succeeded, all earlier batches were applied, too. */
     s->done = a->rc == ZOK ? b->number : s->done;
     if (a->rc == ZOK && moves_fence(b)) {
         s->fence++;

@@ -14,9 +14,9 @@
  * encode a control character. */
 static size_t character(const uint8_t *p, size_t len)
 {
-    /* smallest[n] is the lowest character that n bytes may encode. UTF-8 forbids a longer
-     * encoding of a lower character. The values for one and two bytes also leave out the
-     * control characters. */
+    /* smallest[n] is the lowest code point that n bytes may encode, because UTF-8 allows
+     * only the shortest encoding. smallest[1] and smallest[2] are higher than UTF-8
+     * requires, so that they also exclude control characters. */
     static const uint32_t smallest[] = {0, 0x20, 0xa0, 0x800, 0x10000};
     size_t need = p[0] < 0x80 ? 1 : p[0] >> 5 == 6 ? 2 : p[0] >> 4 == 14 ? 3 : 4;
     if (need > len || (p[0] & 0xc0) == 0x80 || p[0] >= 0xf8) {
@@ -132,7 +132,8 @@ static void put_ops(struct rlog_dump *d, const struct place *at, struct rlog_rec
     }
 }
 
-/* Finish the line of a record of codec.h, and write the lines of its operations. */
+/* Finish the line that describes a record (map/codec.h). Then write one line for each
+ * operation of the record. */
 static void
 finish_batch(struct rlog_dump *d, const struct place *at, const void *data, size_t len)
 {

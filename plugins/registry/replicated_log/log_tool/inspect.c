@@ -92,7 +92,7 @@ static int find_names(const char *work_dir, struct names *out, struct mu_error *
     return 0;
 }
 
-/* Reduce the names to the one that was asked for. */
+/* Remove all log names except `wanted`. */
 static int choose_name(struct names *n, const char *wanted, struct mu_error *err)
 {
     struct mu_buf have;
@@ -124,8 +124,8 @@ static bool is_bad(const struct look *l)
 }
 
 /* Append which record is damaged, where it is, and why. If the replay has found an
- * invalid record and the file is damaged, too, report the record, because it comes first
- * in the file. */
+ * invalid record and the file is damaged, too, report the invalid record, because it
+ * comes before the damage in the file. */
 static void describe_damage(const struct look *l, struct mu_buf *out)
 {
     if (l->survey.status < 0) {

@@ -6,7 +6,7 @@
 #include "../paxos/paxos.h"
 
 struct rlog_survey {
-    /* This replica has replayed the records before the bad one. */
+    /* A replica that has replayed all records before the first bad record. */
     struct paxos *machine;
     uint64_t records;
     /* The id of the replica. 0: no record contains it. */

@@ -2,7 +2,8 @@
  * owns copies of its keys and values, and does no I/O.
  *
  * The map also counts how many bytes its contents need as records of the log. If the log
- * is much longer, most of its records are obsolete, and the log can be rewritten. */
+ * is much longer than this count, most of its records are obsolete, and the log can be
+ * rewritten. */
 #ifndef RLOG_MAP_H
 #define RLOG_MAP_H
 

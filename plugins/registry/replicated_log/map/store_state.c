@@ -49,8 +49,8 @@ int rlog_state_replay(struct rlog_state *s,
                        s->epoch);
     }
     if (r.epoch < s->epoch) {
-        /* A later epoch has begun. The writer of this record never got a success for it,
-         * so the record may be ignored. */
+        /* A later epoch has begun. The record may be ignored, because its commit was
+         * never reported as successful. */
         return 0;
     }
     s->epoch = r.epoch;

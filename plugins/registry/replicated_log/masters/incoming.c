@@ -80,7 +80,7 @@ static void on_silence(void *arg)
     d->links->host->http_cancel(d->call); /* on_done() follows and connects again */
 }
 
-/* Something was received. Start the timer for a silent stream again. */
+/* Data has arrived. Restart the timer that detects a silent stream. */
 static void await_sign(struct rlog_incoming *d)
 {
     const struct mu_host *host = d->links->host;
@@ -98,8 +98,8 @@ on_headers(void *arg, int status, const struct mu_http_header *headers, size_t c
         return;
     }
     const struct rlog_incoming *other = status == 200 ? find_other(d, id) : NULL;
-    /* A refusal contains the replica's id, too. So this master notices when an address
-     * leads to itself, although it refuses to connect with itself. */
+    /* A refusal contains the replica's id, too. If this address leads to this master
+     * itself, the request is refused, and the id in the refusal reveals that. */
     bool was_counted = rlog_incoming_is_counted(d);
     d->is_self = id == d->links->cfg.id;
     d->alias_of = other != NULL ? id : 0;

@@ -21,7 +21,7 @@ struct rlog_links_config {
     void (*up)(void *arg, uint64_t id, const char *address);
     void (*down)(void *arg, uint64_t id);
     /* The result of rlog_links_known() may have changed. This callback is not called for
-     * changes by rlog_links_set(). */
+     * changes that rlog_links_set() makes. */
     void (*known)(void *arg);
     void (*message)(void *arg, uint64_t id, const void *data, size_t len);
     void *arg;

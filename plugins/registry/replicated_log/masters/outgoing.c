@@ -103,7 +103,8 @@ void rlog_outgoing_beat(struct rlog_links *l)
 
 static void refuse(struct rlog_links *l, struct mu_http_exchange *x, const char *why)
 {
-    /* The other side learns from this id whether it has called itself (incoming.c). */
+    /* With this id, the requesting master can detect that it has connected to itself
+     * (incoming.c). */
     char own[24];
     (void)snprintf(own, sizeof(own), "%" PRIu64, l->cfg.id);
     const struct mu_http_header header = {RLOG_REPLICA_HEADER, own};

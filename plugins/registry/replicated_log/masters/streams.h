@@ -20,7 +20,7 @@ struct rlog_incoming {
     char address[RLOG_ADDRESS_MAX];
     /* The replica at this address. 0: not connected. */
     uint64_t id;
-    /* The last connected replica, and when it was lost. */
+    /* The replica that was last connected, and when that connection was lost. */
     uint64_t last_id, lost_ms;
     /* The id of the replica at this address, if that replica is connected through another
      * address. Otherwise 0. */
@@ -47,9 +47,10 @@ struct rlog_outgoing {
     uint64_t id;
     char address[RLOG_ADDRESS_MAX];
     bool is_up; /* the owner got the event `up` */
-    /* The queue, sent up to out_at. `given` bytes of the current piece were passed to the
-     * server. is_draining: the piece is complete, and the queue waits until the server
-     * has sent most of it. */
+    /* `out` is the queue of frames. The bytes before out_at were passed to the HTTP
+     * server already. The server gets the queue in pieces, and has got `given` bytes of
+     * the current piece. is_draining is true while the queue waits for the server to send
+     * most of a complete piece. */
     struct mu_buf out;
     size_t out_at, given;
     bool is_draining;

@@ -32,7 +32,8 @@ void catchup_on_values(struct paxos *p, uint64_t from, const struct paxos_messag
     p->has_progress = true;
 }
 
-/* The snapshot is complete. Replace the map and the members by it. */
+/* The snapshot is complete. Replace the map and the members with those of the
+ * snapshot. */
 static void install(struct paxos *p)
 {
     chosen_replace(p, p->in.position, &p->in.members, &p->in.state);

@@ -57,8 +57,8 @@ static void put_quoted(struct mu_buf *out, const char *text, size_t len)
     mu_buf_putc(out, '"');
 }
 
-/* Append the pairs of the line, each after a blank. Only the format says where a value
- * begins and ends, because the value itself may contain blanks and '='. */
+/* Append the key=value pairs of the log line, each after a blank. Only the format says
+ * where a value begins and ends, because the value itself may contain blanks and '='. */
 static void put_fields(struct mu_buf *out, const char *line, const char *fmt, va_list ap)
 {
     for (const char *pair = strchr(fmt, ' '); pair != NULL;

@@ -25,9 +25,10 @@ enum paxos_effect_type {
     /* Another coordinator leads. The machine emits this effect only after a PAXOS_FX_LED
      * with status 0. */
     PAXOS_FX_FENCED,
-    /* level (enum mu_log_level), text, bytes: text is the whole line, for people. bytes
-     * has its pairs as a format for host->log that takes no arguments, such as `
-     * position=7 error="100%% full"`. */
+    /* level (enum mu_log_level), text, bytes: `text` is the whole log line. `bytes`
+     * contains only the key=value pairs of the line, as a format string for host->log
+     * that takes no arguments. Each pair begins with a blank, and each % is doubled, as
+     * in `error="100%% full"`. */
     PAXOS_FX_LOG,
 };
 
@@ -49,8 +50,8 @@ void paxos_effects_release(struct paxos_effects *fx);
 /* Add an effect to the current step. The caller fills in the rest of it. */
 struct paxos_effect *paxos_emit(struct paxos *p, enum paxos_effect_type type);
 /* Add a log line. fmt is "message" or "message: key=%s other=%u". The message is constant
- * and has no '='. If pairs follow, it has no ": " either. Each value is one conversion.
- */
+ * and has no '='. If key=value pairs follow, the message must not contain ": " either.
+ * Each value is one printf conversion. */
 void paxos_log(struct paxos *p, int level, const char *fmt, ...) MU_PRINTF(3, 4);
 
 #endif

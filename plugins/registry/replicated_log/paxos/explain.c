@@ -86,9 +86,10 @@ static bool is_at(const struct paxos *p, const char *address)
     return false;
 }
 
-/* Return the address of a STARTING peer whose set (the first members of its new log)
- * differs from this replica's set or lacks this replica. Return NULL if there is no such
- * peer. A set never changes, so these two replicas can never begin a log together. */
+/* A STARTING peer has a set: the first members of its new log. Return the address of a
+ * peer whose set differs from this replica's set or lacks this replica. Return NULL if
+ * there is no such peer. A set never changes, so these two replicas can never begin a log
+ * together. */
 static const char *differs(const struct paxos *p)
 {
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -143,9 +144,9 @@ static const struct paxos_peer *find_voter(const struct paxos *p)
     return NULL;
 }
 
-/* Return a connected peer that is RECOVERING. Such a peer has seen a log. If no replica
- * votes, the voting replica of that log was lost before the other replicas could read the
- * log. */
+/* Return a connected peer that is RECOVERING. Such a peer knows that a log exists. If no
+ * replica votes now, the replica that voted in that log must have been lost before the
+ * other replicas could read the log. */
 static const struct paxos_peer *recovering(const struct paxos *p)
 {
     for (size_t i = 0; i < p->peer_count; i++) {
@@ -244,8 +245,8 @@ void paxos_explain(const struct paxos *p, struct mu_buf *out)
     } else if (p->co.state == PAXOS_PROMISING || p->co.state == PAXOS_SETTLING ||
                (p->co.state == PAXOS_LEADING && p->co.proposals.count > 0 &&
                 p->now_ms - p->co.moved_ms >= 2 * PAXOS_RESEND_MS)) {
-        /* A leader always waits for some votes. Report the wait only if the oldest value
-         * has waited so long that it was sent again. */
+        /* A leader always waits for some votes. Report the wait only if the votes for the
+         * oldest value are so late that the value was sent again. */
         mu_buf_printf(out, "this master needs the promises or votes of %u of %u replicas",
                       p->members.quorum, p->members.count);
         name_away(p, out);

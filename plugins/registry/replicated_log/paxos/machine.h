@@ -122,8 +122,8 @@ struct paxos_coordinator {
     uint64_t next_ms;                  /* when next_members was set */
     /* The members entry was sent and is not chosen yet. Nothing is written after it. */
     bool writes_members;
-    /* The members entry changes the quorum. When it is chosen, the new members must
-     * promise. */
+    /* The members entry changes the quorum. When the entry is chosen, the coordinator
+     * must ask the new members for promises. */
     bool changes_quorum;
     bool has_begun; /* the epoch entry was proposed */
     /* The driver was notified that this coordinator leads. The flag remains set while the
@@ -231,8 +231,8 @@ struct paxos {
     /* The last ballot that this replica's coordinator has used. It outlives the
      * coordinator, because no ballot may be used twice. */
     struct paxos_ballot last_ballot;
-    /* The position and the epoch of the last client's batch that the coordinator has
-     * written (proposals.c). */
+    /* The position and the epoch of the last batch that the coordinator has written for a
+     * client (proposals.c). */
     struct {
         uint64_t epoch, position;
     } last_batch;

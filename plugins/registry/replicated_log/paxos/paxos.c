@@ -45,8 +45,8 @@ dispatch_message(struct paxos *p, uint64_t from, const struct paxos_message *m)
         }
         break;
     case PAXOS_MSG_PROMISE_ASK:
-        /* If the promised ballot is higher than the ballot of this replica's coordinator,
-         * that coordinator must stop, because the other coordinator may write other
+        /* This replica may promise a higher ballot than that of its own coordinator. In
+         * that case its own coordinator must stop, because the sender may write different
          * values. */
         if (votes_on_promise_ask(p, from, m)) {
             coordinator_saw(p, &m->ballot);
@@ -89,8 +89,8 @@ dispatch_message(struct paxos *p, uint64_t from, const struct paxos_message *m)
     }
 }
 
-/* The consequences of a message or a durable entry: commit what has been chosen, and then
- * let the coordinator go on. */
+/* After a message or a durable entry, commit the values that have been chosen. Then let
+ * the coordinator continue. */
 static void settle_progress(struct paxos *p)
 {
     if (p->has_progress) {
@@ -136,7 +136,7 @@ static void on_bytes(struct paxos *p, const struct paxos_event *ev)
         return;
     }
     struct paxos_peer *peer = peers_find(p, ev->peer);
-    /* A peer enters the table when it is up, and it is up when the streams in both
+    /* A peer enters the table when it is up, which means that the streams in both
      * directions work. A message that arrives earlier is dropped, as if it were lost. */
     if (peer != NULL && check_log(p, peer, m.log)) {
         on_message(p, ev->peer, &m);
@@ -314,8 +314,8 @@ void paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_effe
             tick(p);
             run_local(p);
         }
-        /* Only at the end of the step is it clear whether a WRITE has sent the committed
-         * position to the other replicas. */
+        /* This call comes at the end of the step, because any WRITE in the step may
+         * already have sent the committed position to the other replicas. */
         coordinator_end_of_step(p);
         paxos_journal_tidy(p);
     }
@@ -334,7 +334,7 @@ struct paxos *paxos_create(const struct paxos_config *cfg)
     struct paxos *p = plug_alloc(sizeof(*p));
     p->id = cfg->id;
     p->quorum = cfg->quorum;
-    /* The generator never leaves the state 0, so the seed must not be 0. */
+    /* The seed must not be 0, because the generator could never leave that state. */
     p->random = cfg->seed | 1;
     p->is_new = true;
     p->status = p->told_status = PAXOS_EMPTY;

@@ -1,5 +1,6 @@
-/* Random numbers from the seed of the machine. They only spread retries and choose peers
- * and rounds, so the source need not be secure. The code does no I/O. */
+/* Random numbers from the seed of the machine. The machine uses them only to vary the
+ * delays of retries, and to choose peers and the rounds of ballots. So the numbers need
+ * not be cryptographically secure. The code does no I/O. */
 #ifndef PAXOS_RANDOM_H
 #define PAXOS_RANDOM_H
 

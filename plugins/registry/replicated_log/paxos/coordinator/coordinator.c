@@ -149,11 +149,11 @@ static void begin_round(struct paxos *p)
         return;
     }
     /* The driver may ask to lead in the same epoch twice, but no ballot may be used
-     * twice: two different values could be written under it. So the round is higher than
-     * that of the last ballot, and of the ballot that this replica has promised. After a
-     * restart in the same epoch, a replica that is not a member remembers neither of
-     * these ballots. The first round is random, so that such a replica is unlikely to
-     * repeat a ballot. */
+     * twice: two different values could be written under it. So the new round must exceed
+     * the rounds of two ballots: the last ballot of this coordinator, and the ballot that
+     * this replica has promised. After a restart in the same epoch, a replica that is not
+     * a member remembers neither of these ballots. The first round is random, so that
+     * such a replica is unlikely to repeat a ballot. */
     uint32_t round = co->ballot.round;
     if (p->last_ballot.epoch == co->epoch && p->last_ballot.round > round) {
         round = p->last_ballot.round;
@@ -194,9 +194,10 @@ void coordinator_lead(struct paxos *p, uint64_t epoch, uint64_t token)
 /* Collect the accepted values of a PROMISED message. For each position, keep the value
  * with the highest ballot.
  *
- * A replica accepts values only in a window after its committed position. If that
- * position is higher than ours, we fetch the chosen values and ask again. So a record far
- * outside the window is invalid. */
+ * A replica accepts values only in a window after its committed position. If the sender's
+ * committed position is higher than ours, we fetch the chosen values and ask again. So a
+ * record far beyond our own window is either invalid or not needed yet, and we skip
+ * it. */
 static void gather(struct paxos *p, const struct paxos_message *m)
 {
     struct paxos_ring *gathered = &p->co.gathered;
@@ -225,8 +226,8 @@ static void gather(struct paxos *p, const struct paxos_message *m)
 
 static void fetch_to(struct paxos *p, uint64_t committed, uint64_t from)
 {
-    /* A leader knows all chosen values, because only it writes. If another replica has
-     * more of them, another coordinator has written. */
+    /* A leader knows all chosen values, because it is the only writer. If another replica
+     * has more chosen values, another coordinator must have written them. */
     if (p->co.has_led) {
         fenced(p, &p->promised);
         return;
@@ -257,7 +258,7 @@ void coordinator_on_promised(struct paxos *p,
     if (co->has_led && co->is_doubled) {
         /* Another coordinator of the same epoch has written after the members entry. The
          * map would accept its batches, because they have the same epoch. But our client
-         * has not seen these batches, so it must stop writing. */
+         * has not seen these batches, so our client must stop writing. */
         fenced(p, &p->promised);
     } else if (m->committed > p->committed) {
         fetch_to(p, m->committed, from);
@@ -305,12 +306,12 @@ void coordinator_on_ignored(struct paxos *p, uint64_t from, const struct paxos_m
 
 /* Write the values that wait for a position.
  *
- * A members entry is written alone. Later values wait until it is chosen, because the new
- * members vote on them. The entry itself waits until all earlier values are chosen. This
- * puts the entry at the first position that the next leader writes to, so that leader
- * decides about the entry at once. At a later position, an entry that only a minority has
- * accepted could survive the next leader's epoch. It could be chosen much later, when its
- * members are gone. */
+ * A members entry is written alone. The new members must vote on all later values, so
+ * these values wait until the entry is chosen. The entry itself waits until all earlier
+ * values are chosen. This puts the entry at the first position that the next leader
+ * writes to, so that leader decides about the entry at once. At a later position, an
+ * entry that only a minority has accepted could survive the next leader's epoch. Such an
+ * entry could be chosen much later, when the members that it names are gone. */
 static void write_waiting(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -335,8 +336,8 @@ static void write_waiting(struct paxos *p)
  * too, begin to lead.
  *
  * A later coordinator may find a batch of an earlier epoch that only a minority has
- * accepted, and choose it after the epoch entry. The entry makes such a batch harmless:
- * the map ignores batches of an earlier epoch (store_state.c). */
+ * accepted, and choose it after the epoch entry. The epoch entry makes such a batch
+ * harmless: the map ignores batches of an earlier epoch (store_state.c). */
 static void maybe_leading(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -365,12 +366,13 @@ static void maybe_leading(struct paxos *p)
 /* Write all gathered values again under this ballot, because each of them may be chosen
  * already. A position without a value gets PAXOS_NOTHING, so that there is no gap.
  *
- * The owner of the log may recover it twice in one epoch while it is open. A batch from
+ * While the log is open, its owner may call recover twice in one epoch. A batch from
  * before the second recovery may have been accepted by only a minority. The map would
  * still apply this batch, because its epoch is not over. A later leader could find the
  * batch and choose it after the values that follow the second recovery. To prevent this,
- * also fill all positions up to last_batch. (After a failed write, the log is opened
- * again and last_batch is lost. For this reason log.c fences the writer in that case.)
+ * also fill all positions up to last_batch, the last batch that this coordinator has
+ * written. (After a failed write, the log is opened again and last_batch is lost. For
+ * this reason log.c fences the writer in that case.)
  *
  * Stop after a members entry. The new members decide about later positions, so they must
  * first promise and report what they have accepted (members_changed). */
@@ -429,8 +431,8 @@ take_committed(struct paxos *p, const struct paxos_value *value, bool *asks_agai
     const struct paxos_proposal *prop = paxos_ring_get(&co->proposals, p->committed);
     /* The value was chosen by the votes that this coordinator has counted, or it was
      * learned from another replica. In both cases it must be the value that we have
-     * proposed: Paxos finds a chosen value before it writes another value. If the values
-     * differ, another coordinator is writing. */
+     * proposed, because a coordinator always proposes an already chosen value again
+     * instead of a new value. If the values differ, another coordinator is writing. */
     if (prop == NULL || !paxos_value_equal(prop->value, value)) {
         fenced(p, &p->promised);
         return;
@@ -456,10 +458,11 @@ void coordinator_saw(struct paxos *p, const struct paxos_ballot *ballot)
 /* The old members have promised this ballot, but the new members decide from here on. So
  * the coordinator usually begins another round.
  *
- * A leader has written the members entry itself. If the entry replaced one replica, the
- * leader continues without new promises (is_chosen() in proposals.c explains why). If the
- * quorum has changed, it must ask the new members: a quorum of the old members and a
- * quorum of the new members need not share a replica. */
+ * In the state LEADING, this coordinator has written the members entry itself. If the
+ * entry replaced one replica, the leader continues without new promises (is_chosen() in
+ * proposals.c explains why). If the quorum has changed, the leader must ask the new
+ * members for promises, because a quorum of the old members and a quorum of the new
+ * members need not share a replica. */
 static void members_changed(struct paxos *p, bool asks_again)
 {
     struct paxos_coordinator *co = &p->co;
@@ -469,10 +472,10 @@ static void members_changed(struct paxos *p, bool asks_again)
     }
     if (co->state == PAXOS_SETTLING) {
         /* If this coordinator wrote the entry, it has proposed nothing after it.
-         * Otherwise the members came with another replica's map. The values that we
-         * proposed under this ballot may then differ from the chosen ones, so we must not
-         * send COMMITTED, because that message means that the values under this ballot
-         * are chosen. */
+         * Otherwise the members came with another replica's snapshot, and the values that
+         * we proposed under this ballot may differ from the chosen values. In that case
+         * we must not send COMMITTED, because that message declares that the values of
+         * this ballot are chosen. */
         bool is_own = co->proposals.count == 0 && co->proposals.first == p->committed + 1;
         proposals_drop(p);
         if (is_own) {
@@ -586,8 +589,8 @@ static void tell_committed(struct paxos *p)
 /* Stop leading if a members entry cannot be chosen. Return true in that case.
  *
  * is_chosen() in proposals.c does not count the vote of the member that is replaced.
- * Suppose that another member dies and the replaced member returns. The old members now
- * have a quorum of votes, but the entry is not chosen. A new coordinator can make
+ * Suppose that another member dies and the replaced member returns. A quorum of the old
+ * members has now voted, but is_chosen() still returns false. A new coordinator can make
  * progress, because it counts all votes in the state SETTLING and asks the new members
  * for promises afterwards. So this coordinator stops. Its master may be elected again.
  * The values that wait behind the entry were not sent, so their outcome is known. */
@@ -610,9 +613,10 @@ static bool gives_up_members(struct paxos *p)
     return true;
 }
 
-/* Drop the planned members if they have waited too long to be written. They wait while
- * earlier values cannot be chosen. The replicas that were connected when the leader
- * planned the change may be gone after this wait, so the leader must decide again. */
+/* Drop a planned change of the members if it has waited too long to be written. The
+ * change waits while earlier values cannot be chosen. The replicas that were connected
+ * when the leader planned the change may be gone after this wait, so the leader must
+ * decide again. */
 static void forget_late_members(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;

@@ -23,8 +23,8 @@ void coordinator_on_ignored(struct paxos *p,
 /* A replica wants to be a member. */
 void coordinator_on_join(struct paxos *p, uint64_t from, const struct paxos_message *m);
 /* Another replica has committed all positions up to `committed`. The coordinator fetches
- * the values that it lacks, because they may change the members. The old members may be
- * gone, and a coordinator that asks them would never get a promise. */
+ * the missing values, because these values may change the members. Without these values,
+ * the coordinator might ask old members that are gone, and never get a promise. */
 void coordinator_heard(struct paxos *p, uint64_t from, uint64_t committed);
 void coordinator_peer_up(struct paxos *p, uint64_t peer);
 

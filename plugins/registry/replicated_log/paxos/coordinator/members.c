@@ -18,7 +18,8 @@ static bool is_away(const struct paxos *p, uint64_t id)
     return !peers_is_up(p, id) && p->now_ms - since_ms >= PAXOS_AWAY_MS;
 }
 
-/* The member's last known address. It may have moved since it became a member. */
+/* Return the member's last known address. The replica may have moved since it became a
+ * member. */
 static const char *address_of(const struct paxos *p, const struct paxos_member *m)
 {
     const struct paxos_peer *peer = peers_get(p, m->id);
@@ -30,12 +31,12 @@ static const char *address_of(const struct paxos *p, const struct paxos_member *
 
 /* ---- replacing one member ---- */
 
-/* Find the member that the replica `who` may replace, and store its id in *victim. This
- * is the member with the same address, provided that it is disconnected. If no member has
- * that address, it is the only member that has been disconnected for PAXOS_AWAY_MS.
- * Return true if such a member exists, or if no member has that address and the log has
- * fewer than 2Q-1 members. *victim may be set even if the result is false, because
- * refuse() uses it. */
+/* Find the member that the replica `who` may replace, and store its id in *victim. If a
+ * member has the same address as `who`, that member is the victim, and the result is true
+ * if the victim is disconnected. Otherwise the victim is a member that has been
+ * disconnected for PAXOS_AWAY_MS. In that case the result is true if there is exactly one
+ * such member, or if the log has fewer than 2Q-1 members (Q is the quorum). *victim may
+ * be set even if the result is false, because refuse() uses it. */
 static bool find_victim(struct paxos *p, const struct paxos_member *who, uint64_t *victim)
 {
     uint32_t away = 0;
@@ -80,8 +81,8 @@ bool members_replace(struct paxos *p,
         return false;
     }
     if (p->members.quorum == 1) {
-        /* No member would remain to vote for the new member. members_resize() makes this
-         * log grow instead. */
+        /* The log has only one member. If it were replaced, no member would remain to
+         * vote for the new member. members_resize() makes this log grow instead. */
         return false;
     }
     if (!find_victim(p, who, &victim)) {
@@ -123,8 +124,8 @@ static void add(const struct paxos *p, struct paxos_members *next, uint64_t id)
     (void)paxos_members_add(next, id, address_of(p, &m)); /* there is room for 2Q-1 */
 }
 
-/* Choose the 2Q-1 members that --quorum of this master asks for. Return false if that is
- * not possible yet. All of them must be ready, so that the resized log can at once
+/* Choose 2Q-1 members, where Q is this master's --quorum. Return false if that is not
+ * possible yet. All chosen members must be ready, so that the resized log can at once
  * survive the loss of Q-1 members. */
 static bool choose(const struct paxos *p, struct paxos_members *next)
 {

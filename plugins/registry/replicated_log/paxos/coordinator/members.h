@@ -12,11 +12,11 @@
 MU_NODISCARD bool members_replace(struct paxos *p,
                                   const struct paxos_member *who,
                                   struct paxos_members *next);
-/* Choose the members that --quorum of this master asks for. Return false if the log has
+/* Choose as many members as this master's --quorum requires. Return false if the log has
  * that number of members already, or cannot be resized yet. */
 MU_NODISCARD bool members_resize(struct paxos *p, struct paxos_members *next);
-/* Append why the log does not have the number of members that --quorum of this master
- * asks for. */
+/* Append a text that explains why the log does not have as many members as this master's
+ * --quorum requires. */
 void members_explain(const struct paxos *p, struct mu_buf *out);
 
 #endif

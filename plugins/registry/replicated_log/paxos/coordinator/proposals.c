@@ -118,7 +118,8 @@ void proposals_resend(struct paxos *p)
     for (uint32_t i = 0; i < p->members.count; i++) {
         proposals_resend_to(p, p->members.v[i].id, PAXOS_RESEND_MS);
     }
-    /* All members share sent_ms, so it changes only after the loop over the members. */
+    /* A proposal has one sent_ms for all members, so update it only after the loop over
+     * the members. */
     for (uint64_t at = co->proposals.first; at < paxos_ring_end(&co->proposals); at++) {
         struct paxos_proposal *prop = paxos_ring_get(&co->proposals, at);
         if (p->now_ms - prop->sent_ms >= PAXOS_RESEND_MS) {

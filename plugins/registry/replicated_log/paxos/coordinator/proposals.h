@@ -15,14 +15,14 @@ void proposals_queue(struct paxos *p, const void *data, size_t len, uint64_t tok
 void proposals_write_waiting(struct paxos *p);
 /* Send a value that no client waits for. */
 void proposals_write(struct paxos *p, struct paxos_value *value);
-/* Send a proposal to the peer again if the peer has not accepted it and it was sent at
- * least older_than_ms ago. */
+/* Resend the proposals that this peer has not accepted. Skip proposals that were sent
+ * less than older_than_ms ago. */
 void proposals_resend_to(struct paxos *p, uint64_t peer, uint64_t older_than_ms);
-/* Send all members the proposals that they have not accepted for a while. */
+/* Resend to each member the proposals for which its vote is overdue. */
 void proposals_resend(struct paxos *p);
 
-/* A member has accepted the value at this position. Return true if this vote has decided
- * that the value is chosen. */
+/* A member has accepted the value at this position. Return true if this vote completes
+ * the quorum, so that the value is chosen. */
 bool proposals_count_vote(struct paxos *p, uint64_t from, uint64_t position);
 /* Return the proposal for position committed + 1, if it is chosen. Values are committed
  * in the order of their positions, so a chosen value waits for the earlier values. */
@@ -30,7 +30,7 @@ const struct paxos_proposal *proposals_next_chosen(const struct paxos *p);
 
 /* The first proposal was committed. Answer its client. */
 void proposals_shift(struct paxos *p);
-/* Forget the proposals. No client may wait for them. */
+/* Forget the proposals. Call this only if no client is waiting for them. */
 void proposals_drop(struct paxos *p);
 /* Answer all clients. Values that were not sent get `status`. Values that were sent get
  * `in_flight_status`. */

@@ -49,9 +49,9 @@ static size_t count_heard(const struct paxos *p, bool *is_asked)
 }
 
 /* The operator restarts the masters with the new --quorum one after the other. The master
- * that has the needed log may be restarting, and its stop may have caused this election.
- * So the wait begins with the election (co.since_ms), not with the start of this
- * master. */
+ * with the log that the operator wants to keep may be restarting, and that restart may
+ * have caused this election. So the wait for silent masters begins with the election
+ * (co.since_ms), not with the start of this master. */
 bool rival_logs_allow_leading(struct paxos *p)
 {
     bool is_asked;

@@ -14,8 +14,9 @@ void peer_status_ask(struct paxos *p)
 
 void peer_status_on_ask(struct paxos *p, uint64_t from)
 {
-    /* The id is not durable yet. After a crash this replica would have another id, and
-     * the asking replica would wait for a replica that does not exist. */
+    /* Do not answer until this replica's id is durable. Otherwise this replica could have
+     * another id after a crash, and the asking replica would wait for a replica that does
+     * not exist. */
     if (!p->is_named) {
         return;
     }

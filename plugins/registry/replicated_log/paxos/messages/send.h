@@ -10,8 +10,8 @@ struct paxos;
 /* The name of this replica's log. 0: it has none yet. */
 uint64_t paxos_own_log(const struct paxos *p);
 /* Send a message. The caller releases m afterwards. If the receiver is this replica
- * itself, the contents of m are moved out of it, and paxos_step() delivers them before it
- * returns. A message to a peer that is down is lost. */
+ * itself, this function takes over the contents of m, and paxos_step() delivers the
+ * message in the same step. A message to a peer that is down is lost. */
 void paxos_send(struct paxos *p, uint64_t to, struct paxos_message *m);
 /* Send a message to all peers that are up. */
 void paxos_send_all(struct paxos *p, const struct paxos_message *m);

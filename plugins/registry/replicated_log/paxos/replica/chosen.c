@@ -21,8 +21,8 @@ static void keep(struct paxos *p, struct paxos_value *value)
     }
 }
 
-/* A replica votes while it is a member. The journal needs no STATUS entry: a replay
- * applies the members entry again. */
+/* A replica votes while it is a member. This change of the status needs no STATUS entry
+ * in the journal, because a replay applies the members entry again. */
 static void follow_members(struct paxos *p)
 {
     bool is_member = paxos_members_find(&p->members, p->id) >= 0;
@@ -47,7 +47,7 @@ static void follow_members(struct paxos *p)
 
 int chosen_apply(struct paxos *p, struct paxos_value *value, struct mu_error *err)
 {
-    /* If the value is invalid, the replica must stop at the position before it. So apply
+    /* If the value is invalid, the replica must stop at the previous position. So apply
      * the value before the position counts as committed. */
     int rc = 0;
     struct paxos_members members = {0};

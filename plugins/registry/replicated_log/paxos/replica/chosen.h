@@ -9,7 +9,8 @@
 /* Apply the value of position committed + 1. */
 MU_NODISCARD int
 chosen_apply(struct paxos *p, struct paxos_value *value, struct mu_error *err);
-/* Replace everything up to this position by a map. state is moved into the machine. */
+/* Replace all values up to this position with a snapshot of the map. The machine takes
+ * over the contents of `state`. */
 void chosen_replace(struct paxos *p,
                     uint64_t position,
                     const struct paxos_members *members,
@@ -18,10 +19,10 @@ void chosen_replace(struct paxos *p,
  * epoch, promise the map's epoch and return true. In that case a coordinator of an
  * earlier epoch must stop.
  *
- * The map ignores batches of an epoch that is lower than its own (store_state.c). So such
- * a coordinator would write in vain. Promises alone do not stop it: after a members entry
- * there may be a quorum of replicas that the coordinator of the later epoch never asked
- * for a promise. */
+ * The map ignores batches whose epoch is lower than the map's epoch (store_state.c). So
+ * such a coordinator would write in vain. Ordinary promises are not enough to stop that
+ * coordinator. After a change of the members, there may be a quorum of replicas that were
+ * never asked to promise the later epoch. */
 bool chosen_promise_epoch(struct paxos *p);
 /* Write the committed position to the journal. */
 void chosen_store_position(struct paxos *p);

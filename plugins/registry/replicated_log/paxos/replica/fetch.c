@@ -10,7 +10,8 @@
 static void ask(struct paxos *p)
 {
     p->fetch.asked_ms = p->now_ms;
-    /* Position 1 asks for a map, which contains the members. */
+    /* A request for position 1 is answered with a snapshot, which contains the
+     * members. */
     p->fetch.position = p->members.count == 0 ? 1 : p->committed + 1;
     bool in_parts = p->in.parts != 0;
     struct paxos_message m = {

@@ -116,7 +116,8 @@ static void collect(struct paxos *p, struct paxos_members *set)
     set->log = set->v[0].id;
 }
 
-/* Return true if all replicas of this replica's set are STARTING with the same set. */
+/* This replica's set lists the first members of its new log. Return true if all of these
+ * members are STARTING with the same set. */
 static bool all_agree(struct paxos *p)
 {
     for (uint32_t i = 0; i < p->members.count; i++) {

@@ -1,6 +1,6 @@
-/* Writes entries to the journal, and remembers what this replica does when each of them
- * is durable. So a replica never promises or votes before its disk has the record. This
- * module does no I/O: ../../driver.c does the writing. */
+/* Writes entries to the journal, and remembers what this replica must do when each entry
+ * becomes durable. In this way a replica never sends a promise or a vote before the entry
+ * is on its disk. This module does no I/O: ../../driver.c does the writing. */
 #ifndef PAXOS_JOURNAL_H
 #define PAXOS_JOURNAL_H
 

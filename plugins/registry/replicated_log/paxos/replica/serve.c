@@ -21,13 +21,13 @@ static void send_values(struct paxos *p, uint64_t to, uint64_t from_position)
     paxos_message_release(&m);
 }
 
-/* Send one part of a snapshot. needed is the first position that the receiver does not
- * have. position and part say which snapshot and part it asks for. Position 0 asks for a
- * new snapshot.
+/* Send one part of a snapshot. `needed` is the first position that the receiver does not
+ * have. `position` and `part` identify the snapshot and the part that the receiver asks
+ * for. Position 0 asks for a new snapshot.
  *
- * Several receivers share one snapshot, as long as this replica keeps the values after
- * it. If each receiver got a new snapshot, two receivers could keep replacing each
- * other's snapshot, and neither would finish. */
+ * Several receivers share one snapshot, as long as this replica keeps the values that
+ * follow the snapshot. If each receiver got a new snapshot, two receivers could keep
+ * replacing each other's snapshot, and neither would finish. */
 static void
 send_part(struct paxos *p, uint64_t to, uint64_t needed, uint64_t position, uint32_t part)
 {

@@ -36,8 +36,8 @@ void votes_shift(struct paxos *p)
 
 /* ---- answers ---- */
 
-/* A replica votes only when its status is durable, too (told_status). Otherwise, it could
- * forget after a crash that it was allowed to vote, although it has voted. */
+/* A replica votes only when its status VOTING is durable (told_status). Otherwise it
+ * could vote, crash, and restart without knowing that it is a voting replica. */
 static bool may_vote(const struct paxos *p)
 {
     return p->status == PAXOS_VOTING && p->told_status == PAXOS_VOTING;
