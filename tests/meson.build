@@ -1,4 +1,4 @@
-# Suites: lint unit contract sim model runtime oot abi stored integration fuzz. Each area has a folder of its own under its suite.
+# README.md lists the folders and the suites that their tests belong to.
 dep_cmocka = dependency('cmocka', required: get_option('tests'))
 test_inc = [inc_public, inc_core, include_directories('.')]
 busy_args = ['-Wno-conversion', '-Wno-missing-prototypes', '-Wno-float-conversion']

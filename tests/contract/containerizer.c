@@ -1,7 +1,7 @@
 /* The contract of containerizer plugins (core/include/muster/kind/containerizer.h),
- * tested with real containers. contract_kit.h says how the suite is run, and
- * containerizer.h what each plugin must provide for it. After every test all containers
- * are destroyed, and nothing may be left of them. */
+ * tested with real containers. contract_kit.h explains how to run the suite.
+ * containerizer.h lists what the suite needs for each plugin. After every test all
+ * containers are destroyed, and nothing may be left of them. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -116,8 +116,8 @@ static void signal_reaches_the_command(void **state)
     run_assert_file(r, "stdout", "ready\ncaught\n");
 }
 
-/* The program is started by two shells. Both must wait for it, so the plugin must not
- * kill them before the program has stopped. */
+/* The program runs inside two nested shells. Both shells must wait for the program, so
+ * the plugin must not kill the shells before the program has stopped. */
 static void program_below_shells_has_time_to_stop(void **state)
 {
     struct world *w = *state;
@@ -181,7 +181,8 @@ static void destroy_twice_answers_twice(void **state)
     assert_false(factory->is_left(&r->id));
 }
 
-/* Destroy the container at once, and then after more and more iterations of the loop. */
+/* The first container is destroyed at once. Each later container is destroyed after one
+ * more iteration of the event loop. */
 static void destroy_during_launch_answers_both_and_leaves_nothing(void **state)
 {
     struct world *w = *state;
@@ -306,8 +307,8 @@ static void end_while_the_agent_is_away_is_reported_with_its_status(void **state
 static void output_over_restarts_is_neither_lost_nor_doubled(void **state)
 {
     struct world *w = *state;
-    /* The command writes during each restart, and waits for its end before it goes far.
-     */
+    /* The command writes during each restart. After 250 more lines, the command waits for
+     * a file that the test creates after the restart. */
     struct run *r =
         run_launch(w, "i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo $i; echo $i >&2; "
                       "case $i in 350|650|950|1250|1550) "

@@ -195,8 +195,8 @@ static void environment_is_the_tasks_with_the_specs_on_top(void **state)
     program_release(&p);
 }
 
-/* Prints the directory, user, limits and namespaces. The task and a program beside it run
- * the same commands, and must print the same. */
+/* Prints the directory, user, limits and namespaces. The task and a program in the task's
+ * container both run these commands, and must print the same output. */
 #define PLACE                                                                            \
     "pwd; id -u; id -g; id -G; umask; ulimit -n; echo \"$GREETING $MESOS_SANDBOX\"; "    \
     "for n in pid mnt net ipc uts; do readlink /proc/self/ns/$n; done; "
@@ -287,7 +287,8 @@ static void end_of_its_time_ends_all_that_the_program_started(void **state)
     struct run *r = run_idle(*state);
     int alive = run_open_alive(r);
     bool has_run = false;
-    /* On a busy machine, the time may be over before the program has started others. */
+    /* On a busy machine, the timeout may expire before the program has started its
+     * children. */
     for (uint32_t timeout_ms = 1000; !has_run; timeout_ms *= 2) {
         program_begin(&p, r, FAMILY, (struct mu_exec_spec){.timeout_ms = timeout_ms});
         program_wait(&p);
@@ -348,7 +349,8 @@ static void ended_or_unknown_container_is_refused(void **state)
     assert_int_equal(program_ask(&p, &unknown, &spec), -ESRCH);
 }
 
-/* Destroy the container at once, and then after more and more milliseconds. */
+/* The first container is destroyed at once. Each later container is destroyed one
+ * millisecond later than the previous container. */
 static void destroy_while_a_program_starts_leaves_nothing(void **state)
 {
     struct world *w = *state;

@@ -13,7 +13,7 @@ static void fill(struct mu_task_info *task, const char *command)
     task->command.value = mu_xstrdup(command);
 }
 
-/* The program has no images. */
+/* The launch fails, because the external program does not support images. */
 static void fill_failing(struct mu_task_info *task)
 {
     fill(task, "true");

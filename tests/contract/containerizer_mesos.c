@@ -35,8 +35,9 @@ static void set_nobody(struct mu_task_info *task)
 }
 
 /* Return true if this file of the process contains the text. The supervisor has the
- * container's id in its arguments, and the command has it in its environment, as a part
- * of the sandbox's path. A zombie has neither, so it does not count. */
+ * container's id in its arguments, and the command has the id in its environment, as a
+ * part of the sandbox's path. A zombie has neither arguments nor an environment, so it
+ * never matches. */
 static bool mentions(const char *pid, const char *file, const char *text)
 {
     static char content[65536];
@@ -81,8 +82,8 @@ static bool is_left(const struct mu_container_id *id)
     return process_mentions(id->s);
 }
 
-/* The plugin needs root to limit memory. With --launcher=posix it never does: meson.build
- * sets MU_NATIVE_POSIX for that run. */
+/* The plugin needs root to limit memory. With --launcher=posix the plugin never limits
+ * memory. meson.build sets MU_NATIVE_POSIX for the run with that flag. */
 static bool has_memory_limit(void)
 {
     bool is_available = access("/sys/fs/cgroup/memory/muster", W_OK) == 0 ||

@@ -55,7 +55,7 @@ static void begin_shell(struct program *p, struct run *r)
     clear(p);
 }
 
-/* An engine may set the size after the program has started. */
+/* A Docker engine may set the terminal's size after the program has started. */
 #define WAIT_FOR_SIZE                                                                    \
     "until [ \"$(stty size 2>/dev/null)\" = '33 111' ]; do sleep 0.05; done; "
 
@@ -132,7 +132,7 @@ static void control_c_interrupts_the_program_in_the_foreground(void **state)
     struct program p;
     struct run *r = run_idle(*state);
     begin_shell(&p, r);
-    /* The second shell says when the job is in the foreground. */
+    /* The inner shell prints "begun" when its job is in the foreground. */
     program_write(&p, r, "sh -c 'echo be\"\"gun; exec sleep 1000'\n");
     wait_for(&p, "begun");
     clear(&p);
@@ -149,7 +149,8 @@ static void control_z_stops_a_job_that_can_continue(void **state)
     struct program p;
     struct run *r = run_idle(*state);
     begin_shell(&p, r);
-    /* The outer shell waits for the inner one, which says when it runs again. */
+    /* The interactive shell waits for the inner shell. The inner shell prints "got it"
+     * when it runs again. */
     program_write(&p, r, "sh -c 'echo be\"\"gun; read x; echo got $x'\n");
     wait_for(&p, "begun");
     clear(&p);

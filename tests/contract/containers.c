@@ -370,8 +370,9 @@ void run_assert_counted(const struct run *r, const char *name, int from, int to)
 
 void run_wait_pid_gone(const struct run *r)
 {
-    /* Not every plugin knows the process. Then the container's last line has to do. The
-     * host has no plugin at the moment, so it cannot wait for us. */
+    /* Not every plugin reports the process id. Without an id, wait for the last line of
+     * the container's output instead. No instance of the plugin exists at this moment, so
+     * this function waits with poll() and does not run the host's loop. */
     for (unsigned i = 0; r->pid == 0 && i < TEST_LIMIT_MS / 20; i++) {
         mu_auto_free char *text = run_read_file(r, "stdout");
         if (strstr(text, "2\n") != NULL) {

@@ -1,11 +1,11 @@
 /* The environment for tests of containerizers. A `world` has a real host, one instance of
  * the plugin, and a `run` for each container, which stores all events of that container.
- * The callbacks check the rules for every event: it comes once, in order, and never
- * inside the call that asked for it.
+ * The callbacks check the rules for every event: an event arrives once, in order, and
+ * never inside the call that caused it.
  *
  * world_setup() runs before each test and world_teardown() after it. world_teardown()
- * destroys the remaining containers, and fails if it finds anything of them afterwards.
- */
+ * destroys the remaining containers, and fails if it finds remains of a container
+ * afterwards. */
 #ifndef TESTS_CONTRACT_CONTAINERS_H
 #define TESTS_CONTRACT_CONTAINERS_H
 
@@ -23,9 +23,10 @@ struct run {
 
     bool was_asked, launched, exited, destroyed, recovered;
     int launch_status, destroy_status;
-    char text[512]; /* of a failed launch */
+    char text[512]; /* the error text of a failed launch */
     int64_t pid;
-    /* recover() reported that the container runs, or how it ended. */
+    /* recovered_running: recover() has reported that the container runs. recovered_how:
+     * recover() has reported how the container ended. */
     bool recovered_running, recovered_how;
     struct mu_container_exit how;
     char how_text[512];
@@ -49,8 +50,9 @@ void world_load(int argc, char **argv);
 int world_setup(void **state);
 int world_teardown(void **state);
 void world_begin_instance(struct world *w);
-/* Let the plugin recover these containers, and wait until it has finished. launched: the
- * plugin had answered their launch before the restart. */
+/* Let the plugin recover these containers, and wait until the recovery has finished. Pass
+ * true for `launched` if the plugin had answered the launch of these containers before
+ * the restart. */
 void world_recover(struct world *w,
                    struct run *const *known,
                    size_t count,
@@ -65,7 +67,7 @@ struct mu_container_spec run_spec(const struct run *r);
 void run_ask_launch(struct run *r);
 /* Create a run with this shell command and request its launch. */
 struct run *run_begin(struct world *w, const char *command);
-/* The same, and wait until the container runs. */
+/* Call run_begin(), and wait until the container runs. */
 struct run *run_launch(struct world *w, const char *command);
 void run_wait_exit(struct run *r);
 /* Wait until the main process has ended. This needs no event from the plugin. */

@@ -99,7 +99,7 @@ static void virtual_timer_cancel(const struct mu_host *h, struct mu_timer *t)
     }
 }
 
-/* Let the next timer expire. Return false if there is none. */
+/* Let the next timer expire. Return false if no timer is running. */
 static bool virtual_turn(struct kit *k)
 {
     struct mu_timer *t = k->timers;

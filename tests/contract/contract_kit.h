@@ -5,11 +5,10 @@
  *     contract_registry PATH/registry_x.so [virtual] [durable] [--flag=value...]
  *
  * virtual: the host has no loop, and its time jumps to the next timer.
- * durable: a new instance still has the data that the last one has acknowledged.
+ * durable: a new instance still has the data that the previous instance acknowledged.
  *
- * An '@' in a flag's value is replaced by a number that is new for every host. With it, a
- * flag can name a path of its own on a server that all tests of the run share.
- */
+ * An '@' in a flag's value is replaced by a number that is new for every host. So each
+ * test can use its own path on a server that all tests of the run share. */
 #ifndef TESTS_CONTRACT_KIT_H
 #define TESTS_CONTRACT_KIT_H
 
@@ -34,7 +33,7 @@ struct kit {
     /* Only for the virtual host. */
     struct mu_host table;
     uint64_t now_ms;
-    struct mu_timer *timers; /* by due time, then by order of start */
+    struct mu_timer *timers; /* sorted by due time, then by start */
     int64_t wall_back_ms;    /* how far the wall clock was set back */
 };
 
@@ -52,7 +51,7 @@ void kit_destroy(struct kit *k, bool was_started);
 void kit_host_close(struct kit *k);
 
 /* Run the host until *flag is true. Return false if nothing is left that could set the
- * flag, or if it takes too long. */
+ * flag, or if the wait times out. */
 bool kit_run_until(struct kit *k, const bool *flag);
 /* Let the host run for a moment. A test calls this to show that something does not
  * happen. */

@@ -1,5 +1,5 @@
 /* The contract of election plugins (core/include/muster/kind/election.h), for one
- * instance. contract_kit.h says how the suite is run. */
+ * instance. contract_kit.h explains how to run the suite. */
 #include <errno.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -18,8 +18,8 @@
 
 static struct kit kit;
 
-/* One candidate and the events that it got. `heard` lists them as text, such as
- * "elected,leader a,lost,". */
+/* One candidate and the events that it has received. `heard` lists the events as text,
+ * such as "elected,leader a,lost,". */
 struct subject {
     const struct mu_election_ops *ops;
     struct mu_buf heard;
@@ -106,7 +106,8 @@ static void heard_members(void *arg, const struct mu_member *const *members, siz
 
 static const struct mu_election_events events = {heard_elected, heard_lost, heard_leader};
 
-/* Stand for election. The plugin must copy the texts, because they are overwritten. */
+/* Stand for election. The plugin must copy the strings, because this function overwrites
+ * them after the call. */
 static int contend(struct subject *s, const char *id, struct mu_error *err)
 {
     mu_auto_free char *text = mu_xstrdup(id);
@@ -239,7 +240,7 @@ static void candidate_is_a_member_until_it_withdraws(void **state)
     s->has_no_member = false;
     withdraw(s);
     assert_true(kit_run_until(&kit, &s->has_no_member));
-    /* A member of the same process that comes back is the new one. */
+    /* When the same process stands for election again, the list contains its new id. */
     s->has_member = false;
     contend_ok(s, "b");
     assert_true(kit_run_until(&kit, &s->has_member));
@@ -365,7 +366,8 @@ static void later_instance_has_a_higher_epoch(void **state)
     uint64_t first = s->epoch;
     kit_destroy(&kit, true);
     assert_int_equal(s->lost, 1);
-    /* Some epochs come from the clock. A real process takes longer than 2 ms to start. */
+    /* Some plugins derive the epoch from the clock, so let 2 ms pass. A real process
+     * takes longer than that to restart. */
     bool is_later = false;
     (void)kit.host->timer_start(kit.host, 2, kit_set_flag, &is_later);
     assert_true(kit_run_until(&kit, &is_later));

@@ -1,4 +1,4 @@
-# One suite per plugin kind, run on every implementation that was built. Arguments: see contract_kit.h.
+# One suite per plugin kind, run on every implementation that was built. contract_kit.h explains the arguments.
 if dep_cmocka.found()
     contract_exe = {}
     contract_world = static_library('contract_world', 'containers.c', 'containerizer_docker.c', 'containerizer_external.c', 'containerizer_mesos.c', 'contract_kit.c', 'programs.c',
@@ -34,7 +34,7 @@ if dep_cmocka.found()
         test('replicated_log', contract_exe['replicated_log'], args: plugin_targets['registry_replicated_log'],
             suite: 'contract', timeout: 120)
     endif
-    # The real thing is needed: with-dockerd skips, or fails when MU_REQUIRE says so.
+    # These suites run real containers. Without a Docker engine, with-dockerd skips its test, or fails it if MU_REQUIRE contains "docker".
     foreach name : ['containerizer', 'containerizer_exec', 'containerizer_terminal']
         contract_exe += {name: executable('contract_' + name, name + '.c', link_with: contract_world,
             dependencies: [test_dep, dep_dl])}

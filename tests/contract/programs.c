@@ -33,7 +33,7 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
 {
     struct program *p = arg;
     assert_true(p->was_asked);
-    assert_false(p->ended); /* once */
+    assert_false(p->ended); /* the event arrives only once */
     assert_non_null(how->message);
     assert_true(how->message[0] != '\0');
     p->how = *how;
@@ -138,8 +138,8 @@ int run_open_alive(const struct run *r)
 void run_assert_family_is_gone(int fd)
 {
     struct pollfd p = {.fd = fd, .events = POLLIN};
-    /* The reader of a FIFO gets POLLHUP when the last process that had it open has
-     * ended. */
+    /* The reader of a FIFO gets POLLHUP when the last process that had the FIFO open for
+     * writing has ended. */
     assert_int_equal(poll(&p, 1, TEST_LIMIT_MS), 1);
     assert_true((p.revents & POLLHUP) != 0);
     close(fd);

@@ -37,14 +37,14 @@ struct run *run_idle(struct world *w);
 void run_make_file(const struct run *r, const char *name);
 
 /* Starts three kinds of processes that keep the FIFO `alive` open: the program itself, a
- * child in another session, and a child in another session whose parent has ended. */
+ * child in another session, and an orphan in another session. */
 #define FAMILY                                                                           \
     "exec 3>$MESOS_SANDBOX/alive; trap '' TERM HUP; setsid sleep 1000 & "                \
     "(setsid sleep 1000 &); echo up; sleep 1000"
 
-/* Create the FIFO in the sandbox and open it for reading. */
+/* Create the FIFO `alive` in the sandbox and open it for reading. */
 int run_open_alive(const struct run *r);
-/* Wait until the whole family has ended, and close the FIFO. */
+/* Wait until all processes that FAMILY started have ended, and close the FIFO. */
 void run_assert_family_is_gone(int fd);
 
 #endif

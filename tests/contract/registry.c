@@ -1,5 +1,5 @@
 /* The contract of registry plugins (core/include/muster/kind/registry.h). contract_kit.h
- * says how the suite is run. */
+ * explains how to run the suite. */
 #include <errno.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -22,7 +22,7 @@ static const struct mu_registry_ops *ops;
 
 #define PENDING 12345 /* not a real status: there is no answer yet */
 
-/* A store, and how often it was told that it is fenced. */
+/* A store, and the number of `fenced` events that it has received. */
 struct subject {
     struct mu_registry_store *store;
     size_t fenced;
@@ -50,7 +50,7 @@ struct answer {
     void *then_arg;
 };
 
-/* The order in which the answers came. */
+/* The order in which the answers arrived. */
 struct order {
     const struct answer *v[64];
     size_t count;
@@ -528,7 +528,8 @@ static void close_answers_all_that_is_under_way_first(void **state)
     close_store(&s);
     assert_true(recovered.is_done);
     mu_buf_release(&recovered.entries);
-    bool is_open = true; /* the first commits succeed, and all after them are cancelled */
+    /* Once a commit has been cancelled, all later commits must be cancelled too. */
+    bool is_open = true;
     for (int i = 0; i < 10; i++) {
         assert_true(answers[i].is_done);
         assert_true(answers[i].status == (is_open ? 0 : -ECANCELED) ||
@@ -556,7 +557,7 @@ static void store_that_never_recovered_can_be_closed(void **state)
     close_store(&s);
 }
 
-/* Each callback calls the store again: recover, commit, recover, close. */
+/* Each callback makes the next call of this chain: recover, commit, recover, close. */
 struct chain {
     struct subject s;
     struct answer recovered, committed, again;

@@ -4,9 +4,8 @@
  * Run as: replicated_log PATH/registry_replicated_log.so
  *
  * The kill test runs this program again as its child. The child commits batches that
- * store the same growing number under two keys. It writes each number to a pipe when the
- * registry has acknowledged it.
- */
+ * store the same growing number under two keys. The child writes each number to a pipe
+ * when the registry has acknowledged that number's batch. */
 #include <errno.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -232,8 +231,8 @@ static void log_is_rewritten_when_most_of_it_is_dead(void **state)
     close_store(s);
 }
 
-/* This happens when a leader loses the leadership and is elected again before its first
- * recovery has an answer. */
+/* Two recoveries overlap when a leader loses the leadership and is elected again before
+ * its first recovery has an answer. */
 static void later_recovery_of_a_store_is_not_ended_by_its_earlier_one(void **state)
 {
     (void)state;
@@ -291,7 +290,8 @@ static void full_disk_is_named_and_a_new_open_goes_on(void **state)
     put(s, value, sizeof(value), &r);
     assert_int_equal(r.status, -EFBIG);
     assert_non_null(strstr(r.text, *state));
-    put(s, "2", 1, &r); /* it would fit, but a store that has failed stays failed */
+    /* This value would fit, but a store that has failed stays failed. */
+    put(s, "2", 1, &r);
     assert_int_equal(r.status, -EFBIG);
     recover(s, 2, &r);
     assert_int_equal(r.status, -EFBIG);
@@ -312,8 +312,8 @@ static void full_disk_is_named_and_a_new_open_goes_on(void **state)
     close_store(s);
 }
 
-/* The plugin must not create a new log, because it would look like a cluster without
- * apps. */
+/* The plugin must not create a new log, because an empty log would look like a cluster
+ * without apps. */
 static void log_that_is_deleted_while_closed_is_not_begun_anew(void **state)
 {
     struct mu_registry_store *s = open_store("master");
@@ -505,7 +505,7 @@ static int writer_main(const char *work_dir, const char *epoch_text)
         fprintf(stderr, "%s\n", err.text);
         return 2;
     }
-    return uv_run(&loop, UV_RUN_DEFAULT); /* until it is killed */
+    return uv_run(&loop, UV_RUN_DEFAULT); /* until the parent kills this process */
 }
 
 /* Return the last number that the child reported as acknowledged, or 0. */

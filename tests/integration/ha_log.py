@@ -1,6 +1,6 @@
-"""Three masters that keep the registry on their own log: --registry=replicated_log --quorum=2, found through ZooKeeper or by --log_peers.
+"""Three masters keep the registry in their own replicated log (--registry=replicated_log --quorum=2). They find each other through ZooKeeper.
 
-Run below with-zookeeper 3. A client writes all the while; at the end each change that was acknowledged is there."""
+Run under with-zookeeper 3. A client writes during the faults. At the end, every acknowledged change must still be there."""
 import os
 import shutil
 import time
@@ -72,7 +72,7 @@ def a_lost_disk_comes_back_as_a_new_replica():
             wait(lambda: votes(node, 2), f"{node.name} has read the logs and votes", 60)
             writes.more()
         other = third(c, node, c.wait_leader())
-        other.kill()  # now the two that lost their disks may be needed
+        other.kill()  # now the quorum may need the two masters that lost their disks
         c.wait_write()
         writes.more()
         other.start()
@@ -116,7 +116,7 @@ def a_machine_is_replaced():
             wait(lambda: votes(new, 2), "the new machine votes", 90)
             c.masters[c.masters.index(old)] = new
             writes.more()
-            c.wait_leader().kill()  # one of the two that were there before: the new one is needed
+            c.wait_leader().kill()  # the leader is one of the two old masters, so the quorum now needs the new master
             c.wait_write()
             writes.more()
             for m in c.masters:

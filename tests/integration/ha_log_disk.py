@@ -1,6 +1,6 @@
-"""A disk of a master that is full, below the replicated log: the others go on, it says what is wrong, and it comes back by itself.
+"""The disk with a master's replicated log is full. The other masters continue. The affected master reports the problem, and recovers by itself when space is free.
 
-Run below with-zookeeper 3: each work_dir is a small file system of its own, in the mount namespace made for the test."""
+Run under with-zookeeper 3. Each work_dir is a separate small file system, mounted in the test's own mount namespace."""
 import shutil
 import subprocess
 
@@ -33,7 +33,7 @@ def filler(c, node):
 
 
 def fill(c, node):
-    """Not a byte is left."""
+    """Fill the master's disk completely."""
     with open(filler(c, node), "wb", buffering=0) as f:
         try:
             while True:
@@ -47,7 +47,7 @@ def make_room(c, node):
 
 
 def is_out_of_use(node):
-    """One of its logs at least, by /metrics and by its own log."""
+    """Return true if the master's metrics and its log file both show that at least one of its replicated logs cannot be written."""
     return logged(node, "the log cannot be written") and logged(node, FULL) and any(metrics(node).get(log + "recovered") == 0 for log in LOGS)
 
 
@@ -56,7 +56,7 @@ def wait_out_of_use(node):
 
 
 def works_again(c, node, writes):
-    """It votes by itself now that there is room, and its vote counts."""
+    """Free the master's disk. Check that the master votes again without a restart, and that its vote counts."""
     make_room(c, node)
     wait_votes(node)
     other = third(c, node, c.wait_leader()) if c.wait_leader() is not node else c.standbys()[0]

@@ -1,4 +1,4 @@
-"""What the tests of the replicated log share: a cluster of three masters on it, a client that writes all the while, what a master says of its log."""
+"""Helpers for the tests of the replicated log: a cluster of three masters, a client that writes continuously, and functions that read a master's log file and metrics."""
 import http.client
 import random
 
@@ -8,7 +8,7 @@ from ha_chaos import Client, settle
 from ha_cluster import NATIVE, HaCluster, identities, wait_identities
 
 REGISTRY = ("replicated_log", 2)
-LOGS = ("registrar/log/", "registry/apps/log/")  # as /metrics/snapshot calls the two
+LOGS = ("registrar/log/", "registry/apps/log/")  # the prefixes of the two replicated logs in /metrics/snapshot
 
 
 def log_cluster(**kw):
@@ -16,7 +16,7 @@ def log_cluster(**kw):
 
 
 class Writes:
-    """The chaos client at work; ends_well() stops it and looks at everything that it was told."""
+    """Runs the client of ha_chaos.py, which changes apps continuously. ends_well() stops the client and checks that every acknowledged change is in effect."""
 
     def __init__(self, c):
         self.c = c
@@ -24,7 +24,7 @@ class Writes:
         self.client.start()
 
     def more(self, count=3):
-        """So many more changes are acknowledged."""
+        """Wait until `count` more changes have been acknowledged."""
         have = self.client.counts["acknowledged"]
         wait(lambda: self.client.errors or self.client.counts["acknowledged"] >= have + count, "changes are acknowledged", 60)
 
@@ -47,7 +47,7 @@ def begin(c):
 
 
 def make_master(c):
-    """One more, which is not started yet and not among c.masters."""
+    """Return an additional master. It is not started yet, and it is not in c.masters."""
     c.hosts.append(None)
     port, api = cluster.free_ports(2)
     return c._master(len(c.hosts) - 1, port, api, ())
@@ -58,12 +58,12 @@ def logged(node, text):
 
 
 def votes(node, count):
-    """So often has its log said that it votes (each of the two logs says it once)."""
+    """Return true if the master has logged at least `count` times that it votes. Each of its two replicated logs writes that line once."""
     return node.log.read_text(errors="replace").count("this replica votes now") >= count
 
 
 def metrics(node):
-    """Its /metrics/snapshot; nothing when it does not answer."""
+    """Return the master's /metrics/snapshot, or an empty dict if the master does not answer."""
     try:
         status, _, values = cluster.request(node.port, "GET", "/metrics/snapshot", timeout=5, host=node.ip)
     except (OSError, http.client.HTTPException):
@@ -72,7 +72,7 @@ def metrics(node):
 
 
 def wait_votes(node, seconds=60):
-    """Both of its logs vote, and reach all the others."""
+    """Wait until the master votes in both replicated logs and reaches all other masters."""
     def both():
         values = metrics(node)
         return all(values.get(log + "recovered") == 1 and values.get(log + "ensemble_size") == 3 for log in LOGS)
@@ -80,5 +80,5 @@ def wait_votes(node, seconds=60):
 
 
 def third(c, *two):
-    """The master that is none of these."""
+    """Return the first master that is not one of the given masters."""
     return next(m for m in c.masters if m not in two)

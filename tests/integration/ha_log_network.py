@@ -1,6 +1,6 @@
-"""The replicated log on hosts of their own, and a network that fails between them: who has a majority goes on, nothing acknowledged is lost.
+"""Each master of the replicated log has its own host, and the network between the hosts fails. The masters that have a majority continue, and no acknowledged write is lost.
 
-Run below with-zookeeper 3. Each master has a client that asks it alone; what is cut off below stays in reach of clients where nothing else is said."""
+Run under with-zookeeper 3. Each master has a client that sends requests only to that master. Clients can still reach a master that is cut off only from the other masters."""
 import time
 
 import cluster
@@ -18,7 +18,7 @@ def at_work(c):
 
 
 def cut_off_from_masters(c, node):
-    """From the other masters; not from ZooKeeper, agents and clients."""
+    """Cut the master off from the other masters, but not from ZooKeeper, agents and clients."""
     node.host.cut_off(*[m.ip for m in c.masters if m is not node])
 
 
@@ -51,7 +51,7 @@ def a_follower_that_reaches_no_other_master_changes_nothing():
         check(c.leader() is leader, "the leader leads on")
         node.host.heal()
         wait_votes(node)
-        third(c, leader, node).host.cut_off()  # now it is needed
+        third(c, leader, node).host.cut_off()  # now the quorum needs the master that was cut off first
         writers.wait_acknowledged()
         healed(c, writers, want)
 

@@ -1,6 +1,7 @@
-"""The log of three masters grows to five, and that of one to three: the masters are started again with the new --quorum, then new ones are started beside them.
+"""The replicated log grows from three masters to five and from one to three, and it shrinks from five to three. The masters first restart with the new --quorum.
+Then new masters are started, or old masters are stopped.
 
-Run below with-zookeeper 3. A client writes all the while, and the leader is killed while it writes the new members."""
+Run under with-zookeeper 3. A client writes continuously. When the log grows, the leader is killed while it writes the new list of members."""
 import cluster
 from cluster import check, wait
 from ha_cluster import HaCluster
@@ -10,7 +11,7 @@ GROWS = "the log gets other members"
 
 
 def start_again(c, node, quorum):
-    """With another --quorum, as an operator does it with one master after the other."""
+    """Restart the master with another --quorum. An operator does this with one master after the other."""
     node.stop()
     node.args = [f"--quorum={quorum}" if a.startswith("--quorum=") else a for a in node.args]
     node.start()
@@ -18,13 +19,13 @@ def start_again(c, node, quorum):
 
 
 def have_size(nodes, count):
-    """Each of them votes in both logs, which so many masters keep."""
+    """Return true if each of these masters votes in both logs, and reports that each log has `count` members that are all up."""
     want = {"recovered": 1, "members": count, "members_up": count, "quorum": count // 2 + 1}
     return all(metrics(n).get(log + name) == value for n in nodes for log in LOGS for name, value in want.items())
 
 
 def grow(c, writes, quorum):
-    """All masters have this flag. New ones with empty disks come, and the leader dies while it takes them in."""
+    """Start new masters with empty disks, and kill the leader while it makes them members. All existing masters must already have this --quorum."""
     c.registry = (c.registry[0], quorum)
     new = [make_master(c) for _ in range(2 * quorum - 1 - len(c.masters))]
     old = c.wait_leader()
@@ -46,7 +47,7 @@ def three_become_five():
             start_again(c, node, 3)
             writes.more()
         grow(c, writes, 3)
-        for node in c.masters[:2]:  # two of the first three: the new ones are needed
+        for node in c.masters[:2]:  # kill two of the three old masters, so that the quorum needs the new masters
             node.kill()
         c.wait_write()
         writes.more()
@@ -62,7 +63,7 @@ def one_becomes_three():
         writes.more()
         start_again(c, c.masters[0], 2)
         grow(c, writes, 2)
-        c.masters[0].kill()  # the only one that had it all
+        c.masters[0].kill()  # the master that kept the log alone at first
         c.wait_write()
         writes.more()
         c.masters[0].start()

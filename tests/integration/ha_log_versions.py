@@ -1,6 +1,6 @@
-"""Masters of commit 9420823 beside today's, on one replicated log: they share it, also when it has grown, and lead it if their --quorum is that of the log.
+"""Masters of commit 9420823 and masters of this version share one replicated log, even after the log has grown. An old master can lead if its --quorum equals the log's quorum.
 
-Run below with-zookeeper 3. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
+Run under with-zookeeper 3. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
 import os
 import subprocess
 
@@ -11,12 +11,12 @@ from ha_log_kit import Writes, begin, log_cluster, logged, make_master
 from ha_log_size import have_size, start_again
 
 OLD = os.environ["MUSTER_TEST_OLD_BINARY"]
-# `meson test` names today's libraries here, and the old executable would load them instead of its own.
+# `meson test` puts this build's libraries into LD_LIBRARY_PATH, and the old executable would load those libraries instead of its own.
 os.environ.pop("LD_LIBRARY_PATH", None)
 
 
 def run_old(node, quorum):
-    """The old version on this master's data."""
+    """Restart this master with the old executable, on the same data."""
     if node.alive():
         node.stop()
     node.args = [f"--quorum={quorum}" if a.startswith("--quorum=") else a for a in node.args]
@@ -25,7 +25,7 @@ def run_old(node, quorum):
 
 
 def elect(c, node):
-    """The leader is stopped until it is the turn of this one. An old master that may not lead the log ends."""
+    """Restart each leader until `node` is elected. Also return if `node` has exited, as an old master does when it may not lead the log."""
     for _ in range(20):
         leader = c.wait_leader()
         if leader is node or not node.alive():
@@ -60,7 +60,7 @@ def an_old_master_shares_the_log_before_and_after_it_has_grown():
         elect(c, old)
         check(logged(old, "the log was made for --quorum=3 (5 masters), and this master has --quorum=2"), "it names the flag that it needs")
         writes.more()
-        for node in c.masters:  # back to the old version: the files are the same
+        for node in c.masters:  # all masters return to the old version, which uses the same file format
             run_old(node, 3)
         c.wait_ready()
         writes.more()

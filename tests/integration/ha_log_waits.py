@@ -1,7 +1,7 @@
-"""What people see while the registry replicated_log waits: three masters of which two are away, one that is elected and cannot recover its registry, one master
-alone, and masters that are named in more than one way.
+"""What users see while the registry replicated_log waits. The cases include: two of three masters are down, an elected master cannot recover its registry, one master
+runs alone, and a master has several addresses.
 
-Run below with-zookeeper 3."""
+Run under with-zookeeper 3."""
 import json
 import os
 import shutil
@@ -13,11 +13,11 @@ from ha_cluster import NATIVE, HaCluster
 from ha_log_kit import REGISTRY, logged, metrics
 
 EMPTY = {"cmd": "true", "instances": 0, "cpus": 0.01, "mem": 8}
-WAIT_S = 10  # after which a client is answered
+WAIT_S = 10  # after this time, a client whose change cannot be stored gets an error
 
 
 def health(node):
-    """/health of the Mesos port: status and text; 0 as long as nobody listens."""
+    """Return the status and the text of /health on the Mesos port. The status is 0 while the master does not listen."""
     try:
         status, _, text = request(node.port, "GET", "/health", timeout=5, host=node.ip)
     except OSError:
@@ -26,7 +26,7 @@ def health(node):
 
 
 def registry(node):
-    """Its own part in the registry, asked of any master."""
+    """Return the state of this master's own replicas from /registry. Standbys also answer this request."""
     status, _, value = request(node.port, "GET", "/registry", timeout=5, host=node.ip)
     check(status == 200, f"/registry of {node.name}", status, value)
     return value["registry"]
@@ -37,7 +37,7 @@ def says_who_is_away(text, others):
 
 
 def change(c, leader, method, path, body, others):
-    """503 with the reason, after the bound and not much later; returns the message."""
+    """Send a change, and check that the answer is 503 with the reason, after about WAIT_S seconds. Return the answer's message."""
     begin = time.monotonic()
     status, headers, value = c.ask(method, path, body, master=leader, timeout=3 * WAIT_S)
     took = time.monotonic() - begin
@@ -90,7 +90,7 @@ def without_a_quorum_everybody_is_told_why():
         check(logged(leader, "the registry has not answered, so changes, launches and kills wait") and logged(leader, "1 of 3 replicas answer"), "its log says it")
         check(len(c.running("steady")) == 1, "what runs is not touched")
         others[0].start()
-        # the first one goes on though nobody waits for it any more; the second one is not there
+        # The first change is stored, although its client no longer waits. The second change is never stored.
         wait(lambda: c.try_ask("GET", "/v2/apps/unknown")[0] == 200, "the change of unknown outcome is made", 60)
         check(c.app("steady")["instances"] == 1, "the change that was said not to be made is not made")
         check(c.wait_write() < 40, "changes are stored again")
@@ -158,7 +158,7 @@ def names_of_one_master_make_one_connection():
         before = {n.name: [m["since"] for m in registry(n)["apps"]["members"]] for n in c.masters}
         told = {n.name: n.log.read_text().count("two addresses") for n in c.masters}
         begin = time.monotonic()
-        while time.monotonic() - begin < 5:  # so long none of them ends another one
+        while time.monotonic() - begin < 5:  # for 5 s, no connection may replace another connection
             c.accepted("PUT", "/v2/apps/a", {**EMPTY, "mem": 8 + int(time.monotonic() * 10) % 50})
         for n in c.masters:
             now = registry(n)["apps"]["members"]
@@ -168,7 +168,7 @@ def names_of_one_master_make_one_connection():
 
 
 def stamp(text):
-    """Seconds of the day; "since" is reckoned anew at each look, to a few milliseconds."""
+    """Convert a time to seconds since midnight. The master computes "since" again for each request, so its value varies by a few milliseconds."""
     hours, minutes, seconds = text[11:-1].split(":")
     return int(hours) * 3600 + int(minutes) * 60 + float(seconds)
 
@@ -184,7 +184,7 @@ def a_log_that_cannot_be_opened_is_told_of_once():
         node.start()
         wait(lambda: logged(node, "is out of use"), "it is told of")
         begin = time.monotonic()
-        wait(lambda: time.monotonic() - begin > 12, "it was tried twice more")  # each 5 s
+        wait(lambda: time.monotonic() - begin > 12, "it was tried twice more")  # the master tries to open the log every 5 s
         check(node.log.read_text().count("out of use") == before + 1, "but not told of again")
         whole = path.with_suffix(".whole")
         whole.write_bytes(saved)
@@ -194,7 +194,7 @@ def a_log_that_cannot_be_opened_is_told_of_once():
 
 
 def fields(node, message):
-    """The fields of each line with this message, from a log with --log_format=json."""
+    """Return the fields of each log line that has this message. The master must run with --log_format=json."""
     lines = [json.loads(line) for line in node.log.read_text().split("\n")[:-1]]
     return [{k: v for k, v in line.items() if k not in ("time", "level", "message", "plugin")} for line in lines if line["message"] == message]
 
@@ -206,7 +206,7 @@ def each_value_of_a_log_line_is_a_field():
         node = c.standbys()[0]
         for m in c.masters:
             m.kill()
-        shutil.rmtree(c.dir / node.name / "replicated_log")  # it waits for the others to begin a new log
+        shutil.rmtree(c.dir / node.name / "replicated_log")  # without its logs, the master waits for the others to begin a new log
         node.start()
 
         def waits():

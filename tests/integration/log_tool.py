@@ -1,6 +1,6 @@
-"""muster log status|dump|verify on what a master has stored: the texts, the exit codes, and that nothing is changed.
+"""Tests of `muster log status|dump|verify` on the logs that a master has stored. They check the output and the exit codes, and that the commands change no file.
 
-Needs no root, no engine and no ZooKeeper; the log of several masters is looked at in ha_log.py."""
+Needs no root, no Docker engine and no ZooKeeper. ha_log.py tests the commands on a log of several masters."""
 import contextlib
 import http.client
 import json
@@ -18,7 +18,7 @@ APP = {"cmd": "true", "cpus": 0.1, "mem": 32, "instances": 0, "labels": {"who": 
 
 
 class Master:
-    """A master alone, with a log on its disk; no agent."""
+    """A single master that keeps its log on disk. It has no agent."""
 
     def __init__(self):
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="muster-log-"))
@@ -59,7 +59,7 @@ class Master:
 
 
 def everything(directory):
-    """Names, contents and times of change of all that is there."""
+    """Return the name, content, change times and inode of the directory and of everything in it."""
     found = {}
     for path in [directory, *sorted(directory.rglob("*"))]:
         stat = path.stat()
@@ -68,7 +68,7 @@ def everything(directory):
 
 
 def muster_log(*args, work=None, code=0):
-    """What it prints to stdout and stderr; nothing in work has changed."""
+    """Run `muster log` and return its stdout and stderr. Check the exit code, and that nothing in the directory `work` has changed."""
     before = everything(work) if work else None
     done = subprocess.run([cluster.MUSTER, "log", *args, *([f"--work_dir={work}"] if work else [])], capture_output=True, text=True, timeout=60)
     check(done.returncode == code, f"muster log {args} ends with {code}", done.returncode, done.stdout[-2000:], done.stderr[-2000:])
@@ -77,7 +77,7 @@ def muster_log(*args, work=None, code=0):
 
 
 def rows_of(status):
-    """{log: {row: text}} of the text of muster log status."""
+    """Parse the output of `muster log status` into {log: {row: text}}."""
     logs = {}
     for line in status.splitlines():
         if line.startswith("log "):
@@ -89,7 +89,7 @@ def rows_of(status):
 
 
 def records_of(dump):
-    """[(offset, number, kind)] of the records of one log, in order; checked for that."""
+    """Parse the dump of one log into [(offset, number, kind)]. Check that the records are numbered and in order."""
     found = []
     for line in dump.splitlines():
         log, offset, number, kind = line.split(" ")[:4]
@@ -123,7 +123,7 @@ def a_stopped_master_is_told_of():
         got = objects[0][0]
         check(got["ok"] and got["closed"] and got["replica"] == apps["replica"] and got["committed"] == position and got["file"] == apps["file"] and
               got["members"] == [{"id": apps["replica"], "address": f"127.0.0.1:{m.port}"}] and "damage" not in got and "torn" not in got, "with the same values", got, apps)
-        m.start()  # and it goes on
+        m.start()  # the master still starts with these logs
         check(request(m.api, "GET", "/v2/apps/first")[0] == 200, "with what it had")
 
 
@@ -159,7 +159,7 @@ def a_running_master_is_named_and_left_alone():
             check(str(m.logs / "apps.log") in done.stderr and "/metrics/snapshot" in done.stderr and "stop that master" in done.stderr, "with the reason", done.stderr)
             named = re.search(r"in use by (process (\d+)|another process)\n", done.stderr)
             check(named and named.group(2) in (None, str(m.process.popen.pid)), "and who it is", done.stderr, m.process.popen.pid)
-        m.write("second")  # it has noticed nothing
+        m.write("second")  # the commands have not disturbed the master
         m.process.kill()
         out, _ = muster_log("status", work=m.work)
         check(rows_of(out)["apps"]["closed"] == "no: its master was killed", "a killed master is not in the way", out)
@@ -228,7 +228,7 @@ def what_is_cut_or_scribbled_on_never_confuses_it():
             data[at] ^= 1 << rng.randrange(8)
             path.write_bytes(data)
             done = subprocess.run([cluster.MUSTER, "log", "verify", "--log=apps", f"--work_dir={m.work}"], capture_output=True, text=True, timeout=60)
-            bad = 1 if at < len(whole) - 32 else 0  # a damaged seal, the last 32 bytes, is a write that was cut off
+            bad = 1 if at < len(whole) - 32 else 0  # the last 32 bytes mark a clean close, and damage in them counts as a torn write
             check(done.returncode == bad, f"a bit of byte {at} of {len(whole)}", done)
             record = max((i + 1 for i, offset in enumerate(offsets) if offset <= at), default=0)
             check(not bad or record == 0 or f": record {record}: damaged at offset {offsets[record - 1]}: " in done.stdout, "is found", at, done.stdout)

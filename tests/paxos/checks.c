@@ -56,7 +56,7 @@ static void check_order(struct world *w, uint64_t position, const struct paxos_v
     t->position = position;
 }
 
-/* Once a later epoch has led, batches of an earlier one must not change the map. */
+/* Once a later epoch has led, batches of an earlier epoch must not change the map. */
 static void check_fenced(struct world *w, uint64_t position)
 {
     const struct chosen *c = at(w, position);
@@ -144,8 +144,8 @@ void check_node(struct world *w, size_t k)
 }
 
 /* A new leader must have everything that was acknowledged before its election, and
- * everything that earlier epochs have had acknowledged since. It may lack the batches of
- * a later epoch, because that epoch fences it. */
+ * everything that leaders of earlier epochs have acknowledged since then. The new leader
+ * may lack the batches of a later epoch, because the later epoch fences this leader. */
 void check_led(struct world *w, size_t k)
 {
     const struct node *n = &w->nodes[k];
@@ -163,7 +163,8 @@ void check_led(struct world *w, size_t k)
 }
 
 /* An acknowledged batch is chosen, and the map contains its changes. Once a later epoch
- * leads, no batch of an earlier epoch may be acknowledged behind it. */
+ * leads, no batch of an earlier epoch may be acknowledged at a position after the start
+ * of the later epoch. */
 void check_acked(struct world *w, uint64_t token)
 {
     struct token *t = &w->tokens.v[token - 1];

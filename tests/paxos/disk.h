@@ -1,5 +1,5 @@
 /* A simulated disk that contains one journal. Its bytes have the journal's real format,
- * so the code that reads real files must find the torn and damaged ones. */
+ * so the code that reads real files must detect torn writes and damaged records. */
 #ifndef PAXOS_DISK_H
 #define PAXOS_DISK_H
 
@@ -26,12 +26,12 @@ void disk_release(struct disk *d);
 bool disk_is_empty(const struct disk *d);
 /* Write an entry completely. */
 void disk_append(struct disk *d, struct mu_prng *prng, const struct mu_buf *entry);
-/* Replace the file by one that contains these entries. */
+/* Replace the file with a new file that contains these entries. */
 void disk_rewrite(struct disk *d, struct mu_prng *prng, const entries *v);
 /* Write only the first bytes of an entry, as if the machine died during the write. */
 void disk_tear(struct disk *d, struct mu_prng *prng, const struct mu_buf *entry);
-/* Flip one bit before the last write. The last write itself is spared, because damage
- * there looks like a torn write. Return false if there is nothing before it. */
+/* Flip one bit before the last write. The last write itself is spared, because damage in
+ * it looks like a torn write. Return false if nothing precedes the last write. */
 bool disk_damage(struct disk *d, struct mu_prng *prng);
 /* Read all entries, as a process does when it starts, and cut off a torn write at the
  * end. Return MU_E_CORRUPT if the file is damaged. */

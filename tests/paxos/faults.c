@@ -3,7 +3,8 @@
 
 static void on_back(struct world *w, struct event *e)
 {
-    /* An operator who removes a master also takes it off the list. */
+    /* A master that an operator has removed is not on the list of masters, and stays
+     * down. */
     if (!w->nodes[e->to].up && w->nodes[e->to].is_listed) {
         world_start(w, e->to);
     }
@@ -25,8 +26,8 @@ static void on_crash(struct world *w, struct event *e)
     }
 }
 
-/* Crash the replica while others rely on its answer. It restarts at once, and must still
- * know what it has promised or accepted. */
+/* Crash the replica while other replicas rely on its answer. The replica restarts at
+ * once, and must still remember what it has promised or accepted. */
 void faults_answered(struct world *w, size_t k)
 {
     if (world_chance(w, w->faults.crash_on_answer)) {
@@ -82,8 +83,9 @@ const struct paxos_members *faults_members(const struct world *w)
 }
 
 /* Return true if the log survives the loss of this disk. All other members must vote, and
- * no member may still count on a disk that was lost earlier. Only the disks of known
- * members are lost: another replica may just be becoming a member. */
+ * every member that lost its disk earlier must have been replaced. Only known members
+ * lose their disks, because any other replica may be in the middle of becoming a
+ * member. */
 static bool may_lose_disk(struct world *w, size_t k)
 {
     const struct paxos_members *members = faults_members(w);
@@ -113,7 +115,7 @@ static void lose_disk(struct world *w, size_t k, bool is_replaced)
     }
     uint64_t id = n->id;
     crash(w, k);
-    if (world_chance(w, w->faults.damage)) { /* the replica finds it when it starts */
+    if (world_chance(w, w->faults.damage)) { /* detected at the next start */
         n->is_damaged = disk_damage(&n->disk, &w->prng);
         n->lost_id = n->is_damaged ? id : 0;
         return;
@@ -127,9 +129,10 @@ static void lose_disk(struct world *w, size_t k, bool is_replaced)
     }
 }
 
-/* ---- the spare: one master more than the log is for ---- */
+/* ---- the spare: one master more than the log has members ---- */
 
-/* Return true if a log exists. A replica that is down may have read it. */
+/* Return true if a log exists. This includes a log of which a replica has committed a
+ * position before it went down. */
 static bool has_begun(const struct world *w)
 {
     for (size_t i = 0; i < w->count; i++) {
@@ -220,7 +223,7 @@ static void elect(struct world *w)
     }
     uint64_t epoch = ++w->last_epoch;
     if (world_chance(w, w->faults.stale_leader) && epoch > 3) {
-        epoch -= world_rand(w, 1, 2); /* the news of an earlier election arrives late */
+        epoch -= world_rand(w, 1, 2); /* the result of an earlier election arrives late */
     }
     for (size_t i = 0; i < w->count;
          i++) { /* the old leader does not notice the new one */
@@ -231,9 +234,10 @@ static void elect(struct world *w)
     make_lead(w, k, epoch);
 }
 
-/* While the leader replaces a member, other members are cut off from it, and those that
- * were cut off come back. The replaced member may be among them. Then the news of an
- * earlier election reaches another node, which tries to lead. */
+/* While the leader replaces a member, some members are cut off from the leader, and the
+ * members that were cut off reconnect. The replaced member may be among those that
+ * reconnect. Then the late result of an earlier election reaches another node, which
+ * tries to lead. */
 static void on_exchanging(struct world *w, struct event *e)
 {
     for (size_t i = 0; i < w->count && w->nodes[e->to].up && !w->faults_over; i++) {
@@ -258,9 +262,9 @@ void faults_exchanging(struct world *w, size_t k)
     }
 }
 
-/* The new members have read the new list. Now the leader is cut off, before it can ask
- * them for their promises. The news of an earlier election reaches another node, which
- * tries to lead. */
+/* The new members have read the new list of members. Now the leader is cut off, before it
+ * can ask the new members for their promises. The late result of an earlier election
+ * reaches another node, which tries to lead. */
 static void on_resized(struct world *w, struct event *e)
 {
     if (w->faults_over || !w->nodes[e->to].up || w->nodes[e->to].epoch != e->number) {
@@ -351,7 +355,8 @@ void faults_begin(struct world *w)
         {&w->faults.unaware, 900000},
         {&w->faults.returns, 900000},
     };
-    /* Enable a random subset, so that common faults do not always hide the rare ones. */
+    /* Enable a random subset of the faults, so that common faults do not always hide the
+     * rare ones. */
     for (size_t i = 0; i < MU_COUNT_OF(kinds); i++) {
         *kinds[i].chance =
             world_rand(w, 0, 1) == 0 ? 0 : (uint32_t)world_rand(w, 1, kinds[i].max_ppm);

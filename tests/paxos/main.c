@@ -48,8 +48,8 @@ void client_done(struct world *w, uint64_t token, int status)
         w->acked++;
         check_acked(w, token);
     } else if (status == MU_E_FENCED) {
-        /* The leader has not sent this batch to anybody, so the log must never contain
-         * it. */
+        /* The leader has not sent this batch to any replica, so the log must never
+         * contain the batch. */
         t->refused = true;
         w->refused++;
         if (t->position != 0) {
@@ -99,8 +99,8 @@ static void on_client(struct world *w, struct event *e)
 
 static void run(struct world *w, uint64_t seed, bool trace)
 {
-    /* The first row is for logs that keep their size, the second for those that change
-     * it. */
+    /* The first row is for logs that keep their size, and the second row is for logs that
+     * change their size. */
     static const size_t sizes[][5] = {{1, 3, 3, 3, 5}, {1, 1, 1, 3, 5}};
     bool resizes = seed % 5 == 0;
     /* This first call only seeds the generator, which then chooses the size. */
@@ -149,8 +149,8 @@ static int fail_run(const struct world *w)
     return 1;
 }
 
-/* The first hash is that of the trace. The second one covers all messages and all entries
- * of the journals, in their order. */
+/* Print two hashes for each seed. The first hash covers the trace. The second hash covers
+ * all messages and all entries of the journals, in their order. */
 static int print_hashes(uint64_t from, uint64_t to)
 {
     static struct world w;

@@ -1,4 +1,4 @@
-# The replicated log's machine in a world of its own (world.h), with sizes so small that it comes to their ends.
+# The simulator of the replicated log's state machine (see world.h). The limits are set so low that the runs reach them.
 if 'registry_replicated_log' in plugin_list
     paxos_sim = executable('paxos_sim', 'checks.c', 'disk.c', 'faults.c', 'main.c', 'sizes.c', 'world.c', rlog_pure, rlog_paxos, rlog_survey,
         '../../core/journal/journal_format.c',

@@ -1,5 +1,5 @@
 /* Operators change the number of masters, two at a time, while the other faults go on.
- * Each master restarts with the new --quorum at another time. */
+ * Each master restarts with the new --quorum at a different time. */
 #include "world.h"
 
 static void on_back(struct world *w, struct event *e)
@@ -21,9 +21,9 @@ static void on_flag(struct world *w, struct event *e)
     world_later(w, world_rand(w, 0, 15000), on_back)->to = e->to;
 }
 
-/* Return true if two masters may be removed for good. All masters must vote and know the
- * same members, which an operator sees in /registry. A log with three masters keeps them,
- * because it cannot shrink to one. */
+/* Return true if two masters may be removed for good. All masters must vote and have the
+ * same list of members. An operator can check this in /registry. A log with three masters
+ * keeps all three, because a log cannot shrink to one master. */
 static bool may_shrink(const struct world *w)
 {
     const struct paxos_members *members = faults_members(w);
@@ -75,7 +75,8 @@ static void on_operator(struct world *w, struct event *e)
 
 void sizes_begin(struct world *w)
 {
-    /* These runs look for mistakes around new members, so this fault is frequent. */
+    /* These runs look for mistakes in changes of the members. So the fault `returns`,
+     * which breaks and restores links during such a change, is frequent. */
     w->faults.returns = 900000;
     world_later(w, world_rand(w, 1000, 60000), on_operator);
 }

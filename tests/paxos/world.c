@@ -215,8 +215,9 @@ static void on_wake(struct world *w, struct event *e)
     }
 }
 
-/* The trace shows the other effects. Their order among these two kinds has no meaning,
- * because the driver answers its clients after the step. */
+/* Hash the messages and the journal entries. The trace covers the other effects. The
+ * order of those other effects relative to messages and entries does not matter, because
+ * the driver answers its clients after the step. */
 static void hash_output(struct world *w, size_t k, const struct paxos_effect *fx)
 {
     if (fx->type == PAXOS_FX_SEND || fx->type == PAXOS_FX_STORE) {
@@ -257,7 +258,8 @@ static void apply(struct world *w, size_t k, struct paxos_effect *fx)
     }
 }
 
-/* Return true if the leader asks the members of another quorum for their promises. */
+/* Return true if the leader asks for promises again, which it does after the quorum has
+ * changed. */
 static bool asks_again(const struct paxos *p)
 {
     return p->co.has_led && p->co.state == PAXOS_PROMISING;
@@ -388,7 +390,8 @@ void world_start(struct world *w, size_t k)
     if (!replay(w, k)) {
         paxos_destroy(n->p);
         n->p = NULL;
-        world_wipe(w, k); /* an operator moves the damaged file away, as the error says */
+        /* An operator moves the damaged file away, as the error advises. */
+        world_wipe(w, k);
         world_start(w, k);
         return;
     }
@@ -431,7 +434,8 @@ void world_crash(struct world *w, size_t k)
     n->gen++;
     paxos_destroy(n->p);
     n->p = NULL;
-    /* The first writes in the queue are on the disk, but the process was not told. */
+    /* The first writes in the queue are on the disk, but the process had not been
+     * notified of that yet. */
     size_t kept = n->disk_failed ? 0 : world_rand(w, 0, n->queue.count);
     n->disk_failed = false;
     for (size_t i = 0; i < n->queue.count; i++) {
@@ -440,8 +444,9 @@ void world_crash(struct world *w, size_t k)
             write_down(w, k, op);
             continue;
         }
-        /* Only the first write after those can be torn. A rewrite never is, because the
-         * journal writes a new file and renames it at the end. */
+        /* Only the first write that is not completely on the disk can be torn. A rewrite
+         * is never torn, because the journal writes a new file and renames it at the
+         * end. */
         if (i == kept && !op->is_rewrite && world_chance(w, w->faults.tear)) {
             w->torn++;
             disk_tear(&n->disk, &w->prng, &op->v.v[0]);

@@ -1,7 +1,7 @@
 /* The simulator of the replicated log: replicas with simulated disks and a simulated
  * network, in virtual time, from one seed. The state machine is the real one, and its
  * messages and entries pass through the real codecs. docs/replicated-log.md explains the
- * protocol and its words.
+ * protocol and its terms.
  *
  *   world.c    time, network, processes
  *   disk.c     disks
@@ -25,7 +25,7 @@
 #define NODES_MAX 7
 #define KEYS 24
 #define FAULTS_END_MS 180000u /* the end of the faults */
-#define CONVERGED_MS 400000u  /* then all replicas must have the same log */
+#define CONVERGED_MS 400000u  /* by this time all logs must be equal */
 #define DISASTER_MS 460000u   /* the end of a run that loses a quorum of disks */
 
 struct world;
@@ -48,7 +48,7 @@ struct node {
     bool up, led;
     uint64_t gen, wake, id, epoch;
     uint32_t quorum;   /* the value of --quorum */
-    uint64_t asked_at; /* the highest acknowledged position when it was elected */
+    uint64_t asked_at; /* the highest acknowledged position at its election */
     struct paxos *p;
     char address[40];
     struct disk disk; /* the data that is durable */
@@ -56,24 +56,28 @@ struct node {
     uint64_t disk_at;  /* when the last write in the queue is durable */
     uint64_t ahead_ms; /* how far its clock is ahead */
     uint64_t seen;     /* the highest position that was checked */
-    uint64_t lost_id;  /* the replica whose disk was lost, while it is still a member */
-    bool is_listed;    /* the other masters know its address */
-    bool is_damaged;   /* its file has a wrong bit, so the replica must refuse it */
-    bool disk_failed;  /* writes fail until the next start */
+    /* The id of the replica whose disk this node has lost. It is reset to 0 when that
+     * replica is no longer a member. */
+    uint64_t lost_id;
+    bool is_listed;   /* the other masters know its address */
+    bool is_damaged;  /* the replica must refuse its file, which has a wrong bit */
+    bool disk_failed; /* writes fail until the next start */
 };
 
-/* A batch that a client has sent. after: the highest position that was acknowledged when
- * the client sent it. position: where the batch was chosen, or 0. */
+/* A batch that a client has sent. `after` is the highest position that was acknowledged
+ * when the client sent the batch. `position` is where the batch was chosen, or 0. */
 struct token {
     uint64_t epoch, after, position;
     bool acked, refused;
 };
 
-/* What the replicas have shown about one position. */
+/* What the checks have seen of one position in the replicas. */
 struct chosen {
-    struct paxos_value *value; /* NULL: replicas only got maps that include it */
-    uint64_t state;            /* hash of the map at this position; 0: not known */
-    uint64_t epoch;            /* the latest epoch that is known to have begun by then */
+    /* NULL if the replicas got only whole maps, and not this single value. */
+    struct paxos_value *value;
+    uint64_t state; /* hash of the map at this position; 0: not known */
+    /* The latest epoch that is known to have begun at or before this position. */
+    uint64_t epoch;
 };
 
 /* The chance of each fault in ppm, per second or per message. */
@@ -83,7 +87,7 @@ struct faults {
         returns;
 };
 
-/* A leadership, and the committed position of the leader when it began. */
+/* A leadership, and the committed position of the leader when the leadership began. */
 struct reign {
     uint64_t epoch, committed;
 };
@@ -98,8 +102,10 @@ struct world {
     uint64_t hash, events;
     uint64_t output; /* the hash of everything that was sent and stored, in order */
     size_t count;    /* number of nodes */
-    size_t members;  /* the first nodes, which are the members or shall become them */
-    bool has_spare;  /* the last node is a master more than the log is for */
+    /* The number of masters that the log should have. They are the first nodes. */
+    size_t members;
+    /* The last node is a spare: one master more than the log has members. */
+    bool has_spare;
     uint32_t quorum;
     struct node nodes[NODES_MAX];
     uint64_t cut_until[NODES_MAX][NODES_MAX];
@@ -121,7 +127,8 @@ struct event *world_later(struct world *w,
                           void (*run)(struct world *w, struct event *e));
 void world_note(struct world *w, const char *fmt, ...) MU_PRINTF(2, 3);
 void world_fail(struct world *w, const char *fmt, ...) MU_PRINTF(2, 3);
-/* Create members + more nodes. The last ones are a spare, or masters for operators. */
+/* Create `members` + `more` nodes. The additional nodes are a spare, or masters that
+ * operators may add later. */
 void world_init(struct world *w, uint64_t seed, size_t members, size_t more);
 void world_run_until(struct world *w, uint64_t at_ms);
 void world_release(struct world *w);
@@ -130,7 +137,8 @@ void world_start(struct world *w, size_t k);
 void world_crash(struct world *w, size_t k);
 /* Empty the disk of node k, whose process must be down. */
 void world_wipe(struct world *w, size_t k);
-/* Set whether the masters know the address of node k. They learn it after a delay. */
+/* Set whether the masters know the address of node k. The masters learn of the change
+ * after a delay. */
 void world_list(struct world *w, size_t k, bool is_listed);
 void world_step(struct world *w, size_t k, struct paxos_event *ev);
 bool world_reaches(const struct world *w, size_t a, size_t b);
@@ -138,17 +146,19 @@ void world_connect(struct world *w, size_t a, size_t b);
 void world_disconnect(struct world *w, size_t a, size_t b);
 
 /* faults.c */
-/* Return the members as the most advanced replica knows them, or NULL without a log. */
+/* Return the members according to the most advanced replica, or NULL if no log exists. */
 const struct paxos_members *faults_members(const struct world *w);
-/* The next three tell of a moment at which faults are the most likely to find a mistake.
- * Replica k has sent a promise or a vote. */
+/* world.c calls the next three functions at the moments when a fault is most likely to
+ * reveal a mistake. This function is called when replica k has sent a promise or a
+ * vote. */
 void faults_answered(struct world *w, size_t k);
-/* Leader k writes a new list of members. */
+/* Called when leader k writes a new list of members. */
 void faults_exchanging(struct world *w, size_t k);
-/* Leader k asks the members of another quorum for their promises. */
+/* Called when the quorum has changed, and leader k asks the new members for their
+ * promises. */
 void faults_resizing(struct world *w, size_t k);
 void faults_begin(struct world *w);
-/* Start the spare now or later. An operator looks after it. */
+/* Start the spare now or later. A simulated operator starts and removes the spare. */
 void faults_spare(struct world *w, bool from_the_start);
 void faults_end(struct world *w);
 /* After the faults, a quorum of members loses its disks at once. */
@@ -168,8 +178,8 @@ void check_node(struct world *w, size_t k);
 void check_led(struct world *w, size_t k);
 void check_acked(struct world *w, uint64_t token);
 void check_end(struct world *w);
-/* After the disaster, no replica may lead or acknowledge anything, because the remaining
- * members are a minority. Each replica must say what it waits for. */
+/* After faults_disaster(), no replica may lead or acknowledge anything, because the
+ * remaining members are a minority. Each replica must report what it waits for. */
 void check_disaster(struct world *w, size_t reigns_before, size_t acked_before);
 
 #endif

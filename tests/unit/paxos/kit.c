@@ -45,7 +45,7 @@ static const struct kit_rule *rule_of(const struct kit *k, const struct kit_mess
 
 /* ---- rules that always hold ---- */
 
-/* Check the values of these positions that replica i keeps. */
+/* Check the values that replica i keeps for the positions from `from` to `end` - 1. */
 static void check(struct kit *k, int i, uint64_t from, uint64_t end)
 {
     const struct paxos *p = k->nodes[i].p;
@@ -71,7 +71,8 @@ static void check_new(struct kit *k, int i)
     n->checked = end;
 }
 
-/* The end of a process. Its values must still be those that it had at first. */
+/* End the process of replica i. The values that were checked earlier must not have
+ * changed. */
 static void destroy(struct kit *k, int i)
 {
     struct kit_node *n = &k->nodes[i];
@@ -240,7 +241,7 @@ int kit_replay(struct kit *k, int i, struct mu_error *err)
 {
     struct kit_node *n = &k->nodes[i];
     assert_null(n->p);
-    /* A replica with an empty journal is a new one, even at an old address. */
+    /* A replica with an empty journal is a new replica, even at an old address. */
     if (n->journal.count == 0) {
         n->id = ++k->last_id;
     }
@@ -463,7 +464,7 @@ void kit_say(struct kit *k, int from, int to, struct paxos_message *m)
     mu_buf_release(&b);
 }
 
-/* ---- motion ---- */
+/* ---- running ---- */
 
 static bool deliver_some(struct kit *k)
 {
@@ -496,7 +497,7 @@ void kit_run(struct kit *k)
     size_t moves = 0;
     while (write_some(k) || deliver_some(k)) {
         moves++;
-        assert_true(moves < 2000000); /* otherwise, they would send messages for ever */
+        assert_true(moves < 2000000); /* the replicas must not send for ever */
     }
 }
 
@@ -602,7 +603,7 @@ const char *kit_get(struct kit *k, int i, const char *key)
     return mu_buf_str(&k->text);
 }
 
-/* ---- what can be seen ---- */
+/* ---- queries ---- */
 
 struct paxos_view kit_view(const struct kit *k, int i)
 {

@@ -1,4 +1,4 @@
-# The replicated log's machine, moved by hand (kit.h).
+# Tests of the replicated log's state machine. Each test controls every message and every disk write (see kit.h).
 if dep_cmocka.found() and 'registry_replicated_log' in plugin_list
     paxos_kit = static_library('paxos_kit', 'kit.c', link_with: plugin_parts['registry_replicated_log'],
         include_directories: [test_inc, inc_plugins, include_directories('../../../plugins/registry')], dependencies: dep_cmocka, c_args: test_args)

@@ -5,8 +5,8 @@
 
 #define BIG (600u * 1024)
 
-/* Replica 0 leads three replicas. Its map needs several parts. Replica 2 has missed more
- * values than the others keep. */
+/* Replica 0 leads three replicas. Its map is so large that it is sent in several parts.
+ * Replica 2 has missed more values than the others keep. */
 static void far_behind(struct kit *k)
 {
     kit_init_voting(k, 3, 2);
@@ -51,8 +51,8 @@ static void gap_is_filled(void **state)
     struct paxos_message m;
     kit_init_voting(&k, 3, 2);
     kit_must_lead(&k, 0, 1);
-    /* With this value, replica 2 is past position 1. Below that, it would get a snapshot
-     * and not single values. */
+    /* With this value, replica 2 is past position 1. A replica that is not past that
+     * position would get a snapshot and not single values. */
     kit_append(&k, 0, "first", "1");
     kit_pass(&k, 2000);
     kit_hold(&k, 2, 0, PAXOS_MSG_FETCH);
@@ -90,7 +90,7 @@ static void one_that_is_far_behind_gets_the_map(void **state)
     kit_assert_same(&k, 0, 2);
     kit_crash(&k, 1);
     kit_connect_all(&k);
-    uint64_t x = kit_append(&k, 0, "x", "1"); /* its vote counts */
+    uint64_t x = kit_append(&k, 0, "x", "1"); /* needs the vote of replica 2 */
     kit_pass(&k, 2000);
     assert_int_equal(kit_answer(&k, x), 0);
     kit_release(&k);
@@ -108,7 +108,8 @@ static void doubled_and_lost_parts_are_no_harm(void **state)
     for (int turn = 0; kit_view(&k, 2).committed < 21; turn++) {
         assert_true(turn < 40);
         kit_run(&k);
-        /* This part gets lost. The replica asks again, perhaps another one. */
+        /* This part gets lost. Replica 2 repeats its request, perhaps to another
+         * replica. */
         if (turn == 2) {
             kit_drop(&k, KIT_ANY, 2, PAXOS_MSG_SNAPSHOT);
             k.rules.count--;
@@ -127,7 +128,7 @@ static void doubled_and_lost_parts_are_no_harm(void **state)
 }
 
 /* The replica waits for slow parts. If it asked another replica, the transfer would have
- * to start again, because that one has another map. */
+ * to start again, because that replica has a different map. */
 static void slow_parts_are_awaited(void **state)
 {
     (void)state;
@@ -182,8 +183,8 @@ static void doubled_first_part_loses_nothing(void **state)
     kit_release(&k);
 }
 
-/* Two of five replicas ask the leader in turn while it writes. If the leader made a new
- * map for each request, neither of them would get a complete one. */
+/* Two of five replicas ask the leader in turn while it writes. If the leader took a new
+ * snapshot of the map for each request, neither replica would get a complete map. */
 static void two_that_are_far_behind_do_not_hinder_each_other(void **state)
 {
     (void)state;
@@ -198,7 +199,7 @@ static void two_that_are_far_behind_do_not_hinder_each_other(void **state)
         kit_append_bytes(&k, 0, key, BIG);
         kit_run(&k);
     }
-    kit_connect(&k, 3, 0); /* they can ask only the leader */
+    kit_connect(&k, 3, 0); /* replicas 3 and 4 can ask only the leader */
     kit_connect(&k, 4, 0);
     kit_hold(&k, 3, 0, PAXOS_MSG_FETCH);
     kit_hold(&k, 4, 0, PAXOS_MSG_FETCH);
@@ -261,7 +262,7 @@ static void one_that_is_ahead_is_asked_when_the_first_is_gone(void **state)
     kit_release(&k);
 }
 
-/* The replica has taken the map over, but the disk cannot store it. */
+/* Replica 2 has received the whole map, but its disk cannot store the map. */
 static void failing_disk_under_a_map_is_the_end(void **state)
 {
     (void)state;
@@ -278,7 +279,7 @@ static void failing_disk_under_a_map_is_the_end(void **state)
     kit_lead(&k, 2, 2);
     assert_int_equal(k.nodes[2].led, -ENOSPC);
     size_t waiting = kit_waiting(&k, 2, KIT_ANY, KIT_ANY);
-    kit_pass(&k, 5000); /* it sends nothing more */
+    kit_pass(&k, 5000); /* replica 2 sends nothing more */
     assert_int_equal(kit_waiting(&k, 2, KIT_ANY, KIT_ANY), waiting);
     kit_crash(&k, 2); /* its old journal is complete */
     k.nodes[2].holds_disk = false;

@@ -1,5 +1,5 @@
-/* The leader's part of the protocol: it asks for promises, completes what it finds,
- * writes new values, and ends. */
+/* The leader's part of the protocol: the leader asks for promises, completes the
+ * unfinished values that it finds, writes new values, and stops leading. */
 #include "kit.h"
 
 #include <muster/error.h>
@@ -152,7 +152,7 @@ static void health_of_a_leader_and_of_one_behind_it(void **state)
         assert_true(!is_away || k.now_ms - h.v[i].since_ms >= 3000);
     }
     kit_cut(&k, 0, 2);
-    kit_append(&k, 0, "x", "3"); /* it has a position, but is not chosen */
+    kit_append(&k, 0, "x", "3"); /* gets a position, but is not chosen */
     kit_run(&k);
     paxos_health(k.nodes[0].p, &h);
     assert_int_equal(h.last, committed + 1);
@@ -193,8 +193,8 @@ static void answers_come_in_order(void **state)
     uint64_t y = kit_append(&k, 0, "y", "1");
     kit_run(&k);
     struct paxos_message m;
-    assert_true(kit_take(&k, 0, 1, PAXOS_MSG_WRITE, &m)); /* the first */
-    assert_true(kit_deliver(&k, 0, 1, PAXOS_MSG_WRITE));  /* the second */
+    assert_true(kit_take(&k, 0, 1, PAXOS_MSG_WRITE, &m)); /* the write of x */
+    assert_true(kit_deliver(&k, 0, 1, PAXOS_MSG_WRITE));  /* the write of y */
     kit_run(&k);
     assert_int_equal(kit_answer(&k, y), KIT_PENDING); /* y is chosen, but x is not */
     kit_say(&k, 0, 1, &m);
@@ -227,7 +227,7 @@ static void lost_and_doubled_messages_change_nothing(void **state)
     kit_no_rules(&k);
     kit_pass(&k, 2000);
     assert_int_equal(kit_answer(&k, x), 0);
-    assert_int_equal(kit_view(&k, 0).committed, 2); /* the epoch and x */
+    assert_int_equal(kit_view(&k, 0).committed, 2); /* the epoch entry and x */
     kit_assert_same(&k, 0, 1);
     kit_assert_same(&k, 0, 2);
     kit_release(&k);
@@ -322,8 +322,8 @@ static void racing_elections_end_with_the_later_epoch(void **state)
     kit_release(&k);
 }
 
-/* Several leaders with the same epoch are a fault of the election. The log stays
- * correct. */
+/* Only a faulty election gives several leaders the same epoch. The log must stay correct
+ * even then. */
 static void racing_elections_of_one_epoch_end(void **state)
 {
     (void)state;
@@ -342,7 +342,8 @@ static void racing_elections_of_one_epoch_end(void **state)
     kit_release(&k);
 }
 
-/* Replica 0 has written x only to itself, and y, behind x, only to replica 1. */
+/* Replica 0 has written x only to itself, and the next value, y, only to itself and
+ * replica 1. */
 static void holes_are_filled_with_nothing(void **state)
 {
     (void)state;
@@ -360,7 +361,7 @@ static void holes_are_filled_with_nothing(void **state)
     kit_no_rules(&k);
     kit_must_lead(&k, 2, 2);
     assert_string_equal(kit_get(&k, 2, "x"), "-");
-    assert_string_equal(kit_get(&k, 2, "y"), "1");    /* it was found */
+    assert_string_equal(kit_get(&k, 2, "y"), "1");    /* the new leader found y */
     assert_int_equal(kit_view(&k, 2).committed, 4);   /* epoch, nothing, y, epoch */
     assert_int_equal(kit_answer(&k, x), KIT_PENDING); /* the client's leader is dead */
     assert_int_equal(kit_answer(&k, y), KIT_PENDING);
@@ -398,8 +399,9 @@ static void filling_without_a_quorum_waits(void **state)
     kit_release(&k);
 }
 
-/* One position has three values, of epochs 1, 2 and 3. The leader writes the value with
- * the highest ballot that it finds in the answers. */
+/* For one position, two replicas have accepted different values, in epochs 1 and 2. The
+ * leader of epoch 3 writes the value with the highest ballot that it finds in the
+ * answers. */
 static void filling_with_inconsistent_values_takes_the_highest_ballot(void **state)
 {
     (void)state;
@@ -418,7 +420,7 @@ static void filling_with_inconsistent_values_takes_the_highest_ballot(void **sta
     assert_int_equal(k.nodes[1].led, KIT_PENDING);
     kit_no_rules(&k);
     kit_connect(&k, 0, 1);
-    kit_must_lead(&k, 0, 3); /* finds both, and chooses that of epoch 2 */
+    kit_must_lead(&k, 0, 3); /* finds both values, and takes the value of epoch 2 */
     assert_string_equal(kit_get(&k, 0, "x"), "-");
     assert_string_equal(kit_get(&k, 1, "x"), "-");
     kit_connect_all(&k);
@@ -471,7 +473,8 @@ static void resigned_coordinator_answers_all(void **state)
     kit_release(&k);
 }
 
-/* The next election decides about values in doubt before it writes anything new. */
+/* The next election decides about values whose outcome is unknown, before the leader
+ * writes anything new. */
 static void doubt_is_settled_by_the_next_election(void **state)
 {
     (void)state;
@@ -489,8 +492,8 @@ static void doubt_is_settled_by_the_next_election(void **state)
     kit_release(&k);
 }
 
-/* Only one replica knows that a position is chosen. The leader waits for it, and then
- * that replica is gone. */
+/* Only one replica knows that a position is chosen. While the leader waits for the value
+ * from that replica, the replica crashes. */
 static void fetching_from_one_that_is_gone_ends(void **state)
 {
     (void)state;
@@ -607,7 +610,7 @@ static void failing_disk_of_the_leader_is_its_end(void **state)
     kit_run(&k);
     k.nodes[0].disk_status = -EIO;
     kit_durable(&k, 0, 1);
-    /* Two others have stored x. */
+    /* The two other replicas have stored x. */
     assert_int_equal(kit_answer(&k, x), MU_E_UNKNOWN_OUTCOME);
     assert_int_equal(kit_answer(&k, kit_append(&k, 0, "y", "1")), -EIO);
     kit_lead(&k, 0, 2);
@@ -635,8 +638,9 @@ static void failing_disk_while_asking_for_promises_ends_that(void **state)
     kit_release(&k);
 }
 
-/* Replica 0 learns many positions between its question and the last promise. That promise
- * reports values far behind the position of the question. */
+/* Replica 0 learns many positions between its request for promises and the last promise.
+ * That promise reports values at positions far higher than the position in the
+ * request. */
 static void late_promise_is_heard_whatever_was_learned_meanwhile(void **state)
 {
     (void)state;

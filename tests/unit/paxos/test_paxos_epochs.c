@@ -1,8 +1,8 @@
 /* Several leaders, one after the other: what a later epoch takes from an earlier one. */
 #include "kit.h"
 
-/* A leader was fenced and left a batch on a minority. The next leader finds it behind the
- * entry of the new epoch, so the batch has no effect. */
+/* A leader was fenced and left a batch on a minority. A later leader finds the batch at a
+ * position after the entry that begins a newer epoch, so the batch has no effect. */
 static void batch_of_a_fenced_epoch_changes_nothing(void **state)
 {
     (void)state;
@@ -26,8 +26,8 @@ static void batch_of_a_fenced_epoch_changes_nothing(void **state)
     kit_release(&k);
 }
 
-/* The leader's own replica is no member, so its journal contains no promise. If it leads
- * with the same epoch again, it must still use new ballots. */
+/* The leader's own replica is not a member, so its journal contains no promise. If this
+ * master leads with the same epoch again, it must still use new ballots. */
 static void no_ballot_is_used_twice(void **state)
 {
     (void)state;
@@ -64,9 +64,10 @@ static void no_ballot_is_used_twice(void **state)
     kit_release(&k);
 }
 
-/* Epoch 1 is led twice. The first time leaves two batches on the leader's own disk alone.
- * The second time reads a map without them and writes y. A later leader finds the first
- * time's batch, which must not replace that value. */
+/* Replica 0 leads twice with epoch 1. The first leadership leaves five batches that are
+ * only on the leader's own disk. The second leadership reads a map without these batches
+ * and writes a new value of y. A later leader finds the batches of the first leadership.
+ * They must not replace the new value. */
 static void batch_of_an_epoch_that_is_led_twice_does_not_come_back(void **state)
 {
     (void)state;
@@ -80,7 +81,8 @@ static void batch_of_an_epoch_that_is_led_twice_does_not_come_back(void **state)
     kit_run(&k);
     kit_resign(&k, 0);
     kit_no_rules(&k);
-    k.nodes[0].holds_disk = true; /* so it reads the promises of the others alone */
+    /* With its disk blocked, replica 0 gets only the promises of the other replicas. */
+    k.nodes[0].holds_disk = true;
     kit_must_lead(&k, 0, 1);
     assert_string_equal(kit_get(&k, 0, "y"), "-");
     uint64_t y = kit_append(&k, 0, "y", "new");

@@ -6,7 +6,8 @@
 #include "base/check.h"
 
 /* Replica 0 leads three replicas. Replica 2 has been cut off for a long time. Replica 3
- * is new and asks replica 0 to become a member. Its JOIN message waits. */
+ * is new and asks replica 0 for membership. Its JOIN message has not been delivered
+ * yet. */
 static void about_to_join(struct kit *k)
 {
     kit_init_voting(k, 3, 2);
@@ -63,10 +64,10 @@ static void other_machine_waits_ten_seconds(void **state)
     kit_release(&k);
 }
 
-/* Replica 0 has sent two batches and wants to replace replica 2 by replica 3. Then it is
- * cut off, and replica 1 leads with replica 2. The entry that replica 0 has left must not
- * make replica 3 a member later. Replica 3 may be gone for good, and then the loss of one
- * more master would stop the log. */
+/* Replica 0 has sent two batches and wants to replace replica 2 by replica 3. Then
+ * replica 0 crashes, and replica 1 leads with replica 2. The entry that replica 0 has
+ * left must not make replica 3 a member later. Replica 3 may be gone for good, and then
+ * the loss of one more master would stop the log. */
 static void exchange_of_a_deposed_leader_is_not_made_later(void **state)
 {
     (void)state;
@@ -91,7 +92,7 @@ static void exchange_of_a_deposed_leader_is_not_made_later(void **state)
 }
 
 /* Replica 0 wants to replace replica 2 by replica 3, but nothing can be chosen for a
- * while. When it can, replica 2 is back and replica 3 is gone. */
+ * while. When values can be chosen again, replica 2 is back and replica 3 is gone. */
 static void exchange_that_comes_too_late_is_decided_anew(void **state)
 {
     (void)state;
@@ -112,8 +113,8 @@ static void exchange_that_comes_too_late_is_decided_anew(void **state)
     kit_release(&k);
 }
 
-/* The leader has just started. A replica that it has not met yet may only be a second
- * late. */
+/* The leader has just started. A replica that it has not met yet may just be connecting a
+ * second late. */
 static void one_that_was_never_met_is_not_away_at_once(void **state)
 {
     (void)state;
@@ -175,7 +176,8 @@ static void wiped_disk_comes_back_as_another_replica_at_the_same_address(void **
     kit_start(&k, 2);
     assert_true(k.nodes[2].id != old);
     kit_connect_all(&k);
-    /* The new replica has the old one's address, so nobody waits ten seconds. */
+    /* The new replica has the old one's address, so the leader does not wait ten
+     * seconds. */
     kit_pass(&k, 4000);
     assert_true(kit_votes(&k, 2));
     assert_int_equal(paxos_members_find(kit_view(&k, 0).members, old), -1);
@@ -240,8 +242,8 @@ static void leader_with_an_empty_disk_takes_itself_in(void **state)
     kit_release(&k);
 }
 
-/* The leader's own replica gives no promise, so its journal does not tell which ballots
- * it has used. */
+/* The leader's own replica gives no promise, so its journal does not record which ballots
+ * the leader has used. */
 static void leader_that_is_no_member_uses_no_ballot_twice(void **state)
 {
     (void)state;
@@ -286,8 +288,8 @@ static void replaced_replica_that_comes_back_votes_no_more(void **state)
 }
 
 /* The replaced replica does not know that it was replaced, and is elected. Another
- * replica has the entry that replaces it. For the positions behind that entry, it must
- * ask the new members. */
+ * replica has the entry that replaces it. For the positions after that entry, the elected
+ * replica must ask the new members. */
 static void replaced_replica_that_is_elected_asks_the_new_members(void **state)
 {
     (void)state;
@@ -297,7 +299,8 @@ static void replaced_replica_that_is_elected_asks_the_new_members(void **state)
     kit_run(&k);
     assert_true(kit_is_member(&k, 0, 3));
     assert_true(kit_votes(&k, 3));
-    /* It has accepted the entry, but does not know that it was chosen. */
+    /* Replica 1 has accepted the *members* entry, but does not know that it was
+     * chosen. */
     assert_false(kit_is_member(&k, 1, 3));
     kit_drop(&k, 0, 1, KIT_ANY);
     uint64_t y = kit_append(&k, 0, "y", "acknowledged");
@@ -319,9 +322,9 @@ static void replaced_replica_that_is_elected_asks_the_new_members(void **state)
     kit_release(&k);
 }
 
-/* Five replicas. Replica 5 replaces replica 4, but replica 3 does not hear of it. Of two
- * values behind that entry, replica 3 hears only of the second. Replica 4 must not fill
- * the gap with the votes of the old members. */
+/* The log has five members. Replica 5 replaces replica 4, but replica 3 does not receive
+ * that *members* entry. Two values follow the entry, and replica 3 receives only the
+ * second value. Replica 4 must not fill the gap with the votes of the old members. */
 static void nothing_is_settled_behind_a_members_entry(void **state)
 {
     (void)state;
@@ -345,7 +348,7 @@ static void nothing_is_settled_behind_a_members_entry(void **state)
     kit_drop(&k, 0, 5, PAXOS_MSG_COMMITTED);
     uint64_t y = kit_append(&k, 0, "y", "acknowledged");
     kit_run(&k);
-    /* With the votes of replicas 0, 2 and 5, and 5 does not know it. */
+    /* Replicas 0, 2 and 5 have voted for y. Replica 5 does not know that y was chosen. */
     assert_int_equal(kit_answer(&k, y), 0);
     kit_no_rules(&k);
     kit_drop(&k, 3, KIT_ANY, PAXOS_MSG_FETCH);
@@ -373,8 +376,9 @@ static void nothing_is_settled_behind_a_members_entry(void **state)
 }
 
 /* The new members have not promised anything to the leader. Instead, a replica that
- * accepts the entry also promises the leader's ballot. So the vote of the replaced
- * replica does not count. */
+ * accepts the *members* entry also promises the leader's ballot. The leader needs these
+ * promises from a quorum of the new members, so the vote of the replaced replica does not
+ * count. */
 static void replaced_replica_has_no_vote_on_that(void **state)
 {
     (void)state;
@@ -391,9 +395,9 @@ static void replaced_replica_has_no_vote_on_that(void **state)
     kit_release(&k);
 }
 
-/* The member that stays is dead, and the replaced one is back. The next leader can decide
- * with the votes of the old members. So this leader must give up, and not wait for
- * ever. */
+/* Replica 1, which is to stay a member, is dead. Replica 2, which is being replaced, is
+ * back. The next leader can decide with the votes of the old members. So this leader must
+ * give up, and not wait for ever. */
 static void leader_gives_up_when_one_that_stays_is_dead(void **state)
 {
     (void)state;
@@ -440,8 +444,9 @@ static void new_member_hears_of_it_from_any_other(void **state)
     kit_release(&k);
 }
 
-/* Replica 2 was replaced, and has completed that entry itself. Replica 1 still takes it
- * for a member. Replica 3 is a member, but does not know it. */
+/* Replica 2 was replaced, and has itself completed the *members* entry that replaces it.
+ * Replica 1 still regards replica 2 as a member. Replica 3 is a member, but does not know
+ * it. */
 static void replaced_replica_tells_what_it_knows(void **state)
 {
     (void)state;
@@ -510,8 +515,8 @@ static void forget_committed(struct kit *k, int i)
     kit_start(k, i);
 }
 
-/* Another replica says that it has the leader's address. The leader must not give it its
- * own place. */
+/* Another replica reports that it has the leader's address. The leader must not give its
+ * own place to that replica. */
 static void leader_does_not_replace_itself(void **state)
 {
     (void)state;
@@ -550,7 +555,7 @@ static void who_answers_is_not_replaced_by_one_at_its_address(void **state)
     kit_release(&k);
 }
 
-/* Replica 1 has moved to another address, and a new replica has its old one. The new
+/* Replica 1 has moved to another address, and a new replica has the old address. The new
  * replica takes the place of replica 2, which is away. */
 static void address_that_was_left_is_nobodys(void **state)
 {
@@ -575,10 +580,10 @@ static void address_that_was_left_is_nobodys(void **state)
     kit_release(&k);
 }
 
-/* Replica 0 has lost its disk and leads with the votes of others. Its first value is only
- * on replica 1 when replica 4 writes the same position with replicas 2 and 3. Replica 0
- * takes over a map that ends at the position of its own values. It must not treat them as
- * chosen. */
+/* Replica 0 has lost its disk and leads with the votes of others. Only replica 1 has
+ * accepted the first value of replica 0. Then replica 4 writes the same position with the
+ * votes of replicas 2 and 3. Replica 0 receives a map that ends at that position. Replica
+ * 0 must not conclude that its own value was chosen. */
 static void map_that_ends_where_its_values_do_is_not_theirs(void **state)
 {
     (void)state;
@@ -600,7 +605,7 @@ static void map_that_ends_where_its_values_do_is_not_theirs(void **state)
     assert_int_equal(k.nodes[0].p->co.state, PAXOS_SETTLING);
     kit_must_lead(&k, 4, 2);
     kit_pass(&k, 2000);
-    /* It has the map of replica 2 or 3. */
+    /* Replica 0 has the map of replica 2 or 3. */
     assert_int_equal(kit_view(&k, 0).committed, 1);
     kit_isolate(&k, 0);
     kit_no_rules(&k);
@@ -611,8 +616,8 @@ static void map_that_ends_where_its_values_do_is_not_theirs(void **state)
     kit_release(&k);
 }
 
-/* Replica 1 does not answer. Without it no leader could go on, so replica 0 waits with
- * its entry. */
+/* Replica 1 does not answer. Without replica 1 no other leader could continue either. So
+ * replica 0 keeps leading, and waits until its *members* entry is chosen. */
 static void leader_without_a_quorum_keeps_an_exchange(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
 /* One replica: its promises, its votes and its journal. The test sends the messages of
- * the others. */
+ * the other replicas. */
 #include "kit.h"
 
 #include <inttypes.h>
@@ -63,8 +63,9 @@ static void higher_ballot_is_promised(void **state)
 }
 
 /* One PROMISED message contains all accepted values that are not known to be chosen. So
- * their size is limited. The next position is always accepted, because the log could not
- * go on without it. */
+ * the replica limits the total size of these values. The replica always accepts a value
+ * for the first position that is not committed, because the log could not continue
+ * without that value. */
 static void accepted_bytes_are_bounded(void **state)
 {
     (void)state;
@@ -86,7 +87,7 @@ static void accepted_bytes_are_bounded(void **state)
     ask_write(&k, 1, 0, b2, 6, "more");
     kit_run(&k);
     assert_int_equal(answer_type(&k, 1, &m), 0);
-    ask_write(&k, 2, 0, b3, 2, "short"); /* shorter values make room again */
+    ask_write(&k, 2, 0, b3, 2, "short"); /* shorter values free some space */
     ask_write(&k, 2, 0, b3, 3, "short");
     kit_run(&k);
     ask_write(&k, 2, 0, b3, 6, "more");
@@ -227,7 +228,8 @@ static void promises_and_votes_come_back_after_a_restart(void **state)
     kit_release(&k);
 }
 
-/* Writes that were not durable can get lost, because nobody was told about them. */
+/* Writes that were not durable can get lost, because the replica has not reported them to
+ * any other replica. */
 static void lost_writes_were_told_to_nobody(void **state)
 {
     (void)state;
@@ -501,7 +503,7 @@ static void map_at_a_large_position_is_taken_at_once(void **state)
                               .members = k.nodes[0].p->members};
     assert_int_equal(replay(&k, &far), 0);
     struct paxos_value *v = paxos_value_create(PAXOS_NOTHING, NULL, 0);
-    for (uint64_t i = 1; i < 4; i++) { /* the number gets one more digit */
+    for (uint64_t i = 1; i < 4; i++) { /* the position gets one more digit */
         struct paxos_entry next = {
             .kind = PAXOS_ENTRY_CHOSEN, .position = far.position + i, .value = v};
         assert_int_equal(replay(&k, &next), 0);
@@ -511,8 +513,8 @@ static void map_at_a_large_position_is_taken_at_once(void **state)
     kit_release(&k);
 }
 
-/* If the leader wrote this batch, it would be chosen, and every replica would stop at
- * it. */
+/* If the leader wrote this batch, the batch would be chosen, and every replica would stop
+ * at the batch's position. */
 static void batch_that_nobody_can_read_is_not_written(void **state)
 {
     (void)state;

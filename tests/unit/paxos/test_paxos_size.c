@@ -1,5 +1,5 @@
-/* A log that gets another number of masters. --quorum is what the operator wants. The
- * members in the log are what counts. */
+/* Changing the number of masters of a log. --quorum states the size that the operator
+ * wants. The list of members in the log decides which votes count. */
 #include "kit.h"
 
 #include <muster/error.h>
@@ -47,7 +47,7 @@ static void three_become_five(void **state)
     (void)state;
     struct kit k;
     three(&k);
-    /* One after the other, so their flags differ meanwhile. */
+    /* The masters restart one after the other, so their flags differ for a while. */
     for (int i = 0; i < 3; i++) {
         restart(&k, i, 3);
         kit_must_lead(&k, (i + 1) % 3, 2 + (uint64_t)i);
@@ -134,8 +134,8 @@ static void one_becomes_five(void **state)
 }
 
 /* Replica 1 leads a log whose only member is replica 0, which is away for a long time.
- * Replica 2 must not replace it. That would need the vote of replica 0, and again only
- * one master would have the log. */
+ * Replica 2 must not replace replica 0. The replacement would need the vote of replica 0,
+ * and again only one master would have the log. */
 static void only_member_is_not_exchanged(void **state)
 {
     (void)state;
@@ -144,7 +144,7 @@ static void only_member_is_not_exchanged(void **state)
     kit_must_lead(&k, 0, 1);
     restart(&k, 0, 2);
     add(&k, 1, 2);
-    add(&k, 2, 3); /* another flag, so the log does not grow yet */
+    add(&k, 2, 3); /* a different --quorum, so the log does not grow yet */
     kit_pass(&k, 11000);
     kit_must_lead(&k, 1, 2);
     kit_crash(&k, 0);
@@ -183,7 +183,7 @@ static void five_become_three(void **state)
     uint64_t y = kit_append(&k, 0, "y", "1");
     kit_pass(&k, 2000);
     assert_int_equal(kit_answer(&k, y), 0);
-    kit_start(&k, 3); /* they return, and their votes do not count */
+    kit_start(&k, 3); /* replicas 3 and 4 return, but their votes do not count */
     kit_start(&k, 4);
     kit_connect_all(&k);
     kit_cut(&k, 0, 1);
@@ -237,8 +237,8 @@ static void slow_one_of_before(struct kit *k)
 }
 
 /* Replicas 2, 3 and 4 have promised nothing to replica 0, so they would store what
- * replica 2 writes. But its epoch has ended in the log, so the values would have no
- * effect. */
+ * replica 2 writes. But the epoch of replica 2 has ended in the log, so the values would
+ * have no effect. */
 static void earlier_epoch_does_not_lead_behind_new_members(void **state)
 {
     (void)state;
@@ -250,8 +250,8 @@ static void earlier_epoch_does_not_lead_behind_new_members(void **state)
     kit_release(&k);
 }
 
-/* Masters that were built before logs could grow do lead with an epoch that has ended. So
- * the new members must refuse them. */
+/* Masters of older versions, in which logs cannot grow, do try to lead with an epoch that
+ * has ended. So the new members must refuse such a leader. */
 static void new_members_promise_nothing_to_an_earlier_epoch(void **state)
 {
     (void)state;
@@ -270,10 +270,9 @@ static void new_members_promise_nothing_to_an_earlier_epoch(void **state)
     kit_release(&k);
 }
 
-/* The same with a fault of the election: both leaders have the same epoch. Replicas 2, 3
- * and 4 store what replica 2 writes. Replica 0 must not write to the same position with
- * the votes of 0, 1 and 3. So it asks the new members for promises before it
- * continues. */
+/* A faulty election has given replicas 0 and 2 the same epoch. Replicas 2, 3 and 4 store
+ * what replica 2 writes. Replica 0 must not write to the same position with the votes of
+ * 0, 1 and 3. So replica 0 asks the new members for promises before it continues. */
 static void leader_asks_the_new_members_before_it_goes_on(void **state)
 {
     (void)state;
@@ -296,8 +295,8 @@ static void leader_asks_the_new_members_before_it_goes_on(void **state)
     kit_release(&k);
 }
 
-/* Two of three replicas have accepted the entry. Then the leader dies before it has told
- * anybody. */
+/* Two of three replicas have accepted the *members* entry. Then the leader dies before it
+ * has announced that the entry is chosen. */
 static void next_leader_finds_the_entry(void **state)
 {
     (void)state;
@@ -317,10 +316,11 @@ static void next_leader_finds_the_entry(void **state)
     kit_release(&k);
 }
 
-/* Replica 5 is no member. It leads, because it has finished what replica 0 had begun.
- * Then it is cut off together with replica 2, which stores the value of replica 5. The
- * others choose another value for that position. When replica 5 takes the map over from
- * replica 3, it must not tell replica 2 that its value was chosen. */
+/* Replica 5 is not a member. It leads, and has completed the change of members that
+ * replica 0 had begun. Then replica 5 is cut off together with replica 2, which stores
+ * the value of replica 5. The others choose another value for that position. When replica
+ * 5 receives the map from replica 3, replica 5 must not report to replica 2 that the
+ * stored value was chosen. */
 static void leader_that_takes_a_map_over_tells_nothing(void **state)
 {
     (void)state;
@@ -356,7 +356,7 @@ static void leader_that_takes_a_map_over_tells_nothing(void **state)
 }
 
 /* While the leader asks the new members for promises, clients continue to send changes.
- * The leader writes them afterwards. */
+ * The leader writes the changes when it has the promises. */
 static void writes_go_on_while_it_grows(void **state)
 {
     (void)state;
@@ -436,8 +436,8 @@ static void several_logs_of_one_do_not_lead(void **state)
     kit_release(&k);
 }
 
-/* A replica remembers that another one has another log, even after the connection has
- * ended, or when the other one sends a request. */
+/* A replica remembers that a peer has a different log. It still remembers this after the
+ * connection has ended, and when the peer sends a request. */
 static void other_log_is_not_forgotten(void **state)
 {
     (void)state;

@@ -4,7 +4,7 @@
 #include <muster/error.h>
 
 /* Replicas 0, 1 and 2 are STARTING with the same members and know this of each other.
- * Replica 0 votes already, but has told nobody. */
+ * Replica 0 votes already, but the other replicas do not know that. */
 static void first_one_votes(struct kit *k)
 {
     kit_init(k, 3, 2);
@@ -210,8 +210,8 @@ static void disk_lost_between_the_two_steps_is_told(void **state)
     kit_release(&k);
 }
 
-/* Other replicas may have stored this replica's id. So the replica tells its id only when
- * it is durable, and keeps it. */
+/* Other replicas may have stored this replica's id. So the replica announces its id only
+ * when the id is durable, and keeps the id after a restart. */
 static void id_is_told_when_it_is_durable(void **state)
 {
     (void)state;
@@ -240,7 +240,8 @@ static void id_is_told_when_it_is_durable(void **state)
     kit_release(&k);
 }
 
-/* A fourth master is listed, but cannot be reached. It may begin a log with others. */
+/* A fourth master is listed, but cannot be reached. That master could begin a log with
+ * other masters. */
 static void a_master_that_is_only_known_of_counts(void **state)
 {
     (void)state;
@@ -293,7 +294,7 @@ static void two_logs_do_not_mix(void **state)
     kit_wipe(&k, 5);
     kit_start(&k, 5);
     kit_connect_all(&k);
-    kit_pass(&k, 5000); /* it must not choose between the logs */
+    kit_pass(&k, 5000); /* replica 5 must not choose between the logs */
     assert_int_equal(kit_status(&k, 5), PAXOS_EMPTY);
     assert_int_equal(kit_view(&k, 5).committed, 0);
     assert_string_equal(kit_explain(&k, 5),
@@ -306,8 +307,8 @@ static void two_logs_do_not_mix(void **state)
     /* Replica 5 reaches only the members of its old log, which know its address. */
     kit_pass(&k, 3000);
     assert_int_equal(kit_status(&k, 5), PAXOS_RECOVERING);
-    /* What replica 0 has reported belongs to another log, so it is not a position to
-     * reach. */
+    /* The position that replica 0 has reported belongs to a different log. So replica 5
+     * must not try to catch up to that position. */
     kit_connect_all(&k);
     kit_pass(&k, 20000);
     assert_int_equal(kit_status(&k, 5), PAXOS_RECOVERING);
@@ -316,8 +317,8 @@ static void two_logs_do_not_mix(void **state)
     kit_release(&k);
 }
 
-/* Replicas 1 and 2 know that replica 0 has begun the log. They have read nothing of it
- * when replica 0 loses its disk. */
+/* Replicas 1 and 2 know that replica 0 has begun the log. They have read nothing of the
+ * log when replica 0 loses its disk. */
 static void log_that_was_lost_at_its_beginning_is_told(void **state)
 {
     (void)state;
@@ -350,8 +351,9 @@ static void log_that_was_lost_at_its_beginning_is_told(void **state)
     kit_release(&k);
 }
 
-/* Replica 0 votes and counts on replicas 1 and 2. While it is away, a fourth master must
- * not begin another log with them. Otherwise both logs would have a quorum. */
+/* Replica 0 votes and counts on replicas 1 and 2. While replica 0 is away, a fourth
+ * master must not begin another log with replicas 1 and 2. Otherwise both logs would have
+ * a quorum. */
 static void fourth_master_does_not_take_a_place_in_a_log_that_begins(void **state)
 {
     (void)state;
@@ -406,7 +408,7 @@ static void replica_that_was_not_there_at_the_beginning_recovers(void **state)
     kit_no_rules(&k);
     kit_isolate(&k, 2);
     kit_pass(&k, 3000);
-    assert_true(kit_votes(&k, 1)); /* replica 0 has told it that all members agreed */
+    assert_true(kit_votes(&k, 1)); /* replica 0 has reported that all members agreed */
     kit_must_lead(&k, 0, 1);
     kit_append(&k, 0, "x", "1");
     kit_run(&k);
@@ -457,7 +459,7 @@ static void two_logs_are_noticed_before_the_map_has_come(void **state)
     kit_pass(&k, 2000);
     kit_no_rules(&k);
     kit_pass(&k, 20000);
-    /* It must not choose between the logs. */
+    /* Replica 5 must not choose between the logs. */
     assert_int_equal(kit_view(&k, 5).members->count, 0);
     assert_non_null(strstr(kit_explain(&k, 5), "have different logs"));
     for (int i = 0; i < 3; i++) {

@@ -34,7 +34,7 @@ static void end(struct fixture *f)
     mu_buf_release(&f->lines);
 }
 
-/* Add a record. Each one stands 100 bytes behind the one before it. */
+/* Add a record. Each record begins 100 bytes after the previous record. */
 static void add_bytes(struct fixture *f, const void *data, size_t len)
 {
     uint64_t offset = 100 * (f->survey.records + 1);
@@ -67,7 +67,8 @@ static void add_committed(struct fixture *f, uint64_t position)
     add(f, (struct paxos_entry){.kind = PAXOS_ENTRY_COMMITTED, .position = position});
 }
 
-/* Add a value, and release it. Position 0 stands for the map. */
+/* Add a value, and release it. With position 0, the value is added as a part of the
+ * map. */
 static void add_value(struct fixture *f, uint64_t position, struct paxos_value *v)
 {
     add(f,
@@ -136,7 +137,7 @@ static struct paxos_value *members_value(void)
     return paxos_members_value(&m);
 }
 
-/* Records 1 to 4: the replica's identity, its vote, a promise and an epoch. */
+/* Records 1 to 4: the replica's identity, its status VOTING, a promise and an epoch. */
 static void begin_log(struct fixture *f)
 {
     begin(f);
@@ -211,8 +212,8 @@ static void identity_is_first_and_stays(void **state)
     end(&f);
 }
 
-/* Masters that were built before logs could grow have written such records. They are not
- * damaged. */
+/* Masters of older versions, in which logs cannot grow, have written promises below an
+ * epoch that they had read. Such records are not damaged. */
 static void promise_below_an_epoch_that_was_read_is_no_damage(void **state)
 {
     (void)state;
@@ -327,8 +328,8 @@ static void values_are_text_or_hex_and_shortened(void **state)
                         "apps - entry key=k bytes=10 value={\"a\":\"\xc3\xbc\"}\n");
     assert_string_equal(shown(&f, "k", "a\0b", 3),
                         "apps - entry key=k bytes=3 value=0x610062\n");
-    /* Control characters, a single byte, an encoding that is too long, a surrogate, and a
-     * line separator. */
+    /* Control characters, bytes that are not a complete UTF-8 character, an encoding that
+     * is too long, a surrogate, and a line separator. */
     static const char *const no_text[] = {
         "\x1b[2J",  "\x7f",         "\xc2\x9b",     "\xfc",         "\xc3",
         "\xc0\xaf", "\xe0\x80\xaf", "\xed\xa0\x80", "\xe2\x80\xa8", "\xf5\x80\x80\x80"};

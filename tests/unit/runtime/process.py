@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""The executable's life, seen from outside: start, answer, stop, refuse, die.
+"""Tests of the executable from outside: it starts, answers requests, stops, refuses wrong flags, and reports a crash.
 
-Usage: process.py MUSTER
+Usage: process.py MUSTER [sanitized]
 """
 import json
 import os
@@ -36,7 +36,7 @@ class Muster:
             self.process.communicate()
 
     def wait_for(self, pattern, seconds=60):
-        """Reads stderr until it matches: waits for output, not for time."""
+        """Read stderr until the output matches the pattern, and return the match."""
         end = time.monotonic() + seconds
         while not re.search(pattern, self.seen):
             left = max(end - time.monotonic(), 0)
@@ -172,7 +172,7 @@ def flags_of_mesos_work_or_say_why_not(muster):
 
 
 def hangup_changes_the_log_file_and_ends_nothing(muster):
-    """What logrotate does: move the file away, then send SIGHUP."""
+    """Do what logrotate does: rename the log file, then send SIGHUP."""
     with tempfile.TemporaryDirectory() as tmp:
         log, old = pathlib.Path(tmp, "muster-master.log"), pathlib.Path(tmp, "old")
         with Muster(muster, *MASTER, f"--log_dir={tmp}", "--quiet") as m:
@@ -186,18 +186,18 @@ def hangup_changes_the_log_file_and_ends_nothing(muster):
 
 
 def unfinished_stop_ends_with_the_second_signal(muster):
-    """A connection with an unfinished request keeps the server for its grace time."""
+    """A connection with an unfinished request keeps the server running until the server's grace period ends."""
     with Muster(muster, *MASTER) as m:
         port = int(m.wait_for(r"for=master ip=127\.0\.0\.1 port=(\d+)\n").group(1))
         m.wait_for("skeleton ready")
         with socket.create_connection(("127.0.0.1", port), timeout=60) as client:
             client.sendall(b"POST /skeleton/hello HTTP/1.1\r\nHost: x\r\n"
                            b"Content-Length: 1000\r\n\r\nx")
-            get(port)  # a whole turn of the loop later: the other request was seen
+            get(port)  # after this answer, the server has also read the unfinished request
             m.process.send_signal(signal.SIGTERM)
             m.wait_for("stopping reason=SIGTERM")
             code, _ = m.end(signal.SIGTERM)
-        # Either the first signal had done all, or the second one cut it short.
+        # Either the stop was complete before the second signal, or the second signal cut the stop short.
         assert (code == 0) == ("second signal" not in m.seen), m.seen
 
 
@@ -233,14 +233,14 @@ def main():
              hangup_changes_the_log_file_and_ends_nothing,
              serves_more_clients_than_the_usual_limit_of_descriptors,
              unfinished_stop_ends_with_the_second_signal, work_dir_and_questions]
-    if not is_sanitized:  # the sanitizer has its own report of signals
+    if not is_sanitized:  # the sanitizer reports fatal signals itself
         cases.append(fatal_signal_is_reported_with_the_plugins)
     failed = 0
     for case in cases:
         try:
             case(muster)
             print(f"ok {case.__name__}")
-        except Exception as e:  # the next cases run in any case
+        except Exception as e:  # a failure must not stop the remaining cases
             print(f"FAILED {case.__name__}: {type(e).__name__}: {e}")
             failed += 1
     return 1 if failed else 0

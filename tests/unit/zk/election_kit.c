@@ -127,7 +127,7 @@ const char *asked(struct kit *k, const char *name, uint64_t asked_ms)
     return STEP(.type = ZKE_EV_ASKED, .name = name, .asked_ms = asked_ms);
 }
 
-/* names are separated by spaces */
+/* The names are separated by spaces. */
 const char *listed(struct kit *k, const char *names)
 {
     char text[4096];

@@ -1,4 +1,6 @@
-/* The election's state machine with a clock. Each step returns its actions as text. */
+/* The election's state machine with a virtual clock. Each step returns its actions as
+ * text, such as "create;list;". The words in that text are the names of the actions,
+ * which plugins/election/zk/machine.h explains. */
 #ifndef TESTS_ZK_ELECTION_KIT_H
 #define TESTS_ZK_ELECTION_KIT_H
 
@@ -31,14 +33,15 @@ struct kit {
 };
 
 struct kit *kit_create(void);
-/* It contends and detects, has a session, and has asked for its znode to be created. */
+/* Return a machine that is a candidate, watches for the leader, has a session, and has
+ * asked for its znode to be created. */
 struct kit *kit_creating(void);
 struct kit *kit_leading(void);   /* its lease begins now */
 struct kit *kit_following(void); /* OTHER leads, with id "other" */
 void kit_destroy(struct kit *k);
 
-/* Each of these passes one event to the machine, checks the rules that hold after every
- * step, and returns k->did. */
+/* Each of the following functions passes one event to the machine, checks the rules that
+ * hold after every step, and returns k->did. */
 const char *step(struct kit *k, struct zke_event ev);
 #define STEP(...) step(k, (struct zke_event){__VA_ARGS__})
 const char *ready(struct kit *k, bool fresh, int64_t session);

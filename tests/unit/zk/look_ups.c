@@ -1,4 +1,5 @@
-/* See look_ups.h. This function stands before that of libuv, and calls it. */
+/* See look_ups.h. This definition overrides libuv's function of the same name, and calls
+ * libuv's function. */
 #include "look_ups.h"
 
 #include <dlfcn.h>

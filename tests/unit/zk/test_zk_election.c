@@ -86,7 +86,7 @@ static void a_lost_create_is_looked_for_by_its_owner(void **state)
     listed(k, OTHER " " OWN " info_0000000004");
     assert_non_null(strstr(k->did, "look " OWN ";look " OTHER ";"));
     assert_null(strstr(k->did, "info_0000000004"));
-    /* And no second create. */
+    /* The machine does not create a second znode. */
     assert_string_equal(owner(k, OWN, SESSION, CZXID), "list;");
     owner(k, OTHER, SESSION + 1, 9);
     assert_string_equal(listed(k, OWN), "ask " OWN ";look " OWN ";");
@@ -108,7 +108,8 @@ static void a_create_that_never_was_is_made_again(void **state)
     kit_destroy(k);
 }
 
-/* A follower may return a list that is older than the create. */
+/* A ZooKeeper server that lags behind may return a list that is older than the create
+ * request. */
 static void a_list_that_is_not_known_to_be_new_decides_nothing(void **state)
 {
     (void)state;
@@ -161,8 +162,8 @@ static void among_very_many_the_newest_are_looked_at(void **state)
     kit_destroy(k);
 }
 
-/* This session has two znodes: the answer to the first create was lost, and a look did
- * not find it. */
+/* This session has two znodes: the answer to the first create request was lost, and the
+ * machine's search did not find that znode. */
 static void a_second_znode_of_this_session_is_removed(void **state)
 {
     (void)state;
@@ -248,7 +249,7 @@ static void an_own_znode_of_an_earlier_session_is_neither_deleted_nor_obeyed(voi
     STEP(.type = ZKE_EV_EXPIRED, .text = "expired");
     ready(k, true, SESSION + 1);
     assert_string_equal(listed(k, OWN), "data " OWN ";");
-    /* It has told already that nobody leads. */
+    /* The machine has already reported that there is no leader. */
     assert_string_equal(data(k, OWN, "me", SESSION), "");
     created(k, "json.info_0000000007");
     owner(k, "json.info_0000000007", SESSION + 1, 0x44);
@@ -317,7 +318,8 @@ static void a_deleted_path_is_made_anew_by_a_new_session(void **state)
     kit_destroy(k);
 }
 
-/* A master that is gone has left the znode, in a tree that was copied or restored. */
+/* The znode has no session. It is left over from a former master, in a tree that was
+ * copied or restored. */
 static void a_znode_of_no_session_is_left_out_and_removed(void **state)
 {
     (void)state;
@@ -326,8 +328,8 @@ static void a_znode_of_no_session_is_left_out_and_removed(void **state)
     owner(k, OWN, SESSION, CZXID);
     assert_string_equal(listed(k, OWN " " OTHER), "data " OTHER ";");
     assert_string_equal(data(k, OTHER, "gone", 0), "remove " OTHER ";list;");
-    /* The server has refused to remove the znode. It is still in the list, but blocks
-     * nobody. */
+    /* The server has refused to remove the znode. It is still in the list, but does not
+     * block the election. */
     assert_string_equal(listed(k, OWN " " OTHER), "ask " OWN ";look " OWN ";");
     assert_string_equal(asked(k, OWN, k->now), "elected " EPOCH ";leader me;");
     kit_destroy(k);
@@ -368,7 +370,7 @@ static void who_only_looks_leaves_it_out_and_there(void **state)
 }
 
 /* If somebody deletes the path, sequence numbers start from 0 again. Then a living master
- * may have this name. */
+ * may get the name of the znode that the machine has been ignoring. */
 static void a_name_is_left_out_no_longer_than_the_own_candidacy_lasts(void **state)
 {
     (void)state;

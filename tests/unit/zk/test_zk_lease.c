@@ -44,8 +44,8 @@ static void a_leader_out_of_touch_leads_until_its_lease_is_over(void **state)
     assert_true(k->elected);
     assert_string_equal(tick_at(k, lease), "lost;leader none;");
     assert_true(zke_lease_ms(k->m) == 0);
-    /* The same session continues, so the old znode still exists. It is deleted before the
-     * machine creates a new one. */
+    /* The same session continues, so the old znode still exists. The machine deletes the
+     * old znode before it creates a new znode. */
     assert_string_equal(ready(k, false, SESSION), "leave " OWN ";list;");
     listed(k, OWN);
     assert_string_equal(answer(k, ZKE_EV_LEFT, OWN, ZKE_OK), "create;list;");
@@ -57,7 +57,7 @@ static void a_leader_out_of_touch_leads_until_its_lease_is_over(void **state)
     kit_destroy(k);
 }
 
-/* The answer to a read may come from a follower that has lost the quorum. */
+/* The answer to a read may come from a ZooKeeper server that has lost the quorum. */
 static void reads_alone_do_not_move_the_lease(void **state)
 {
     (void)state;
@@ -82,13 +82,13 @@ static void a_process_that_was_frozen_tells_lost_first(void **state)
     (void)state;
     struct kit *k = kit_leading();
     k->now += 10 * T;
-    /* A caller may notice the end before the machine. */
+    /* A caller may notice the end of the lease before the machine does. */
     assert_true(k->now >= zke_lease_ms(k->m));
     assert_string_equal(listed(k, OWN), "lost;leave " OWN ";list;leader none;");
     kit_destroy(k);
 }
 
-/* The core may have seen the end of the lease and ended its reign. */
+/* The core may have seen the end of the lease and stopped leading. */
 static void a_lease_that_was_over_for_a_moment_is_not_taken_up_again(void **state)
 {
     (void)state;
@@ -182,8 +182,8 @@ static void a_list_without_an_answer_ends_the_session(void **state)
     kit_destroy(k);
 }
 
-/* After a freeze, both are due at once. The restart must come last, so that no event gets
- * lost. */
+/* After a freeze, the end of the lease and the restart of the session are due at the same
+ * time. The restart must be the last action, so that no event gets lost. */
 static void a_restart_comes_behind_all_that_is_told(void **state)
 {
     (void)state;
@@ -332,7 +332,7 @@ data_that_nobody_understands_is_no_leader_and_asked_for_ever_more_seldom(void **
             count++;
             if (count % 2 == 0) {
                 data(k, "json.info_0000000004", NULL, 8);
-            } else { /* or the machine may not read it */
+            } else { /* or ZooKeeper refuses the read */
                 assert_string_equal(
                     answer(k, ZKE_EV_DATA, "json.info_0000000004", ZKE_REFUSED),
                     "error;whose json.info_0000000004;");

@@ -16,7 +16,8 @@ static struct kit *kit_of_three(void)
     assert_string_equal(listed(k, OTHER), "data " OTHER ";");
     assert_string_equal(created(k, OWN), "look " OWN ";list;");
     owner(k, OWN, SESSION, CZXID);
-    /* The question for the leader is still open, and it is not asked twice. */
+    /* The request for the leader's data has no answer yet, and the machine does not send
+     * it again. */
     assert_string_equal(listed(k, THIRD " " OWN " " OTHER), "data " THIRD ";");
     assert_string_equal(data(k, OTHER, "other", SESSION + 1), "leader other;");
     assert_string_equal(data(k, THIRD, "third", SESSION + 2), "members;other;me;third;");
@@ -64,7 +65,8 @@ static void a_lost_answer_is_asked_for_again_after_the_next_list(void **state)
     struct kit *k = kit_of_three();
     STEP(.type = ZKE_EV_CHANGED);
     listed(k, OWN " " OTHER " json.info_0000000009");
-    /* The core does not wait for the answer to hear of the master that has left. */
+    /* The machine reports at once that a master has left, although the data of the new
+     * master is still missing. */
     assert_string_equal(answer(k, ZKE_EV_DATA, "json.info_0000000009", ZKE_LOST),
                         "members;other;me;");
     STEP(.type = ZKE_EV_CHANGED);
@@ -82,8 +84,8 @@ static void znodes_that_are_no_other_master_are_left_out(void **state)
     STEP(.type = ZKE_EV_CHANGED);
     listed(k, OWN " " OTHER " json.info_0000000009 json.info_0000000010 "
                   "json.info_0000000011 json.info_0000000012");
-    /* An earlier session of this master, a znode without a session, one that cannot be
-     * decoded, and one that ZooKeeper does not show. */
+    /* The four znodes are: one of an earlier session of this master, one without a
+     * session, one that cannot be decoded, and one that ZooKeeper refuses to read. */
     assert_string_equal(data(k, "json.info_0000000009", "me", SESSION - 1), "");
     assert_string_equal(data(k, "json.info_0000000010", "copy", 0), "");
     assert_string_equal(data(k, "json.info_0000000011", NULL, SESSION + 3), "");
@@ -127,7 +129,8 @@ static void a_crowd_of_znodes_is_cut_and_read_little_by_little(void **state)
         for (const char *at = k->did; (at = strstr(at, "data ")) != NULL; at++) {
             reads++;
         }
-        /* Eight at a time, and one that finds the leader. */
+        /* The machine has at most eight open reads for members, plus one read for the
+         * leader. */
         assert_true(reads <= (size_t)i + 9);
         if (strstr(data(k, name, id, SESSION + 1), "members;") != NULL) {
             snprintf(told, sizeof(told), "%s", k->did);

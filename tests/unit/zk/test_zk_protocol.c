@@ -43,7 +43,7 @@ static const char welcome[] = "\0\0\0\0\0\0\x27\x10\0\0\0\0\0\0\0\x09\0\0\0\x10"
                               "abcdefghijklmnop\0";
 #define WELCOME_BYTES (sizeof(welcome) - 1)
 
-/* The copy has the exact size, so that a sanitizer sees every overrun. */
+/* The copy has only one spare byte, so that a sanitizer sees reads beyond that byte. */
 static bool reads_welcome(size_t len, struct zkp_session *out)
 {
     char *copy = malloc(len + 1);

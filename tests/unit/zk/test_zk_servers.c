@@ -1,5 +1,5 @@
-/* The session layer with fake servers. They do things that real servers do rarely, only
- * in other versions, or never. */
+/* The session layer with fake servers. The fake servers do things that real servers do
+ * rarely, or only in other versions, or never. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -306,7 +306,7 @@ static void wait_ms(struct world *w, uint64_t delay_ms)
 
 /* ZooKeeper 3.9 sends the change's number with the event. One change may fire several
  * watches. If the connection ends between two events, the client must still ask for the
- * second one. */
+ * second event. */
 static void a_change_that_was_told_hides_no_other_of_the_same_number(void **state)
 {
     (void)state;
@@ -324,8 +324,8 @@ static void a_change_that_was_told_hides_no_other_of_the_same_number(void **stat
     world_destroy(w);
 }
 
-/* A frozen server accepts connections and does not answer. If the client tried it first,
- * the leader would lose the time in which it can save its lease. */
+/* A frozen server accepts connections and does not answer. If the client tried that
+ * server first, the leader would lose the time that it needs to renew its lease. */
 static void the_server_that_was_lost_is_tried_last(void **state)
 {
     (void)state;
@@ -359,7 +359,8 @@ static void a_server_that_names_another_session_is_left(void **state)
         text, sizeof(text) - 1                                                           \
     }
 
-/* This is the session's second request. The first one was about the path. */
+/* The answers below are for the session's second request, so most of them contain the
+ * request number 2. The first request was about the session's path. */
 static void answers_without_sense_end_the_connection_only(void **state)
 {
     (void)state;

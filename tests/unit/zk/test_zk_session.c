@@ -1,5 +1,5 @@
-/* The session layer with a real server: its life through every fault, and that it answers
- * each request exactly once. Needs `with-zookeeper 1`. */
+/* The session layer with a real server: how a session behaves after each kind of fault,
+ * and that the layer answers each request exactly once. Run under `with-zookeeper 1`. */
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -22,8 +22,8 @@
 
 #define SHORT_MS 1000u /* the shortest time-out that the test's servers grant */
 #define LONG_MS 10000u
-/* The longest time-out that they grant. A server can restart within it, even on a busy
- * machine. */
+/* The longest time-out that the test's servers grant. A server can restart within this
+ * time, even on a busy machine. */
 #define RESTART_MS 40000u
 #define WAIT_MS 60000u
 
@@ -34,7 +34,7 @@ struct subject {
     struct zks *session;
     size_t fresh, resumed, suspended, expired, changed;
     bool is_ready, is_suspended, was_expired, was_changed, is_closed;
-    bool has_moved; /* set when one of the first three changes */
+    bool has_moved; /* set by each `ready`, `suspended` and `expired` event */
     int64_t id;
     char why[128], changed_path[256];
 };
@@ -400,8 +400,9 @@ static void a_session_out_of_touch_for_its_timeout_is_given_up_here(void **state
     subject_destroy(s);
 }
 
-/* Another client takes the session over and ends it. Our client takes it back at once, so
- * this may need several tries. Returns false if the session has ended already. */
+/* Another client takes the session over and ends it. Our client takes the session back at
+ * once, so the caller may need several tries. Returns false if the session has ended
+ * already. */
 static bool end_from_outside(const struct zkp_session *session)
 {
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -422,7 +423,7 @@ static bool end_from_outside(const struct zkp_session *session)
         mu_buf_clear(&out);
         zkp_begin(&out, 1, ZKP_CLOSE);
         zkp_end(&out);
-        /* Our client may have taken it back already. */
+        /* Our client may have taken the session back already. */
         (void)send(fd, out.data, out.len, MSG_NOSIGNAL);
         while (recv(fd, in, sizeof(in), 0) > 0) {
             continue; /* until the server has ended the session */
@@ -439,7 +440,8 @@ static void end_for_sure(struct subject *s)
     for (int tries = 0; tries < 50 && !s->was_expired; tries++) {
         s->has_moved = false;
         (void)end_from_outside(&session);
-        run_until(s, &s->has_moved); /* both events may come in one turn */
+        /* `suspended` and the next event may arrive in one loop iteration. */
+        run_until(s, &s->has_moved);
         while (s->is_suspended) {
             run_until(s, s->was_expired ? &s->was_expired : &s->is_ready);
         }
@@ -617,9 +619,11 @@ static void closed_while_no_name_is_found(void **state)
     struct asked q = {0};
     bool later = false;
     (void)s->host->timer_start(s->host, 500, set_flag, &later);
-    run_until(s, &later); /* it waits before it tries again, without worker and handle */
+    /* Now the session waits for its next try. It has no running look-up and no open
+     * socket. */
+    run_until(s, &later);
     zks_get(s->session, "/session", false, on_answer, &q);
-    close_session(s); /* in the same turn as the request */
+    close_session(s); /* in the same loop iteration as the request */
     assert_true(q.answered);
     assert_true(zks_is_unknown(q.rc));
     subject_destroy(s);
@@ -706,7 +710,7 @@ static void a_protected_path_is_readable_for_all_and_writable_for_its_owner(void
     subject_destroy(owner);
 }
 
-/* Three ports that nobody listens on stand beside the server in the list. */
+/* Besides the real server, the list contains three ports that refuse connections. */
 static void credentials_are_told_after_servers_that_refuse(void **state)
 {
     (void)state;
@@ -716,7 +720,7 @@ static void credentials_are_told_after_servers_that_refuse(void **state)
             "zk://me:secret@127.0.0.1:1,127.0.0.1:2,127.0.0.1:3,%s/credentials/%d",
             getenv("MUSTER_TEST_ZK"), i);
         open_session(s, url, LONG_MS);
-        /* Without credentials, it could not create the path. */
+        /* Without credentials, the client could not create the path. */
         run_until(s, &s->is_ready);
         close_session(s);
         subject_destroy(s);
@@ -737,7 +741,7 @@ static void a_path_that_cannot_be_made_is_tried_again_until_it_can(void **state)
     (void)other->host->timer_start(other->host, 1000, set_flag, &later);
     run_until(other, &later);
     assert_int_equal(other->session->state, ZKS_PREPARING);
-    /* The owner creates the node that the other one was not allowed to create. */
+    /* The owner creates the node that the other client was not allowed to create. */
     assert_int_equal(create(owner, "/closed/below", "", 0).rc, ZOK);
     run_until(other, &other->is_ready);
     close_session(other);

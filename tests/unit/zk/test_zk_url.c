@@ -1,5 +1,5 @@
-/* zk:// URLs: which are accepted, which are refused with which text, and that no text
- * shows a password. */
+/* zk:// URLs: which are accepted, and which are refused with which error text. No error
+ * text may show a password. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -25,7 +25,8 @@ static const struct taken {
     {"zk://h1/...", "h1:2181", "/...", NULL},
     {" \t zk://h1:1/mesos \r\n", "h1:1", "/mesos", NULL},
     {"zk://h1:65535/m\xc3\xbcster", "h1:65535", "/m\xc3\xbcster", NULL},
-    /* The form that the client needs. */
+    /* The parser removes the brackets of IPv6 addresses, because the client needs the
+     * addresses without them. */
     {"zk://[::1]:2181/mesos", "::1:2181", "/mesos", NULL},
     {"zk://[fe80::1],10.0.0.1/mesos", "fe80::1:2181,10.0.0.1:2181", "/mesos", NULL},
 };

@@ -1,4 +1,5 @@
-/* Names and texts of the registry `zk`, also those that other programs have written. */
+/* The names and contents of the nodes of the registry `zk`, including nodes that other
+ * programs have written. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +12,7 @@
 #include "registry/zk/layout.h"
 #include "registry/zk/series.h"
 
-/* The last part of an entry's name, behind its bucket. */
+/* The last part of an entry's name, after its bucket. */
 static const char *child_of(const char *key, char *out)
 {
     zkr_entry_name(key, out);
@@ -176,7 +177,8 @@ static void last_is_a_number_or_none(void **state)
     assert_int_equal(number, 0);
 }
 
-/* Masters that do not know series read this mark as a very high epoch. So they do not
+/* A series is a batch that is written in several requests. Masters of versions without
+ * series read its mark in the fence as a very high epoch, so these masters do not
  * write. */
 static void the_mark_of_a_series_reads_as_an_epoch_above_all(void **state)
 {

@@ -13,16 +13,17 @@
 
 #include "unit/zk_registry/zkr_kit.h"
 
-/* With sanitizers, a seed takes ten times as long. They look for other errors, and the
- * build without them runs all seeds. */
+/* With sanitizers, a seed takes ten times as long. So a build with sanitizers runs fewer
+ * seeds. That build looks for other errors, and the build without sanitizers runs all
+ * seeds. */
 #if defined(ZKR_SANITIZING)
 #define SEEDS 50u
 #else
 #define SEEDS 500u
 #endif
 #define STEPS 4000u
-#define IS_SMALL 10000u /* small requests, in bytes */
-#define MANY 16u        /* needs several small requests */
+#define IS_SMALL 10000u /* a ZKR_REQUEST_MAX below this counts as small */
+#define MANY 16u        /* number of operations in a large batch */
 
 static struct mu_prng *dice(struct zkr_kit *k)
 {

@@ -1,6 +1,6 @@
 /* The registry `zk` with one fault. Each kind of fault happens once at each request of a
- * whole story. After it, everything that was acknowledged must be there, complete and in
- * order, and nothing may hang. */
+ * fixed sequence of recoveries and commits (see story()). After the fault, everything
+ * that was acknowledged must be there, complete and in order, and nothing may hang. */
 #include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,11 +13,11 @@
 #include "base/check.h"
 #include "unit/zk_registry/zkr_kit.h"
 
-#define BIG (540u * 1024) /* two chunks; a quarter of it needs one */
+#define BIG (540u * 1024) /* BIG needs two chunks, BIG / 4 one */
 #define MANY 16u
 #define ROUNDS_MAX 100000u
-/* With sanitizers, the stories are many times slower. They look for other errors, which
- * also show at every eighth request. */
+/* With sanitizers, the stories are many times slower. Sanitizers look for other errors,
+ * and a fault at every eighth request is enough to find them. */
 #if defined(ZKR_SANITIZING)
 #define STEP 8u
 #else
@@ -29,7 +29,7 @@ struct fault {
     enum world_cut how;
     bool ends_session;
     bool is_behind; /* the next server has seen fewer changes */
-    size_t late_by; /* a late request comes after this many others */
+    size_t late_by; /* a late request arrives after this many others */
     bool has_come;
 };
 
@@ -52,7 +52,7 @@ static void run(struct zkr_kit *k, struct fault *f)
     struct zk_world *w = &k->world;
     uint64_t limit_ms = w->now_ms + 60000;
     for (size_t round = 0;; round++) {
-        assert_true(round < ROUNDS_MAX); /* otherwise, it would never end */
+        assert_true(round < ROUNDS_MAX); /* the run must end */
         bool moved = false;
         if (f->has_come && w->carried_out >= f->at + f->late_by) {
             moved |= world_ghost(w);
@@ -85,7 +85,7 @@ static void commit_some(struct zkr_kit *k, size_t writer)
     const struct mu_registry_op drop = {"small", NULL, 0};
     assert_non_null(kit_commit(k, writer, &drop, 1, &err));
     (void)kit_put(k, writer, "big", 10);
-    /* With small requests, this batch needs a series. */
+    /* With small requests, this batch needs a series of several requests. */
     struct mu_registry_op many[MANY];
     char keys[MANY][8];
     for (size_t i = 0; i < MANY; i++) {
@@ -185,7 +185,8 @@ static void a_series_that_is_missing_is_told_and_not_waited_for(void **state)
     kit_close(&k);
 }
 
-/* The first recovery creates the nodes of the store. None of them may stay missing. */
+/* The first recovery creates the nodes of the store. All of these nodes must exist in the
+ * end. */
 static void a_throttled_request_only_delays_the_first_recovery(void **state)
 {
     (void)state;
@@ -208,7 +209,7 @@ static void a_throttled_request_only_delays_the_first_recovery(void **state)
 }
 
 /* The core answers MU_E_UNKNOWN_OUTCOME with a new election and a recovery. The kit
- * checks that no batch overtakes the throttled one. */
+ * checks that no batch overtakes the throttled batch. */
 static void after_a_throttled_write_a_recovery_makes_the_store_work(void **state)
 {
     (void)state;

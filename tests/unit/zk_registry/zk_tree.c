@@ -138,7 +138,7 @@ int tree_write(struct zk_tree *t, const struct world_op *ops, size_t count)
         rc = write_one(t, &ops[done]);
         done += rc == ZOK;
     }
-    while (rc != ZOK && done > 0) { /* undo the operations before it */
+    while (rc != ZOK && done > 0) { /* undo the earlier operations */
         done--;
         if (ops[done].kind != ZKS_OP_CHECK) {
             drop_last_state(t, ops[done].path);

@@ -29,12 +29,13 @@ struct tree_state {
 struct zk_tree {
     struct mu_omap nodes; /* path -> its states */
     uint64_t head;        /* number of the last change */
-    /* If not ZOK: writes to nodes whose path contains refuse_part fail with this code. */
+    /* If this code is not ZOK, writes to nodes whose path contains refuse_part fail with
+     * this code. */
     int refuse_rc;
     const char *refuse_part;
 };
 
-/* The node's state at that change. NULL: the node did not exist. */
+/* The node's state at that change. NULL if the node did not exist. */
 const struct tree_state *
 tree_state(const struct zk_tree *t, const char *path, uint64_t number);
 /* Do all operations or none. `head` grows even if the write fails. */

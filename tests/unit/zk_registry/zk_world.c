@@ -83,7 +83,7 @@ static uint64_t on_random(const struct mu_host *h)
 
 static struct uv_loop_s *on_loop(const struct mu_host *h)
 {
-    /* The code under test only checks that there is one. */
+    /* The code under test only checks that a loop exists. */
     return (struct uv_loop_s *)(uintptr_t)h;
 }
 
@@ -411,7 +411,8 @@ bool world_expire(struct zks *s)
     s->items_end = &s->items;
     s->asked = NULL;
     s->asked_end = &s->asked;
-    /* In the order of the requests, so those that were carried out come first. */
+    /* Answer in the order of the requests. So the requests that were carried out are
+     * answered first. */
     while (items != NULL) {
         struct item *it = items;
         items = it->next;
@@ -441,7 +442,7 @@ bool world_connect(struct zks *s, bool is_behind)
     }
     struct zk_world *w = s->world;
     bool is_fresh = s->state == AWAY;
-    /* A server that has seen less refuses the session. */
+    /* A server that has seen fewer changes than the session refuses the session. */
     uint64_t least = is_fresh ? 0 : s->seen;
     if (is_fresh) {
         s->id++;
@@ -606,7 +607,7 @@ bool zks_is_ready(const struct zks *s)
 
 void zks_make_path(struct zks *s)
 {
-    (void)s; /* world_open() has made it */
+    (void)s; /* world_open() has created the path */
 }
 
 bool zks_is_unknown(int rc)

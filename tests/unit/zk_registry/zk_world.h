@@ -1,6 +1,7 @@
-/* A fake ZooKeeper behind the functions of plugins/zk/session.h. The test controls the
- * time and the faults: servers lag behind, connections break before or after a request is
- * carried out, requests arrive after the client has given them up, and sessions end.
+/* A fake ZooKeeper that implements the functions of plugins/zk/session.h. The test
+ * controls the time and the faults: servers lag behind, connections break before or after
+ * a request is carried out, requests arrive after the client has given them up, and
+ * sessions end.
  *
  * The fake carries a request out (world_carry_out) and delivers its answer
  * (world_deliver) in two steps. Each session's requests keep their order. Every change
@@ -33,7 +34,7 @@ struct world_request {
     bool watch;
     struct world_op *ops; /* a read has only ops[0].path */
     size_t count;
-    zks_answer_cb cb; /* NULL: nobody waits for the answer */
+    zks_answer_cb cb; /* NULL: the answer is not needed */
     void *arg;
     /* The answer. */
     int rc;
@@ -65,8 +66,8 @@ struct zk_world {
     struct world_request *ghosts, **ghosts_end;
     size_t carried_out; /* number of requests, of all sessions */
     /* The request that would bring carried_out to this number is throttled: it is
-     * answered with ZTHROTTLEDOP and has no effect. Later requests are carried out. 0:
-     * none. */
+     * answered with ZTHROTTLEDOP and has no effect. Later requests are carried out. With
+     * 0, no request is throttled. */
     size_t throttled_at;
     size_t biggest;  /* largest request so far, in bytes */
     size_t warnings; /* number of warnings in the log */
@@ -79,19 +80,20 @@ void world_open(struct zk_world *w, uint64_t seed);
 /* Fails the test if timers or sessions are left. */
 void world_close(struct zk_world *w);
 
-/* each does one step, or returns false if there is nothing to do */
+/* Each of the following functions does one step, or returns false if there is nothing to
+ * do. */
 
 bool world_carry_out(struct zks *s);
 bool world_deliver(struct zks *s);
 /* Run the next timer, and set the time to when it is due. */
 bool world_timer(struct zk_world *w);
 uint64_t world_due_ms(const struct zk_world *w); /* of the next timer, or UINT64_MAX */
-/* Connect a session that is disconnected. Its server has seen all changes, or, if
- * is_behind, a random number of them, but never fewer than the session has seen. If the
- * session has ended, a new one begins. */
+/* Connect a session that is disconnected. Its new server has seen all changes. If
+ * is_behind is true, the server has seen only a random number of the changes, but never
+ * fewer than the session has seen. If the session has ended, a new session begins. */
 bool world_connect(struct zks *s, bool is_behind);
-/* Break the connection. Requests without an answer fail with ZCONNECTIONLOSS, also those
- * whose answer is on its way. */
+/* Break the connection. Requests without an answer fail with ZCONNECTIONLOSS, including
+ * the requests whose answer is on its way. */
 bool world_cut(struct zks *s, enum world_cut how);
 bool world_expire(struct zks *s);     /* the session ends */
 bool world_ghost(struct zk_world *w); /* the oldest late write arrives */
@@ -101,7 +103,7 @@ bool world_catch_up(struct zks *s);   /* its server sees one more change */
  * limit_ms are left. */
 void world_settle(struct zk_world *w, uint64_t limit_ms);
 
-/* ---- looking ---- */
+/* ---- queries ---- */
 
 bool world_is_connected(const struct zks *s);
 bool world_has_work(const struct zks *s); /* requests or answers */

@@ -61,7 +61,7 @@ static char *model_text(const struct zkr_kit *k)
 
 /* ---- what is written ---- */
 
-/* The batch whose own entry the request creates, or NULL. */
+/* Return the batch whose entry "n/<number>" the request creates, or NULL. */
 static struct kit_batch *batch_of(const struct zkr_kit *k, const struct world_request *r)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -99,7 +99,8 @@ static const struct world_op *setting_of(const struct world_request *r, const ch
     return found;
 }
 
-/* The batch that the node `series` names. Its own entry comes first in the chunks. */
+/* The batch that the node `series` names. The batch's entry "n/<number>" is the first
+ * operation in the chunks. */
 static struct kit_batch *batch_in_series(const struct zkr_kit *k,
                                          const struct world_op *series)
 {
@@ -117,8 +118,8 @@ static struct kit_batch *batch_in_series(const struct zkr_kit *k,
     return k->batches[number];
 }
 
-/* A writer has taken the store. While a series is unfinished, the fence does not show the
- * epoch. Then the node `series` contains it. */
+/* A writer has taken the store. While a series is unfinished, the fence does not contain
+ * the epoch. The node `series` contains the epoch instead. */
 static void
 is_taken(struct zkr_kit *k, struct zkr_fence *f, const struct world_op *series)
 {
@@ -171,7 +172,7 @@ static void on_written(void *arg, const struct world_request *r)
     struct mu_error err;
     struct zkr_fence f;
     uint64_t number;
-    if (fence != NULL && fence->len > 0) { /* the node was not just created */
+    if (fence != NULL && fence->len > 0) { /* a newly created node is empty */
         assert_int_equal(zkr_fence_parse(fence->data, fence->len, &f, &err), 0);
         if (f.takeover_id != k->fence.takeover_id) {
             is_taken(k, &f, series);

@@ -5,7 +5,7 @@
  *     - Each batch is carried out whole, once, and in the order of the commits, and only
  *       for the writer that took the store last. A takeover never lowers the epoch.
  *     - Each commit is answered once and in order. Status 0 means that the batch has been
- *       carried out, MU_E_FENCED that it has not and never will be (kit_finish).
+ *       carried out, and MU_E_FENCED means that it never will be (see kit_finish()).
  *     - A successful recovery returns exactly the map of the moment when it took the
  *       store. */
 #ifndef TESTS_UNIT_ZKR_KIT_H
@@ -55,7 +55,8 @@ struct zkr_kit {
     struct kit_batch **batches;
     size_t count;
     struct mu_omap model; /* key -> text of its value */
-    /* Takeover id as text -> the map at that moment, as text. */
+    /* For each takeover id, the map at the moment of that takeover. Both are stored as
+     * text. */
     struct mu_omap taken;
     struct zkr_fence fence; /* of the writer that took the store last */
     /* A batch that exceeds one request is being written in several (a series). */
@@ -63,7 +64,7 @@ struct zkr_kit {
     size_t series; /* number of series so far */
     /* The number in the node "last". Every write of a batch adds one. */
     uint64_t last;
-    uint64_t epoch;                        /* the highest one so far */
+    uint64_t epoch;                        /* the highest epoch so far */
     void (*answered)(struct kit_batch *b); /* may be NULL */
 };
 
@@ -75,11 +76,12 @@ void kit_open(struct zkr_kit *k, uint64_t seed, size_t writers);
 void kit_finish(struct zkr_kit *k);
 void kit_close(struct zkr_kit *k);
 
-/* Start a recovery with this epoch, or, if it is 0, with a new one that is higher than
- * all before. */
+/* Start a recovery with this epoch, or, if `epoch` is 0, with a new epoch that is higher
+ * than all earlier epochs. */
 void kit_recover(struct zkr_kit *k, size_t writer, uint64_t epoch);
-/* Commit ops behind an entry of the batch's own ("n/<number>"). Returns NULL if the
- * plugin refuses the batch at once; err says why. */
+/* Commit a batch. Its first operation creates the entry "n/<number>", by which the kit
+ * recognizes the batch, and `ops` follow. Returns NULL if the plugin refuses the batch at
+ * once. In that case, err contains the reason. */
 struct kit_batch *kit_commit(struct zkr_kit *k,
                              size_t writer,
                              const struct mu_registry_op *ops,
@@ -88,7 +90,8 @@ struct kit_batch *kit_commit(struct zkr_kit *k,
 struct kit_batch *kit_put(struct zkr_kit *k, size_t writer, const char *key, size_t len);
 void kit_settle(struct zkr_kit *k); /* for one minute of virtual time */
 size_t kit_unanswered(const struct zkr_kit *k);
-/* The number of nodes below "chunks" that entries refer to, and of all nodes there. */
+/* The number of nodes below "chunks" that entries refer to, and the number of all nodes
+ * below "chunks". */
 void kit_count_chunks(const struct zkr_kit *k, size_t *out_named, size_t *out_all);
 
 #endif
