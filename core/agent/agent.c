@@ -36,8 +36,8 @@ struct agent *agent_create(const struct agent_config *cfg)
     a->info.id = (struct mu_agent_id){0};
     a->work_dir = mu_xstrdup(cfg->work_dir);
     mu_prng_seed(&a->prng, cfg->seed);
-    /* Draw the random id of this process from a separate generator, so that the draw does
-     * not change the sequence that a->prng produces for a seed. */
+    /* The random id of this process comes from a separate generator. Taking the id from
+     * a->prng would shift the sequence that a->prng produces for a seed. */
     struct mu_prng own;
     mu_prng_seed(&own, ~cfg->seed);
     mu_uuid_draw(&own, &a->process);

@@ -41,15 +41,17 @@ struct agent_config {
     struct mu_agent_info info;
     const char *work_dir; /* absolute; sandboxes are below it */
     uint64_t seed;
-    /* The agent repeats a registration after a random time of up to this value. The limit
-     * doubles with each attempt, up to 60 s. Usually 1000. */
+    /* The agent waits for a random time before it repeats a registration. This value is
+     * the first upper limit of that time. The limit doubles with each attempt, up to one
+     * minute. Usually 1000. */
     uint64_t registration_backoff_ms;
     uint64_t default_kill_grace_ms; /* usually 3000 */
     uint32_t max_completed_tasks;   /* how many ended tasks the API shows; usually 200 */
     /* How long the sandbox of an ended task stays. Usually 604800000 (7 days). */
     uint64_t gc_delay_ms;
-    /* The fuller the disk, the sooner sandboxes are removed. When only this share of the
-     * disk is free, all sandboxes of ended tasks are removed. In millionths. */
+    /* The fuller the disk, the sooner sandboxes are removed. When the free share of the
+     * disk falls to this value, all sandboxes of ended tasks are removed. In
+     * millionths. */
     uint32_t gc_disk_headroom_ppm;
     uint64_t disk_watch_ms; /* how often the disk is measured; 0: never */
     /* Three time limits for custom executors. The first is the time to subscribe after
@@ -164,8 +166,8 @@ enum agent_event_type {
     AGENT_EV_RETIRE,
     AGENT_EV_VOLUMES, /* operation, status, text: answers VOLUMES */
     /* token, status, text: answers ATTACH. The status -EBUSY means that the volume is
-     * attached to another host, and not to this host. After other errors, `running` is
-     * true if the volume may be attached to this host. */
+     * attached to another host, and not to this host. After any other error, the member
+     * `running` is true if the volume may be attached to this host. */
     AGENT_EV_ATTACHED,
     AGENT_EV_DETACHED, /* token, status, text: answers DETACH */
     /* The next three events come from custom executors. container_id names the executor:

@@ -192,9 +192,9 @@ static void leave(struct agent *a, struct attachment *x, size_t i)
     }
 }
 
-/* Remove the users that have ended. Call this only when the reports of their ends need
- * not wait for a detach, because the volume is not attached or other tasks still use
- * it. */
+/* Remove the tasks that have ended from the volume's users. Their ends are then reported
+ * without waiting for a detach. So call this only if the volume is not attached, or if
+ * other tasks still use the volume. */
 static void drop_ended(struct agent *a, struct attachment *x)
 {
     for (size_t i = x->users.count; i-- > 0;) {
@@ -205,7 +205,7 @@ static void drop_ended(struct agent *a, struct attachment *x)
 }
 
 /* Return true if t may use the attached volume now. The first user always may. A later
- * user may only if it and all users before it share the volume. */
+ * user may use the volume only if that user and all users before it allow sharing. */
 static bool has_turn(const struct attachment *x, const struct task *t)
 {
     bool all_share = true;
@@ -331,9 +331,9 @@ on_detached(struct agent *a, struct attachment *x, const struct agent_event *e)
                   volume_of(x)->name, e->text);
         enter(x, ATTACHMENT_STUCK);
         try_later(a, x, e->text);
-        /* The volume was never attached, so the program may not work at all. Report the
-         * failed tasks without waiting for the detach. Otherwise nobody would see the
-         * error. */
+        /* If the volume was never attached, the volume program may be broken, and the
+         * detach may never succeed. So report the failed tasks without waiting for the
+         * detach. Otherwise nobody would see the error. */
         if (!x->was_attached) {
             drop_ended(a, x);
         }
@@ -474,7 +474,8 @@ void attachments_recover(struct agent *a)
         }
     }
     for (size_t i = 0; i < a->attachments.list.count; i++) {
-        a->attachments.list.v[i]->was_attached = true; /* this process must assume so */
+        /* An earlier agent process may have attached the volume. */
+        a->attachments.list.v[i]->was_attached = true;
     }
 }
 

@@ -6,9 +6,9 @@
  * therefore know which volumes it may have to detach. So the agent adds a volume to a
  * list in its journal before the program attaches the volume, and removes it from the
  * list after the program has detached it. After a restart, the agent keeps the listed
- * volumes of tasks whose containers still run. It detaches all other listed volumes, even
- * those that a task needs for its start, and attaches the needed ones again later. A
- * volume has these states:
+ * volumes of tasks whose containers still run. It detaches all other listed volumes. If a
+ * task that has not started yet needs such a volume, the agent attaches the volume again
+ * later. A volume has these states:
  *
  *   RECORDING  the agent waits until the journal lists the volume
  *   ATTACHING  the program attaches it

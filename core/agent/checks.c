@@ -105,7 +105,7 @@ static uint64_t first_wait(const struct task_checks *c, struct check *x)
     uint64_t place = mu_prng_below(&c->plan->prng, interval_of(m));
     x->early_ms = 0;
     if (c->results.v[checks_index(x)].is_known) {
-        return place; /* it has a result already, so no deployment waits for it */
+        return place; /* no deployment waits for a check that has a result */
     }
     /* As in Marathon, only checks that run inside the container wait for delaySeconds. */
     bool is_delayed = m->is_inside || m->protocol == MU_CHECK_COMMAND;
@@ -204,8 +204,8 @@ static bool is_good(const struct mu_check *m, const struct mu_probe_outcome *o)
 
 /* Some outcomes are neither a success nor a failure. With Marathon's ignoreHttp1xx, an
  * answer with a status of 1xx is such an outcome. As in Mesos, a check that the agent
- * could not run is another one. If it counted as a failure, a Docker engine that hangs
- * would make healthy tasks fail. */
+ * could not run is neither a success nor a failure. If such a check counted as a failure,
+ * a Docker engine that hangs would make healthy tasks fail. */
 static bool says_nothing(const struct mu_check *m, const struct mu_probe_outcome *o)
 {
     if (o->end == MU_PROBE_NOT_MADE) {

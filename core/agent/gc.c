@@ -10,7 +10,7 @@
 /* Wait this long after a failed removal. The usual causes, a mount point in the sandbox
  * or a read-only disk, do not go away by themselves. */
 #define RETRY_MS 3600000u
-/* The agent logs early removals at most once in this time. */
+/* The shortest time between two log lines about early removals. */
 #define TOLD_MS 3600000u
 
 /* Insert g so that the list stays sorted by due time. */

@@ -3,7 +3,7 @@
 
 #include "agent/effects.h"
 
-#define SETTLE_MS 3000u /* most problems with the journal end sooner */
+#define SETTLE_MS 3000u /* longer than most failures of the journal */
 
 const char *agent_unwell(const struct agent *a)
 {

@@ -23,7 +23,8 @@ void agent_recovery_begin(struct agent *a)
 {
     a->state = mu_sm_move(&agent_states, a->state, AGENT_RECOVERING);
     a->recovery_began_ms = a->now.mono_ms;
-    /* The journal does not store when the leader's last message arrived. */
+    /* The journal does not store when the leader's last message arrived, so count the
+     * leader's silence from now. */
     a->master.epoch_heard_ms = a->now.mono_ms;
     if (a->tasks.count > 0) {
         agent_log(a, MU_INFO, "agent recovered from the journal: agent=%s tasks=%zu",

@@ -19,9 +19,8 @@
 #define REFUSED_WAIT_MS 5000u
 /* A master that has lost the leadership may not know this until its ZooKeeper session
  * ends. So the agent ignores a leader with an older epoch. But the epochs start again at
- * a low number if ZooKeeper's data is deleted. So if the newest known leader has been
- * silent for this long, the agent assumes that this has happened, and accepts an older
- * epoch. */
+ * a low number if ZooKeeper's data is deleted. The agent assumes such a deletion when the
+ * newest known leader has been silent for this long, and then accepts an older epoch. */
 #define OLD_LEADER_MS 120000u
 
 /* A random time between 0 and f * 2^n, where f is the configured back-off and n the

@@ -337,9 +337,9 @@ void reservations_on_volumes(struct agent *a, const struct agent_event *ev)
     if (ev->status == 0) {
         end(a, o, MU_OPERATION_FINISHED, NULL);
     } else if (!undo(a, o, ev->text)) {
-        /* The undo has failed. After a DESTROY, the master and the framework believe that
-         * the volume is destroyed, and its space is in use again. Only this agent can
-         * still remove the data. */
+        /* The undo has failed. For a DESTROY, this means that a later operation already
+         * uses the volume's space. The master and the framework believe that the volume
+         * is destroyed. Only this agent can still remove the data, so it tries again. */
         if (o->operation.type == MU_OPERATION_DESTROY) {
             agent_log(a, MU_WARN,
                       "a volume could not be destroyed, trying again: operation=%s "

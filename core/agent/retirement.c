@@ -108,7 +108,7 @@ static void leave(struct agent *a)
         return;
     }
     (void)agent_emit_send(a, MU_MSG_UNREGISTER);
-    if (a->tasks.count == 0) { /* otherwise, updates still wait under the old id */
+    if (a->tasks.count == 0) { /* the updates of remaining tasks need the old id */
         (void)agent_journal_add(a, AGENT_REC_ID, NULL);
     }
     enter(a, RETIREMENT_LEAVING, LEAVE_MS);

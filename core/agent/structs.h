@@ -189,7 +189,7 @@ enum attachment_state {
 
 struct attachment_user {
     struct mu_container_id id;
-    bool is_shared; /* the task allows other sharing tasks to use the volume */
+    bool is_shared; /* the task allows sharing the volume */
 };
 
 /* attachments.c: an external volume on this host. */

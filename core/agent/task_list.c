@@ -270,7 +270,7 @@ static void unindex(struct agent *a, const struct task *t)
 void agent_task_complete(struct agent *a, struct task *t)
 {
     unindex(a, t);
-    agent_executor_leave(a, t); /* the executor may end before the task leaves the list */
+    agent_executor_leave(a, t); /* a completed task may outlive its executor */
     MU_VEC_PUSH(&a->completed, t);
     if (a->completed.count > a->cfg.max_completed_tasks) {
         free_task(a, a->completed.v[0]);

@@ -149,7 +149,8 @@ void agent_update_replay(struct agent *a,
 static void add(struct agent *a, struct task *t, const struct update *u)
 {
     enum mu_task_state state = (enum mu_task_state)u->status.state;
-    /* Updates about checks are TASK_RUNNING too, so keep the time of the first one. */
+    /* Updates about checks have the state TASK_RUNNING too. Only the first TASK_RUNNING
+     * shows when the task started to run. */
     if (state == MU_TASK_RUNNING && t->running_wall_ms == 0) {
         t->running_wall_ms = a->now.wall_ms;
     }
@@ -234,8 +235,8 @@ static bool is_known(struct agent *a, struct task *t, const struct mu_task_statu
 }
 
 /* Return true if the queue of t is too full for another update. A terminal update is
- * always accepted: a task has only one, and the executor repeats it only when it
- * subscribes again. */
+ * always accepted, because a task has only one such update. Also, the executor would not
+ * repeat a dropped update until it subscribes again. */
 static bool is_full(const struct task *t, const struct mu_msg *m)
 {
     size_t bytes = m->data_len;
@@ -337,7 +338,8 @@ send_status(struct agent *a, const struct task *t, const struct mu_task_status *
     m->latest_state = newest != NULL ? newest->state : MU_TASK_STAGING;
     mu_msg_add_status(m, s);
     mu_check_results_copy(&m->results, &t->checks.results);
-    /* In Mesos, a task without an executor has one with the same id. */
+    /* In Mesos, a task that names no executor runs in a command executor that has the
+     * task's id. */
     if (t->kind == KIND_COMMAND) {
         memcpy(m->executor_id.s, t->info->id.s, sizeof(m->executor_id.s));
     } else {

@@ -1,7 +1,7 @@
 /* Status updates of tasks. The agent journals an update, then sends it, and repeats it
- * until the framework has acknowledged it. An update about check results replaces the
- * update before it, if that update is about check results too and is not acknowledged
- * yet. So the queue of a task stays short, however often its health changes. */
+ * until the framework has acknowledged it. If two updates in a row report check results
+ * and the first is not acknowledged yet, the second replaces the first. So the queue of a
+ * task stays short, however often its health changes. */
 #ifndef MU_AGENT_UPDATES_H
 #define MU_AGENT_UPDATES_H
 
@@ -11,8 +11,8 @@
 #define AGENT_REASON_HEALTH "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED"
 #define AGENT_REASON_CHECK "REASON_TASK_CHECK_STATUS_UPDATED"
 
-/* Mesos added some states later. Return such a `state` if the framework is
- * partition-aware, and TASK_LOST otherwise. */
+/* Return `state` if the framework is partition-aware, and TASK_LOST otherwise. Use this
+ * for the newer states of Mesos, which only partition-aware frameworks know. */
 enum mu_task_state agent_update_state_for(const struct mu_framework_info *f,
                                           enum mu_task_state state);
 

@@ -28,8 +28,8 @@
 
 #define READ_BYTES (256u * 1024)
 /* The number of zero bytes that reserve() writes after a small group. With a larger
- * reserve, the journal would notice a full disk late. A file that is shorter than this
- * gets no reserve. */
+ * reserve, the journal would notice a full disk late. A file that is shorter than
+ * RESERVE_BYTES gets no reserve. */
 #define RESERVE_BYTES (32u * 1024)
 #define OPEN_ROUNDS 16 /* a try fails if another process renames its file */
 
@@ -194,7 +194,7 @@ static int install(struct journal_file *f, int fd, const struct journal_file *ne
         return rc;
     }
     if (f->fd >= 0) {
-        (void)close(f->fd); /* the new file replaces its content */
+        (void)close(f->fd); /* the old file is not needed any more */
     }
     f->fd = fd;
     f->id = next->id;

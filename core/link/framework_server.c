@@ -236,7 +236,7 @@ framework_server_create(const struct mu_host *host,
 
 int framework_server_start(struct framework_server *s, struct mu_error *err)
 {
-    /* Mesos has the second path too, and its standbys redirect there. */
+    /* Mesos serves both paths. Its standby masters redirect to the second path. */
     static const char *const paths[] = {"/api/v1/scheduler", "/master/api/v1/scheduler"};
     static const char *const methods[] = {"POST", "GET", "PUT", "DELETE"};
     int status = 0;

@@ -168,8 +168,8 @@ static void drop(struct link_client *c, const char *why)
         bool follows = c->redirect != NULL && c->backoff_ms == BACKOFF_MIN_MS;
         c->state = LINK_WAITING;
         try_after_backoff(c);
-        /* Follow the first redirect without a pause. Later redirects wait, because if two
-         * masters redirect to each other, the pauses must grow. */
+        /* Follow the first redirect without a pause. Pause before following further
+         * redirects, because two masters may redirect to each other. */
         if (follows) {
             try_in(c, 0);
         }
@@ -367,9 +367,9 @@ static struct mu_buf next_body(struct link_client *c)
     return body;
 }
 
-/* Remove the messages that were sent from the queue. The unsent messages must then be
- * moved to the front. To keep a long queue cheap, do this only when they are the smaller
- * part of the buffer. */
+/* Remove the sent messages from the queue by moving the unsent messages to the front.
+ * Moving is expensive for a long queue, so wait until the unsent messages are at most
+ * half of the queue. */
 static void forget_sent(struct link_client *c)
 {
     size_t left = c->queue.len - c->queue_at;

@@ -26,7 +26,7 @@ struct connection {
     bool is_open;    /* the connection is established */
     bool is_old;     /* it has served another call before */
     bool may_stay;   /* the server accepts another request after this one */
-    bool is_parsing; /* the parser is on the stack, so on_data() frees the connection */
+    bool is_parsing; /* the parser runs, so its caller must free the connection */
 };
 
 struct link_http {

@@ -17,7 +17,8 @@ enum link_queue_limits {
     LINK_QUEUE_TURN_BYTES = 2 * 1024 * 1024,
     /* Added to the size of each request's body, for the work of creating an agent. */
     LINK_QUEUE_REQUEST_BYTES = 4 * 1024,
-    /* If this many bytes wait, further agents get 503. They try again by themselves. */
+    /* If this many bytes are waiting, further agents get 503. They try again by
+     * themselves. */
     LINK_QUEUE_MAX_BYTES = 32 * 1024 * 1024,
 };
 

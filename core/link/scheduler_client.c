@@ -227,7 +227,7 @@ void scheduler_client_send(struct scheduler_client *c, const struct mu_msg *msg)
 {
     bool is_first = msg->type == MU_MSG_SUBSCRIBE;
     /* Each link begins with exactly one SUBSCRIBE, so drop a message that breaks this
-     * rule. Such a message was meant for an old link, because the scheduler may not know
+     * rule. The scheduler sends such a message for the old link while it does not know
      * yet about the new link. */
     if (!mesos_call_exists((enum mu_msg_type)msg->type) || is_first == c->has_asked) {
         return;

@@ -156,8 +156,8 @@ static void put_framework(struct report *r, const struct master_framework *f)
     put_roles(r, &f->alloc);
 }
 
-/* Every message that reaches the master is processed at once, so both counts are equal.
- * Messages above --rate_limits do not reach the master. */
+/* Every message that reaches the master is processed at once, so messages_received and
+ * messages_processed are equal. Messages above --rate_limits do not reach the master. */
 static void put_principals(struct report *r, const struct leadership *l)
 {
     mu_map_foreach (e, &l->principals) {

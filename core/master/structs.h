@@ -82,7 +82,7 @@ struct master_agent {
     struct mu_resources used, offered, free;
     bool free_stale;           /* `free` must be computed again */
     size_t declined;           /* used by decline.c during one call */
-    bool is_irregular;         /* its tasks use more than it has, or overlap */
+    bool is_irregular;         /* see offers/agent_resources.h */
     struct mu_list miscounted; /* in leadership.miscounted */
     /* The master is adding the tasks that the agent has reported. `used` is computed
      * after the last task. */
@@ -328,11 +328,11 @@ struct leadership {
         size_t count, cap;
     } batches;
     /* The agents that re-register after the failover: agents/failover_progress.h. `known`
-     * is the number of agents that the registry lists, and `back` of these have returned.
-     * `unnamed` counts returned agents that the registry did not list. is_over is set
-     * when the time to return has expired. is_held is set while so many agents are
-     * missing that the master marks none unreachable. has_changed makes missing_agents.c
-     * check that limit again. */
+     * is the number of agents that the registry lists. `back` counts the listed agents
+     * that have returned. `unnamed` counts returned agents that the registry did not
+     * list. is_over is set when the time to return has expired. is_held is set while so
+     * many agents are missing that the master marks none unreachable. has_changed makes
+     * missing_agents.c check that limit again. */
     struct {
         uint32_t known, back, unnamed;
         bool is_over, is_held, has_changed;

@@ -72,8 +72,8 @@ static void prefetch(const void *p, size_t size)
 }
 
 /* The tasks are scattered in memory, so a large query spends most of its time on cache
- * misses. Prefetch the next three tasks while the row of e is written. A call follows
- * only pointers in memory that the previous call has prefetched. */
+ * misses. Prefetch the next three tasks while the row of e is written. Each call reads
+ * pointers only from memory that the previous call has prefetched. */
 static void fetch_ahead(const struct mu_map_entry *e)
 {
     const struct master_task *next[3];

@@ -194,7 +194,7 @@ static void
 on_subscribed(struct agent *a, struct executor *e, const struct agent_event *ev)
 {
     if (e->container == NULL || e->state >= EXECUTOR_TERMINATING) {
-        return; /* the driver knows this state from the executor's view */
+        return; /* the driver sees this state in struct agent_executor_view */
     }
     e->is_connected = true;
     agent_address_set(a, e, ev->text);
@@ -438,8 +438,9 @@ static void settle_group(struct agent *a, struct executor *e)
 }
 
 /* The master must learn that the tasks have ended before it learns that their executor
- * has ended. Return false while the next update of a task still waits for the journal.
- * Each sent update also carries the task's newest state. */
+ * has ended. It is enough that the oldest update of each task can be sent, because every
+ * update also carries the task's newest state. Return false while such an update still
+ * waits for the journal. */
 static bool has_told_tasks(const struct executor *e)
 {
     for (size_t i = 0; i < e->tasks.count; i++) {

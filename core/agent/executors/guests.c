@@ -19,9 +19,9 @@ void agent_guest_add(struct agent *a,
                                      .container_id = e->container_id,
                                      .sandbox = e->sandbox};
     struct task *t = agent_task_add(a, info, f, &place, PHASE_CHOOSING);
-    /* The record names no containerizer. After a downgrade, an agent version without
-     * guests therefore tries to start the task itself, and reports that the task has no
-     * command. */
+    /* The record names no containerizer. This matters after a downgrade to a version that
+     * does not support guests. That version tries to start the task itself, and reports
+     * that the task has no command. */
     agent_task_enter(t, PHASE_ACCEPTED);
     agent_journal_add_task(a, t);
 }

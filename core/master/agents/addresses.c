@@ -38,9 +38,10 @@ find(const struct master *m, const struct mu_agent_info *info, bool with_name)
     return a;
 }
 
-/* If the registry names two agents with one address after a failover, both were admitted,
- * so neither has replaced the other. If other agents share this address already, mark
- * the new agent as sharing it too. */
+/* Set shares_address if agent a is known to share its address with another agent. This is
+ * known in two cases. Either other agents share the address already, or the registry
+ * lists both agents after a failover. In the second case both agents were admitted, so
+ * neither has replaced the other. */
 static void note_shared(struct master *m, struct master_agent *a)
 {
     struct master_agent *other = find(m, &a->info, false);
@@ -116,8 +117,8 @@ void master_address_on_newcomer(struct master *m, const struct mu_agent_info *ne
         a->is_doubted = true;
         master_timer_set(m, &a->timer, TIMER_AGENT_GRACE, MASTER_REPLACED_WAIT_MS);
     }
-    /* An agent in AGENT_RECOVERED keeps its time to return: all agents are away after a
-     * failover. */
+    /* Do not shorten the timeout of an agent in AGENT_RECOVERED. Its absence proves
+     * nothing, because all agents are away after a failover. */
 }
 
 void master_address_confirm(struct master *m, struct master_agent *a)
@@ -128,8 +129,8 @@ void master_address_confirm(struct master *m, struct master_agent *a)
     /* The agent lives, although another process has its address. So both exist. */
     a->is_doubted = false;
     a->shares_address = true;
-    /* The map has the newest agent at this address, which seemed to be the
-     * replacement. */
+    /* Find the agent that seemed to have replaced agent a. It is the newest agent at this
+     * address, so the map points to it. */
     struct master_agent *other = find(m, &a->info, false);
     if (other == NULL || other == a) {
         return;

@@ -234,7 +234,8 @@ void master_drains_settle(struct master *m)
     struct leadership *l = m->leadership;
     if (l->failover.is_over && !l->leaving.saw_failover_end) {
         l->leaving.saw_failover_end = true;
-        /* way_of() stops waiting for frameworks, so check all agents again. */
+        /* From now on, way_of() does not wait for frameworks to subscribe. So check all
+         * agents again. */
         mu_map_foreach (e, &l->agents) {
             master_leaving_mark_if_affected(m, e->value);
         }

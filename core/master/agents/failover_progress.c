@@ -50,8 +50,8 @@ static void log_progress(struct master *m, bool known)
     uint32_t n = l->failover.back;
     uint32_t of = l->failover.known;
     if (!known) {
-        /* The master cannot know how many such agents exist, so it logs 1, 2, 5, 10 and
-         * so on. */
+        /* The master cannot know how many agents the registry lacks. So it logs a line
+         * when 1, 2, 5, 10, ... of these agents have returned. */
         if (is_round(l->failover.unnamed)) {
             master_log(m, MU_INFO,
                        "agents are back that the registry does not name: back=%" PRIu32

@@ -194,10 +194,10 @@ static bool is_another_process(const struct master_agent *a, const struct mu_msg
            strcmp(a->process.s, msg->uuid.s) != 0;
 }
 
-/* An agent without an id registers, and we may know an agent with its address. Either our
- * answer to the first REGISTER was lost, or the sender is a new agent, for example
- * because the work_dir was emptied. Returns true if the answer was lost and the agent
- * needs no new id. */
+/* An agent without an id registers. If we already know an agent with the same address,
+ * there are two explanations. Either our answer to the first REGISTER was lost, or the
+ * sender is a new agent, for example because the work_dir was emptied. Returns true if
+ * the answer was lost and the agent needs no new id. */
 static bool try_answer_again(struct master *m, uint64_t link, const struct mu_msg *msg)
 {
     struct master_agent *old = master_address_find(m, msg->agent);

@@ -119,7 +119,7 @@ static void list_missing(struct master *m, struct master_agent *a, struct mu_msg
             continue;
         }
         if (!t->is_unreachable && mu_task_state_is_terminal(t->state)) {
-            master_task_complete(m, t); /* the agent forgot it: its end is acknowledged */
+            master_task_complete(m, t); /* the agent has forgotten the ended task */
             continue;
         }
         struct mu_task_status s;

@@ -3,8 +3,8 @@
  * A connected agent gets a ping every agent_ping_timeout. If it misses too many, the
  * master disconnects it. An agent whose link has closed gets the same total time to come
  * back: agent_ping_timeout * max_agent_ping_timeouts. After a failover of the master, all
- * agents are away. They have the longer agent_reregister_timeout. An agent that is too
- * late is marked unreachable. */
+ * agents are away. They get a longer time to come back, agent_reregister_timeout. An
+ * agent that is too late is marked unreachable. */
 #ifndef MU_MASTER_TIMEOUTS_H
 #define MU_MASTER_TIMEOUTS_H
 

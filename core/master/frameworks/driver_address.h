@@ -1,4 +1,4 @@
-/* Tells agents where they reach a scheduler that uses Mesos' driver library.
+/* Tells agents the address of a scheduler that uses Mesos' driver library.
  *
  * The address is the member `driver` of the framework's info, so an agent gets it with
  * each task. The address changes when another scheduler takes over the framework. The

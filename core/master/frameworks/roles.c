@@ -64,8 +64,9 @@ int master_roles_check(const struct mu_framework_info *info,
                            roles.v[i]);
         }
     }
-    /* A longer list cannot be valid without duplicates. Refuse it, because the check of
-     * each entry searches all roles. */
+    /* A list with more than ROLES_MAX entries must contain duplicates or invalid roles.
+     * Refuse the list at once, because checking each entry against all roles would be
+     * slow. */
     if (suppressed->count > ROLES_MAX) {
         return mu_fail(err, MU_E_INVALID, "More than %d roles are suppressed", ROLES_MAX);
     }

@@ -54,7 +54,8 @@ static void end_task(struct master *m, struct master_framework *f, struct master
         t->kill_asked = true;
         master_kill_send(m, t);
     }
-    /* The agent holds back the end of the task until this update is acknowledged. */
+    /* The agent sends the updates of a task one by one. So acknowledge the pending
+     * update, or the agent could not continue. */
     if (t->unacknowledged != NULL && t->agent->state == AGENT_ACTIVE) {
         const struct mu_task_id id = master_task_id(t);
         master_acknowledge_update(m, t->agent, &f->info.id, &id,

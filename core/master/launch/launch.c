@@ -43,10 +43,9 @@ void master_launch_refuse(struct master *m,
 }
 
 /* Return the description that the agent gets. The result is a copy of info if the master
- * must set the role or the group. The caller releases the result. The master always
- * replaces the role in info with the role of the offers, because the task is charged to
- * that role. No permission check has covered any other role that the framework may
- * name. */
+ * must set the role or the group. The caller releases the result. The master never keeps
+ * a role that the framework has set in info. The task is charged to the role of the
+ * offers, and only that role has passed a permission check. */
 static struct mu_task_info *complete_info(const struct master_launch_site *s,
                                           const struct mu_task_info *info,
                                           const struct mu_uuid *group)

@@ -53,7 +53,8 @@ int master_user_check(const struct master *m,
                       const struct mu_task_info *info,
                       struct mu_error *err)
 {
-    /* The agent chooses the user in the same order. */
+    /* The task's user has priority over the executor's user. The agent applies the same
+     * rule. */
     const struct mu_executor_info *executor = info->executor;
     const char *user = info->command.user;
     if (user == NULL && executor != NULL) {
@@ -147,7 +148,8 @@ static int check_limit(const struct master_launch_site *s,
     return 0;
 }
 
-/* The agent attaches the volumes for the container of the task. */
+/* The agent attaches external volumes for a task's own container. A task of a custom
+ * executor has no container of its own. */
 static int check_volumes(const struct master_launch_site *s,
                          const struct mu_task_info *info,
                          struct mu_error *err)
@@ -184,8 +186,8 @@ static int check_command(const struct mu_task_info *info, struct mu_error *err)
                        "Task should have at least one (but not both) of CommandInfo or "
                        "ExecutorInfo present");
     }
-    /* A custom executor decides itself what its tasks do. The agent runs the tasks of all
-     * other groups, and needs their commands. */
+    /* A custom executor decides itself what its tasks do. If a group has no custom
+     * executor, the agent itself runs the tasks and needs their commands. */
     bool is_custom = info->executor != NULL && info->executor->type == MU_EXECUTOR_CUSTOM;
     if (is_member && !is_custom && !has_command(info, is_member)) {
         return mu_fail(err, MU_E_INVALID,

@@ -60,9 +60,9 @@ check_names(const struct mu_machines *machines, struct mu_map *seen, struct mu_e
 
 /* ---- SCHEDULE ---- */
 
-/* No agent can have a malformed address, so the entry would have no effect. Only new
- * schedules are checked. A stored schedule may contain such a machine, and BRING_UP must
- * still work for it. */
+/* Refuse a machine with a malformed address, because no agent could match that machine.
+ * Only new schedules are checked. A stored schedule may contain such a machine, and
+ * BRING_UP must still work for it. */
 static int check_addresses(const struct mu_machines *machines, struct mu_error *err)
 {
     for (size_t i = 0; i < machines->count; i++) {

@@ -119,7 +119,8 @@ run(struct master *m, const struct master_launch_site *s, const struct mu_operat
     bool is_launch =
         op->type == MU_OPERATION_LAUNCH || op->type == MU_OPERATION_LAUNCH_GROUP;
     if (is_launch && op->id != NULL) {
-        /* As in Mesos. The updates of the tasks already tell how a launch ends. */
+        /* Mesos has the same rule. A launch needs no operation status, because the
+         * updates of its tasks report the result. */
         refuse(m, s->f, op, "A launch of tasks cannot have an operation id");
         return false;
     }

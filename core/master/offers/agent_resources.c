@@ -28,8 +28,8 @@ typedef int (*arithmetic_cb)(struct mu_resources *dst,
                              const struct mu_resources *r,
                              struct mu_error *err);
 
-/* Add or subtract what each task and executor of agent a uses. Returns false if that has
- * failed for one of them. */
+/* Use `count` to add the resources of each task and executor of agent a to dst, or to
+ * subtract them from dst. Returns false if a call of `count` has failed. */
 static bool
 count_all(const struct master_agent *a, arithmetic_cb count, struct mu_resources *dst)
 {
@@ -99,11 +99,12 @@ static void book(struct master *m, const struct booking *b, int sign)
         master_agent_rescind_offers(m, a); /* a task uses resources that are offered */
         fits = mu_resources_contains(master_agent_free_resources(a), r);
     }
-    /* Many tasks start on an agent one after another, so keep `free` up to date. */
+    /* Many tasks start on an agent one after another. So update `free` here, instead of
+     * computing it from scratch for each task. */
     bool keeps_free = sign > 0 && fits && !a->is_taking_tasks && !a->is_irregular &&
                       mu_resources_subtract(&a->free, r, NULL) == 0;
-    /* If tasks overlap, adding and subtracting does not give the right sum, so count
-     * again. */
+    /* If the resources of tasks overlap, adding and subtracting does not give the right
+     * sum, so count again. */
     if (!a->is_taking_tasks && a->is_irregular && sign < 0) {
         /* All tasks of the agent may end in this step, so recount only once, at the end
          * of the step. Until then, nothing is free. */
@@ -114,7 +115,7 @@ static void book(struct master *m, const struct booking *b, int sign)
     } else if (!a->is_taking_tasks) {
         int status = sign > 0 ? mu_resources_add(&a->used, r, NULL)
                               : mu_resources_subtract(&a->used, r, NULL);
-        MU_ASSERT(status == 0); /* the tasks of a regular agent do not overlap */
+        MU_ASSERT(status == 0); /* no resources overlap on a regular agent */
     }
     a->free_stale = !keeps_free;
     quantities_add(&b->f->used, &m->leadership->names, r, sign);

@@ -1,7 +1,8 @@
 /* The resources of an agent: used by tasks, offered, or free.
  *
- * The free resources are computed when they are needed. An agent is irregular if its
- * tasks use more than it has. This happens when the agent has come back with fewer
+ * The free resources are computed when they are needed. An agent is "irregular" if its
+ * tasks use more resources than the agent has, or if their resources overlap (two tasks
+ * have the same port, for example). This happens when the agent has come back with fewer
  * resources, or when two masters have launched tasks on it. Then nothing is free until
  * enough tasks have ended. */
 #ifndef MU_MASTER_AGENT_RESOURCES_H

@@ -26,7 +26,7 @@ void master_refuse(struct master *m,
     allocator_refuse(&m->leadership->allocator, seat, &a->alloc, r, until);
 }
 
-/* What a framework has declined of one agent in one role. */
+/* The resources of one agent that a framework has declined in one role. */
 struct declined {
     struct master_agent *agent;
     struct alloc_seat *seat;

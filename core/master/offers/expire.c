@@ -18,8 +18,8 @@ void master_offer_expire(struct master *m, struct master_offer *o)
         }
         return;
     }
-    /* Rescind all offers of this agent to the framework in this role. Then the other
-     * frameworks get the free resources in one offer, not in pieces. */
+    /* Rescind all offers that the framework has for this agent in this role. Then the
+     * other frameworks get the free resources in one offer, not in pieces. */
     mu_list_foreach_safe (node, &a->offers) {
         struct master_offer *each = mu_list_entry(node, struct master_offer, on_agent);
         if (each->seat == seat) {

@@ -14,8 +14,8 @@
 #include "master/timers.h"
 
 #define OFFERS_PER_MESSAGE 64u
-/* The allocator keeps agents at most this long for a framework that is busy with earlier
- * offers: master_offers_pace(). */
+/* While a framework is busy with earlier offers, the allocator keeps agents for it, but
+ * at most for this time. See master_offers_pace(). */
 #define STALL_AFTER_MS 1000u
 
 /* Count the resources of o as offered (sign 1), or as free again (sign -1). */
@@ -25,7 +25,8 @@ static void charge(struct master *m, struct master_offer *o, int sign)
     struct master_framework *f = o->framework;
     int status = sign > 0 ? mu_resources_add(&a->offered, &o->resources, NULL)
                           : mu_resources_subtract(&a->offered, &o->resources, NULL);
-    MU_ASSERT(status == 0); /* it was free, or it was offered */
+    /* We add only free resources, and subtract only offered ones. */
+    MU_ASSERT(status == 0);
     a->free_stale = true;
     quantities_add(&f->offered, &m->leadership->names, &o->resources, sign);
     allocator_charge(&m->leadership->allocator, o->seat, &o->resources, sign);

@@ -96,7 +96,7 @@ static int refuse_uncontained(const struct role_quota *q, struct mu_error *err)
 static int check_items(const struct role_quota *q, struct mu_error *err)
 {
     for (size_t i = 0; i < q->count; i++) {
-        /* This checks the name, and adds nothing. */
+        /* Adding the amount 0 only checks the name. */
         struct mu_resources none = {0};
         if (mu_resources_add_scalar(&none, q->v[i].name, "*", 0, err) < 0) {
             return mu_wrap(err, MU_E_INVALID, "Invalid QuotaConfig");

@@ -99,8 +99,8 @@ static void send_update(struct master *m,
                         const struct extras *x)
 {
     /* A disconnected framework loses nothing if the update is dropped. When it subscribes
-     * again, the master repeats the updates that it has not acknowledged, and the
-     * framework reconciles the others. */
+     * again, the master repeats the unacknowledged updates. The framework learns the
+     * other states through reconciliation. */
     if (f->peer.link == 0) {
         return;
     }

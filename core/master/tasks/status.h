@@ -37,8 +37,8 @@ void master_pass_update(struct master *m,
                         const struct master_framework *f,
                         const struct master_task *t,
                         const struct master_update *u);
-/* Tell the framework how far the launch of t is. s holds the progress. The next report
- * comes within next_ms. */
+/* Tell the framework how far the launch of t has progressed. s holds the progress. The
+ * next report comes within next_ms. */
 void master_send_progress(struct master *m,
                           const struct master_task *t,
                           const struct mu_task_status *s,

@@ -106,9 +106,9 @@ static void settle_update(struct master *m,
 }
 
 /* The agent has refused the task or does not know it. The agent does not store this
- * update, so nothing is acknowledged, and the task is complete. If the update is lost,
- * the agent reports the end when it re-registers, because the master then asks for the
- * task. */
+ * update, so nothing is acknowledged, and the task is complete. A lost update does no
+ * harm: when the agent re-registers, the master asks for the task, and the agent reports
+ * the end again. */
 static void end_without_acknowledgement(struct master *m,
                                         struct master_task *t,
                                         const struct mu_msg *msg)

@@ -393,8 +393,8 @@ void allocator_set_quota(struct allocator *al,
 
 /* ---- runs ---- */
 
-/* Offer first what the quotas guarantee. Each offer can change how much of the other
- * resources must stay free. */
+/* First offer the resources that the quotas guarantee. Each such offer can change how
+ * much must stay free for the remaining guarantees (the headroom, see quota.h). */
 static void
 run_quotas(struct allocator *al, const struct allocator_calls *calls, void *arg)
 {
@@ -442,8 +442,9 @@ run_waiting(struct allocator *al, const struct allocator_calls *calls, void *arg
             mu_list_append(&unwanted, node);
         }
     }
-    /* These agents have missed their turn, so they come first the next time. Otherwise
-     * the framework would always get the same few agents, and fill them up. */
+    /* The agents in `unwanted` have waited but were not offered, so put them at the front
+     * of `open`. Otherwise the framework would always get the same few agents, and fill
+     * them up. */
     mu_list_splice(&unwanted, &al->open);
     mu_list_splice(&al->open, &unwanted);
 }

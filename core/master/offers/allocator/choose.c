@@ -175,7 +175,8 @@ static struct alloc_seat *find(struct search *s)
     if (al->root == NULL || is_worth_offering(s->common)) {
         return al->root != NULL ? find_below(s, al->root) : NULL;
     }
-    /* Only reserved resources are left, so do not ask all other roles. */
+    /* Only reserved resources are left, so search only the roles that they are reserved
+     * for. */
     for (size_t i = 0; i < s->free->count; i++) {
         const struct mu_resource *r = &s->free->v[i];
         const struct alloc_role *role = is_reserved(r) ? roles_find(al, r->role) : NULL;
@@ -187,7 +188,7 @@ static struct alloc_seat *find(struct search *s)
     return NULL;
 }
 
-/* Set what roles without a reservation may use of the free resources. */
+/* Compute the part of the free resources that roles without a reservation may use. */
 static void set_common(struct search *s)
 {
     static const struct alloc_quota none;

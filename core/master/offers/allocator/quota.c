@@ -145,7 +145,9 @@ static int64_t allowed(const struct alloc_quotas *qs,
 {
     int64_t limit = left_to_limit(q, place);
     int64_t first = is_owed ? owed(q, place) : 0;
-    /* The part that is owed was in the headroom, so it takes nothing from other roles. */
+    /* The role may get the unmet part of its guarantee (`first`) plus what is free beyond
+     * the headroom (`above`). The headroom includes `first`, so other roles lose
+     * nothing. */
     int64_t above = at_least_0(quantities_get(&qs->free, place) -
                                quantities_get(&qs->headroom, place));
     int64_t most = first < INT64_MAX - above ? first + above : INT64_MAX;

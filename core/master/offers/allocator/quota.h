@@ -71,11 +71,11 @@ bool quotas_has_headroom(const struct alloc_quotas *qs);
 /* True if the guarantee of this role is not met yet. */
 bool quota_is_owed(const struct alloc_quota *q);
 
-/* Copy to out what the role may get of r. Only unreserved scalars are cut. If is_owed is
- * set, the role may get the unmet part of its guarantee plus what is free beyond the
- * headroom. But it gets nothing unless r helps to meet the guarantee. Without is_owed,
- * the role gets only what is free beyond the headroom. Returns false if the role may get
- * nothing. */
+/* Copy to out the part of r that the role may get. Only unreserved scalars are cut. If
+ * is_owed is set, the role may get the unmet part of its guarantee plus what is free
+ * beyond the headroom. But it gets nothing unless r helps to meet the guarantee. Without
+ * is_owed, the role gets only what is free beyond the headroom. Returns false if the role
+ * may get nothing. */
 bool quota_cut(const struct alloc_quotas *qs,
                const struct alloc_quota *q,
                const struct quantity_names *names,
