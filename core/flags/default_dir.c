@@ -24,7 +24,8 @@ struct default_dir_env default_dir_env(void)
     /* NOLINTEND(concurrency-mt-unsafe) */
 }
 
-/* Every user may create directories in /tmp, so check the directory's owner. */
+/* Check the directory's owner, because any other user could have created the directory in
+ * /tmp. */
 static bool is_own_dir(const char *path, uid_t uid)
 {
     struct stat st;

@@ -14,8 +14,8 @@
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* The flags of Marathon that Muster has too. Marathon's --zk, --zk_session_timeout and
- * --plugin_dir are missing, because they configure Marathon's own store and its Java
- * plugins. */
+ * --plugin_dir are not in this list, because they configure Marathon's own store and its
+ * Java plugins. */
 static const struct {
     const char *marathon, *flag;
 } marathon_names[] = {
@@ -134,7 +134,8 @@ static bool take(const struct environment *e,
     return true;
 }
 
-/* Look for the variable of Marathon that begins with MESOSPHERE_. */
+/* Look for Marathon's variable for this flag among the names that begin with
+ * MESOSPHERE_. */
 static bool take_mesospheres(const struct environment *e,
                              const char *full_name,
                              struct environment_value *out)

@@ -373,7 +373,8 @@ static struct entry *find_negated(struct parse *p, const char *name)
     return skip == 0 ? NULL : find_or_alias(p, name + skip);
 }
 
-/* The value of a flag without '=' is the next argument, unless that is a flag too. */
+/* The value of a flag without '=' is the next argument, unless that argument is a flag
+ * too. */
 static const char *next_value(const struct parse *p, int *at)
 {
     if (*at + 1 < p->in->argc && strncmp(p->in->argv[*at + 1], "--", 2) != 0) {
@@ -516,9 +517,9 @@ static bool is_service_link(const struct entry *e, const char *text)
 
 /* Return true if the environment variable for --master or --zk must be ignored. On an
  * agent, both flags name the master, so only the flag from the source with the higher
- * precedence is used. If both are set by MESOS_ variables, MESOS_MASTER is used. Hosts
- * with masters and agents often have one environment file for both, and MESOS_ZK in it is
- * meant for the master. */
+ * precedence is used. If both are set by MESOS_ variables, MESOS_MASTER is used. The
+ * reason is that a master and an agent on one host often share an environment file, in
+ * which MESOS_ZK is meant for the master. */
 static bool is_outvoted(const struct parse *p,
                         const struct environment *env,
                         const struct entry *e,
@@ -578,8 +579,8 @@ static void parse_environment(struct parse *p, const struct environment *env)
     }
 }
 
-/* Check the variables of flags that no table has. One of them may ask for protection that
- * Muster does not have, and must not be ignored. */
+/* Check the variables of flags that no table has. Such a variable must not be ignored,
+ * because it may ask for protection that Muster does not have. */
 static void judge_environment(struct parse *p, const struct environment *env)
 {
     const struct foreign_flag *flag = foreign_table();

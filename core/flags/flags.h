@@ -21,10 +21,10 @@
 
 struct flags;
 
-/* A bit for core's own flags, in addition to those of <muster/flag.h>. It marks a flag
- * that is newer than some released plugins, which may already use its name. If a plugin
- * declares the same name and cannot share the flag with core, the plugin gets the value
- * and core uses its default. */
+/* A bit for core's own flags, in addition to those of <muster/flag.h>. It marks a core
+ * flag that is newer than some released plugins. Such a plugin may already have a flag
+ * with the same name. If a plugin declares the same name and cannot share the flag with
+ * core, the plugin gets the value and core uses its default. */
 #define FLAGS_YIELDS (1u << 31)
 
 /* Another bit for core's flags: the value is the path of a file, with or without
@@ -48,8 +48,9 @@ void flags_destroy(struct flags *f);
  * are valid. Errors: MU_E_INVALID. */
 MU_NODISCARD int flags_check_table(const struct mu_flag *table, struct mu_error *err);
 /* Add a table. src is copied. *out_values receives the values of this table and lives as
- * long as f. out_values may be NULL. Errors: MU_E_INVALID as above, MU_E_EXISTS (another
- * table has a flag with the same full name, and the error text says which). */
+ * long as f. out_values may be NULL. Errors: MU_E_INVALID as for flags_check_table(),
+ * MU_E_EXISTS (another table has a flag with the same full name, and the error text names
+ * that flag). */
 MU_NODISCARD int flags_add(struct flags *f,
                            const struct flags_table *src,
                            const struct mu_flags **out_values,

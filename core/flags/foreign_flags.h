@@ -29,9 +29,9 @@ struct foreign_flag {
     /* enum foreign_product. The environment variables of these products set the flag. */
     uint32_t products;
     uint32_t effect; /* enum foreign_effect */
-    /* The value that asks for Muster's normal behaviour, usually the default. It is
-     * accepted without a warning. If this value is "true" or "false", the flag is a
-     * boolean. NULL: there is no such value. */
+    /* The value that asks for what Muster does anyway. This is usually the flag's
+     * default. The value is accepted without a warning. If this value is "true" or
+     * "false", the flag is a boolean. NULL: there is no such value. */
     const char *harmless;
     /* The reason that the warning or error gives. NULL selects the usual text for this
      * effect. */

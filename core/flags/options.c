@@ -413,7 +413,7 @@ static char *resolve_fixed_master(struct check *c,
     }
     char *masters = read_masters(master);
     if (masters == NULL) {
-        /* This may be a zk:// URL with a typing error, and contain a secret. */
+        /* The value may be a mistyped zk:// URL, which can contain a secret. */
         bool may_be_secret = strchr(master, '@') != NULL;
         complain(c, "--master: '%s' is neither HOST:PORT,... nor zk://HOST:PORT,.../PATH",
                  may_be_secret ? "***" : master);

@@ -57,8 +57,9 @@ struct options {
     /* The ports to listen on. A port is 0 if the system chooses it, or if this process
      * does not have that role. */
     uint16_t master_port, marathon_port, agent_port;
-    /* The port that this process advertises for its master. A process without a master
-     * advertises it for its app scheduler or agent. 0: advertise the listening port. */
+    /* The port that this process advertises for the master that it runs. A process that
+     * runs no master advertises this port for its app scheduler or agent. 0: advertise
+     * the listening port. */
     uint16_t advertise_port;
     /* For an agent or scheduler: "host:port" of a fixed master, or several such addresses
      * with commas between them. NULL: the election names the master. */

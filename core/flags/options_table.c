@@ -193,7 +193,7 @@ static const struct option option_table[] = {
      .flag = {"http_realm", MU_FLAG_STRING, FLAGS_YIELDS, "Mesosphere", "TEXT",
               "Name that browsers show when they ask for a password for the app "
               "scheduler's API."}},
-    /* ---- TLS, with the names of Mesos' library without LIBPROCESS_ ---- */
+    /* ---- TLS: named like Mesos' variables, without their prefix LIBPROCESS_ ---- */
     {ALL, .flag = {"ssl_enabled", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
                    "Speak TLS on every port, and with the other members of the cluster. "
                    "Default: true when --ssl_cert_file is given."}},

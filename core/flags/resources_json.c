@@ -92,7 +92,8 @@ static int put_set(const struct entry *e)
     return json_is_array(list) ? 0 : refuse(e, "set.item is not a list");
 }
 
-/* The member with the value shows the type, so "type" itself may be missing. */
+/* The member "type" may be missing, because the name of the member that holds the value
+ * also shows the type. */
 static int put_value(const struct entry *e)
 {
     static const struct {
@@ -124,8 +125,9 @@ static const json_t *source_of(const struct entry *e)
 /* Append one resource, such as "mem(web):512". */
 static int put_entry(struct entry *e)
 {
-    /* A resource with one of these members is different from what its name says. It is a
-     * separate disk, for example, or a resource that tasks may lose at any time. */
+    /* Each of these members makes a resource special, so its name and amount are not
+     * enough to describe it. Examples are a separate disk, and a resource that tasks may
+     * lose at any time. */
     static const char *const unsupported[] = {"disk", "revocable", "shared",
                                               "provider_id"};
     if (source_of(e) != NULL) {

@@ -14,10 +14,10 @@
 #define MESOS_DVDI_DRIVER "dvdi/driver"
 
 /* Read a command. Variables whose value is a reference to a secret are stored in
- * out_secret_env, like secret_env of struct mu_task_info. The old content of the results
- * is not released. On an error, the results are incomplete, but the caller must release
- * them. On MU_E_INVALID, err names the invalid variable. MU_E_LIMIT means that there are
- * too many variables. */
+ * out_secret_env, which has the same form as secret_env of struct mu_task_info. The old
+ * content of the results is not released. On an error, the results are incomplete, but
+ * the caller must release them. On MU_E_INVALID, err names the invalid variable.
+ * MU_E_LIMIT means that there are too many variables. */
 MU_NODISCARD int mesos_command_read(const Mesos__V1__CommandInfo *m,
                                     struct mu_command *out,
                                     struct mu_pairs *out_secret_env,

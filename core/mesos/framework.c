@@ -65,8 +65,8 @@ void mesos_framework_read(const Mesos__V1__FrameworkInfo *m,
     int64_t timeout_ms = mesos_ms_from_seconds(m->failover_timeout);
     f.failover_timeout_ms = timeout_ms > 0 ? (uint64_t)timeout_ms : 0;
     f.checkpoint = m->checkpoint != 0;
-    /* The process `muster scheduler` sets the member `muster`. It makes all decisions
-     * about its tasks itself, like the app scheduler inside a master. */
+    /* The process `muster scheduler` sets the member `muster`. That process makes all
+     * decisions about its tasks itself, like the app scheduler inside a master. */
     f.capabilities = read_capabilities(m) | (m->muster ? MU_CAP_MUSTER : MU_CAP_MESOS) |
                      (m->muster_moves ? MU_CAP_MOVES : 0u);
     for (size_t i = 0; i < m->n_roles; i++) {

@@ -10,8 +10,8 @@
  * Capabilities that this version does not know are left out, as in Mesos. */
 void mesos_framework_read(const Mesos__V1__FrameworkInfo *m,
                           struct mu_framework_info *out);
-/* Create the message. Its list `capabilities` has only those that Mesos defines.
- * MU_CAP_MUSTER and MU_CAP_MOVES are written to members of their own. */
+/* Create the message. Its list `capabilities` has only the capabilities that Mesos
+ * defines. MU_CAP_MUSTER and MU_CAP_MOVES are written to members of their own. */
 Mesos__V1__FrameworkInfo *mesos_framework_create(const struct mu_framework_info *f);
 
 #endif

@@ -274,7 +274,8 @@ static int read_bytes(struct reader *r,
     return 1;
 }
 
-/* Create the message first, so that its owner frees what was read before an error. */
+/* Store the new message in *out before filling it. After an error, the owner of *out then
+ * frees the part that was already read. */
 static int read_inner(struct reader *r,
                       const ProtobufCMessageDescriptor *d,
                       const json_t *v,
@@ -381,7 +382,8 @@ static int read_nanoseconds(struct reader *r,
     return status;
 }
 
-/* Read one value to `to`. Returns 1, or 0 if the value counts as unset. */
+/* Read one value, and store it at the address `to`. Returns 1, or 0 if the value counts
+ * as unset. */
 static int read_value(struct reader *r,
                       const ProtobufCFieldDescriptor *f,
                       const json_t *v,
@@ -436,7 +438,7 @@ static int read_list(struct reader *r,
         void *to = items + *count * size;
         int status = read_value(r, f, item, to, &inner, depth + 1);
         if (status < 0) {
-            /* A message that was read in part belongs to the list, which frees it. */
+            /* Count a partly read message too, so that it is freed with the list. */
             *count += f->type == PROTOBUF_C_TYPE_MESSAGE && *(void **)to != NULL;
             return status;
         }

@@ -76,7 +76,8 @@ static json_t *parse_with_large_numbers(const char *text, size_t len, json_error
     return root;
 }
 
-/* Set err. As in Mesos, it quotes the rest of the line in which the error is. */
+/* Set err. As in Mesos, the error text quotes the rest of the line that contains the
+ * error. */
 static void
 explain(const char *text, size_t len, const json_error_t *where, struct mu_error *err)
 {

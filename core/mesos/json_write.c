@@ -149,7 +149,8 @@ static bool is_written(const ProtobufCMessage *m, const ProtobufCFieldDescriptor
     if (!mesos_field_is_set(m, f) && !has_default) {
         return false;
     }
-    /* A newer peer may use a number that has no name here. */
+    /* Leave out an enum value that has no name in this version. A newer peer may send
+     * such a value. */
     return f->type != PROTOBUF_C_TYPE_ENUM || f->label == PROTOBUF_C_LABEL_REPEATED ||
            enum_name(f, mesos_field_at(m, f)) != NULL;
 }

@@ -22,9 +22,9 @@ static char *finish(struct mu_jw *w, struct mu_buf *out)
 
 char *mesos_muster_task_create(const struct mu_task_info *t)
 {
-    /* For a container that is not of the type DOCKER, Mesos' messages do not say whether
-     * its network is a bridge. The agent must know this, because for a bridge network,
-     * checks connect to the host's address and not to the container's. */
+    /* Mesos' messages can show that a network is a bridge only for containers of the type
+     * DOCKER. The agent needs this information for other containers too: with a bridge
+     * network, checks connect to the host's address and not to the container's. */
     bool is_bridge = t->container.network == MU_NETWORK_BRIDGE &&
                      t->container.type != MU_CONTAINER_DOCKER;
     if (t->checks.count == 0 && t->secret_env.count == 0 && t->externals.count == 0 &&

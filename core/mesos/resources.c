@@ -189,8 +189,9 @@ int mesos_resources_read(Mesos__V1__Resource *const *v,
                      : 0;
     for (size_t i = 0; i < count && status == 0; i++) {
         /* As in Mesos, a resource without allocation_info belongs to the role of its
-         * offer. So a list may mix resources with and without it. Many schedulers copy
-         * the volumes from the offer, but build the other resources themselves. */
+         * offer. So a list may mix resources with and without allocation_info. Many
+         * schedulers copy the volumes from the offer, but build the other resources
+         * themselves. */
         const char *other = allocated_role(v[i]);
         role = role != NULL ? role : other;
         if (other != NULL && strcmp(role, other) != 0) {

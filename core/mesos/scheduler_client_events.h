@@ -7,7 +7,8 @@
 
 /* Read one event in JSON. The type of *out is MU_MSG_NONE if the app scheduler has no use
  * for the event. On success, the caller releases *out. framework_id is the id from the
- * event SUBSCRIBED. It is needed because events about tasks do not contain it. */
+ * event SUBSCRIBED. The caller must pass this id, because events about tasks do not
+ * contain it. */
 MU_NODISCARD int mesos_event_read(const char *text,
                                   size_t len,
                                   const struct mu_framework_id *framework_id,

@@ -15,10 +15,10 @@
 #include "mesos/times.h"
 #include "mesos/wire.h"
 
-/* The longest description of a task or an executor, in protobuf. In JSON it can be up to
- * 14 times as long, because a control character needs six bytes there, and the agent gets
- * some parts more than once. The JSON must fit into one record of the agent's journal,
- * because an agent accepts no more tasks after a record that was too long. */
+/* The longest description of a task or an executor, in protobuf. In JSON, the description
+ * can be up to 14 times as long: a control character needs six bytes in JSON, and the
+ * agent gets some parts more than once. The JSON must fit into one record of the agent's
+ * journal. If a record is too long, the agent stops accepting tasks. */
 #define DESCRIPTION_MAX (1024u * 1024)
 /* The limit for the sum of all descriptions in a group of tasks, in protobuf. The agent
  * gets them in one message. */
@@ -26,11 +26,12 @@
 /* Large enough for a description after it is quoted for a shell or escaped for JSON. */
 #define TEXT_MAX (8u * DESCRIPTION_MAX)
 
-/* Copy an id without a check. The master checks its characters, and needs the id for its
- * answer. */
+/* Copy an id without a check. The master checks the characters later, and needs even an
+ * invalid id for its answer. */
 #define COPY_ID(id, text) ((void)snprintf((id).s, sizeof((id).s), "%s", (text)))
 
-/* COPY_ID cuts a long id, which could then be the id of another task. */
+/* Refuse a long id. COPY_ID truncates such an id, and the truncated id could be the id of
+ * another task. */
 static int check_length(const char *id, struct mu_error *err)
 {
     return strlen(id) < MU_ID_MAX
@@ -165,8 +166,8 @@ read_http(const Mesos__V1__HealthCheck *m, struct mu_check *out, struct mu_error
 /* HealthCheck.Type and CheckInfo.Type have the same numbers. */
 enum kind { KIND_COMMAND = 1, KIND_HTTP, KIND_TCP };
 
-/* Return the kind of the check. As in Mesos, if there is no type, the member that is
- * present decides. `present` is indexed by kind. */
+/* Return the kind of the check. As in Mesos, a check without a type gets its kind from
+ * the member that is present. `present` is indexed by kind. */
 static int choose_kind(
     bool has_type, int type, const bool present[4], bool is_health, struct mu_error *err)
 {

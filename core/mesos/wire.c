@@ -69,8 +69,8 @@ static bool take_value(struct cursor *c, unsigned type, struct cursor *out)
 static bool is_text(struct cursor c, const ProtobufCFieldDescriptor *f)
 {
     size_t len = (size_t)(c.end - c.at);
-    /* Executors may cut a status message inside a character. Accept that, or the status
-     * would be lost. */
+    /* Executors may cut a status message inside a character. Accept such invalid UTF-8,
+     * because otherwise the status would be lost. */
     bool is_free = strcmp(f->name, "message") == 0;
     return memchr(c.at, '\0', len) == NULL &&
            (is_free || mu_utf8_is_valid((const char *)c.at, len));

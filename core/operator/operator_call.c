@@ -60,7 +60,8 @@ void operator_call_give_up(struct operator_call *c)
         c->len = strlen(text);
     }
     deliver(c);
-    /* Without an answer, the function that works on the call still has to end it. */
+    /* If the answer was not ready, do not free the call. The function that works on the
+     * call still has to end the call. */
     if (has_answer) {
         operator_call_free(c);
     }
@@ -100,7 +101,7 @@ void operator_call_refuse(struct operator_call *c, int status, const char *text)
     finish(c, status, "text/plain; charset=utf-8", text, strlen(text));
 }
 
-/* Set the type of the response, and the member that belongs to it. */
+/* Set the type of the response, and the member that belongs to that type. */
 static void fill(ProtobufCMessage *response, const char *type, ProtobufCMessage *part)
 {
     const ProtobufCMessageDescriptor *d = response->descriptor;

@@ -14,7 +14,7 @@
 #include "base/list.h"
 
 struct operator_call {
-    struct mu_list node; /* in the list of the API that has received the call */
+    struct mu_list node; /* in the receiving API's list of calls */
     const struct mu_host *host;
     char *principal;           /* the caller; NULL: not known */
     ProtobufCMessage *message; /* for example a Mesos__V1__Master__Call */
@@ -23,8 +23,9 @@ struct operator_call {
     const ProtobufCMessageDescriptor *response;
     bool wants_protobuf;
     struct mu_http_exchange *exchange; /* NULL: the caller is a plugin */
-    /* Called if the process ends before the call is answered, to stop the work on the
-     * call. It may be NULL if the module that works on the call stops by itself. */
+    /* Stops the work on the call. This function is called if the process ends before the
+     * call is answered. It may be NULL if the module that works on the call stops by
+     * itself. */
     void (*cancel)(void *arg);
     void *cancel_arg;
     /* The remaining members are used only if the caller is a plugin. */
@@ -40,8 +41,9 @@ struct operator_call {
  * answered with `get_health`. part is a message of this member's type, or NULL to leave
  * the member out. This function frees part. */
 void operator_call_answer(struct operator_call *c, void *part);
-/* Create the response to a call of this type, with the member that belongs to it. part is
- * a message of this member's type, or NULL. The response takes ownership of part. */
+/* Create the response to a call of this type, with the member that belongs to the type.
+ * part is a message of this member's type, or NULL. The response takes ownership of
+ * part. */
 ProtobufCMessage *operator_response_create(const ProtobufCMessageDescriptor *response,
                                            const char *type,
                                            void *part);

@@ -43,8 +43,8 @@ static bool is_master(const struct access_setup *s)
     return (s->options->roles & MU_ROLE_MASTER) != 0;
 }
 
-/* Only processes with an app scheduler, which include all masters, have --credentials and
- * sessions for people who sign in. Agents have neither. */
+/* Only a process with an app scheduler has the flag --credentials and keeps sessions for
+ * people who sign in. Every master has an app scheduler, but an agent does not. */
 static bool has_scheduler(const struct access_setup *s)
 {
     return (s->options->roles & MU_ROLE_SCHEDULER) != 0;

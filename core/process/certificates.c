@@ -70,7 +70,7 @@ static int open_ports(struct rt_host *services,
                                                        : settings.cert_file != NULL;
     if (!is_wanted) {
         /* Refuse --ssl_require_client_cert without TLS, because the operator would
-         * believe that it keeps strangers out. */
+         * believe that the flag keeps strangers out. */
         return !settings.require_client_cert || mu_flags_is_set(f, "ssl_enabled")
                    ? 0
                    : mu_fail(err, MU_E_INVALID,

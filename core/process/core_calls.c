@@ -187,8 +187,8 @@ core_read_begin(const struct mu_core *c, uint32_t type, const char *key)
     return row_reader_whole(c, type, key);
 }
 
-/* An older plugin can abort, or read wrong members, when it gets a newer type of
- * event. */
+/* An older plugin must not get newer types of events, because it could abort or read the
+ * wrong members. */
 static uint32_t events_for(const struct core_calls *calls, const struct mu_core *c)
 {
     return c == &calls->of_0_1   ? MU_EV_COUNT_0_1

@@ -170,9 +170,10 @@ static void make_key(void *arg,
     if (!m->is_required || !can_sign(m)) {
         return;
     }
-    /* The executor's key and the signature of a token are both computed with m->key. The
-     * signed text of a token never contains a space, but this text does. So an executor's
-     * key is never valid as the signature of a token. */
+    /* An executor of the v0 protocol gets a key instead of a token. This key and the
+     * signature of a token are both computed with m->key. The signed text of a token
+     * never contains a space, but the text below does. So an executor's key is never
+     * valid as the signature of a token. */
     mu_auto_free char *text = mu_xasprintf("key %s", container->s);
     struct digest d;
     digest_sign(m->key, sizeof(m->key), text, strlen(text), &d);

@@ -17,9 +17,9 @@
 #include "process/startup.h"
 #include "system/crash.h"
 
-/* The directories that may have plugins: beside the executable, as in the build tree;
- * relative to the executable, as after an installation that was moved (DESTDIR, a
- * container image); and the directory that was configured at build time. */
+/* The directories that may have plugins. The first is beside the executable, as in the
+ * build tree. The second is relative to the executable, for an installation that was
+ * moved (DESTDIR, a container image). The third was configured at build time. */
 struct places {
     char *own_dir;
     char *items[3];
@@ -115,8 +115,9 @@ int main(int argc, char **argv, char **envp)
     if (cli_is_called(argc, (const char *const *)argv)) {
         return cli_run(argc, (const char *const *)argv);
     }
-    /* These signals would end the process. If they are ignored, a write to a closed
-     * connection, or beyond the limit of a file's size, returns an error. */
+    /* A write to a closed connection raises SIGPIPE, and a write beyond the file size
+     * limit raises SIGXFSZ. Both signals would end the process. If they are ignored, the
+     * write returns an error instead. */
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGXFSZ, SIG_IGN);
     crash_install(STDERR_FILENO);

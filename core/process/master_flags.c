@@ -17,8 +17,9 @@ static void set_removals(const struct mu_flags *f, struct master_config *m)
                            NULL);
     }
     MU_ASSERT(rc == 0); /* the options have been checked */
-    /* The flag limits the share of agents that may be removed. The machine needs the
-     * share that must return. */
+    /* The flag gives the share of agents that may be removed after a failover. The
+     * master's state machine needs the opposite value: the share of agents that must
+     * return. */
     m->recovery_returns_needed_ppm = 1000000 - limit_ppm;
     m->registry_gc_interval_ms = mu_flags_duration_ms(f, "registry_gc_interval");
     m->registry_max_agent_age_ms = mu_flags_duration_ms(f, "registry_max_agent_age");

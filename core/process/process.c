@@ -61,7 +61,7 @@ struct process {
     uv_loop_t loop;
     uv_signal_t signals[MU_COUNT_OF(signal_numbers)];
     uv_timer_t deadline;
-    int open_handles; /* of the loop's handles above */
+    int open_handles; /* how many of `signals` and `deadline` are open */
     int log_file_fd;  /* 0: none */
     bool had_terminal;
     struct clock_watch *clock_watch;
@@ -117,7 +117,7 @@ static void request_stop(struct runtime *rt, int exit_code, const char *reason)
 
 /* Open the log file at the start, or again after SIGHUP, when logrotate has renamed the
  * file. The new file takes over the descriptor of the old file, because all loggers use
- * that number. */
+ * that descriptor number. */
 static int open_log_file(const char *path, int *fd, struct mu_error *err)
 {
     int opened = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY, 0644);
@@ -242,7 +242,7 @@ static void step_on(void *arg)
         p->step = STEP_API;
         __attribute__((fallthrough));
     case STEP_API:
-        /* If there are roles, roles_stop() has already stopped these plugins. */
+        /* If there are roles, roles_stop() has already stopped the api plugins. */
         plugins_stop(&p->rt, MU_KIND_API, step_on, p);
         return;
     case STEP_ELECTION:

@@ -75,12 +75,12 @@ static void refresh_metrics(void *arg)
     struct roles *r = arg;
     refusal_metrics(r->runtime->http, r->runtime->services);
     host_load_refresh(r->runtime->services);
-    /* The machines do not know the type of the host, so they pass it as void *. */
+    /* The state machines do not know the host's type, so they pass it as void *. */
     void (*set)(void *host, const char *name, double value) = rt_host_gauge;
     double up_secs = (double)(r->host->now_ms(r->host) - r->began_ms) / 1000;
     if (r->drivers.master != NULL) {
         set(r->runtime->services, "master/uptime_secs", up_secs);
-        /* Metrics of frameworks disappear with the framework. */
+        /* The metrics of a framework must disappear when the framework is removed. */
         master_driver_metrics(r->drivers.master, rt_host_gauge_once,
                               r->runtime->services);
         set(r->runtime->services, "master/operator_event_stream_subscribers",
@@ -172,7 +172,8 @@ static void copy_to_scheduler(void *arg, const struct mu_msg *msg)
 static void on_scheduler_closed(void *arg)
 {
     struct roles *r = arg;
-    /* Both sides are in this process, so the scheduler can connect again at once. */
+    /* The scheduler and its master are both in this process, so the scheduler can connect
+     * again at once. */
     scheduler_driver_connected(r->drivers.scheduler, false);
     scheduler_driver_connected(r->drivers.scheduler, true);
 }
@@ -214,9 +215,9 @@ static void on_abdicate_turn(void *arg)
 static void on_abdicate(void *arg)
 {
     struct roles *r = arg;
-    /* The scheduler asks for this inside its own step. The end of the leadership is
-     * another step of the scheduler, and steps must not nest. So wait for the next loop
-     * iteration. */
+    /* The scheduler asks to abdicate during a step of its state machine. The end of the
+     * leadership is another step of the scheduler, and steps must not nest. So wait for
+     * the next loop iteration. */
     if (r->abdicate == NULL) {
         r->abdicate = r->host->timer_start(r->host, 0, on_abdicate_turn, r);
     }
@@ -556,7 +557,8 @@ static int make_agent(struct roles *r, struct mu_error *err)
             mu_flags_duration_ms(f, "executor_registration_timeout"),
         .executor_reregistration_ms =
             mu_flags_duration_ms(f, "executor_reregistration_timeout"),
-        /* Without the flag, Mesos gives executors more time than tasks. */
+        /* If the flag is not given, executors get more time to stop than tasks do, as in
+         * Mesos. */
         .executor_shutdown_ms =
             mu_flags_is_set(f, "executor_shutdown_grace_period")
                 ? mu_flags_duration_ms(f, "executor_shutdown_grace_period")
@@ -674,8 +676,8 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
         make_detector(r);
     }
     rt_host_set_metrics_source(rt->services, refresh_metrics, r);
-    /* The roles call these plugins from their first step on, so the plugins start
-     * first. */
+    /* Start these plugins before the roles, because a role may call them in its very
+     * first step. */
     static const uint32_t kinds[] = {MU_KIND_CONTAINERIZER, MU_KIND_REGISTRY,
                                      MU_KIND_ELECTION};
     for (size_t i = 0; i < MU_COUNT_OF(kinds) && rc == 0; i++) {
@@ -690,7 +692,8 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
 bool roles_retire(struct runtime *rt)
 {
     struct roles *r = rt->roles;
-    /* The retired agent would end its process, and with it the master. */
+    /* Refuse if this process also runs a master. A retired agent ends its process, which
+     * would end the master too. */
     if (r == NULL || !r->agent_started || r->drivers.master != NULL) {
         return false;
     }
@@ -748,7 +751,7 @@ void roles_stop(struct runtime *rt, mu_cb cb, void *arg)
     r->stopped_arg = arg;
     r->is_stopping = true;
     r->stopping = STOP_API;
-    /* The master resigns below, which includes the abdication. */
+    /* A pending abdication is not needed, because the master resigns below. */
     r->host->timer_cancel(r->host, r->abdicate);
     r->abdicate = NULL;
     leader_detector_stop(r->detector);

@@ -21,8 +21,8 @@ struct v0_settings v0_settings_read(struct runtime *rt)
                             : must_sign_in,
         .reregister_ms = mu_flags_duration_ms(f, "driver_reregister_timeout"),
     };
-    /* No driver can sign in, but this is not an error, because Mesos also starts with
-     * this combination of flags. */
+    /* With these flags, no scheduler that uses libmesos can sign in. This is not an
+     * error, because Mesos also starts with this combination of flags. */
     if (s.is_on && must_sign_in && !access_gate_has_passwords(rt->gate)) {
         rt->host->log(rt->host, MU_INFO,
                       "schedulers that use libmesos cannot register: they must sign in, "

@@ -28,7 +28,7 @@ struct v0_message {
     const char *body;
     size_t body_len;
     const char *peer; /* the source with its port */
-    /* The address of this process that the sender has used. A host can have several
+    /* The address at which the sender has reached this process. A host can have several
      * addresses, and a driver ignores replies from any address but this one. */
     struct v0_address receiver;
     struct mu_http_exchange *exchange; /* private */

@@ -20,8 +20,8 @@
 
 enum {
     WARNING_PERIOD_MS = 10 * 1000,
-    /* The queue also holds bytes that the stream has already accepted. They fill at most
-     * half of the buffer (see flush()). */
+    /* The queue also holds bytes that the stream has already accepted. Those bytes fill
+     * at most half of the buffer (see flush()). */
     QUEUE_ROOM_BYTES = 2 * V0_QUEUE_MAX_BYTES,
 };
 
@@ -215,7 +215,8 @@ struct v0_peer *v0_peer_open(struct v0_outbox *box,
     struct v0_peer *p = MU_NEW(struct v0_peer);
     *p = (struct v0_peer){
         .box = box, .from = *from, .to = *to, .events = events, .arg = arg};
-    /* The address is valid, so the only error is the stop of this process. */
+    /* The address is valid, so the call can fail only because this process is
+     * stopping. */
     if (h->stream_connect(h, to->endpoint, V0_CONNECT_TIMEOUT_MS, &stream_events, p,
                           &p->stream, NULL) < 0) {
         free(p);

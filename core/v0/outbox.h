@@ -2,9 +2,9 @@
  * address of each peer, with TLS if the cluster uses it, and sends each message as a
  * request. The outbox does not wait for the HTTP responses.
  *
- * A peer is one connection and one queue, so its messages arrive in order. The peer ends
- * when the connection breaks, when the other side refuses a message, or when more than
- * V0_QUEUE_MAX_BYTES wait. Its unsent messages are then lost.
+ * Each peer (struct v0_peer) has one connection and one queue, so its messages arrive in
+ * order. The peer ends when the connection breaks, when the other side refuses a message,
+ * or when more than V0_QUEUE_MAX_BYTES wait. Its unsent messages are then lost.
  *
  * The outbox connects to every address that it is given. So the caller must check
  * addresses that come from untrusted senders. Loop thread only. */
@@ -20,7 +20,8 @@
 enum v0_outbox_limits {
     V0_CONNECT_TIMEOUT_MS = 10 * 1000,
     V0_QUEUE_MAX_BYTES = 64 * 1024 * 1024,
-    /* The limits of all closed peers together, while they send their last messages. */
+    /* A closed peer may still be sending its last messages. These limits apply to all
+     * such peers together. */
     V0_LEAVING_MAX = 256,
     V0_LEAVING_MAX_BYTES = 64 * 1024 * 1024,
 };

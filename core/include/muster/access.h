@@ -1,10 +1,10 @@
 /* The actions that access control allows or forbids. Since ABI version 0.4.
  *
  * Each HTTP route names the action that it performs. Before the core calls the route's
- * handler, the core identifies the sender of the request (the principal). If the rules of
- * --acls do not allow the action for this principal on any object at all, the core
- * refuses the request. The handler then asks may() of struct mu_host about each object
- * that it shows or changes, such as an app or a task.
+ * handler, the core identifies the sender of the request (the principal). The rules of
+ * --acls must allow the principal to perform the action on at least one object, or the
+ * core refuses the request. The handler then asks may() of struct mu_host about each
+ * object that it shows or changes, such as an app or a task.
  *
  * Without flags for authentication, everybody may do everything.
  */

@@ -3,8 +3,7 @@
  *
  * Call these functions on the loop thread, unless a comment says "any thread". The host
  * calls callbacks from the loop, never inside the call that asked for them. In the
- * simulator, loop() returns NULL, time is virtual and random numbers come from a seed.
- */
+ * simulator, loop() returns NULL, time is virtual and random numbers come from a seed. */
 #ifndef MU_HOST_H
 #define MU_HOST_H
 
@@ -85,8 +84,9 @@ struct mu_host {
                          void (*cb)(void *arg, const char *name, double value),
                          void *arg);
 
-    /* Use http_serve() instead, which also names the action of the route. This function
-     * registers GET for MU_ACTION_READ and every other method for MU_ACTION_CHANGE. */
+    /* Prefer http_serve(), which lets you name the action of the route. With
+     * http_route(), the action is MU_ACTION_READ for GET, and MU_ACTION_CHANGE for every
+     * other method. */
     int (*http_route)(const struct mu_host *h,
                       const char *listener,
                       const char *method,
@@ -208,9 +208,9 @@ struct mu_host {
      * ends the exchange, so do not use the request afterwards. The caller writes the
      * whole answer to the stream, beginning with the status line. Bytes that the client
      * has sent after the request arrive through the event data(). If the client has
-     * disconnected, only closed() follows. A request that has the header Upgrade and
-     * comes from a web page of another site never reaches a handler, because the server
-     * refuses it. */
+     * disconnected, only closed() follows. The server refuses a request with the header
+     * Upgrade if the request comes from a web page of another site. Such a request never
+     * reaches a handler. */
     struct mu_stream *(*http_take)(struct mu_http_exchange *x,
                                    const struct mu_stream_events *events,
                                    void *arg);

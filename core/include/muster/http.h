@@ -165,8 +165,8 @@ struct mu_http_ask {
      * to be dead. The server may then execute the request twice. */
     bool at_most_once;
     /* enum mu_http_ask_bits, since 0.2. The member has 64 bits so that it lies outside
-     * the struct of ABI 0.1. A smaller member would lie in that struct's padding, which
-     * older plugins do not set. */
+     * the struct of ABI 0.1. A smaller member would be placed in that struct's padding,
+     * which older plugins do not set. */
     uint64_t bits;
 };
 

@@ -5,8 +5,8 @@
  * after stream_close(), or after the event closed(). Loop thread only.
  *
  * To pass data from one stream to another, pause the source when more than
- * MU_STREAM_LOW_BYTES are unsent on the target, and resume the source at the target's
- * event room(). */
+ * MU_STREAM_LOW_BYTES are unsent on the target. Resume the source when the target reports
+ * the event room(). */
 #ifndef MU_STREAM_H
 #define MU_STREAM_H
 

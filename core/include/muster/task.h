@@ -211,8 +211,8 @@ struct mu_check {
      * 5 seconds. */
     uint64_t delay_ms;
     uint64_t interval_ms, timeout_ms;
-    /* Failures are ignored for this long after the task's start, or until the first
-     * success if that comes earlier. */
+    /* Failures are ignored during this period, which begins at the task's start. The
+     * first success ends the period early. */
     uint64_t grace_ms;
     /* For HEALTH checks: the instance is replaced when the number of failures in a row
      * exceeds this value. With 0, the instance is never replaced. */
@@ -256,8 +256,8 @@ MU_API void mu_check_results_copy(struct mu_check_results *dst,
                                   const struct mu_check_results *src);
 MU_API struct mu_check_result *mu_check_results_add(struct mu_check_results *r);
 
-/* A value for the members of struct mu_limits. The task may use more of the resource than
- * it has asked for, as far as the host has the resource. */
+/* A value for the members of struct mu_limits. With this value, the task may use more of
+ * the resource than it has asked for, up to what the host has. */
 #define MU_UNLIMITED (-1)
 struct mu_limits { /* 0: as much as the task has asked for */
     int64_t cpus_milli, mem_milli;

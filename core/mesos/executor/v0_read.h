@@ -15,7 +15,8 @@ MU_NODISCARD int mesos_v0_update_read(const Mesos__Internal__StatusUpdate *updat
                                       const struct mu_executor_id *executor,
                                       struct mu_msg *out,
                                       struct mu_error *err);
-/* Sort the repeated updates into the order in which the executor originally sent them. */
+/* An executor that registers again repeats its unacknowledged updates. Sort these updates
+ * into the order in which the executor originally sent them. */
 void mesos_v0_updates_sort(Mesos__Internal__ReregisterExecutorMessage *m);
 /* Like mesos_executor_subscribe_read(): fill a SUBSCRIBE with the ids of m's tasks. */
 void mesos_v0_tasks_read(const Mesos__Internal__ReregisterExecutorMessage *m,

@@ -48,9 +48,9 @@ static ProtobufCMessage *create_run(const struct mesos_executor_welcome *w,
         mesos_message_create(&mesos__internal__run_task_message__descriptor);
     out->framework_id = mesos_framework_id_create(w->framework->id.s);
     out->framework = mesos_framework_create(w->framework);
-    /* Older drivers require this member, but none uses it. It should hold the scheduler's
-     * address, but that would help an executor to pose as the scheduler. So send the
-     * value that Mesos uses for "no address". */
+    /* Older drivers require this member, but none uses it. The member is meant for the
+     * scheduler's address, but that address would help an executor to pose as the
+     * scheduler. So send the value that Mesos uses for "no address". */
     out->pid = mu_xstrdup("@0.0.0.0:0");
     out->task = mu_steal(&launch->task);
     return &out->base;

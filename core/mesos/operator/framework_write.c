@@ -84,8 +84,8 @@ mesos_framework_row_create(const struct mu_framework_row *row)
     if (row->completed) {
         m->unregistered_time = mesos_time_create(row->unregistered_ms);
     }
-    /* The master keeps only the sum over all roles of a framework. So the resources can
-     * name their role only if the framework has exactly one. */
+    /* The master keeps only the sum over all roles of a framework. So the role of the
+     * resources is known only if the framework has exactly one role. */
     const char *role = row->role_count == 1 ? row->roles[0] : NULL;
     mesos_resources_show(row->used, role, &m->n_allocated_resources,
                          &m->allocated_resources);

@@ -20,7 +20,8 @@
     ((void)snprintf((id).s, sizeof((id).s), "%s",                                        \
                     strlen(text) < sizeof((id).s) ? (text) : "(too long)"))
 
-/* The limit for the lists in a call. Checking some of them takes quadratic time. */
+/* The maximum length of each list in a call. Checking some of these lists takes quadratic
+ * time. */
 #define ITEMS_MAX 5000u
 
 static int check_count(size_t count, const char *what, struct mu_error *err)

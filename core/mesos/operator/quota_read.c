@@ -6,7 +6,7 @@
 #include <muster/resources.h>
 
 /* The limit for the quotas in one call, and for the resources in one quota. Setting a
- * quota is slow if there are many. */
+ * quota is slow if these numbers are large. */
 #define QUOTAS_MAX 5000u
 
 static int read_quantity(const char *role,
@@ -15,7 +15,7 @@ static int read_quantity(const char *role,
                          int64_t *out_milli,
                          struct mu_error *err)
 {
-    /* An entry of a map without a value has the value 0. */
+    /* If a map entry lacks its value, the value is 0. */
     double value = m != NULL ? m->value : 0.0;
     int status = mu_milli_from_double(value, out_milli, err);
     if (status == 0 && *out_milli < 0) {

@@ -197,8 +197,8 @@ read_resources(Mesos__V1__Resource *const *v, size_t count, struct mu_operation 
     note_fault(mesos_resources_read(v, count, &out->resources, &role, &err), &err, out);
 }
 
-/* An operation that this version does not know keeps its number. The master then refuses
- * it. */
+/* If this version does not know the type of the operation, the type's number is passed on
+ * unchanged. The master then refuses the operation. */
 static void read_operation(const Mesos__V1__Offer__Operation *m,
                            const struct mu_framework_id *framework,
                            struct mu_operation *out)
@@ -231,8 +231,9 @@ static void read_operation(const Mesos__V1__Offer__Operation *m,
 
 /* ---- offers ---- */
 
-/* As in Mesos, the default is 5 s, and it also replaces negative values and NaN. The
- * maximum is one year. */
+/* Return how long the framework refuses the declined resources. As in Mesos, the default
+ * is 5 s. The default is also used for negative values and NaN. The maximum is one
+ * year. */
 static uint64_t refuse_ms(const Mesos__V1__Filters *filters)
 {
     const double year = 365.0 * 24 * 3600;

@@ -1,7 +1,7 @@
 /* See process_input.h.
  *
- * The answer is sent when the request or the container has ended. While the program does
- * not read, its input waits in `unsent`, and the connection is paused. */
+ * The answer is sent when the request or the container has ended. While the container's
+ * program does not read, its input waits in `unsent`, and the connection is paused. */
 #include "operator/agent/process_input.h"
 
 #include <errno.h>

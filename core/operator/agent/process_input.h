@@ -1,6 +1,7 @@
 /* ATTACH_CONTAINER_INPUT: a client sends the input of a nested container as RecordIO
  * records, in one request of unlimited length. This module takes over the connection from
- * the HTTP server, so that it can read the body while it arrives. Loop thread only. */
+ * the HTTP server, so that the module can read the body while the body is still arriving.
+ * Loop thread only. */
 #ifndef MU_OPERATOR_AGENT_PROCESS_INPUT_H
 #define MU_OPERATOR_AGENT_PROCESS_INPUT_H
 

@@ -17,8 +17,8 @@
 #define RECORDIO "application/recordio"
 /* Mesos has the same interval. */
 #define HEARTBEAT_MS 30000u
-/* After UNSENT_HIGH bytes of output, the program waits until at most UNSENT_LOW bytes are
- * unsent. */
+/* After every UNSENT_HIGH bytes of output, the container's program is paused. It
+ * continues when at most UNSENT_LOW bytes still wait to be sent to the client. */
 #define UNSENT_HIGH ((size_t)256 * 1024)
 #define UNSENT_LOW ((size_t)32 * 1024)
 #define RECORD_MAX ((size_t)8 * 1024 * 1024)

@@ -1,5 +1,5 @@
 /* Sends the output of a nested container to a client, as a stream of ProcessIO records.
- * A client that reads slowly slows the program down. Loop thread only. */
+ * If the client reads slowly, the container's program has to wait. Loop thread only. */
 #ifndef MU_OPERATOR_AGENT_PROCESS_OUTPUT_H
 #define MU_OPERATOR_AGENT_PROCESS_OUTPUT_H
 

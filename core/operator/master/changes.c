@@ -119,7 +119,8 @@ static bool is_visible(const struct change *c, const struct plug_viewer *v)
 
 bool change_is_shared(const struct change *c)
 {
-    /* A new agent has reservations that only some people may see. */
+    /* The event for a new agent differs between viewers, because only some viewers may
+     * see the agent's reservations. */
     return c->news->type != MASTER_AGENT_ADDED;
 }
 

@@ -25,8 +25,8 @@ void master_api_call(struct master_api *m,
 void master_api_stop(struct master_api *m);
 /* The number of clients that follow the events of the cluster. */
 size_t master_api_subscribers(const struct master_api *m);
-/* Call this after the driver has stopped, and before it is destroyed. NULL is accepted.
- */
+/* Call this after the driver has stopped, and before the driver is destroyed. NULL is
+ * accepted. */
 void master_api_destroy(struct master_api *m);
 
 #endif

@@ -80,8 +80,8 @@ void master_read_schedule(struct master_driver *driver, struct operator_call *c)
     }
 }
 
-/* A framework has answered an inverse offer, which asks it to leave a machine. Add this
- * answer to the machine's entry. */
+/* A framework has answered an inverse offer, which asks the framework to leave a machine.
+ * Add this answer to the machine's entry. */
 static void add_status(void *arg, const struct master_inverse_status *from)
 {
     Mesos__V1__Maintenance__ClusterStatus *all = arg;

@@ -1,7 +1,7 @@
 /* See task_answers.h.
  *
- * This file first encodes a response without any tasks, which it calls the frame. Then it
- * adds the tasks. How it adds them depends on the format:
+ * The code first encodes a response without any tasks. This response is called the frame.
+ * Then the code adds the tasks, in a way that depends on the format:
  *
  * - In JSON, the frame has an empty list for each kind of task. Live tasks are written
  *   directly into the first list. Completed and unreachable tasks are collected in

@@ -1,11 +1,11 @@
 /* A file that lists the drivers that are registered at this master. The master reads the
  * file at its next start. A driver is Mesos' library libmesos inside a scheduler.
  *
- * A driver that was given host:port never notices that its master has restarted, and
- * waits for ever. So the master has to connect to the driver. An entry holds the data
- * that the driver would send to register again. The master does not trust an entry, but
- * checks it like any other SUBSCRIBE. So if the file is lost or damaged, the master
- * continues and at most logs a warning.
+ * A driver that was configured with a fixed master (host:port) never notices that its
+ * master has restarted, and waits for ever. So the master has to connect to the driver.
+ * An entry holds the data that the driver would send to register again. The master does
+ * not trust an entry, but checks it like any other SUBSCRIBE. So if the file is lost or
+ * damaged, the master continues and at most logs a warning.
  *
  * The file is <work_dir>/drivers-<port>.journal, and exists after the first driver has
  * registered. Loop thread only. */

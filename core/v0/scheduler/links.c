@@ -141,7 +141,8 @@ static void move(struct driver *d, enum state to)
     d->links->orphans += to == ORPHAN ? 1 : 0;
 }
 
-/* The address book has the drivers that would wait for a restarted master. */
+/* The address book lists the drivers that would keep waiting after a restart of the
+ * master. */
 static bool is_in_book(const struct driver *d)
 {
     return framework_of(d) != NULL && !MU_ID_EMPTY(framework_of(d)->id) &&
@@ -284,8 +285,8 @@ static void tell_closed(const struct v0_links *l, uint64_t link)
 }
 
 /* As in Mesos, only a forced SUBSCRIBE replaces a connected scheduler. An unforced
- * SUBSCRIBE comes from a scheduler that has lost its master. Another scheduler may have
- * replaced that scheduler meanwhile. */
+ * SUBSCRIBE comes from a scheduler that has lost its master. If another scheduler has
+ * taken over the framework meanwhile, that other scheduler stays. */
 static bool is_replaced(const struct driver *d)
 {
     const struct v0_links *l = d->links;
@@ -400,8 +401,8 @@ static void subscribe_linked(struct driver *d, struct v0_call *call)
     const char *id = call->msg.framework->id.s;
     bool is_same = strcmp(id, framework_of(d)->id.s) == 0;
     /* A driver repeats its first SUBSCRIBE until the answer arrives. Only a driver's
-     * first SUBSCRIBE is forced or lacks a framework id. The master's machine answers the
-     * repetition again and changes nothing. */
+     * first SUBSCRIBE is forced or lacks a framework id. The master's state machine
+     * answers each repetition and changes nothing. */
     bool is_repeated = (id[0] == '\0' || (is_same && call->is_forced)) &&
                        !d->is_resumed && !d->is_leaving;
     if (is_repeated) {
@@ -409,7 +410,7 @@ static void subscribe_linked(struct driver *d, struct v0_call *call)
         return;
     }
     /* The driver has ignored offers while it looked for its master, and may still hold
-     * older offers. DEACTIVATE makes the master rescind all its offers. */
+     * older offers. DEACTIVATE makes the master rescind all offers to this framework. */
     uint64_t link = d->link;
     bool was_registered = is_same && !call->is_forced && !d->is_resumed;
     struct mu_msg deactivate;
@@ -464,9 +465,9 @@ static int call_unlinked(struct v0_links *l,
                          struct mu_error *err)
 {
     struct driver *d = mu_map_get(&l->by_address, m->sender.text);
-    /* A replaced scheduler sends TEARDOWN or DEACTIVATE after its error, with the
-     * framework id that its successor now uses. That driver is stopping, so it does not
-     * become an orphan. */
+    /* A replaced scheduler gets an error, and then sends TEARDOWN or DEACTIVATE with the
+     * framework id that its successor now uses. The driver of the replaced scheduler is
+     * stopping, so it does not become an orphan. */
     bool is_last =
         call->msg.type == MU_MSG_TEARDOWN || call->msg.type == MU_MSG_DEACTIVATE;
     if (d == NULL && !is_last && l->orphans < ORPHANS_MAX) {

@@ -2,9 +2,10 @@
  * libmesos inside a scheduler. A link is one session between a scheduler and the master,
  * and is identified by a number.
  *
- * The master's state machine (core/master) treats a driver's link like any other: the
- * driver sends SUBSCRIBE and receives events until the link closes. This file knows only
- * which address belongs to which link. The machine knows everything about the framework.
+ * The master's state machine (core/master) treats a driver's link like any other link:
+ * the driver sends SUBSCRIBE and receives events until the link closes. This file knows
+ * only which address belongs to which link. The machine knows everything about the
+ * framework.
  *
  * A link begins when the master has connected to the driver. So an unreachable driver has
  * no effect on its framework. Drivers do not notice the end of a link, so the master
@@ -75,8 +76,8 @@ struct v0_contact v0_links_contact(const struct v0_links *l, const struct v0_add
 
 /* The next two functions handle a driver's call, and may change call->msg. The caller
  * must have checked that the sender can be trusted. The master must be open: it leads,
- * and has loaded the registry. If they return an error, err explains why the call has no
- * effect. principal must outlive l. */
+ * and has loaded the registry. If one of these functions returns an error, err explains
+ * why the call has no effect. principal must outlive l. */
 MU_NODISCARD int v0_links_subscribe(struct v0_links *l,
                                     const struct v0_message *m,
                                     const char *principal,
@@ -101,8 +102,8 @@ MU_NODISCARD int v0_links_refuse(struct v0_links *l,
 bool v0_links_send(struct v0_links *l, uint64_t link, const struct mu_msg *msg);
 /* Does nothing if the link is unknown. */
 void v0_links_close(struct v0_links *l, uint64_t link);
-/* Call this when the master has become open (see is_open). Resume the links of its last
- * leadership. */
+/* Call this when the master has become open (see is_open). This function resumes the
+ * links that existed when the master last led. */
 void v0_links_resume(struct v0_links *l);
 /* Call this when the master no longer leads. It ends all links without notifying the
  * drivers, and remembers the drivers for v0_links_resume(). */

@@ -13,8 +13,8 @@
 #include "v0/scheduler/sign_in.h"
 
 enum {
-    /* The interval at which the server checks, for a waiting call, whether the link of
-     * its driver has begun. */
+    /* A call can wait for the link of its driver. At this interval, the server checks
+     * whether the link has begun. */
     EXPECT_MS = 20,
     /* The size limit for messages of unknown senders. Such senders only need SUBSCRIBE,
      * which fits into this limit. Decoding a hostile message can take a hundred times its

@@ -5,8 +5,8 @@
  * queries views. A view (enum mu_query_type) is a read-only list of structs, called rows.
  * The plugin changes the state with commands for the app scheduler and with calls of
  * Mesos' operator API, and in no other way. Loop thread only. query() calls its callback
- * before it returns. submit(), watch() and operate() never do so. Rows and all that they
- * point to are valid during the callback only.
+ * before it returns. submit(), watch() and operate() never call their callbacks before
+ * they return. Rows and all that they point to are valid during the callback only.
  *
  * If this process does not run the role that must answer, the result is MU_E_UNSUPPORTED.
  * If the process runs the role but does not lead, the result is MU_E_NOT_LEADER. The app
@@ -211,7 +211,7 @@ struct mu_home_row {
     const char *uuid; /* the end of the id */
     const char *app_id, *agent_id, *host;
     const char *task_id; /* NULL: no task runs there */
-    /* false: the app was scaled down, and the volumes are kept until it is scaled up. */
+    /* false: the app was scaled down. The volumes are kept until the app is scaled up. */
     bool is_wanted;
     bool is_made; /* false: the volumes are being created */
     const struct mu_local_volume *volumes;
@@ -334,8 +334,8 @@ struct mu_agent_row {
     /* LOCAL_AGENT only: why the agent accepts no new tasks. NULL if the agent accepts new
      * tasks. */
     const char *unwell;
-    /* Since 0.5, MU_Q_AGENTS only: the same resources with the details of reservations
-     * and volumes, see struct mu_resource. */
+    /* Since 0.5, MU_Q_AGENTS only: the resources of `total`, `used` and `offered`, with
+     * the details of reservations and volumes (see struct mu_resource). */
     const struct mu_resources *total_detailed, *used_detailed, *offered_detailed;
     /* Since 0.6. The member `deactivated` is set in MU_Q_AGENTS only. */
     bool deactivated; /* by an operator, so the agent gets no more tasks */
@@ -383,7 +383,8 @@ struct mu_role_row {
      * executors hold. In that sum, resources that were not reserved have the role "*".
      * `reserved` also includes reserved resources that are free. */
     const struct mu_resources *allocated, *offered, *reserved;
-    /* The quota. NULL: none. `limit` also contains limits of 0. */
+    /* The quota. NULL: none. A resource whose limit is 0 still has an entry in
+     * `limit`. */
     const struct mu_resources *guarantee, *limit;
 };
 struct mu_task_row {
@@ -434,9 +435,9 @@ struct mu_process_row {
     const char *version, *hostname, *ip;
     int64_t start_ms;
     uint32_t master_port, marathon_port, agent_port; /* 0: does not listen */
-    /* Why clients should use another process: for example, this master does not lead and
-     * does not know the leader, or it is elected and waits for its registry. NULL: no
-     * problem. */
+    /* The reason why clients should use another process. One example is a master that
+     * does not lead and does not know the leader. Another is an elected master that waits
+     * for its registry. NULL: no problem. */
     const char *unwell;
 };
 
@@ -630,7 +631,8 @@ struct mu_core {
     /* End the request. No part is delivered afterwards. The request's callback may call
      * file_close(), too. */
     void (*file_close)(struct mu_file *f);
-    /* Call cb with each name that the principal can read, and its path on the host. */
+    /* Call cb for each name that the principal can read. cb gets the name and the
+     * matching path on the host. */
     void (*file_roots)(const struct mu_core *c,
                        uint32_t role,
                        const char *principal,
@@ -638,10 +640,11 @@ struct mu_core {
                        void *arg);
 
     /* Since 0.8. Read a view in parts, so that a long answer does not delay other
-     * requests. The cluster may change between two parts. Each row then shows its object
-     * at that time, and no object is reported twice. MU_Q_APP_TASKS has several parts.
-     * MU_Q_TASKS has several parts only if key is a framework's id, and one part if key
-     * is NULL. Other views have one part. type and key are those of query(). */
+     * requests. The cluster may change between two parts. Each row shows its object as it
+     * is when the row is read, and no object is reported twice. MU_Q_APP_TASKS has
+     * several parts. MU_Q_TASKS has several parts only if key is a framework's id, and
+     * one part if key is NULL. Other views have one part. type and key are those of
+     * query(). */
     struct mu_reader *(*read_begin)(const struct mu_core *c,
                                     uint32_t type,
                                     const char *key);

@@ -28,14 +28,14 @@ struct mu_container_spec {
     /* The complete environment without MESOS_SANDBOX. The plugin sets that variable to
      * the path that the container sees. */
     const struct mu_pairs *env;
-    /* The agent's absolute work_dir. The plugin uses this label to distinguish this
-     * agent's containers from those of other agents on the host, so that it can remove
-     * containers that the agent has forgotten. */
+    /* The agent's absolute work_dir. The plugin uses this path as a label, to distinguish
+     * this agent's containers from those of other agents on the host. With the label, the
+     * plugin can find and remove containers that the agent has forgotten. */
     const char *agent_label;
 };
 
-/* A container that was launched, or was being launched, and has not been reported as
- * ended. This comes from the agent's journal. */
+/* A container from the agent's journal. Its launch has at least begun, and its end has
+ * not been reported. */
 struct mu_container_known {
     struct mu_container_spec spec;
     /* True: the launch succeeded before the agent stopped. False: the agent stopped
@@ -145,8 +145,8 @@ struct mu_exec_events {
 
 struct mu_containerizer_ops {
     uint32_t struct_size;
-    /* Called once, before start. The plugin reports the ends of containers to these
-     * events. */
+    /* Called once, before start. The plugin uses the functions in `events` to report that
+     * a container has ended. */
     void (*listen)(void *instance,
                    const struct mu_containerizer_events *events,
                    void *arg);

@@ -63,11 +63,12 @@ struct mu_election_ops {
                   const struct mu_member *member,
                   const char *proof,
                   struct mu_error *err);
-    /* Optional: return the time, on the clock of host->now_ms, until which this master
-     * certainly leads even if it receives nothing more from the election. Return 0 if
-     * this master does not lead. If this function is NULL, the leadership has no time
-     * limit. The core calls the function before it acts as the leader, because a process
-     * that was frozen may read requests before its timers run. */
+    /* Optional: return the time at which the lease ends, on the clock of host->now_ms.
+     * Until that time this master certainly leads, even if it receives nothing more from
+     * the election. Return 0 if this master does not lead. If this function is NULL, the
+     * leadership has no time limit. The core calls the function before it acts as the
+     * leader, because a process that was frozen may read requests before its timers
+     * run. */
     uint64_t (*lease_ms)(void *instance);
     /* Since 0.4, optional: begin to report the members of the election. cb gets the
      * complete list when it is known, and again after each change. cb may run before or
@@ -77,11 +78,11 @@ struct mu_election_ops {
                          mu_members_cb cb,
                          void *arg,
                          struct mu_error *err);
-    /* Since 0.8, optional, and only together with depose_marked: give this master's entry
-     * in the election a new mark, while this master leads. A mark is a number that
-     * depose_marked must present to remove the entry, so a new mark makes the earlier
-     * marks useless. Marks are greater than 0 and never repeat. cb gets the new mark. If
-     * this returns an error, cb is not called. */
+    /* Since 0.8, optional. A plugin may have this function only together with
+     * depose_marked. Give a new mark to this master's entry in the election, while this
+     * master leads. A mark is a number that depose_marked must present to remove the
+     * entry, so a new mark makes the earlier marks useless. Marks are greater than 0 and
+     * never repeat. cb gets the new mark. If this returns an error, cb is not called. */
     int (*change_mark)(void *instance, mu_mark_cb cb, void *arg, struct mu_error *err);
     /* Since 0.8: like depose, but for a leader that may be alive. Do nothing if the
      * leader's entry is not member->znode, or if the entry no longer has this mark. */
