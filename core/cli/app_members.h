@@ -6,10 +6,10 @@
 
 #include <muster/error.h>
 
-/* Fail if the first part of a path, such as "mem" or "container.volumes", is not a member
- * of an app. Masters ignore unknown members, as Marathon does, so a change with a
- * misspelled name would seem to have succeeded. `current` is the app's definition, or
- * NULL. */
+/* Check a path such as "mem" or "container.volumes". Fail if the part before the first
+ * dot is not a member of an app. Masters ignore unknown members, as Marathon does, so
+ * without this check a change with a misspelled name would seem to have succeeded.
+ * `current` is the app's definition, or NULL. */
 MU_NODISCARD int
 cli_check_member(const json_t *current, const char *path, struct mu_error *err);
 

@@ -164,7 +164,8 @@ static int find_command(
         return argc;
     }
     char name[NAME_MAX_BYTES];
-    /* If the name is cut here, it is longer than all commands, and refused below. */
+    /* A name that does not fit into the buffer is longer than all commands. The truncated
+     * name matches no command either, so it is refused below. */
     (void)snprintf(name, sizeof(name), "%s %s", word, second);
     s->command = cli_command_find(name);
     if (s->command == NULL) {
@@ -188,8 +189,8 @@ static int run_help(struct cli_session *s, const char *const *words, size_t coun
         mu_buf_release(&out);
         return CLI_DONE;
     }
-    /* find_command() expects that the first word exists. For `muster help`, no other
-     * function has checked that word yet. */
+    /* find_command() expects the first word to name a command or a group. For `muster
+     * help`, no other function has checked that word yet. */
     if (!cli_command_is_group(words[0]) && cli_command_find(words[0]) == NULL) {
         cli_error(s, "There is no command '%s'. 'muster help' lists them.", words[0]);
         return CLI_USAGE;

@@ -91,7 +91,8 @@ static void add_text(json_t *list, const char *text)
     (void)json_array_append_new(list, json_string(text));
 }
 
-/* Append the dependencies, relative to the group, to a list of absolute ids. */
+/* Append the dependencies to `list` as absolute ids. Relative ids are resolved against
+ * `group`. */
 static void add_dependencies(json_t *list, const char *group, const json_t *dependencies)
 {
     size_t i;
@@ -350,7 +351,8 @@ json_t *cli_collection_notes(const struct cli_collection *c)
                 count++;
             }
         }
-        /* One sentence for all apps. A list of hundreds would hide the other notes. */
+        /* Write one sentence for all affected apps. A list of hundreds of apps would hide
+         * the other notes. */
         if (count > 0) {
             mu_auto_free char *text =
                 count == 1 ? mu_xasprintf("%s: %s", first, differences[d].text)

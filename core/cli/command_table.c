@@ -98,8 +98,8 @@ static const struct cli_command table[] = {
      .least = 1,
      .most = CLI_ANY_NUMBER,
      .first = CLI_APP,
-     /* All other arguments are optional, because --env and --label are changes as well.
-      */
+     /* The KEY=VALUE arguments are optional, because --env or --label alone also changes
+      * the app. */
      .rest = CLI_MEMBER,
      .run = cli_app_set},
     {.name = "app scale",

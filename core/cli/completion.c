@@ -168,7 +168,7 @@ static enum cli_kind propose_kind(const struct cli_completion *c, enum cli_kind 
 {
     static const struct {
         enum cli_kind kind;
-        /* Each list ends with NULL, so it has space for 8 words. */
+        /* At most 8 words, and a NULL that ends the list. */
         const char *words[9];
     } fixed[] = {
         {CLI_STREAM, {"stdout", "stderr"}},
@@ -337,8 +337,8 @@ enum cli_kind cli_complete(const char *const *words,
         command = cli_command_find(name);
         first = 3;
     }
-    /* A command that does not exist has no arguments. Shells never point behind the
-     * end of the line, but a user of `completion words` may. */
+    /* A command that does not exist has no arguments. Shells never pass an index beyond
+     * the end of the line, but a person who runs `completion words` may do so. */
     if (command == NULL || index > count) {
         return CLI_NOTHING;
     }

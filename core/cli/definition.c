@@ -153,7 +153,8 @@ int cli_definition_set(json_t *change,
     const char *last;
     json_t *object = walk(change, current, key, &last);
     (void)json_object_set_new(object, last, value);
-    /* If the app had no container, its first image creates one, which needs a type. */
+    /* Setting an image adds a container to an app that had none. The new container needs
+     * a type. */
     json_t *container = json_object_get(change, "container");
     if (json_object_get(container, "docker") != NULL &&
         json_object_get(container, "type") == NULL) {

@@ -49,7 +49,9 @@ struct candidate {
     const struct messages *say;
     struct mu_member self;
     struct mu_member leader; /* the known leader; zeroed: none */
-    struct mu_member named;  /* self while the election names it as leader; else zeroed */
+    /* This process's entry, while the election names this process as the leader.
+     * Otherwise zeroed. */
+    struct mu_member named;
     struct leader_watch *watch;
     struct permit_server *permit_server;
     struct permit_client *permit_client;
@@ -132,8 +134,8 @@ static void set_leader(struct candidate *c, const struct mu_member *leader)
     bool is_news = !member_is_same(&old, &c->leader);
     log_leader(c, &old);
     member_release(&old);
-    /* Do this even if the leader is the same process. It can have a new znode, and
-     * deposing a leader needs the current znode. */
+    /* Pass the leader on even if it is the same process as before. That process can have
+     * a new znode, and deposing a leader needs the current znode. */
     leader_watch_set(c->watch, c->stopping ? NULL : &c->leader);
     permit_client_set(c->permit_client, c->stopping ? NULL : &c->leader);
     if (is_news) {
@@ -195,7 +197,7 @@ static void on_elected(void *arg, uint64_t epoch)
 {
     struct candidate *c = arg;
     if (c->stopping || c->withdrawal != WITHDRAW_NO) {
-        return; /* sent before the election got the withdrawal */
+        return; /* the election sent this report before it got our withdrawal */
     }
     char address[MEMBER_ADDRESS_MAX];
     member_address(&c->self, address);
@@ -249,7 +251,7 @@ static void on_withdrawn(void *arg)
     struct candidate *c = arg;
     c->withdrawal = c->stopping ? WITHDRAW_DONE : WITHDRAW_NO;
     if (c->stopping) {
-        if (c->withdraw_max != NULL) { /* the stop still waits for it */
+        if (c->withdraw_max != NULL) { /* the stop still awaits the withdrawal */
             cancel(c, &c->withdraw_max);
             stopped_one(c);
         }

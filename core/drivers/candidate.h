@@ -6,15 +6,15 @@
  * reasons:
  * - The election reports `lost`.
  * - The lease has expired. If the process was frozen, candidate_check_lease() notices it
- *   before the election does. So the owner calls it before each request and after each
- *   step.
+ *   before the election does. So the owner calls that function before each request and
+ *   after each step.
  * - The owner gives up with candidate_abdicate().
  * - The process stops.
  *
- * If the election still regards this process as the leader, the candidate withdraws.
- * Unless the process stops, the candidate then stands for election again. The "owner" is
- * the module that creates the candidate and receives its callbacks. Use this module only
- * on the event loop's thread. */
+ * When a leadership ends, the election may still regard this process as the leader. In
+ * that case the candidate withdraws. Unless the process stops, the candidate then stands
+ * for election again. The "owner" is the module that creates the candidate and receives
+ * its callbacks. Use this module only on the event loop's thread. */
 #ifndef MU_DRIVERS_CANDIDATE_H
 #define MU_DRIVERS_CANDIDATE_H
 

@@ -23,7 +23,8 @@
 #include "http/http_client.h"
 
 #define PATH "/api/v1/leader-watch"
-/* A host that vanishes sends nothing. Regular bytes make the silence visible. */
+/* The server sends a newline at this interval. A host that vanishes does not close its
+ * streams, so a standby can notice the loss only because the newlines stop. */
 #define BEAT_MS 1000u
 #define PAUSE_MIN_MS 10u
 #define PAUSE_MAX_MS 2000u
@@ -251,7 +252,7 @@ static void on_headers(void *arg,
     }
     if (strcmp(id, w->member.id) != 0) {
         (void)snprintf(call->other_id, sizeof(call->other_id), "%s", id);
-        w->host->http_cancel(call->http); /* on_done finds other_id */
+        w->host->http_cancel(call->http); /* on_done follows, and reads other_id */
         return;
     }
     move(w, WATCH_OPEN);
@@ -361,7 +362,8 @@ static void ask(struct leader_watch *w)
     }
     w->call = call;
     w->calls++;
-    /* The client limits only the time to connect. This timer also covers the headers. */
+    /* The HTTP client limits only the time to connect. This timer also covers the
+     * headers. */
     w->timer = w->host->timer_start(w->host, or_default(w->cfg.answer_ms, 2000),
                                     on_no_answer, w);
 }

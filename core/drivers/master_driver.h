@@ -108,7 +108,8 @@ void master_driver_metrics(struct master_driver *r,
                            void (*cb)(void *arg, const char *name, double value),
                            void *arg);
 /* Append the reason why a load balancer should not send requests here. Append nothing if
- * this master leads and has loaded the registry, or if it knows the leader. */
+ * this master leads and has loaded the registry, or if it is a standby that knows the
+ * leader. */
 void master_driver_unwell(const struct master_driver *r, struct mu_buf *out);
 
 #endif

@@ -21,9 +21,9 @@
  * for a moment and should be asked again soon. The pauses then grow to
  * PERMIT_EVERY_MS. */
 #define PAUSE_MIN_MS 20u
-/* The first pause before the leader is deposed again, if the election still names it. The
- * pauses grow, because ZooKeeper has probably refused to depose a leader that is alive.
- * In that case, only this master cannot reach the leader. */
+/* The first pause before another attempt to depose a leader that the election still
+ * names. The pauses grow, because ZooKeeper has probably refused to depose a leader that
+ * is alive. In that case, this master is the only one that cannot reach the leader. */
 #define AGAIN_MS 1000u
 #define AGAIN_MAX_MS 60000u
 

@@ -7,8 +7,9 @@
  * it refuses all batches with the error of the failed write. After any other failure, the
  * next recovery reopens the store.
  *
- * When a leadership ends, the store is always closed, so that the registry can repair
- * itself even if it fails later.
+ * When a leadership ends, this module closes the store even if no write has failed. The
+ * registry may still fail later, and an open store would then keep it from repairing
+ * itself.
  *
  * A registry delivers all entries in one loop iteration. With 400,000 tasks, the owner
  * would need seconds for them, and the standbys depose a leader that is silent for 3 s.
@@ -43,7 +44,8 @@ struct registry_store {
     bool healing;             /* it is being closed to repair it */
     struct question *waiting; /* a recovery that waits until the store is closed */
     uint64_t waiting_epoch;
-    /* A recovery whose backlog is being handed over, and the timer of the next part. */
+    /* A recovery whose entries are being passed to the owner in parts, and the timer for
+     * the next part. */
     struct question *handing;
     struct mu_timer *handing_timer;
     struct mu_timer *heal;

@@ -24,8 +24,9 @@ struct remote_checks {
     struct prober *prober;
     struct check_plan plan;
     struct mu_map tasks; /* struct remote_task by task id */
-    /* The same tasks by number. A probe identifies its task by the field for a container
-     * id. That field is too short for some task ids, so it holds the task's number. */
+    /* The same tasks by number. A probe identifies its task by a field that is meant for
+     * a container id. That field is too short for some task ids, so it holds the task's
+     * number. */
     struct mu_map numbers;
     uint64_t last_number;
     struct mu_timer *timer;

@@ -57,7 +57,9 @@ struct scheduler_driver {
     struct mu_list watches;
     struct mu_timer *turn, *deadline;
     uint64_t last_token, reign; /* reign: how many leaderships have ended */
-    size_t publishing;          /* > 0: unwatch only marks, publish() frees */
+    /* The number of running publish() calls. While it is above 0, a watch that ends is
+     * only marked, and publish() frees it later. */
+    size_t publishing;
     bool stepping, leading, stopping;
     mu_cb stopped_cb;
     void *stopped_arg;
@@ -100,7 +102,7 @@ static void command_copy(struct mu_command_request *dst,
     take_fields(dst, src);
     const struct mu_app **apps = mu_xcalloc(src->app_count + 1, sizeof(*apps));
     for (size_t i = 0; i < src->app_count; i++) {
-        /* An app never changes, so a reference is enough. */
+        /* A struct mu_app is immutable, so a reference is enough. */
         apps[i] = mu_app_ref(src->apps[i]);
     }
     dst->apps = apps;

@@ -13,13 +13,13 @@
  * With a wait of 3 seconds, another master leads in less than 4 seconds. */
 #define WAIT_MIN_MS 3000u
 #define WAIT_MAX_MS 10000u
-/* On a busy machine the leader's timers may run late, and its answers too. So the wait is
- * the longest delay of the last one or two periods (PERIOD_MS), multiplied by this
- * factor. */
+/* On a busy machine, the leader's timers and answers may be late. So the leader measures
+ * the longest delay in the current and the previous period (PERIOD_MS). The wait is that
+ * delay multiplied by this factor. */
 #define WAIT_FOR_DELAYS 4u
 #define PERIOD_MS (5u * 60 * 1000)
-/* The leader stops leading before the wait is over, by a tenth of the wait, because the
- * clocks of two hosts do not run equally fast. */
+/* The leader stops leading when nine tenths of the wait have passed. The last tenth is a
+ * safety margin, because the clocks of two hosts do not run equally fast. */
 #define MARGIN 10u
 /* If a standby has confirmed no answer for a quarter of WAIT_MIN_MS, it may be dead, or
  * it may receive the answers too late. The leader then changes the mark. The remaining

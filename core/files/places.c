@@ -19,8 +19,9 @@ static void each_name(const struct mu_local_task_row *t, name_cb cb, void *arg)
     (void)snprintf(name, sizeof(name), "%.*s/latest",
                    slash == NULL ? 0 : (int)(slash - t->sandbox), t->sandbox);
     cb(arg, name, t);
-    /* Mesos has this virtual path, so that clients can read a sandbox without the agent's
-     * work directory. In Mesos, the executor of a command has the id of its task. */
+    /* Mesos has this virtual path, so that clients can read a sandbox without knowing the
+     * agent's work directory. The task's id is also accepted as the executor's id,
+     * because in Mesos the executor of a command has the id of its task. */
     for (size_t i = 0; i < 2 && executors[i] != NULL; i++) {
         (void)snprintf(name, sizeof(name), "/frameworks/%s/executors/%s/runs/latest",
                        t->info->framework_id.s, executors[i]);
@@ -51,9 +52,11 @@ static bool is_below(const char *path, const char *directory)
            (path[n] == '\0' || path[n] == '/');
 }
 
-/* Take this name if it fits the path better than the one that was found before. Several
- * tasks may have used the same id. Then a running task wins, otherwise the newest.
- * (Running tasks are listed first, then completed ones, oldest first.) */
+/* Choose this name if it matches a longer part of the path than the best name so far.
+ * Several tasks may have used the same id, so they can have the same name. Among these
+ * tasks, a running task wins. If none runs, the newest task wins. This works because the
+ * query lists running tasks first, and then the completed tasks from the oldest to the
+ * newest. */
 static void try_name(void *arg, const char *name, const struct mu_local_task_row *t)
 {
     struct lookup *l = arg;

@@ -27,7 +27,7 @@ bool file_place_find(const struct plug_viewer *v,
                      const char *log_file,
                      const char *path,
                      struct file_place *out);
-/* Call cb for each name that the person may read. */
+/* Call cb for each name of a sandbox or log that the user `v` may read. */
 void file_places_each(const struct plug_viewer *v,
                       uint32_t role,
                       const char *log_file,

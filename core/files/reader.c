@@ -88,8 +88,8 @@ static void set_owner(struct file_reader *r,
 {
     struct passwd pw, *user = NULL;
     struct group gr, *group = NULL;
-    /* Most files of a directory have the same owner, and looking up a name reads files.
-     */
+    /* Reuse the names of the previous file if the owner is the same, as it usually is.
+     * Looking up a name is slow, because it reads system files. */
     if (last->is_known && last->uid == st->st_uid && last->gid == st->st_gid) {
         row->group = r->owners.v[r->owners.count - 2];
         row->user = r->owners.v[r->owners.count - 1];
@@ -198,7 +198,7 @@ static void next_chunk(struct file_reader *r)
         ssize_t n = read(r->fd, buf, sizeof(buf));
         if (n <= 0) {
             /* The caller cuts the connection after an error. Otherwise the client would
-             * take half a file for a complete one. */
+             * mistake a partial file for the complete file. */
             r->is_broken = n < 0;
             close(r->fd);
             r->fd = -1;

@@ -96,7 +96,8 @@ void crash_install(int fd)
     crash.fd = fd;
     mu_check_set_hook(on_assert);
     void *frames[1];
-    /* The first call loads libgcc and allocates memory. The handler must not do that. */
+    /* The first call of backtrace() loads libgcc and allocates memory. A signal handler
+     * must not do that, so make the first call here. */
     (void)backtrace(frames, 1);
     install_handlers();
 }

@@ -50,7 +50,7 @@ int file_read_text(const char *path, size_t max, char **out_text, struct mu_erro
         return mu_fail(err, -E2BIG, "file '%s': longer than %zu bytes", path, max);
     }
     struct mu_buf text;
-    mu_buf_init(&text, 2 * max); /* UTF-16 grows by half at most in UTF-8 */
+    mu_buf_init(&text, 2 * max); /* UTF-8 is at most 1.5 times as long as UTF-16 */
     status = mu_text_decode(data, len, &text, err);
     if (status < 0) {
         mu_buf_release(&text);
@@ -78,7 +78,9 @@ static int write_all(int fd, const char *data, size_t len)
     return 0;
 }
 
-/* Root may write the secrets of a master that runs as another user. */
+/* If this process is root, give the file to the owner of its folder. Root sometimes
+ * writes secrets for a master that runs as another user, and that master must be able to
+ * read them. */
 static int take_owner_of_folder(int fd, const char *path)
 {
     const char *slash = strrchr(path, '/');
@@ -144,7 +146,8 @@ int file_prepare_dir(const char *path, struct mu_error *err)
     if (status < 0) {
         return mu_fail(err, status, "directory '%s': %s", path, mu_strerror(status));
     }
-    /* The permissions do not tell if the file system is read-only. So create a file. */
+    /* The permissions do not show whether the file system is read-only. So try to create
+     * a file. */
     mu_auto_free char *probe = mu_xasprintf("%s/.probe-%d", path, (int)getpid());
     int fd = open(probe, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {

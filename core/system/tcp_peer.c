@@ -15,7 +15,8 @@ enum {
     UNANSWERED_MAX = 2,
 };
 
-/* If these calls fail, a dead host is only noticed later. */
+/* Errors of setsockopt() are ignored. Their only effect is that a dead host is noticed
+ * later. */
 void tcp_peer_watch(int fd)
 {
     const int on = 1;

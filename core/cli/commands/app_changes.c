@@ -56,8 +56,8 @@ static int change_pod(struct cli_session *s,
 }
 
 /* Send a change of one app, and follow its deployment. `rest` comes after the id in the
- * path. Without --force the master decides: deleting an app always cancels its running
- * deployment, and other changes do not. */
+ * path. Without --force, a deletion still cancels the app's running deployment, but other
+ * changes do not. The master applies this rule. */
 static int change_app(struct cli_session *s,
                       const char *method,
                       const char *id,
@@ -121,7 +121,8 @@ int cli_run_app(struct cli_session *s)
         cli_reply_release(&r);
         return status;
     }
-    /* The id is taken only with --name, or if all numbers up to NAMES_MAX are in use. */
+    /* After the loop, the status is 409 only if the user chose the id with --name, or if
+     * all numbers up to NAMES_MAX are in use. */
     bool is_taken = r.status == 409;
     if (cli_reply_is_good(&r) && !s->wants_json) {
         cli_say(s, "%s runs %s.", id, note);
@@ -176,8 +177,9 @@ name_ignored_members(struct cli_session *s, const json_t *given, const char *id)
     json_decref(current);
 }
 
-/* The master answers with the whole definition of the pod. So it has ignored each member
- * that the answer lacks. */
+/* Print the members of the user's file that the master has ignored. The master answers
+ * with the whole definition of the pod, so the ignored members are missing from the
+ * answer. */
 static void
 name_ignored_pod_members(struct cli_session *s, const json_t *given, const json_t *answer)
 {
@@ -373,8 +375,8 @@ int cli_app_delete(struct cli_session *s)
     for (size_t i = 0; i < s->args.words.count; i++) {
         mu_auto_free char *id = cli_app_id(s->args.words.v[i]);
         int status = change_app(s, "DELETE", id, "", NULL, CLI_APP_GONE);
-        /* Without a master, the other apps would fail in the same way, each after a long
-         * wait. */
+        /* If no master answers, the requests for the other apps would fail in the same
+         * way, each after a long wait. */
         if (status == CLI_INTERRUPTED || status == CLI_UNREACHABLE) {
             return status;
         }

@@ -174,8 +174,8 @@ static void say_failures(struct cli_session *s, const json_t *failures, size_t m
     }
 }
 
-/* Print the resources that each instance reserves. Masters without Muster's own API only
- * have the sum. */
+/* Print the resources that each instance reserves. Masters without Muster's own API
+ * report only the sum for all instances. */
 static void say_resources(struct cli_session *s, const json_t *row)
 {
     char cpus[CLI_AMOUNT_TEXT];

@@ -403,7 +403,8 @@ int cli_task_kill(struct cli_session *s)
         json_decref(body);
         return cli_follow_change(s, &r, CLI_OTHER_GOAL, NULL);
     } else if (status == CLI_DONE) {
-        /* The answer lists the tasks that exist. */
+        /* The answer lists the tasks that are being killed. A task that is not in the
+         * list does not exist. */
         const json_t *killed = json_object_get(r.json, "tasks");
         for (size_t i = 0; i < s->args.words.count; i++) {
             const char *id = json_string_value(json_array_get(ids, i));

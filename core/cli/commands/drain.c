@@ -90,7 +90,8 @@ struct drain {
     bool is_unknown; /* the master does not know the agent */
 };
 
-/* Append one line for each reason. Most tasks of an app wait for the same reason. */
+/* Append lines that explain why tasks are still on the host. Most tasks of an app have
+ * the same reason, so leave out repeated lines. */
 static void put_reasons(const json_t *tasks, struct mu_buf *out)
 {
     json_t *seen = json_object();

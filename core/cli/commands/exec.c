@@ -161,8 +161,8 @@ static int run(struct exec *e)
             {.fd = e->s->interrupt.fd, .events = POLLIN},
             {.fd = reads ? STDIN_FILENO : -1, .events = POLLIN},
         };
-        /* The time is limited, because only cli_upgrade_move() notices that the host has
-         * vanished. */
+        /* poll() does not notice that the master's host has vanished. So it has a
+         * timeout, which lets cli_upgrade_move() check the host regularly. */
         if (poll(p, MU_COUNT_OF(p), CLI_UPGRADE_TURN_MS) > 0) {
             if (p[1].revents != 0 && !take_signal(e)) {
                 break;
@@ -216,8 +216,9 @@ int cli_task_exec(struct cli_session *s)
     static const int signals[] = {SIGWINCH, SIGINT, SIGTERM, SIGHUP, 0};
     struct exec e = {.s = s, .has_terminal = wants_terminal(s)};
     mu_auto_free char *task = NULL;
-    /* A whole task id is accepted without a request. But cli_upgrade_open() tries only
-     * one address, so first find an address that answers. */
+    /* For a complete task id, cli_find_any_task() sends no request, so no address has
+     * been tried yet. cli_upgrade_open() tries only one address, so first find an address
+     * that answers. */
     if (cli_find_any_task(s, s->args.words.v[0], &task) != CLI_DONE ||
         cli_find_master(s) != CLI_DONE) {
         return CLI_NOT_RUN;

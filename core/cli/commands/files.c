@@ -70,7 +70,7 @@ struct download {
 static void on_data(void *arg, const char *data, size_t len)
 {
     struct download *d = arg;
-    /* A download must not change the file. */
+    /* If the output is a file or a pipe, write the bytes unchanged. */
     if (!d->s->out.is_terminal) {
         cli_write(d->s, data, len);
         return;

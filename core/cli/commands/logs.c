@@ -31,7 +31,8 @@ enum {
     NEW_TASKS_EVERY_MS = 2000,
     RETRY_MS = 500,
     PATIENCE_MS = 60000,
-    /* Without --follow, people wait for the end of the command. */
+    /* Without --follow, give up on an unreachable master sooner, because the user waits
+     * for the command to end. */
     SHORT_PATIENCE_MS = 5000,
     /* A longer line is printed in pieces. */
     LINE_MAX_BYTES = 256 * 1024
@@ -398,8 +399,8 @@ int cli_task_logs(struct cli_session *s)
     struct logs l = {.s = s, .follows = cli_has(&s->args, CLI_FOLLOW)};
     mu_auto_free char *task = NULL;
     int status = cli_find_task(s, s->args.words.v[0], &task);
-    /* A whole task id is accepted without a request, so no address has been tried yet.
-     * The streams need an address that answers. */
+    /* For a complete task id, cli_find_task() sends no request, so no address has been
+     * tried yet. The streams need an address that answers. */
     status = status == CLI_DONE ? cli_find_master(s) : status;
     if (status != CLI_DONE) {
         return status;

@@ -1,5 +1,5 @@
-/* muster app logs and muster task logs: the output of tasks. Each returns the exit
- * status. */
+/* The commands `muster app logs` and `muster task logs` print the output of tasks. Each
+ * returns the exit status. */
 #ifndef MU_CLI_LOGS_H
 #define MU_CLI_LOGS_H
 

@@ -122,7 +122,8 @@ struct copy {
 static void note(struct copy *c, int status)
 {
     bool ends = status == CLI_UNREACHABLE || status == CLI_INTERRUPTED;
-    /* Other statuses, such as CLI_NOT_FOUND, would seem to be about an app. */
+    /* Report all other errors as CLI_FAILED. An exit status such as CLI_NOT_FOUND would
+     * wrongly suggest that an app is missing. */
     c->status = ends ? status : status != CLI_DONE ? CLI_FAILED : c->status;
     c->is_over |= ends;
 }
@@ -139,8 +140,9 @@ read_version(struct cli_session *s, const char *id, const char *version, json_t 
     if (status != CLI_DONE) {
         return status;
     }
-    /* The collection removes what is not configuration, and the older forms of members.
-     * It also removes the version, which this request needs. */
+    /* cli_collection_read() removes the app's state and the older forms of members. It
+     * also removes the member `version`. store() needs that member, so it is added again
+     * below. */
     struct cli_collection c;
     struct mu_error err;
     if (cli_collection_read(json, &c, &err) < 0 || json_array_size(c.apps) != 1) {
@@ -173,8 +175,8 @@ static size_t drop_refused(struct cli_session *s, const struct cli_reply *r, jso
     return count;
 }
 
-/* Store the definitions in the list. Returns true if some of them were refused and the
- * rest must be sent again. */
+/* Ask the master to store the definitions that `list` contains. Returns true if some of
+ * them were refused and the rest must be sent again. */
 static bool store(struct copy *c, const char *id, json_t *list)
 {
     mu_auto_free char *encoded = cli_encode_app(id);

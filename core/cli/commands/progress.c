@@ -72,7 +72,8 @@ static int read_app(struct follow *f, json_t **out)
     return is_missing ? read_pod(f, encoded, out) : status;
 }
 
-/* The failure of an instance that has run this version of the app, or NULL. */
+/* Return the app's last task failure if it belongs to the version that is being deployed.
+ * Otherwise return NULL. */
 static const json_t *failure_of(struct follow *f, const json_t *app)
 {
     const json_t *failure = json_object_get(app, "lastTaskFailure");
@@ -221,7 +222,7 @@ static int report_end(struct follow *f, const json_t *app)
     return is_whole ? CLI_DONE : CLI_FAILED;
 }
 
-/* The deployment is over. It may have succeeded, or another change has replaced it. The
+/* The deployment is over. Either it has succeeded, or another change has replaced it. The
  * version of the app shows which of the two happened. */
 static int report_app(struct follow *f)
 {
@@ -230,8 +231,9 @@ static int report_app(struct follow *f)
     if (status == CLI_DONE && f->goal == CLI_APP_STAYS) {
         status = watch_start(f, &app);
     }
-    /* Versions are times in one format, so strcmp() finds the older one. A change that
-     * leaves the app as it is keeps its older version. */
+    /* Versions are times in one format, so strcmp() finds the older one. If the change
+     * has left the app as it was, the app keeps its older version. So an older version
+     * also counts as success. */
     bool is_wanted =
         f->goal == CLI_APP_GONE
             ? app == NULL

@@ -8,8 +8,8 @@
 
 enum cli_goal {
     CLI_APP_RUNS,
-    /* The app must also keep running for a second, because a wrong command would end at
-     * once. */
+    /* Like CLI_APP_RUNS, but the app must also keep running for a second. This detects a
+     * wrong command, which ends at once. */
     CLI_APP_STAYS,
     CLI_APP_GONE,
     CLI_OTHER_GOAL /* several apps, or a cancelled deployment */

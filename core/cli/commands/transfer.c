@@ -183,8 +183,8 @@ check_apps(struct cli_session *s, struct plan *p, const char *key, json_t *apps)
          * check. */
         json_t *body = json_pack("{s:s, s:O}", "id", "/", key, apps);
         struct cli_reply r;
-        /* Without force=true, a running deployment could refuse the check. A dry run does
-         * not cancel it. */
+        /* Without force=true, the master could refuse the check because a deployment is
+         * running. In a dry run, force=true does not cancel that deployment. */
         int status = cli_ask(s, "PUT", "/v2/groups?dryRun=true&force=true", body, &r);
         json_decref(body);
         bool is_good = status == CLI_DONE && cli_reply_is_good(&r);
@@ -321,7 +321,8 @@ copy_versions(struct cli_session *s, struct plan *p, struct cli_other_cluster *c
     return status == CLI_FAILED ? CLI_DONE : status;
 }
 
-/* A move waits for deployments itself, and says what they wait for. */
+/* Follow the deployment that the reply names. With --move, return at once, because the
+ * code in cli/move waits for the deployments and shows their progress. */
 static int follow(struct cli_session *s, struct cli_reply *r)
 {
     if (cli_has(&s->args, CLI_MOVE) && cli_reply_is_good(r)) {

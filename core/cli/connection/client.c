@@ -81,7 +81,8 @@ void cli_client_destroy(struct cli_client *c)
     }
     cli_addresses_release(&c->addresses);
     free(c->ca);
-    /* Without an easy handle, libcurl may not be loaded. */
+    /* If there is no easy handle, libcurl may never have been loaded, so do not call
+     * it. */
     if (c->easy != NULL) {
         curl_slist_free_all(c->headers);
         curl_easy_cleanup(c->easy);

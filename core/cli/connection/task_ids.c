@@ -14,8 +14,9 @@
 /* An app can have thousands of tasks, and the error message must stay readable. */
 enum { UUID_LEN = 36, SHOWN_MAX = 5 };
 
-/* Marathon's task ids are "app.uuid", or "app.instance-uuid._app.1". The task may have
- * ended, so it need not be in the list. */
+/* Return true if the text looks like a complete task id. Marathon's task ids are
+ * "app.uuid", or "app.instance-uuid._app.1". Only the form is checked, because a task
+ * that has ended may be missing from the master's list of tasks. */
 static bool is_whole_id(const char *text)
 {
     const char *dot = strchr(text, '.');

@@ -263,7 +263,8 @@ static int read_answer(struct cli_upgraded *u, struct mu_error *err)
             mu_buf_consume(&u->in, head_len);
             return 0;
         }
-        /* A server that sends without end does not speak HTTP. */
+        /* If this much data has arrived without a complete answer, the server does not
+         * speak HTTP. */
         if (u->is_over || u->in.len > 2 * HEAD_MAX) {
             return mu_fail(err, MU_E_UNAVAILABLE, "the master has closed the connection");
         }

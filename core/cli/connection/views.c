@@ -52,8 +52,8 @@ static json_t *take_member(json_t *answer, const char *name)
     return value != NULL ? value : json_array();
 }
 
-/* True if the app is in the group, or is the app itself. The slash tells "/shop/cart"
- * from "/shopping", which is not in the group "/shop". */
+/* True if `id` is inside the group, or equals `group`. A slash must follow the group's
+ * id, because "/shop/cart" is in the group "/shop", but "/shopping" is not. */
 static bool is_below(const char *id, const char *group)
 {
     size_t len = strlen(group);
@@ -116,7 +116,7 @@ int cli_refuse_unknown_app(struct cli_session *s, const char *id)
     for (size_t i = 0; i < count; i++) {
         ids[i] = cli_text(json_array_get(rows, i), "id");
     }
-    size_t below = 0; /* apps, if the id names a group */
+    size_t below = 0; /* number of apps below `id`, if it names a group */
     for (size_t i = 0; i < count; i++) {
         below += is_below(ids[i], id);
     }

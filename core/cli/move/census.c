@@ -20,7 +20,8 @@ static size_t size_of(const json_t *object, const char *name)
 
 static bool is_healthy(const json_t *app, const json_t *task)
 {
-    /* A check without a result has no entry. */
+    /* healthCheckResults has no entry for a check without a result. So count the entries,
+     * and compare their number with the number of checks. */
     size_t alive = 0;
     size_t i;
     json_t *result;

@@ -78,7 +78,8 @@ static void choose(const struct cli_choice_input *in, bool is_pod, struct cli_ch
     json_array_foreach (is_pod ? in->source->pods : in->source->apps, i, one) {
         const char *id = cli_text(one, "id");
         json_int_t instances = cli_collection_instances(one);
-        /* The import itself names the apps that it refuses. */
+        /* Leave out refused apps here, because commands/transfer.c already reports
+         * them. */
         if (instances == 0 || cli_find(in->refused, "id", id) != NULL) {
             continue;
         }

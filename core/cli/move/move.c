@@ -447,7 +447,8 @@ int cli_move_check_clusters(struct cli_session *s, struct cli_other_cluster *oth
     }
     const char *id = cli_text(own, "frameworkId");
     if (status == CLI_DONE && strcmp(id, cli_text(theirs, "frameworkId")) == 0) {
-        /* If both ids are empty, the two addresses may also lead to the same cluster. */
+        /* Fail for two empty ids as well, because they do not prove that the clusters are
+         * different. */
         cli_error(
             s, id[0] == '\0'
                    ? "Neither cluster has a scheduler that is registered with its master."

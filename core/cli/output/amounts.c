@@ -15,7 +15,7 @@ const char *cli_format_bytes(double bytes, char *out)
         bytes /= 1024;
         unit++;
     }
-    /* One decimal for small numbers, unless it is 0. */
+    /* Print small numbers with one decimal, unless that decimal is 0. */
     double tenths = (double)(int64_t)(bytes * 10 + 0.5);
     /* "1.5 GB" says more than "2 GB", but from 10 on, the decimal adds little. */
     bool is_whole = bytes >= 10 || (int64_t)tenths % 10 == 0;

@@ -135,7 +135,8 @@ size_t cli_plain_width(const char *s)
 
 enum colour { COLOUR_NONE, COLOUR_PART, COLOUR_WHOLE };
 
-/* Say if the text is a colour, as in "\x1b[1;31m" (ECMA-48, SGR), or its beginning. */
+/* Check whether the text is a complete colour sequence such as "\x1b[1;31m" (ECMA-48,
+ * SGR), or the beginning of such a sequence. */
 static enum colour find_colour(const char *s, size_t len)
 {
     if (len > 1 && s[1] != '[') {
@@ -206,7 +207,8 @@ static void take_byte(struct cli_filter *f, char c, struct mu_buf *out)
     }
     /* A line break cannot continue the held character or colour. */
     if (c == '\n' || c == '\r') {
-        /* Nothing is held after this, so the recursion ends at the first condition. */
+        /* append_held() leaves no held bytes. So the recursive call returns in the first
+         * `if` of this function. */
         append_held(f, out);
         take_byte(f, c, out);
         return;

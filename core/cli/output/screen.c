@@ -19,7 +19,7 @@ static bool has_text(const char *variable)
     return value != NULL && value[0] != '\0';
 }
 
-/* Ask each time, because users resize their terminals. */
+/* Ask the terminal for its width on each call, because users resize their terminals. */
 static size_t width_of(int fd)
 {
     struct winsize size = {0};

@@ -7,8 +7,8 @@
 
 #include "cli/output/plain_text.h"
 
-/* No column is cut to less than NARROWEST, because the rest of a text would say too
- * little. */
+/* No column is cut to less than NARROWEST, because a shorter piece of a text would be
+ * useless. */
 enum { GAP = 2, COLUMNS_MAX = 16, CELL_MAX = 64 * 1024, NARROWEST = 10 };
 
 void cli_table_init(struct cli_table *t, const struct cli_column *columns, size_t count)

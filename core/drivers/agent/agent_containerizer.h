@@ -43,7 +43,7 @@ agent_containerizer_choose(const struct agent_containerizer *list,
             return &list[i];
         }
         if (can < 0) {
-            break; /* it runs this kind, but not this container: see err */
+            break; /* it supports this kind, but refuses this container: see err */
         }
     }
     return NULL;

@@ -244,7 +244,7 @@ static void compact(struct agent_driver *r, const struct agent_effect *fx)
     struct question *q = ask(r, NULL, NULL);
     q->token = fx->token;
     int rc = agent_snapshot_write(r->machine, r->host, r->journal, on_compacted, q);
-    /* The machine plans its next attempt when it gets the answer. */
+    /* Report the error, because the machine needs an answer to plan its next attempt. */
     if (rc < 0) {
         answer_later(q, AGENT_EV_COMPACTED, rc, "");
     }
@@ -271,8 +271,8 @@ static void on_cleaned(void *arg,
 static struct mu_container_spec spec_of(struct agent_driver *r,
                                         const struct agent_effect *fx)
 {
-    /* Several agents can share a Docker engine. Each finds its own containers by the
-     * label. */
+    /* Several agents can share a Docker engine. Each agent recognises its own containers
+     * by agent_label. */
     return (struct mu_container_spec){
         .struct_size = sizeof(struct mu_container_spec),
         .id = fx->container_id,
@@ -601,7 +601,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
     struct agent_driver *r = MU_NEW(struct agent_driver);
     r->cfg = *cfg;
     r->host = cfg->host;
-    /* The parts below keep pointers to this list. */
+    /* Copy the list, because the modules that are created below keep pointers to it. */
     r->containerizers = mu_xmemdup(cfg->containerizers, cfg->containerizer_count *
                                                             sizeof(*cfg->containerizers));
     r->work_dir = mu_xstrdup(cfg->machine->work_dir);

@@ -194,8 +194,8 @@ void exec_calls_stop(struct exec_calls *calls)
     for (struct mu_exec_call *x = calls->first; x != NULL; x = x->next) {
         const struct mu_exec_events *events = x->events;
         x->events = NULL;
-        /* The kill also ends a pause. Otherwise, the containerizer would wait for an
-         * owner that no longer exists. */
+        /* The kill also resumes a paused output. Otherwise, the containerizer would wait
+         * for an owner that no longer exists. */
         x->ops->exec_kill(x->exec);
         events->ended(x->arg, &how);
     }
@@ -233,8 +233,9 @@ void exec_call_pause(struct mu_exec_call *x, bool is_paused)
 
 void exec_call_resize(struct mu_exec_call *x, uint16_t rows, uint16_t columns)
 {
-    /* Without a terminal, there is nothing to change. A client that hides its window may
-     * report a size of 0, and programs would have no room to draw. */
+    /* Without a terminal, there is nothing to change. Ignore a size of 0, because
+     * programs could not draw anything. A client may report that size when it hides its
+     * window. */
     if (x->has_terminal && rows > 0 && columns > 0) {
         x->ops->exec_resize(x->exec, rows, columns);
     }

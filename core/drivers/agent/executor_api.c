@@ -19,8 +19,8 @@
 #define PROTOBUF "application/x-protobuf"
 #define TOKEN_MAX 8192u
 #define HEARTBEAT_MS 1800000u
-/* An event contains the description of a task, which can have arrived in a message of up
- * to this size. */
+/* The size limit of an event. An event can contain the description of a task, and the
+ * message that brought the task to the agent can be this large. */
 #define EVENT_MAX (32u * 1024 * 1024)
 
 /* The stream of events to one executor. */

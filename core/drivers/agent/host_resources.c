@@ -112,8 +112,8 @@ int host_resources(const char *text,
     }
     if (rc == 0 && !mu_resources_text_names(given, "ports")) {
         /* By default, Linux uses ports from 32768 upwards for outgoing connections
-         * (ip(7)). The range below is lower, so such connections do not occupy the ports
-         * of tasks. */
+         * (ip(7)). The default range for tasks ends before 32768, so such connections do
+         * not occupy the ports of tasks. */
         rc = mu_resources_add_range(out, "ports", role, 31000, 32000, err);
     }
     return rc;

@@ -217,8 +217,9 @@ static void set_exit(struct nested_container *c, const struct mu_exec_exit *how)
                                   .wait_status = how->wait_status,
                                   .message = c->message,
                                   .agent_stops = c->n->is_stopping};
-    /* If a signal ends the program, Docker reports the exit code 128 + signal. And after
-     * a kill, a containerizer may not know the status. */
+    /* If a signal ends the program, Docker reports the exit code 128 + signal. After
+     * SIGKILL, a containerizer may report no status at all. In both cases, record that
+     * the signal has ended the program. */
     bool is_coded = how->has_status && WIFEXITED(how->wait_status) &&
                     WEXITSTATUS(how->wait_status) == 128 + c->signal;
     if (c->signal != 0 && (is_coded || (!how->has_status && c->signal == SIGKILL))) {
@@ -315,8 +316,9 @@ static const struct mu_exec_events events = {
 
 /* ---- launch ---- */
 
-/* The parameters of both scripts are the directory, and the program with its arguments.
- * The scripts unset the executor's token, because the executor's tasks must not get it.
+/* session_script and own_script take the same parameters: first the directory, then the
+ * program with its arguments. The scripts unset the executor's token, because the
+ * executor's tasks must not get it.
  *
  * A session runs in the directory of its parent. */
 static const char session_script[] =

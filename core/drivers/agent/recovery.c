@@ -32,8 +32,8 @@ struct known_list {
 
 static void fail(struct recovery *r, int status, char *text)
 {
-    /* The agent ends with a single reason. Later errors often follow from the first
-     * one. */
+    /* Keep only the first error, because the agent reports a single reason when it exits.
+     * Later errors often follow from the first error. */
     if (r->status == 0) {
         r->status = status;
         r->text = text;

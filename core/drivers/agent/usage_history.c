@@ -19,8 +19,8 @@ void usage_history_begin(struct usage_history *h, int64_t mono_ms)
 static void make_room(struct usage_history *h)
 {
     if (h->count == USAGE_SAMPLES_MAX) {
-        /* Readers want one array, oldest first. Moving 6 kB every 15 s costs less than a
-         * copy for each reader. */
+        /* Readers need one array with the oldest sample first. Moving 6 kB every 15 s
+         * costs less than copying a ring buffer for each reader. */
         h->count--;
         memmove(h->samples, h->samples + 1, h->count * sizeof(*h->samples));
     } else if (h->count == h->cap) {
@@ -53,7 +53,8 @@ void usage_history_add(struct usage_history *h,
                        usage->cpu_user_us + usage->cpu_system_us, now_ms - h->read_ms),
         .processes = usage->processes,
     };
-    /* CPU time is a sum since the start. A load needs the difference of two readings. */
+    /* A reading has the total CPU time since the start. The load is the difference of two
+     * readings, so a sample needs an earlier reading. */
     if (h->has_reading) {
         make_room(h);
         h->samples[h->count++] = sample;

@@ -44,7 +44,7 @@ struct usage_sampler {
      * up. */
     uint64_t round_ms, patience_ms;
     struct mu_timer *timer;
-    bool has_begun; /* the first round */
+    bool has_begun; /* the first round has listed its tasks */
     bool is_stopped;
 };
 
@@ -155,8 +155,8 @@ static int64_t age_ms(const struct mu_local_task_row *row, int64_t wall_ms)
     for (size_t i = 0; i < row->status_count; i++) {
         if (row->statuses[i].state == MU_TASK_RUNNING) {
             int64_t age = wall_ms - row->statuses[i].wall_ms;
-            /* Use at least 1 s. Divided by a very short time, the CPU time of the task's
-             * start would look like a huge load. */
+            /* Use at least 1 s. With a very short age, the CPU time that the task needed
+             * to start would look like a huge load. */
             return age > 1000 ? age : 1000;
         }
     }
@@ -184,8 +184,9 @@ static void on_task(void *arg, const void *data)
         t = MU_NEW(struct tracked);
         t->id = *row->container;
         t->by = by;
-        /* Tasks of the first round may have run for days before this agent started, and
-         * their statuses do not go back that far. */
+        /* The start time is known only for tasks that appear after the first round. Tasks
+         * of the first round may have run for days before this agent started, and their
+         * lists of statuses do not go back that far. */
         if (s->has_begun) {
             usage_history_begin(&t->history,
                                 (int64_t)now.mono_ms - age_ms(row, now.wall_ms));

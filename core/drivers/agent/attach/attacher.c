@@ -22,7 +22,7 @@ struct order {
     struct program_run *run; /* NULL: the program does not run */
     int pid;
     int status;
-    bool may_be_attached; /* after an error */
+    bool may_be_attached; /* the order failed, but the volume may be attached */
     struct mu_error err;
 };
 
@@ -280,7 +280,7 @@ void attacher_stop(struct attacher *a, mu_cb cb, void *arg)
             a->leaving++;
             program_run_leave(o->run, on_left, a);
             forget_order(o);
-        } /* else: finish() follows */
+        } /* an order without a running program ends later, in finish() */
     }
     (void)a->cfg.host->timer_start(a->cfg.host, 0, on_left, a);
 }
@@ -288,7 +288,8 @@ void attacher_stop(struct attacher *a, mu_cb cb, void *arg)
 void attacher_destroy(struct attacher *a)
 {
     if (a != NULL) {
-        /* The host drops timers when it stops. */
+        /* Some orders may be left, because the host drops pending timers when it stops,
+         * and so finish() never ran for these orders. */
         for (size_t i = 0; i < a->orders.count; i++) {
             free_order(a->orders.v[i]);
         }

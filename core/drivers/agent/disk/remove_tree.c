@@ -31,8 +31,8 @@ static void remove_entry(struct removal *r, int at, const char *name, unsigned l
 
 static bool is_cancelled(const struct removal *r)
 {
-    /* Nothing but the flag passes between the threads, so the order of other writes does
-     * not matter. */
+    /* A relaxed load is enough, because the cancelling thread passes no data except this
+     * flag. */
     return atomic_load_explicit(r->is_cancelled, memory_order_relaxed);
 }
 
@@ -122,8 +122,9 @@ static void remove_entry(struct removal *r, int at, const char *name, unsigned l
         if (unlinkat(at, name, AT_REMOVEDIR) == 0 || errno == ENOENT) {
             return;
         }
-        /* Linux returns EBUSY for a mount point, whatever is mounted there. So a
-         * directory that is "not empty" is not a mount point and may be entered. */
+        /* Linux returns EBUSY for a mount point, whatever is mounted there. So ENOTEMPTY
+         * proves that the directory is not a mount point, and it is safe to enter the
+         * directory. */
         if (errno != ENOTEMPTY || pass == PASSES_MAX) {
             note_failure(r, name, -errno);
             return;

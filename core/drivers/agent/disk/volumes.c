@@ -311,7 +311,7 @@ void volumes_apply(struct volumes *v, const struct mu_operation *o)
     j->operation = o->uuid;
     j->status = o->type == MU_OPERATION_CREATE ? make_all(v, o, &j->err)
                                                : detach_all(v, o, &j->trash, &j->err);
-    /* Without a worker, the data stays in its new place. */
+    /* If no worker is available, the moved data is not removed. */
     if (j->status < 0 || j->trash.count == 0 ||
         v->host->work(v->host, work_remove, on_removed, j) < 0) {
         (void)v->host->timer_start(v->host, 0, on_answer, j);

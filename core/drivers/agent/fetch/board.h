@@ -38,7 +38,7 @@ struct fetch_board {
     struct unpack unpack;
 
     /* ---- the result ---- */
-    atomic_bool is_over; /* still false after the exit: the fetcher has died */
+    atomic_bool is_over; /* if false after its exit, the fetcher has died */
     int status;          /* 0 or a negative code */
     struct mu_error err;
 

@@ -28,7 +28,8 @@ int fetch_find_user(const char *name, struct fetch_user *out, struct mu_error *e
     if (rc != 0 || found == NULL) {
         return mu_fail(err, MU_E_NOT_FOUND, "user '%s' is not known on this host", name);
     }
-    /* If the agent is not root, the containerizer reports the problem. */
+    /* Only root can switch to another user. If the agent is not root, the containerizer
+     * reports that problem later. */
     if (geteuid() != 0 || pw.pw_uid == 0) {
         return 0;
     }

@@ -103,7 +103,8 @@ static int run_program(struct unpack *u,
         close(fds[0]);
         return mu_fail(err, rc, "run '%s': %s", argv[0], mu_strerror(rc));
     }
-    /* The agent shows the progress of this process while we wait for it. */
+    /* Publish the program's pid, so that the agent can show the program's progress while
+     * the fetcher waits. */
     atomic_store(&u->pid, pid);
     read_messages(fds[0], messages, sizeof(messages));
     close(fds[0]);

@@ -50,7 +50,7 @@ struct link {
     uint64_t peer_id;          /* the inbox's id for this address */
     struct v0_peer *peer;      /* our connection to the executor; NULL: there is none */
     bool is_heard;             /* the executor's connection to us is open */
-    bool has_warned;           /* since the link was up */
+    bool has_warned;           /* warned since the link was last up */
     struct mu_timer *timer;
     uint64_t wait_ms;
     uint64_t up_at_ms;             /* 0: it was never up */
@@ -119,7 +119,8 @@ static bool look(const struct link *l, struct agent_executor_view *out)
     return agent_executor_by_container(l->all->cfg->machine, &l->id, out);
 }
 
-/* The step can remove the link. So call this last. */
+/* Give the agent's machine an event. The machine's step can remove the link, so do not
+ * use `l` after this call. */
 static void pass_on(struct link *l, enum agent_event_type type, const struct mu_msg *m)
 {
     const struct mu_container_id id = l->id;

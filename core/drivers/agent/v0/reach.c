@@ -40,8 +40,9 @@ bool reach_allows(const struct v0_message *m, const struct agent_executor_view *
     if (strcmp(ip, m->source) == 0 || strcmp(ip, executor->ip) == 0) {
         return true;
     }
-    /* A host has several addresses, and a container may announce a port that is mapped to
-     * the host. */
+    /* The announced address may differ from the source of the message for two reasons. A
+     * host can have several addresses. And a container can announce a port of the host
+     * that is mapped to the container. */
     bool is_from_here = is_own(m->source, executor->agent) ||
                         (m->source[0] != '\0' && strcmp(m->source, executor->ip) == 0);
     return is_from_here && is_own(ip, executor->agent);
