@@ -147,7 +147,8 @@ static int read_rule(struct reader *r,
         r->place.index[2]++;
     }
     r->place.depth = 2;
-    /* jansson refuses duplicates, so these are the two sets. */
+    /* jansson refuses duplicate keys, so a count of 2 means that the rule has both
+     * sets. */
     return found == 2
                ? 0
                : refuse_name(r, "a rule needs the keys 'principals' and", action->object);

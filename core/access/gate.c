@@ -8,8 +8,8 @@
  *   4. May the principal perform the action on at least one object? If not, 403. The
  *      handler then checks the permission for each object.
  *
- * Requests of the leading master on a channel, and of custom executors, skip these steps.
- */
+ * Two kinds of requests skip these steps: requests of custom executors, and requests that
+ * the leading master sends on a channel (see `leader` below). */
 #include "access/gate.h"
 
 #include <inttypes.h>
@@ -281,8 +281,8 @@ static const char *make_challenge(struct access_gate *g, const struct http_visit
     const struct mu_http_request *r = v->request;
     enum access_realm kind = permissions_realm(v->action);
     char realm[100];
-    /* The challenge makes a browser open a dialog for the password. The web page has a
-     * form of its own. */
+    /* Send no challenge to a script, because a challenge makes the browser open a
+     * password dialog. The web page has its own sign-in form. */
     if (is_from_script(r)) {
         return NULL;
     }
@@ -453,8 +453,8 @@ static void on_answered(void *arg, const struct http_visit *v, int status)
     const struct mu_http_request *r = v->request;
     enum access_realm realm = permissions_realm(v->action);
     /* Do not log a request that the rate limit refused, because one client could fill the
-     * log with such lines. The flag belongs to this request, because the server answers a
-     * refused request before it checks the next request. */
+     * log with such lines. g->refuses_rate always refers to this request, because the
+     * server answers a refused request before it checks the next request. */
     if (g->refuses_rate) {
         g->refuses_rate = false;
         return;
@@ -492,8 +492,8 @@ bool access_gate_may(void *arg,
 {
     const struct access_gate *g = arg;
     static const char executor[] = MU_PRINCIPAL_EXECUTOR;
-    /* The rules allow an executor nothing. It may use only its own container, and the
-     * operator API checks that. */
+    /* The rules of --acls give no permissions to an executor. An executor may use only
+     * its own container, and the operator API enforces this restriction. */
     if (principal != NULL && strncmp(principal, executor, sizeof(executor) - 1) == 0) {
         return false;
     }

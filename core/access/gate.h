@@ -3,7 +3,7 @@
  *
  * People and programs sign in with HTTP basic authentication, with a bearer token, or
  * with the session cookie of the web page. Guesses of passwords are slowed down. Each
- * request for a change is logged, also if the gate refuses it. Loop thread only. */
+ * request for a change is logged, even if the gate refuses it. Loop thread only. */
 #ifndef MU_ACCESS_GATE_H
 #define MU_ACCESS_GATE_H
 
@@ -59,8 +59,8 @@ MU_NODISCARD int access_gate_sign_in(struct access_gate *g,
                                      int64_t *out_seconds,
                                      struct mu_error *err);
 
-/* The next four functions are for protocols that do not sign in with HTTP. The first two
- * functions accept NULL for g. */
+/* The next four functions are for protocols that do not sign in with HTTP.
+ * access_gate_must_sign_in() and access_gate_has_passwords() accept NULL for g. */
 bool access_gate_must_sign_in(const struct access_gate *g, enum access_realm realm);
 bool access_gate_has_passwords(const struct access_gate *g);
 /* Sign in with CRAM-MD5. answer is the name, a blank, and the proof for this challenge.

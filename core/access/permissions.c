@@ -110,9 +110,9 @@ static bool is_decided(const struct permissions *p,
     return action == MU_ACTION_READ && !acls_has_rules(p->acls, number);
 }
 
-/* Does the action control the cluster as a whole? A framework can run programs on all
- * hosts. In enum mu_action, the actions of operators are those after
- * MU_ACTION_OPERATE. */
+/* Return whether the action controls the cluster as a whole. Registering a framework is
+ * such an action, because a framework can run programs on all hosts. In enum mu_action,
+ * the actions of operators come after MU_ACTION_OPERATE. */
 static bool is_powerful(enum mu_action action)
 {
     return action == MU_ACTION_REGISTER_FRAMEWORKS ||
@@ -130,10 +130,11 @@ static enum mu_action ruling_action(const struct permissions *p, enum mu_action 
     return is_ruled ? action : MU_ACTION_CHANGE;
 }
 
-/* Return whether view_roles or view_executors is denied because it has no rules and
- * view_cluster is denied. ACL files that an older `muster init` wrote have no rules for
- * these two actions. But these files forbid agents to see anything of the cluster, and
- * that must include roles and executors. */
+/* Return whether view_roles or view_executors must be denied. If such an action has no
+ * rules, it is denied to every principal that lacks view_cluster. ACL files from older
+ * versions of `muster init` need this fallback, because they have no rules for these two
+ * actions. These files hide the whole cluster from agents, so they must hide roles and
+ * executors too. */
 static bool
 is_hidden(const struct permissions *p, const char *principal, enum mu_action action)
 {

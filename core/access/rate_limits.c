@@ -17,8 +17,8 @@ enum {
     TOLD_MS = 60 * 1000,
 };
 
-/* Less than one request in 17 minutes, or more than any process can answer, is a mistake.
- * The range also keeps the arithmetic exact. */
+/* A rate outside this range is a mistake: it is less than one request in 17 minutes, or
+ * more than any process can answer. The range also keeps the arithmetic exact. */
 #define QPS_MIN 0.001
 #define NUMBER_MAX 1e9
 

@@ -1,5 +1,5 @@
-/* Reads the credentials of a request, without checking them, and the address of its
- * sender. Any thread. */
+/* Reads the credentials and the sender's address from a request. It does not check the
+ * credentials. Any thread. */
 #ifndef MU_ACCESS_SENDER_H
 #define MU_ACCESS_SENDER_H
 
@@ -27,8 +27,8 @@ struct sender {
 
 /* Fill *out. The caller releases out->text. */
 void sender_read(const struct mu_http_request *request, struct sender *out);
-/* Copy the address without its port. Of an IPv6 address, only the network is copied
- * (/64), because one customer of a provider has a whole network. */
+/* Copy the address without its port. For an IPv6 address, copy only the /64 prefix,
+ * because an Internet provider gives a whole /64 network to each customer. */
 void sender_address(const char *peer, char out[SENDER_ADDRESS_MAX]);
 
 #endif

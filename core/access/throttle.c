@@ -10,7 +10,7 @@
 
 enum {
     SETS = 2048,
-    WAYS = 4, /* entries in a set */
+    WAYS = 4, /* the table has SETS sets with WAYS entries each */
     /* The number of failures that are allowed without a wait. A person mistypes a
      * password now and then, and an address may be the proxy of a whole company. */
     PAIR_FREE = 5,
@@ -141,8 +141,8 @@ bool throttle_failed(struct throttle *t,
     }
     pair->attempt = secret;
     count(pair, now_ms);
-    /* These two entries may push the pair's entry out of the table, if all three are in
-     * the same set. Then one failure goes uncounted. */
+    /* The entries of the address and of the name may evict the pair's entry, if all three
+     * entries are in the same set. In that case, one failure is not counted. */
     count(take(t, key_of(t, address, ""), now_ms), now_ms);
     count(take(t, key_of(t, "", name), now_ms), now_ms);
     return true;

@@ -2,9 +2,9 @@
  *
  * After some failures, further attempts have to wait. The wait doubles with each failure
  * up to a minute. The throttle counts failures for each pair of address and name, and for
- * each address as a whole. While a name fails from many addresses, each of these
- * addresses gets fewer attempts without a wait. An address without failures may always
- * try at once, so an attacker cannot lock out a user at another address.
+ * each address as a whole. If attempts with one name fail from many addresses, each of
+ * these addresses has to wait after fewer failures. An address without failures may
+ * always try at once, so an attacker cannot lock out a user at another address.
  *
  * The table has a fixed size. If it is full, the entry with the fewest failures is
  * evicted. No I/O: the time comes from the caller. Loop thread only. */

@@ -386,7 +386,8 @@ char *log_line_format(const char *fmt, va_list ap)
     return text;
 }
 
-/* The format contains no conversions, because each % is doubled. */
+/* log_pairs_send() builds a format at run time. This is safe, because the function
+ * doubles each %, so the format contains no conversions. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 #pragma GCC diagnostic ignored "-Wformat-security"

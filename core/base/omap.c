@@ -54,8 +54,8 @@ void *mu_omap_get(const struct mu_omap *m, const char *key)
     return e != NULL ? e->value : NULL;
 }
 
-/* Return the first entry whose key is greater than key. With or_equal, the keys may also
- * be equal. */
+/* Return the first entry whose key is greater than key. With or_equal, an entry with an
+ * equal key is accepted too. */
 static struct mu_omap_entry *
 bound(const struct mu_omap *m, const char *key, bool or_equal)
 {

@@ -129,8 +129,8 @@ int mu_text_decode(const char *data, size_t len, struct mu_buf *out, struct mu_e
     uint32_t first = len < 2 ? 0 : unit_at(data, true);
     size_t before = out->len;
     int status;
-    /* Guess the encoding. UTF-8 text has no zero bytes. So a zero byte next to the first
-     * character means UTF-16. */
+    /* Guess the encoding. UTF-8 text has no zero bytes. So if one of the first two bytes
+     * is zero, the text is UTF-16. */
     if (first == BYTE_ORDER_MARK || (first != 0 && first < 0x80)) {
         status = take_utf16(data, len, true, out, err);
     } else if (first == 0xfffe || (first != 0 && (first & 0xff) == 0)) {

@@ -11,10 +11,10 @@
 
 /* Return the type number that is written to the journal. The first version of the journal
  * has no record types after AGENT_REC_EPOCH, and an agent of that version refuses a
- * journal with an unknown type. So that such an agent can still read the journal, every
- * later type is written as an ACK without `uuid`. The old agent ignores this ACK, because
- * it matches no status update. The decoder recognizes the real type by a member that only
- * this type has, such as `checks` for AGENT_REC_CHECKS. */
+ * journal with an unknown type. Such an old agent must still be able to read the journal,
+ * so every later type is written as an ACK without `uuid`. The old agent ignores this
+ * ACK, because it matches no status update. The decoder recognizes the real type by a
+ * member that only this type has, such as `checks` for AGENT_REC_CHECKS. */
 static uint32_t written_type(const struct agent_record *r)
 {
     return r->type > AGENT_REC_EPOCH ? AGENT_REC_ACK : r->type;

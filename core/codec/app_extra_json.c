@@ -137,7 +137,7 @@ static void read_readiness(struct mu_jr *r, const struct mu_jv *o, struct mu_che
     read_timing(r, o, c);
     c->name = mu_jr_strdup(r, o, "name");
     c->path = mu_jr_strdup(r, o, "path");
-    /* As in Marathon, a readiness check names its port. It has neither a number nor an
+    /* As in Marathon, a readiness check refers to its port by name, not by number or
      * index. */
     c->port_name = mu_jr_strdup(r, o, "portName");
     c->keep_response = mu_jr_bool(r, o, "preserveLastResponse");
@@ -211,7 +211,7 @@ static void read_secrets(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
         const char *name = mu_jv_text(mu_jv_get(key + 1, "secret"));
         /* While an old master (see app_extra_json.h) was the leader, a client may have
          * replaced the secret with a plain value. That master does not update `extra`, so
-         * the plain value is newer and wins. */
+         * the plain value is newer and takes precedence. */
         if (name != NULL && mu_pairs_get(&a->env, key->u.text) == NULL) {
             mu_pairs_add(&a->secret_env, key->u.text, name);
         }

@@ -102,8 +102,8 @@ static void container_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_a
         return;
     }
     a->has_container = true;
-    /* The limit is the last value of the enum, so that no `switch` sees an unknown
-     * value. */
+    /* Refuse a number above the last value of the enum, so that no `switch` sees an
+     * unknown value. */
     a->container_type = (uint32_t)mu_jr_uint(r, c, "type", MU_CONTAINER_MESOS);
     a->image = mu_jr_strdup(r, c, "image");
     a->force_pull = mu_jr_bool(r, c, "pull");

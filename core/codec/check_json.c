@@ -52,8 +52,8 @@ void checks_encode(struct mu_jw *w, const char *key, const struct mu_checks *c)
 
 static void check_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_check *c)
 {
-    /* The limits are the last values of the enums, so that no `switch` sees an unknown
-     * value. */
+    /* Refuse numbers above the last value of each enum, so that no `switch` sees an
+     * unknown value. */
     c->purpose = (uint32_t)mu_jr_uint(r, o, "purpose", MU_CHECK_GENERAL);
     c->protocol = (uint32_t)mu_jr_uint(r, o, "proto", MU_CHECK_COMMAND);
     c->is_inside = mu_jr_bool(r, o, "inside");

@@ -33,8 +33,8 @@ void command_decode_without_env(struct mu_jr *r,
                                 struct mu_command *c)
 {
     c->value = mu_jr_strdup(r, o, "value");
-    /* command_encode() writes this member exactly if has_value is set, even for an empty
-     * value. */
+    /* command_encode() writes this member if and only if has_value is set, even for an
+     * empty value. */
     c->has_value = c->value != NULL;
     c->shell = mu_jr_bool(r, o, "shell");
     mu_strings_decode(r, o, "args", &c->args);
@@ -115,8 +115,8 @@ void container_encode(struct mu_jw *w, const struct mu_container_info *c)
 
 void container_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_container_info *c)
 {
-    /* The limits are the last values of the enums, so that no `switch` sees an unknown
-     * value. */
+    /* Refuse numbers above the last value of each enum, so that no `switch` sees an
+     * unknown value. */
     c->type = (uint32_t)mu_jr_uint(r, o, "type", MU_CONTAINER_MESOS);
     c->image = mu_jr_strdup(r, o, "image");
     c->network = (uint32_t)mu_jr_uint(r, o, "net", MU_NETWORK_USER);

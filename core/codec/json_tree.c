@@ -69,11 +69,11 @@ static inline bool take(struct reader *r, char c)
 
 /* ---- texts ---- */
 
-/* Return the first byte from p on that is a quotation mark, a backslash, a control
- * character or not ASCII. Most strings have no such byte before their closing quotation
- * mark, so check eight bytes at once. `found` has the highest bit set in each byte that
- * matches. A borrow in the subtractions can also set this bit in bytes after a match, but
- * never before the first match. So the lowest set bit is reliable. */
+/* Search from p for the first quotation mark, backslash, control character or non-ASCII
+ * byte, and return its position. Most strings have no such byte before their closing
+ * quotation mark, so check eight bytes at once. `found` has the highest bit set in each
+ * byte that matches. A borrow in the subtractions can also set this bit in bytes after a
+ * match, but never before the first match. So the lowest set bit is reliable. */
 static inline char *skip_plain(char *p)
 {
     const uint64_t ones = UINT64_C(0x0101010101010101);

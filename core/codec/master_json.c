@@ -56,7 +56,7 @@ void master_record_encode(struct mu_buf *out, const struct master_record *rec)
 static void
 decode_agent(struct mu_jr *r, const struct mu_jv *o, struct master_record *out)
 {
-    /* The limit is the last value of the enum. */
+    /* Refuse a number above the last value of the enum. */
     out->state = (uint32_t)mu_jr_uint(r, o, "state", MASTER_AGENT_GONE);
     out->since_ms = mu_jr_int(r, o, "since");
     out->drain = (struct master_drain){

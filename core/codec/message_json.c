@@ -403,8 +403,8 @@ static void operations_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_
     }
 }
 
-/* Refuse a message that lacks a member that its type needs, so that the state machines do
- * not have to check for NULL. */
+/* Each message type requires certain members. Refuse a message that lacks one of these
+ * members, so that the state machines do not have to check for NULL. */
 static void require_members(struct mu_jr *r, const struct mu_msg *m)
 {
     static const struct {
@@ -471,7 +471,8 @@ int message_decode(const void *data, size_t len, struct mu_msg *out, struct mu_e
     m.has_grace = mu_jv_get(o, "grace") != NULL;
     m.grace_ms = mu_jr_uint(r, o, "grace", INT64_MAX);
     m.mark_gone = mu_jr_bool(r, o, "mark_gone");
-    /* The limit is the last state, so that no `switch` sees an unknown value. */
+    /* Refuse a number above the last task state, so that no `switch` sees an unknown
+     * value. */
     m.latest_state = (uint32_t)mu_jr_uint(r, o, "latest", MU_TASK_STATE_COUNT - 1);
     m.text = mu_jr_strdup(r, o, "text");
     offer_ids_decode(r, o, &m);

@@ -335,8 +335,8 @@ static struct scheduler_delay_record *delay_decode(struct mu_jr *r, const struct
     return d;
 }
 
-/* Write the record of a group or callback. A group has a record only if it must exist
- * even without apps. Other groups are derived from the ids of their apps. */
+/* Write the record of a group or callback. Only a group that must exist even without apps
+ * has a record. Other groups are derived from the ids of their apps. */
 static void mark_encode(struct mu_jw *w, const struct scheduler_mark_record *m)
 {
     mu_jw_object_begin(w);

@@ -40,7 +40,7 @@ void disks_decode(struct mu_jr *r,
     {
         struct mu_persistent_volume *v = mu_app_add_disk(a);
         v->container_path = mu_jr_strdup(r, e, "path");
-        /* The limits are the last values of the enums, so that no `switch` sees an
+        /* Refuse numbers above the last value of each enum, so that no `switch` sees an
          * unknown value. */
         v->disk = (uint32_t)mu_jr_uint(r, e, "disk", MU_DISK_MOUNT);
         v->size_milli = mu_jr_int(r, e, "size");

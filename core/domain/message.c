@@ -183,7 +183,7 @@ void mu_msg_release(struct mu_msg *m)
 void mu_msg_move(struct mu_msg *dst, struct mu_msg *src)
 {
     *dst = *src;
-    /* dst owns everything, so a release of src must free nothing. */
+    /* dst owns everything now, so a release of src must free nothing. */
     *src = (struct mu_msg){0};
 }
 
@@ -264,7 +264,7 @@ void mu_msg_set_text(struct mu_msg *m, const char *text)
 struct mu_framework_info *mu_msg_set_framework(struct mu_msg *m,
                                                const struct mu_framework_info *f)
 {
-    /* A second framework would leak the first. */
+    /* Setting the framework a second time would leak the first copy. */
     MU_ASSERT(m->framework == NULL);
     m->framework = mu_xcalloc(1, sizeof(*m->framework));
     mu_framework_info_copy(m->framework, f);

@@ -200,9 +200,9 @@ void mu_framework_info_release(struct mu_framework_info *f);
 void mu_framework_info_copy(struct mu_framework_info *dst,
                             const struct mu_framework_info *src);
 
-/* Abilities of a master or agent. Both sides report theirs when the agent registers,
- * because an older version closes the link when it reads a message type that it does not
- * know. */
+/* Abilities of a master or agent. Both sides report their abilities when the agent
+ * registers. The sender of a message needs this information, because a peer of an older
+ * version closes the link when it reads an unknown message type. */
 enum mu_ability {
     MU_CAN_CHECK = 1u << 0,   /* runs and reports checks, accepts SET_CHECKS */
     MU_CAN_SECRETS = 1u << 1, /* reads secrets below --secrets_dir */
@@ -317,8 +317,8 @@ struct mu_msg {
     struct mu_check_results results; /* of the task of statuses[0] */
     struct mu_strings roles;
     /* SUBSCRIBE, UPDATE_FRAMEWORK: which agents the framework wants offers from. NULL
-     * means all agents. The JSON form does not contain this member, because it never
-     * leaves the process. If the framework has sent invalid constraints, `text` holds the
+     * means all agents. The constraints never leave the process, so the JSON form does
+     * not contain them. If the framework has sent invalid constraints, `text` holds the
      * reason. */
     struct offer_constraints *constraints;
     struct mu_executor_id executor_id;

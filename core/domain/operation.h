@@ -42,10 +42,10 @@ struct mu_operation {
     /* LAUNCH, LAUNCH_GROUP. The tasks of a group all have the group's executor. */
     const struct mu_task_info **tasks;
     size_t task_count;
-    /* A fault is the reason why the framework's description of the operation (`fault`) or
-     * of tasks[i] (task_faults[i]) is invalid or cannot be converted. The text uses
-     * Mesos' wording, and the master sends it when it refuses the operation or task. NULL
-     * means that no fault has been found yet. */
+    /* A fault is a text that explains why a description from the framework is invalid or
+     * cannot be converted. `fault` is about the operation, and task_faults[i] is about
+     * tasks[i]. The text uses Mesos' wording, and the master sends it when it refuses the
+     * operation or task. NULL means that no fault has been found yet. */
     char *fault;
     char **task_faults; /* NULL: no task has a fault */
     /* For RESERVE and CREATE: the resources as they are after the operation. For

@@ -407,7 +407,8 @@ static void parse_alternatives(struct parser *p)
         p->out->program.v[begin].b = here(p);
         MU_VEC_PUSH(&jumps, p->out->program.count - 1);
     }
-    /* After each alternative, the match continues after the last alternative. */
+    /* Point the jump at the end of each alternative to the instruction that follows the
+     * last alternative. */
     for (size_t i = 0; i < jumps.count && !p->failed; i++) {
         p->out->program.v[jumps.v[i]].a = here(p);
     }

@@ -20,8 +20,8 @@ const struct mu_resources *resources_shown(const struct mu_resources *r,
 /* Copy src to dst and undo the effects of all operations. The result has no volumes, and
  * only the reservations from the agent's flags. The old content of dst is freed. */
 void resources_base(struct mu_resources *dst, const struct mu_resources *src);
-/* Copy to dst only the dynamic reservations and volumes of src, which operations have
- * created. The old content of dst is freed. */
+/* Copy from src to dst only the entries that operations have created: dynamic
+ * reservations and volumes. The old content of dst is freed. */
 void resources_made(struct mu_resources *dst, const struct mu_resources *src);
 
 /* Compute the effect of an operation other than a launch: the operation replaces the

@@ -128,7 +128,7 @@ static bool entry_contains(const struct mu_resource *whole,
                                             : resource_value_contains(whole, part);
 }
 
-/* The first entry of part that whole does not contain, or NULL. */
+/* Return the first entry of `part` that `whole` does not contain, or NULL. */
 static const struct mu_resource *missing(const struct mu_resources *whole,
                                          const struct mu_resources *part)
 {
@@ -355,7 +355,7 @@ int64_t mu_resources_scalar(const struct mu_resources *r, const char *name)
     for (size_t i = lower_bound(r, name, "");
          i < r->count && strcmp(r->v[i].name, name) == 0; i++) {
         if (__builtin_add_overflow(sum, r->v[i].scalar_milli, &sum)) {
-            /* The sum over all roles may be greater than one entry can be. */
+            /* Each entry fits into an int64_t, but the sum over all roles may not. */
             return INT64_MAX;
         }
     }

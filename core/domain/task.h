@@ -22,7 +22,7 @@ void task_container_copy(struct mu_container_info *dst,
 bool task_command_equal(const struct mu_command *a, const struct mu_command *b);
 
 /* The container whose network the task uses. Tasks of a group are in the network of their
- * executor, unless they have their own network. */
+ * executor, unless a task has its own network. */
 const struct mu_container_info *task_network(const struct mu_task_info *t);
 
 /* Return the IP address of the container in the status s. If s has no address and the

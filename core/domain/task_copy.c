@@ -124,7 +124,7 @@ bool executor_info_equal(const struct mu_executor_info *a,
      * master learns this changed description from the agent. So equal executors can
      * differ in these members. The agent does not change `wire`, the bytes that the
      * framework sent, so equal bytes prove equality. The executor of a task group has no
-     * such bytes. Its command contains only the added user, so the command is not
+     * `wire`. That executor's command contains only the added user, so the command is not
      * compared. */
     bool is_group = a->type == MU_EXECUTOR_GROUP;
     return a == b || same_wire(a, b) ||

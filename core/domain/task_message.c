@@ -14,8 +14,8 @@ void task_status_set_message(struct mu_task_status *s, const char *text)
     size_t len = 0;
     size_t cut = 0; /* where the dots begin if the text is too long */
     while (*text != '\0') {
-        /* Most bytes are ASCII, and are far from the end of the buffer, where the dots
-         * may go. */
+        /* Fast path for most bytes: an ASCII byte that still leaves space for the dots at
+         * the end of the buffer. */
         if ((unsigned char)*text < 0x80 && len + sizeof(dots) <= max) {
             s->message[len++] = *text++;
             cut = len;

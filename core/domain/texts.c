@@ -117,8 +117,8 @@ bool mu_pairs_equal(const struct mu_pairs *a, const struct mu_pairs *b)
     if (a->count != b->count) {
         return false;
     }
-    /* The order makes no difference here. But equal lists mostly have the same order, and
-     * then they need not be sorted. */
+    /* This comparison ignores the order of the pairs. But equal lists usually have the
+     * same order, so check that case first to avoid sorting. */
     if (texts_pairs_same_order(a, b)) {
         return true;
     }

@@ -119,8 +119,8 @@ static uint64_t host_random(const struct mu_host *h)
 {
     struct rt_host *host = host_of(h);
     if (host->random_left == 0) {
-        /* getrandom() may block only until the system has started, and does not fail for
-         * so few bytes. */
+        /* getrandom() can block only early in the system's boot, and does not fail for so
+         * few bytes. */
         ssize_t n = getrandom(host->random_pool, sizeof(host->random_pool), 0);
         MU_ASSERT(n == (ssize_t)sizeof(host->random_pool));
         host->random_left = RANDOM_POOL;
@@ -232,7 +232,8 @@ static void host_metrics_each(const struct mu_host *h,
                               void *arg)
 {
     struct rt_host *host = host_of(h);
-    /* The state machines compute their numbers only when somebody reads them. */
+    /* The state machines compute their metrics only on demand, so update these metrics
+     * first. */
     if (host->metrics_source != NULL) {
         host->metrics_source(host->metrics_source_arg);
     }
@@ -317,8 +318,8 @@ static int request_as_member(struct rt_host *host,
     }
     headers[ask->header_count] =
         (struct mu_http_header){"Authorization", host->access.authorization};
-    /* The caller has set `bits`, so its struct has all members up to that one. The struct
-     * of a newer plugin may be larger than our copy, so struct_size is reset. */
+    /* The caller has set `bits`, so its struct has at least all members up to `bits`. The
+     * struct of a newer plugin may be larger than our copy, so struct_size is reset. */
     struct mu_http_ask as_member = *ask;
     as_member.struct_size = sizeof(as_member);
     as_member.headers = headers;
@@ -547,7 +548,8 @@ int rt_host_open(const struct rt_host_config *config,
     host->timers = rt_timers_open(host->loop);
     host->metrics = rt_metrics_create();
     byte_streams_init(&host->streams, host->loop, SEND_TIMEOUT_MS, on_stream_gone, host);
-    /* rt_host_get() relies on this view being the first. */
+    /* Create the core's view before any other view. rt_host_get() relies on this
+     * order. */
     (void)rt_host_view(host, NULL);
     *out = host;
     return 0;

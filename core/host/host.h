@@ -37,8 +37,9 @@ const struct mu_host *rt_host_get(struct rt_host *host);
 /* Create a view whose log lines carry the plugin's name. The name is copied. The view
  * lives as long as the host. */
 const struct mu_host *rt_host_view(struct rt_host *host, const char *plugin);
-/* Call cb when no job of work() is running. Call this before you destroy an object that a
- * job or its done() still uses. Only one caller may wait at a time. */
+/* Wait until no job of work() is running, then call cb. Use this function before you
+ * destroy an object that a job or its done() still uses. Only one caller may wait at a
+ * time. */
 void rt_host_wait_for_work(struct rt_host *host, mu_cb cb, void *arg);
 /* Wait for running work, close all handles, free the host, then call cb. Every inbox and
  * journal must be closed or closing. */

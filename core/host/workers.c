@@ -204,5 +204,7 @@ void workers_close(struct workers *w, mu_cb cb, void *arg)
     w->is_closing = true;
     uv_cond_broadcast(&w->wake);
     uv_mutex_unlock(&w->lock);
-    (void)uv_async_send(&w->news); /* needed if there is no thread */
+    /* A thread wakes the loop when it ends. Wake the loop here too, because there may be
+     * no threads. */
+    (void)uv_async_send(&w->news);
 }

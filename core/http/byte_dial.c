@@ -123,8 +123,8 @@ static void deliver(struct dial *d)
         d->is_over = true;
         byte_stream_attach(d->stream, &k);
     }
-    /* The stream has a descriptor of its own, so the handle is of no use, whether the
-     * attempt has worked or not. */
+    /* Close the handle in any case. After a success, the stream has a descriptor of its
+     * own and does not need the handle. */
     end_attempt(d, status);
 }
 
@@ -311,7 +311,7 @@ static void on_stream_gone(void *arg)
     if (d->found != NULL && uv_is_closing((uv_handle_t *)&d->tcp) == 0) {
         end_attempt(d, -ECANCELED);
     } else if (d->found == NULL) {
-        /* If the look-up runs already, it cannot be cancelled, and ends later. */
+        /* A look-up that is already running cannot be cancelled. It ends later. */
         (void)uv_cancel((uv_req_t *)&d->request);
     }
 }
@@ -379,7 +379,8 @@ int byte_dial(struct byte_streams *set,
     d->host = mu_steal(&host);
     d->tls = set->tls;
     d->stream = byte_stream_wait(set, timeout_ms, events, arg, on_stream_gone, d);
-    /* The user may close the stream while a look-up runs that cannot be cancelled. */
+    /* Hold the stream, because the user may close it during a look-up that cannot be
+     * cancelled. */
     byte_stream_hold(d->stream);
     *out = d->stream;
     if (d->found != NULL) {

@@ -100,9 +100,9 @@ int byte_output_go_on(struct byte_output *o)
     return status;
 }
 
-/* Sending at once saves a copy and a loop iteration. The caller must not pass data that
- * would overtake the bytes in o->out. Returns the number of bytes that the socket has
- * taken, or a negative code. */
+/* Try to send data at once, which saves a copy and a loop iteration. The caller must not
+ * pass data that would overtake the bytes in o->out. Returns the number of bytes that the
+ * socket has taken, or a negative code. */
 static ssize_t try_now(struct byte_output *o, const char *data, size_t len)
 {
     if (o->io == NULL || o->is_sending || len == 0) {

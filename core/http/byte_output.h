@@ -2,8 +2,8 @@
  * what a failure means.
  *
  * Bytes that are written before there is a connection wait here. If the connection uses
- * TLS, the bytes are encrypted as soon as they can be, so all sizes are those on the
- * wire. Loop thread only. */
+ * TLS, the bytes are encrypted as early as possible, so all sizes count encrypted bytes.
+ * Loop thread only. */
 #ifndef MU_HTTP_BYTE_OUTPUT_H
 #define MU_HTTP_BYTE_OUTPUT_H
 
@@ -16,11 +16,11 @@ struct tls_session;
 struct byte_output {
     uv_stream_t *io;         /* NULL: there is no connection yet */
     struct tls_session *tls; /* belongs to the stream; NULL: none */
-    /* libuv sends the bytes in `flight`. Later ones gather in `out`. */
+    /* `flight` holds the bytes that libuv is sending. Later bytes wait in `out`. */
     struct mu_buf out, flight;
     uv_write_t req;
     bool is_sending;
-    uint64_t given; /* bytes that libuv has got so far */
+    uint64_t given; /* bytes that were passed to libuv so far */
     /* Called when the socket has taken all of `flight`, or with a negative status if the
      * write has failed. The owner calls byte_output_go_on() to send the remaining
      * bytes. */
@@ -52,7 +52,7 @@ size_t byte_output_unsent(const struct byte_output *o);
 uint64_t byte_output_taken(const struct byte_output *o);
 /* Append all bytes that the socket has not taken. */
 void byte_output_copy_unsent(const struct byte_output *o, struct mu_buf *to);
-/* Forget the bytes that libuv does not have yet. */
+/* Discard the bytes that have not been passed to libuv yet. */
 void byte_output_drop(struct byte_output *o);
 
 #endif

@@ -261,7 +261,7 @@ static void on_send_failed(struct mu_stream *s, int status)
     }
 }
 
-/* Watch whether the other side takes the unsent bytes. */
+/* While bytes are unsent, schedule a check that the other side still reads them. */
 static void note_progress(struct mu_stream *s)
 {
     if (byte_stream_unsent(s) == 0) {
@@ -426,8 +426,8 @@ void byte_stream_pause(struct mu_stream *s, bool is_paused)
         ask_turn(s);
     }
     update_reading(s);
-    /* After a failed write, on_send_failed() leaves it to a read to detect the end of the
-     * connection. A paused stream does not read, so report the end here. */
+    /* After a failed write, on_send_failed() expects a later read to detect the end of
+     * the connection. A paused stream does not read, so report the end here. */
     if (s->is_broken && !s->is_reading) {
         set_over(s, -EPIPE, mu_strerror(-EPIPE));
     }
@@ -489,10 +489,10 @@ static void settle(struct mu_stream *s)
     arm(s);
 }
 
-/* Return whether to keep waiting for the peer to read our unsent bytes. The peer of an
- * open stream only has to be alive, because a person may have paused a terminal, and the
- * stream's user can close the stream at any time. After the user has closed the stream,
- * only this function limits the wait, so the peer must make progress. */
+/* Return whether to keep waiting for the peer to read our unsent bytes. While the stream
+ * is open, the peer only has to be alive, because a person may have paused a terminal.
+ * The stream's user can end this wait by closing the stream. After the close, only this
+ * function limits the wait, so the peer must make progress. */
 static bool may_go_on(const struct mu_stream *s)
 {
     int fd = -1;
@@ -756,8 +756,8 @@ void byte_streams_init(struct byte_streams *set,
         .arg = arg,
     };
     mu_list_init(&set->list);
-    /* Decrypted data is shorter than the encrypted data. But a read can complete a TLS
-     * record from an earlier read, so READ_MAX is not enough. */
+    /* One read can complete a TLS record that began in an earlier read, so the decrypted
+     * data can exceed READ_MAX. */
     mu_buf_init(&set->plain, (size_t)READ_MAX * 4);
 }
 

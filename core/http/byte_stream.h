@@ -28,9 +28,9 @@ struct byte_streams {
     struct uv_loop_s *loop;
     struct mu_list list;
     size_t count; /* open, waiting and closing streams */
-    /* The interval of the check that runs while bytes are unsent. For an open stream, the
-     * peer must still be alive. After the user has closed the stream, the peer must keep
-     * reading. If the check fails, the connection is dropped. */
+    /* While bytes are unsent, the peer is checked at this interval. As long as the stream
+     * is open, the peer only has to be alive. After the user has closed the stream, the
+     * peer must keep reading. If the check fails, the connection is dropped. */
     uint64_t send_timeout_ms;
     uint64_t bytes_in, bytes_out, stalled;
     /* All streams share these two buffers for the input before and after decryption. */
@@ -106,9 +106,9 @@ void byte_stream_fail(struct mu_stream *s, int status, const char *why);
  * yet. */
 int byte_stream_release(struct mu_stream *s, struct byte_socket *k);
 
-/* Use this if the other side is a client whose unread input does not matter once the
- * client has disconnected. A disconnect then ends the stream within a few seconds, even a
- * paused stream. */
+/* Make a disconnect of the client end the stream within a few seconds, even if the stream
+ * is paused. Use this function if the client's unread input does not matter after a
+ * disconnect. */
 void byte_stream_end_with_client(struct mu_stream *s);
 /* Run cb when the stream is closed, in all cases. */
 void byte_stream_on_end(struct mu_stream *s, mu_cb cb, void *arg);

@@ -37,7 +37,8 @@ static void on_handle_closed(struct curl_loop *l)
     mu_cb cb = l->close_cb;
     void *arg = l->close_arg;
     free(l);
-    /* libcurl counts these calls, so other users of libcurl are not affected. */
+    /* libcurl counts the calls of its global init and cleanup functions, so other users
+     * of libcurl are not affected. */
     curl_global_cleanup();
     cb(arg);
 }
@@ -55,8 +56,8 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     struct watch *w = poll->data;
     struct curl_loop *l = w->owner;
     int flags = 0;
-    /* libcurl knows which transfer uses the socket, so let it find out what has
-     * happened. */
+    /* Only report a poll error to libcurl. libcurl knows which transfer uses the socket,
+     * and finds the cause itself. */
     if (status < 0) {
         flags = CURL_CSELECT_ERR;
     } else {
@@ -158,8 +159,8 @@ int curl_loop_create(uv_loop_t *loop,
     (void)uv_timer_init(loop, &l->timer); /* always 0 */
     l->timer.data = l;
     l->open_handles = 1;
-    /* Without CURLMOPT_MAXCONNECTS, libcurl would keep more idle connections the more
-     * transfers run. */
+    /* Without CURLMOPT_MAXCONNECTS, libcurl's limit for idle connections would grow with
+     * the number of transfers. */
     CURLMcode status = curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, on_socket);
     status = status != 0 ? status : curl_multi_setopt(multi, CURLMOPT_SOCKETDATA, l);
     status = status != 0

@@ -43,8 +43,8 @@ static struct mu_http_call *call_of(struct mu_list *node)
 /* Take the call out of libcurl and call its on_done. */
 static void end_call(struct http_client *c, struct mu_http_call *call, CURLcode result)
 {
-    /* http_call_end() frees the easy handle, which must have left the multi handle
-     * before. */
+    /* Remove the easy handle from the multi handle first, because http_call_end() frees
+     * the easy handle. */
     if (call->state == CALL_RUNNING) {
         CURLMcode status = curl_multi_remove_handle(curl_loop_multi(c->curl), call->easy);
         MU_ASSERT(status == CURLM_OK);
@@ -55,7 +55,7 @@ static void end_call(struct http_client *c, struct mu_http_call *call, CURLcode 
     http_call_end(call, result);
 }
 
-/* End a single cancelled call, because its on_done may change the list. */
+/* End only one cancelled call, because its on_done may change the list of calls. */
 static bool end_one_cancelled(struct http_client *c)
 {
     mu_list_foreach (node, &c->calls) {

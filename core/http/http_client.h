@@ -1,7 +1,7 @@
 /* The HTTP client. It runs libcurl's multi interface in the process's libuv loop.
  *
- * <muster/http.h> describes requests and answers. Connections, also those to unix
- * sockets, are kept open and used again. The client follows redirects only if the request
+ * <muster/http.h> describes requests and answers. Connections are kept open and reused,
+ * including connections to unix sockets. The client follows redirects only if the request
  * has MU_HTTP_FOLLOW, and uses the proxies from the environment only if the request has
  * MU_HTTP_PROXY. The client never waits for "100 Continue". Loop thread only. All
  * callbacks come from the loop, never inside a call to one of these functions. */
@@ -41,8 +41,8 @@ MU_NODISCARD int http_client_request(struct http_client *c,
                                      const struct mu_http_ask *ask,
                                      struct mu_http_call **out_call,
                                      struct mu_error *err);
-/* Cancel a call. on_done follows with -ECANCELED, and no other callback does. call may be
- * NULL, and cancelling twice is allowed. */
+/* Cancel a call. The only callback that still runs is on_done, with -ECANCELED. call may
+ * be NULL, and cancelling twice is allowed. */
 void http_client_cancel(struct mu_http_call *call);
 /* Cancel all calls. The on_done of each call still runs. Then close all connections, free
  * c and call cb. */

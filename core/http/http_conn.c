@@ -41,8 +41,9 @@ static uint64_t now_ms(const struct http_conn *c)
 
 static void on_timer(uv_timer_t *t);
 
-/* Make the timer fire no later than `at`. A timer that is set to an earlier time stays,
- * which saves a restart for every request. on_timer() then sets the timer again. */
+/* Make the timer fire no later than `at`. If the timer is already set to an earlier time,
+ * leave it unchanged. This saves a restart for every request. When the timer fires too
+ * early, on_timer() sets it again. */
 static void arm(struct http_conn *c, uint64_t at)
 {
     if (at == MU_NEVER_MS || (c->timer_due <= at && c->timer_due != MU_NEVER_MS)) {
@@ -98,7 +99,7 @@ void http_conn_set_keeper(struct http_conn *c, uint64_t keeper)
 {
     c->keeper = keeper;
     if (c->state == CONN_IDLE) {
-        move(c, CONN_IDLE); /* for the deadline */
+        move(c, CONN_IDLE); /* update the deadline */
     }
 }
 
@@ -206,8 +207,8 @@ static bool is_cut_by_close(const struct http_conn *c)
 }
 
 /* Tell a TLS client that we close the connection on purpose (close_notify). Do not send
- * it while older bytes wait for the socket, because the close will discard those
- * bytes. */
+ * this message while older bytes wait for the socket, because the close will discard
+ * those bytes. */
 static void say_goodbye(struct http_conn *c)
 {
     if (c->tls == NULL || !c->has_io || c->is_broken ||
@@ -226,8 +227,8 @@ void http_conn_close(struct http_conn *c)
     if (c->state == CONN_CLOSED) {
         return;
     }
-    /* Count the connection as closed now. libuv closes the descriptor at once, only the
-     * callback comes later. */
+    /* Count the connection as closed now. libuv closes the descriptor at once, although
+     * the close callback runs later. */
     c->server->stats.adopted_open -= c->is_adopted ? 1 : 0;
     http_share_sub(c->address, HTTP_RESOURCE_CONNECTIONS, 1);
     if (c->counted) {
@@ -469,7 +470,8 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
         return; /* closed, or taken over by a handler */
     }
     if (news == HTTP_TLS_FAILED) {
-        /* Closing at once could destroy the alert that tells the client why. */
+        /* If we closed at once, the client could lose the TLS alert that explains the
+         * failure. */
         c->linger = true;
         mu_buf_clear(&c->out);
         http_conn_finish(c);
@@ -599,11 +601,11 @@ void http_conn_feed(struct http_conn *c, const char *data, size_t len)
     http_conn_update_reading(c);
 }
 
-/* The client may have shut only its sending side, and still wait for the answer. So a
- * finite stream continues. If the client has really gone, the next write fails. If the
- * answer has not begun, the exchange continues unless the handler has set on_close to
- * learn about disconnects. An endless stream ends, because it is of use only while the
- * client is there. */
+/* The client may have shut only its sending side, and may still wait for the answer. So a
+ * finite stream continues. If the client has really disconnected, the next write fails.
+ * An exchange whose answer has not begun also continues, unless the handler has set
+ * on_close to learn about disconnects. An endless stream ends, because it is useful only
+ * while the client is connected. */
 bool http_conn_outlives_eof(const struct http_conn *c)
 {
     const struct mu_http_exchange *x = &c->x;
@@ -656,7 +658,8 @@ void http_conn_finish(struct http_conn *c)
     move(c, CONN_FLUSH);
     (void)http_conn_flush(c); /* a failure closes the connection */
     if (c->tls != NULL && c->state != CONN_CLOSED) {
-        /* close_notify behind the answer shows the client that the answer is complete. */
+        /* The TLS message close_notify after the answer shows the client that the answer
+         * is complete. */
         const struct mu_buf *encrypted = http_tls_finish(c);
         if (http_conn_write_wire(c, encrypted->data, encrypted->len) < 0) {
             http_conn_close(c);
@@ -680,7 +683,7 @@ void http_conn_exchange_done(struct http_conn *c)
     }
     if (!c->keep_alive || c->server->stopping) {
         if (!c->processing) {
-            http_parse_trim(c); /* otherwise process() does it */
+            http_parse_trim(c); /* if process() is running, it trims later */
         }
         http_conn_finish(c);
         return;

@@ -5,9 +5,9 @@
  * http_conn_close() only asks libuv to close the handles. The memory is freed in the last
  * close callback or later, never while another callback is running.
  *
- * When the connection closes, a handler may still owe its answer. Unless the handler has
- * set on_close, it can still answer later. So the closed connection stays allocated, as
- * an "orphan" in a list of the server, until the handler answers. */
+ * When the connection closes, a handler may still owe its answer. A handler that has not
+ * set on_close can still answer later. So the closed connection stays allocated, as an
+ * "orphan" in a list of the server, until the handler answers. */
 #ifndef MU_HTTP_HTTP_CONN_H
 #define MU_HTTP_HTTP_CONN_H
 
@@ -31,7 +31,9 @@ enum {
     HTTP_UNSENT_HIGH = 256 * 1024, /* no new request while more than this is unsent */
     HTTP_COALESCE_MAX = 16 * 1024, /* small stream pieces are collected up to this size */
     HTTP_LINGER_MS = 5000,         /* time for the client to read an early answer */
-    HTTP_BODY_SMALL = 16 * 1024,   /* up to this size, buffers are kept and not counted */
+    /* A body of up to this size does not count towards max_bodies, and its buffer is kept
+     * for the next request. */
+    HTTP_BODY_SMALL = 16 * 1024,
     HTTP_ANSWER_SMALL = 64 * 1024, /* smaller answers are sent in spite of max_unsent */
 };
 
@@ -82,14 +84,14 @@ enum http_deferred {
     DEFER_FLUSH = 1,  /* send the bytes in `out` */
     DEFER_RESUME = 2, /* process the bytes in `pending` */
     DEFER_DRAIN = 4,  /* call drain_cb if it is due */
-    /* Close the connection: the client had already gone, or the server was stopping, when
-     * on_close was set or a stream began. */
+    /* Close the connection. This bit is used if a handler sets on_close or begins a
+     * stream too late: the client has already disconnected, or the server is stopping. */
     DEFER_CLOSE = 8,
 };
 
-/* What the first byte of a client may be. */
+/* The protocols that a client may use. Its first byte shows which protocol it speaks. */
 enum http_first_byte {
-    FIRST_BYTE_SEEN, /* it has arrived, or it does not matter */
+    FIRST_BYTE_SEEN, /* the first byte has arrived, or does not matter */
     FIRST_BYTE_TLS,  /* only TLS is allowed */
     FIRST_BYTE_ANY,  /* TLS, or a plain request */
 };
@@ -186,7 +188,8 @@ struct http_conn {
     struct mu_http_header *headers;
     size_t header_count, header_cap;
     struct mu_buf body, inflated;
-    size_t body_held; /* the part of server->bodies_held for these two */
+    /* The bytes of `body` and `inflated` that are counted in server->bodies_held. */
+    size_t body_held;
     struct mu_buf params_text;
     struct mu_buf principal; /* request.principal; empty: none */
     const char *params[HTTP_ROUTE_HOLES_MAX];

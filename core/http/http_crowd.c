@@ -243,7 +243,8 @@ const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken)
     *t = (struct http_taken){.listener = c->listener,
                              .address = http_share_hold(c->address),
                              .client = http_share_hold(c->client)};
-    /* The stream is still charged to the address as a connection. */
+    /* After the takeover, the stream still counts as a connection of the client's
+     * address. */
     http_share_add(t->address, HTTP_RESOURCE_CONNECTIONS, 1);
     *out_taken = t;
     return NULL;

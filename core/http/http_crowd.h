@@ -4,8 +4,8 @@
  * The last eighth of all connections is a reserve. When a new connection would use the
  * reserve, the server closes an old connection that waits for a request. If there is no
  * such connection, the new connection is served only if its request is a health check or
- * comes from an agent or another master. Half of the reserve is also for clients that
- * hold few connections (http_share.h). All other clients get 503. While connections run
+ * comes from an agent or another master. Clients that hold few connections may also use
+ * half of the reserve (http_share.h). All other clients get 503. While connections run
  * short, the log names the limit at most once a minute. Endless answers, such as events
  * and the output of tasks, stay open for days, so each port limits the number of such
  * answers. */
@@ -34,11 +34,12 @@ const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken);
 void http_crowd_give_back(struct http_taken *t);
 /* Call this when the exchange ends. */
 void http_crowd_leave(struct http_conn *c);
-/* Keep the connection of this exchange open while it is idle. This is for a client that
- * assumes the server has died when its connection closes. Such a client does not read its
- * answers, so its requests are still served after it has disconnected. Call this before
- * the answer. keeper identifies the client, and is not 0. Each keeper has only one kept
- * connection, so its previous kept connection becomes an ordinary connection again. */
+/* Keep the connection of this exchange open while it is idle. Some clients need this,
+ * because they assume that the server has died when their connection closes. Such a
+ * client does not read its answers, so its requests are still served after it has
+ * disconnected. Call this before the answer. keeper identifies the client, and is not 0.
+ * Each keeper has only one kept connection, so its previous kept connection becomes an
+ * ordinary connection again. */
 void http_crowd_keep(struct mu_http_exchange *x, uint64_t keeper);
 /* Call `lost` when this connection has ended while it had a keeper. By that time, all
  * requests of the connection have reached their handlers. arg must outlive the server's

@@ -157,9 +157,10 @@ static void answer_error(struct http_conn *c,
                          const char *text,
                          const struct mu_http_header *more);
 
-/* Returns the error message if the answer must be refused because too many bytes wait for
- * slow clients, else NULL. Only large answers to GET are refused, because a client that
- * has asked for a change must learn whether the change has worked. */
+/* Refuse an answer if too many bytes are waiting for slow clients. Returns the error
+ * message, or NULL if the answer may be sent. Only large answers to GET are refused,
+ * because a client that has asked for a change must learn whether the change has
+ * worked. */
 static const char *refuse_answer(struct http_conn *c, size_t len)
 {
     const struct http_server *s = c->server;
@@ -399,8 +400,8 @@ static void call_handler(struct http_conn *c, const struct http_route_match *m)
     m->handler(m->arg, &c->x, &c->x.request);
 }
 
-/* Refuse a request for a change or a protocol upgrade if a web page of another site has
- * sent the request. Returns whether the request was refused. */
+/* Refuse changes and protocol upgrades that a web page of another site requests. Returns
+ * whether the request was refused. */
 static bool refuse_foreign(struct http_conn *c)
 {
     const struct http_server *s = c->server;
@@ -680,7 +681,8 @@ static void maybe_drain(struct http_conn *c)
     if (x->state != EXCHANGE_STREAMING || x->drain_cb == NULL) {
         return;
     }
-    /* This function runs again when the last handle is closed. */
+    /* While the handles are closing, do nothing. This function runs again when the last
+     * handle is closed. */
     if (c->state == CONN_CLOSED && c->open_handles > 0) {
         return;
     }

@@ -100,7 +100,8 @@ static int open_socket(struct http_conn *c, int fd)
         return status;
     }
     c->has_io = true;
-    /* libuv must close the handle from here on, even if it cannot take the socket. */
+    /* The handle is initialized now. So it must be closed through libuv, even if libuv
+     * refuses the socket below. */
     c->open_handles++;
     c->io.handle.data = c;
     return is_tcp ? uv_tcp_open(&c->io.tcp, fd) : uv_pipe_open(&c->io.pipe, fd);
@@ -127,7 +128,7 @@ int http_server_adopt(struct http_server *s,
     c->is_adopted = true;
     s->stats.adopted_open++;
     status = open_socket(c, k.fd);
-    k.fd = status == 0 ? -1 : k.fd; /* the connection owns it now */
+    k.fd = status == 0 ? -1 : k.fd; /* on success, c owns the descriptor */
     c->tls = mu_steal(&k.tls);
     (void)snprintf(c->peer, sizeof(c->peer), "%s", peer);
     if (status == 0) {

@@ -206,5 +206,5 @@ void http_head_format(struct http_server *s,
     put_headers(out, h);
     put_framing(out, h);
     PUT_LITERAL(out, "\r\n");
-    MU_ASSERT(mu_buf_ok(out)); /* only a bug in a handler can cause this */
+    MU_ASSERT(mu_buf_ok(out)); /* only a handler's bug can overflow out */
 }

@@ -8,11 +8,12 @@
 /* A member that is 0 gets its default, which is the first value in its comment. A number
  * at the end of a comment is the HTTP status that a client gets beyond the limit. */
 struct http_server_config {
-    uint64_t idle_timeout_ms;   /* 60 s: keep-alive, between two requests */
-    uint64_t header_timeout_ms; /* 10 s: first byte of a request to its last header */
-    /* 30 s: without a new byte of the body. The whole body may take ten times as long. */
+    uint64_t idle_timeout_ms;   /* 60 s: idle time between two requests */
+    uint64_t header_timeout_ms; /* 10 s: from a request's first byte to its last header */
+    /* 30 s: the longest pause while a body arrives. The whole body may take ten times as
+     * long. */
     uint64_t body_timeout_ms;
-    uint64_t send_timeout_ms; /* 60 s: the client takes none of the unsent bytes */
+    uint64_t send_timeout_ms; /* 60 s: time in which a client reads no unsent byte */
     size_t max_connections;   /* 1024; 503 */
     /* A third of max_connections, for each listener; 503. */
     size_t max_event_streams;

@@ -89,8 +89,8 @@ void http_listener_welcome(struct http_conn *c)
         http_crowd_on_accept(c);
     } else if (c->state != CONN_CLOSED) {
         http_crowd_warn(s);
-        /* Each answer keeps a connection open for a while, so even the refusals need a
-         * limit. */
+        /* Each 503 answer keeps a connection open for a while, so even the number of
+         * these answers needs a limit. */
         if (s->refused_open > REFUSED_LINGER_MAX) {
             http_conn_close(c);
         } else {

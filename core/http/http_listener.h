@@ -10,7 +10,7 @@
 struct http_listener *http_listener_get(struct http_server *s, const char *name);
 void http_listener_close_sockets(struct http_server *s);
 /* Begin to serve a connected client. If there are too many connections, the client gets a
- * 503 or is closed at once. */
+ * 503 or is disconnected at once. */
 void http_listener_welcome(struct http_conn *c);
 /* Create a connection without a socket, for tests. Its answers go to sink. */
 struct http_conn *http_listener_open_detached(struct http_server *s,

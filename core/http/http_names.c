@@ -9,8 +9,8 @@
 
 enum { NAME_MAX_LEN = 253 }; /* RFC 1035, section 2.3.4, without the final dot */
 
-/* Nobody can register names below these in the public DNS: RFC 2606, 6761, 6762 and 8375,
- * and ICANN's decisions about .internal, .corp and .home. */
+/* Nobody can register names below these domains in the public DNS. See RFC 2606, 6761,
+ * 6762 and 8375, and ICANN's decisions about .internal, .corp and .home. */
 static const char *const private_domains[] = {
     "localhost", "local", "internal", "home.arpa", "test",
     "corp",      "home",  "lan",      "intranet",

@@ -3,7 +3,8 @@
  * After a browser has loaded a page from a site, the owner of the site can point the
  * site's name at 127.0.0.1 or at a master (DNS rebinding). For the browser, this server
  * is then the same site as the page. Only the host name in the request reveals the
- * attack. So a page may send changes only if an attacker cannot control its host name. */
+ * attack. So a page may send changes only if no attacker can control the page's host
+ * name. */
 #ifndef MU_HTTP_HTTP_NAMES_H
 #define MU_HTTP_HTTP_NAMES_H
 

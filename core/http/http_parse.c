@@ -40,8 +40,8 @@ static size_t held_by(const struct mu_buf *b)
 }
 
 /* Returns whether the body counts towards max_bodies. The request of an endless stream
- * stays in memory as long as the stream. If its body counted, the streams of thousands of
- * agents would use up the limit. */
+ * stays in memory as long as the stream. If the bodies of such requests were counted, the
+ * streams of thousands of agents would use up the limit. */
 static bool is_counted(const struct http_conn *c)
 {
     return c->x.state != EXCHANGE_STREAMING || c->x.bounded;
@@ -163,7 +163,7 @@ static int on_header_value(llhttp_t *p, const char *at, size_t len)
     return mu_buf_append(&c->head, at, len) == 0 ? 0 : HPE_USER;
 }
 
-/* Blanks behind a value are not part of it. */
+/* Blanks after a value are not part of the value. */
 static void trim_value(struct http_conn *c, struct http_span *value)
 {
     char *text = c->head.data + value->at;
@@ -267,9 +267,10 @@ static int check_framing(struct http_conn *c)
     const char *length =
         mu_http_header_get(c->headers, c->header_count, "content-length");
     if (te != NULL) {
-        /* If both headers are present, a proxy in front of us might follow a different
-         * header than we do, and so split the input into different requests. This is
-         * called request smuggling (RFC 9112, section 11.2). */
+        /* If a request has both Transfer-Encoding and Content-Length, a proxy in front of
+         * us might obey one header while we obey the other. The proxy would then split
+         * the input into requests differently than we do. This is called request
+         * smuggling (RFC 9112, section 11.2). */
         if (length != NULL) {
             return refuse(c, 400, "both Content-Length and Transfer-Encoding");
         }
@@ -340,7 +341,8 @@ static int on_headers_complete(llhttp_t *p)
 static int on_body(llhttp_t *p, const char *at, size_t len)
 {
     struct http_conn *c = conn_of(p);
-    /* A chunked body shows its size only while it arrives. */
+    /* The size of a chunked body is not known in advance, so check the limit while the
+     * body arrives. */
     if (mu_buf_append(&c->body, at, len) != 0) {
         return refuse_long_body(c);
     }

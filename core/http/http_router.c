@@ -201,7 +201,7 @@ static bool wins(const struct route *a, const struct route *b)
     return !a->has_tail && b->has_tail;
 }
 
-/* Insert r behind all routes with a higher or the same priority. */
+/* Insert r after all routes with a higher or the same priority. */
 static void insert(struct http_router *router, struct route *r)
 {
     if (router->count == router->cap) {
@@ -400,7 +400,8 @@ enum http_route_result http_router_match(const struct http_router *r,
     }
     int m = method_index(method);
     enum http_route_result result = match_exactly(r, m, path, len, out);
-    /* A slash at the end makes no difference, unless there is a route for it. */
+    /* Ignore a slash at the end of the path, unless a route matches the path with this
+     * slash. */
     if (result == HTTP_ROUTE_NO_PATH && len > 1 && path[len - 1] == '/') {
         result = match_exactly(r, m, path, len - 1, out);
     }

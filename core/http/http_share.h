@@ -25,9 +25,9 @@ struct http_share;
 
 /* Returns whether this path or target is for health checks, agents or other masters. */
 bool http_share_is_exempt(const char *target);
-/* Write the address without its port to out, which holds 64 bytes. Of an IPv6 address,
- * only the network is written (/64), because one customer of a provider has a whole
- * network. */
+/* Write the address without its port to out, which holds 64 bytes. For an IPv6 address,
+ * write only the /64 prefix, because an Internet provider gives a whole /64 network to
+ * each customer. */
 void http_share_address(const char *peer, char *out);
 
 /* Return a reference to the share of this client, and create the share if needed. Release
@@ -41,9 +41,9 @@ void http_share_sub(struct http_share *h, enum http_resource resource, size_t am
 size_t http_share_held(const struct http_share *h, enum http_resource resource);
 
 /* Decide whether the client may get `more` units of a resource. All clients together hold
- * `all` units, and the limit is `max`. Returns NULL if the client may. Otherwise, counts
- * the refusal and returns the message for a 503. The log names the client, once a minute
- * for each resource. */
+ * `all` units, and the limit is `max`. Returns NULL if the client gets the units.
+ * Otherwise, counts the refusal and returns the message for a 503. If the client itself
+ * holds too much, the log names the client, at most once a minute for each resource. */
 const char *http_share_refuse(struct http_conn *c,
                               const struct http_share *h,
                               enum http_resource resource,

@@ -4,9 +4,9 @@
 
 struct http_server;
 
-/* Complete the stop of the server, if it is stopping and its last connection and
- * listening socket are closed. No other function completes the stop, so call this
- * function whenever a connection or a listening socket has closed. */
+/* If the server is stopping, and all its connections and listening sockets are closed,
+ * complete the stop. No other function completes the stop, so call this function whenever
+ * a connection or a listening socket has closed. */
 void http_stop_check(struct http_server *s);
 
 #endif

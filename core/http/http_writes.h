@@ -7,9 +7,9 @@
 
 typedef void (*http_written_cb)(struct http_conn *c, int status);
 
-/* Copy `rest` bytes of bufs, after the first `skip` bytes, and let libuv send the copy.
- * cb runs later, even after http_conn_close(). If this function returns an error, cb
- * never runs. */
+/* Skip the first `skip` bytes of bufs, copy the next `rest` bytes, and let libuv send the
+ * copy. cb runs later, even after http_conn_close(). If this function returns an error,
+ * cb never runs. */
 int http_writes_add(struct http_conn *c,
                     const uv_buf_t *bufs,
                     size_t count,

@@ -331,9 +331,9 @@ bool tls_context_verifies_server(const struct tls_context *c)
 int tls_context_apply(const struct tls_context *c, SSL_CTX *client)
 {
     int status = set_rules(&c->settings, client, NULL);
-    /* A process that dies sends no close_notify, so do not treat that as a TLS error.
-     * HTTP itself shows whether an answer is complete, and libcurl then reports the same
-     * error as without TLS. */
+    /* A process that dies sends no close_notify, so do not treat a missing close_notify
+     * as a TLS error. HTTP itself shows whether an answer is complete, and libcurl then
+     * reports the same error as without TLS. */
     (void)SSL_CTX_set_options(client, SSL_OP_IGNORE_UNEXPECTED_EOF);
     return status < 0 ? status : use_identity_and_trust(&c->now, client, NULL);
 }

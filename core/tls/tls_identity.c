@@ -9,7 +9,7 @@
 
 #include "tls/openssl_library.h"
 
-/* A certificate has a few thousand bytes. */
+/* This limit is generous, because a certificate has only a few thousand bytes. */
 enum { FILE_MAX_BYTES = 4 * 1024 * 1024 };
 
 static int read_all(const char *path, struct mu_buf *out, struct mu_error *err)

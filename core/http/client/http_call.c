@@ -225,7 +225,8 @@ static int check_ask(const struct mu_http_ask *ask, struct mu_error *err)
         strspn(ask->method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ-") != strlen(ask->method)) {
         return mu_fail(err, MU_E_INVALID, "the method is not valid");
     }
-    /* A change must not be made at a server that the caller has not named. */
+    /* Only GET and HEAD may follow redirects. Other methods could change something on a
+     * server that the caller has not named. */
     if ((ask->bits & MU_HTTP_FOLLOW) != 0 && strcmp(ask->method, "GET") != 0 &&
         strcmp(ask->method, "HEAD") != 0) {
         return mu_fail(err, MU_E_INVALID, "redirects of a %s are not followed",
@@ -406,8 +407,8 @@ int http_call_create(struct http_client *client,
         timeout_of(ask->connect_timeout_ms != 0 ? ask->connect_timeout_ms
                                                 : CONNECT_TIMEOUT_MS));
     SET(call, CURLOPT_TIMEOUT_MS, timeout_of(ask->timeout_ms));
-    /* If a connection that is used again turns out to be dead, libcurl sends the request
-     * a second time. A new connection prevents that. */
+    /* If a reused connection turns out to be dead, libcurl sends the request a second
+     * time. A new connection prevents that. */
     if (ask->at_most_once) {
         SET(call, CURLOPT_FRESH_CONNECT, 1L);
         SET(call, CURLOPT_FORBID_REUSE, 1L);
