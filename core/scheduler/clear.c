@@ -25,7 +25,7 @@ static void clear_apps(struct scheduler *s)
 {
     mu_omap_foreach_safe (e, &s->apps) {
         struct sched_app *a = e->value;
-        /* This also takes the app out of the tree, and frees its service ports. */
+        /* This also removes the app from s->tree, and frees its service ports. */
         if (a->def != NULL) {
             app_define(s, a, NULL);
         }

@@ -14,8 +14,8 @@
 struct scheduler_effect *emit(struct scheduler *s, uint32_t type)
 {
     MU_VEC_PUSH_ZERO(s->out);
-    /* The pointer is valid until the next effect, because the list may move when it
-     * grows. */
+    /* The pointer is valid only until the next effect is emitted, because the list may be
+     * reallocated when it grows. */
     struct scheduler_effect *fx = &s->out->v[s->out->count - 1];
     fx->type = type;
     return fx;

@@ -54,7 +54,8 @@ check_queue(const struct scheduler *s, const struct sched_app *a, struct mu_erro
         return mu_fail(err, MU_E_INVALID,
                        "app '%.64s': wants %u, but the queue disagrees", a->id, e->want);
     }
-    /* Only the timer ends a delay. Without the timer, the app would wait for ever. */
+    /* Only the timer ends a launch delay. Without the timer, the app would wait for
+     * ever. */
     if (e->want > 0 && queue_is_delayed(s, a) && !mu_heap_has(&e->timer.node)) {
         return mu_fail(err, MU_E_INVALID, "app '%.64s': delayed without a timer", a->id);
     }
@@ -179,8 +180,8 @@ static int check_task(const struct scheduler *s,
     if (mu_omap_get(&t->app->tasks, t->id) != t) {
         return mu_fail(err, MU_E_INVALID, "task '%.64s' is not in its app", t->id);
     }
-    /* Only an answer of the registry ends these states. Without a commit, the task would
-     * stay in them for ever. */
+    /* A task leaves TASK_PREPARING, TASK_ENDED and KILL_DECIDED only when the registry
+     * answers a commit. Without a commit, the task would stay in its state for ever. */
     bool in_between = t->phase != TASK_LAUNCHED || t->kill == KILL_DECIDED;
     if (in_between && mu_map_get(stored, t->id) == NULL) {
         return mu_fail(err, MU_E_INVALID, "task '%.64s' waits for no commit", t->id);
@@ -242,7 +243,7 @@ static int check_ports(const struct scheduler *s, struct mu_error *err)
                : mu_fail(err, MU_E_INVALID, "service ports are counted wrongly");
 }
 
-/* No app's id may be a group of another app. */
+/* An app's id must not also be the id of a group that contains another app. */
 static int check_tree(const struct scheduler *s, struct mu_error *err)
 {
     mu_omap_foreach (e, &s->tree) {
@@ -267,7 +268,7 @@ static int check_asking(const struct scheduler *s, struct mu_error *err)
                : 0;
 }
 
-/* Check the indexes that save requests from iterating over all apps. */
+/* Check the indexes. They exist so that requests need not iterate over all apps. */
 static int check_index(const struct scheduler *s, struct mu_error *err)
 {
     size_t with_tasks = 0, waiting = 0, ready = 0, in_needs = 0;
@@ -287,7 +288,8 @@ static int check_index(const struct scheduler *s, struct mu_error *err)
     mu_omap_foreach (e, &s->needs) {
         const struct need *n = e->value;
         in_needs += n->count;
-        /* Only placement_run() holds needs, and it releases them before the step ends. */
+        /* Only placement_run() holds references to a need (matching/needs.h), and it
+         * releases them before the step ends. */
         if (n->count == 0 || n->holders != 0) {
             return mu_fail(err, MU_E_INVALID, "a need without apps: '%.64s'", n->key);
         }
@@ -300,7 +302,8 @@ static int check_index(const struct scheduler *s, struct mu_error *err)
 
 int scheduler_check(const struct scheduler *s, struct mu_error *err)
 {
-    /* While the records are being loaded, the tables do not fit together yet. */
+    /* While the records are being loaded, the tables are not consistent with each other
+     * yet. */
     if (s->state != SCHED_READY) {
         return 0;
     }

@@ -79,12 +79,12 @@ struct scheduler {
 
     /* Launching the missing instances of apps: the files in launch/. */
     struct launch_queue queue;
-    struct mu_omap needs; /* what the ready apps need of an offer: matching/needs.h */
+    struct mu_omap needs; /* ready apps, grouped by what they need: matching/needs.h */
     struct demand demand;
-    struct sched_offers offers; /* that arrived in this step */
+    struct sched_offers offers; /* the offers that arrived in this step */
     struct launches launches;
 
-    struct homes homes; /* of resident apps: homes/homes.c and homes/settle.c */
+    struct homes homes; /* reserved resources and volumes: homes/homes.h */
 
     struct commands commands;
     struct mu_omap groups, callbacks; /* name -> int64_t version_ms: commands/marks.h */

@@ -131,8 +131,8 @@ void scheduler_destroy(struct scheduler *s)
 
 static void stop(struct scheduler *s)
 {
-    /* The link may be up although the scheduler is stopped, so this comes before the
-     * check of the state. */
+    /* The link may be up although the scheduler is stopped, so reset the link before
+     * checking the scheduler's state. */
     if (s->link != LINK_DOWN) {
         s->link = mu_sm_move(&link_sm, s->link, LINK_DOWN);
     }
@@ -161,7 +161,7 @@ static void give_up(struct scheduler *s, const char *why)
     (void)emit(s, SCHED_FX_ABDICATE);
 }
 
-/* Why the registry has failed. */
+/* Return the reason why the request to the registry failed. */
 static const char *reason_of(const struct scheduler_event *ev)
 {
     return ev->text != NULL && ev->text[0] != '\0' ? ev->text : mu_strerror(ev->status);
@@ -206,8 +206,8 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
         reconcile_unsure(s);
         return;
     case TIMER_SCALE:
-        /* Surplus tasks may be killed from this moment on, so look at every app. As in
-         * Marathon, the scheduler repeats this at regular intervals. */
+        /* Surplus tasks may be killed from this moment on, so check every app. As in
+         * Marathon, the scheduler repeats this check at regular intervals. */
         s->may_kill_surplus = true;
         mu_omap_foreach (e, &s->apps) {
             app_mark_dirty(s, e->value);
@@ -354,9 +354,9 @@ static void converge(struct scheduler *s)
     }
 }
 
-/* Commands and launches change apps again, so converge after each. The last two calls
- * tell the registry and the master about the result of the whole step, so nothing may
- * change after them. */
+/* Commands and launches change apps, so converge() runs again after commands_run() and
+ * after offers_settle(). store_flush() and demand_settle() send the result of the whole
+ * step to the registry and the master, so these two calls must come last. */
 static void settle(struct scheduler *s)
 {
     converge(s);

@@ -1,5 +1,5 @@
-/* The app scheduler as a pure machine: events in, effects out. The master sees an
- * ordinary framework. Users see Marathon's apps and deployments.
+/* The app scheduler as a pure state machine: events go in, and effects come out. The
+ * master sees an ordinary framework. Users see Marathon's apps and deployments.
  *
  * The machine is STOPPED, LOADING (it reads the registry) or READY. The link to the
  * master has states of its own (states.h). A command is answered when the registry has
@@ -78,7 +78,7 @@ enum scheduler_record_kind {
 struct scheduler_container {
     char *name;
     uint32_t state;   /* of its task */
-    int64_t since_ms; /* wall clock: when it got this state */
+    int64_t since_ms; /* wall time at which it entered this state */
     char *message;    /* of the update that set the state; NULL: none */
     /* The uuid of the status update that the registry is storing right now. This member
      * is not part of the stored record. */
@@ -104,7 +104,7 @@ struct scheduler_task_record {
      * results until the task's agent has registered again. */
     struct mu_check_results results;
     struct scheduler_containers containers; /* of an instance of a pod */
-    struct mu_uuid home_id; /* of an instance of a resident app; empty: none */
+    struct mu_uuid home_id; /* see homes/homes.h; empty: no persistent volumes */
 };
 /* The change that a deployment makes to one app. */
 struct scheduler_change {
@@ -112,7 +112,7 @@ struct scheduler_change {
      * struct owns. `from` is NULL for a new app, and `to` for a deleted one. */
     const struct mu_app *from, *to;
     char *app_id;
-    /* Replace the tasks although they run the wanted configuration. */
+    /* Replace the tasks even if they run the wanted configuration. */
     bool restart;
     /* The versions of `from` and `to`, or 0 if there is no such definition. The stored
      * deployment contains only these numbers. The definitions are in the
@@ -273,7 +273,8 @@ void scheduler_step(struct scheduler *s,
 /* Return the monotonic time at which the next timer is due. If no other event arrives by
  * then, the driver must send SCHED_EV_TICK. Returns MU_NEVER_MS if no timer is set. */
 uint64_t scheduler_deadline_ms(const struct scheduler *s);
-/* Check the rules that must hold between two steps. For tests; it is slow. */
+/* Check the rules that must hold between two steps. The check is slow and is meant for
+ * tests. */
 int scheduler_check(const struct scheduler *s, struct mu_error *err);
 
 /* Call cb for each row of a query. `type` is in the range from MU_Q_APPS to
@@ -285,7 +286,8 @@ int scheduler_query(const struct scheduler *s,
                     const char *key,
                     mu_row_cb cb,
                     void *arg);
-/* The place of the last row of MU_Q_APP_TASKS that was read. Zeroed: none yet. */
+/* The position of the last row of MU_Q_APP_TASKS that was read. A zeroed struct means
+ * that no row was read yet. */
 struct scheduler_task_place {
     char app_id[MU_APP_ID_MAX];
     char task_id[MU_ID_MAX];

@@ -27,8 +27,8 @@ enum task_phase {
 enum kill_state {
     KILL_NONE,
     KILL_DECIDED, /* the registry is storing the decision */
-    /* The decision is durable. KILL may be sent, because the next leader would send it
-     * too. */
+    /* The decision is durable. KILL may be sent, because after a failover the next leader
+     * would continue the kill. */
     KILL_STORED,
     KILL_STATE_COUNT
 };

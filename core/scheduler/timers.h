@@ -14,7 +14,7 @@ struct scheduler;
 enum sched_timer_kind {
     TIMER_TASK = 1,
     TIMER_APP,  /* end of a launch delay */
-    TIMER_WALK, /* a restart may scan all tasks of an app again */
+    TIMER_WALK, /* end of a pause between task scans: deployments/converge.c */
     TIMER_RECONCILE,
     TIMER_UNSURE,
     TIMER_SCALE,

@@ -228,8 +228,8 @@ int scheduler_read_tasks(const struct scheduler *s,
     if (s->state != SCHED_READY) {
         return not_ready(s);
     }
-    /* Both tables are sorted by id, so the place is valid even if the app or the task is
-     * gone. */
+    /* Both tables are sorted by id, so reading can continue from the saved position even
+     * if that app or task has been removed. */
     const struct mu_omap_entry *e =
         app_id != NULL ? mu_omap_find(&s->with_tasks, app_id)
                        : mu_omap_lower_bound(&s->with_tasks, place->app_id);
@@ -313,7 +313,7 @@ static void show_queue(const struct scheduler *s,
         .count = e->want,
         .overdue = backoff_left(&e->backoff, now_ms) == 0,
         .delay_left_ms = backoff_left(&e->backoff, now_ms),
-        /* After a failover, instances may be starting that this leader has never
+        /* After a failover, an app may have starting instances that this leader never
          * queued. */
         .since_ms = e->since_ms != 0 ? e->since_ms : s->now.wall_ms,
         .offers_processed = counts.processed,

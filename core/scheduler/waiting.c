@@ -156,9 +156,9 @@ put_progress(const struct sched_app *a, const struct goal *g, struct mu_buf *out
     }
 }
 
-/* Return how long the master has sent no offer although the scheduler asks for offers.
- * Returns 0 if that time is below NO_OFFERS_MS, because the master may need a few seconds
- * after REVIVE to offer the free resources. */
+/* Return how long the scheduler has been asking for offers without receiving any. Returns
+ * 0 if that time is below NO_OFFERS_MS, because the master may need a few seconds after
+ * REVIVE to offer the free resources. */
 static uint64_t without_offers_ms(const struct scheduler *s, uint64_t now_ms)
 {
     const struct demand *d = &s->demand;
@@ -167,9 +167,9 @@ static uint64_t without_offers_ms(const struct scheduler *s, uint64_t now_ms)
     return is_asking && now_ms - since_ms >= NO_OFFERS_MS ? now_ms - since_ms : 0;
 }
 
-/* An app with persistent volumes can start an instance only in a home, on the agent that
- * has the volumes (homes/homes.h). Return a home of the app that has its volumes and
- * waits for a task, or NULL if there is none. */
+/* An app with persistent volumes can start an instance only in a home, which is the
+ * reserved resources and volumes on one agent (homes/homes.h). Return a home of the app
+ * that has its volumes and waits for a task, or NULL if there is none. */
 static const struct sched_home *awaited_home(const struct scheduler *s,
                                              const struct sched_app *a)
 {

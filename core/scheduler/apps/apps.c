@@ -104,7 +104,8 @@ const struct mu_app *app_version(const struct sched_app *a, int64_t version_ms)
 void app_add_version(struct sched_app *a, const struct mu_app *def)
 {
     size_t i = version_place(a, def->version_ms);
-    /* The registry has two records of the current version, and load.c adds both. */
+    /* The registry stores the current version twice, as the app and as a version. So
+     * store/load.c adds this version twice. */
     if (i < a->versions.count && a->versions.v[i]->version_ms == def->version_ms) {
         mu_app_unref(a->versions.v[i]);
         a->versions.v[i] = mu_app_ref(def);

@@ -67,7 +67,7 @@ static uint16_t reusable_port(const struct scheduler *s,
 static uint16_t lowest_free_port(const struct scheduler *s, const uint32_t *uses)
 {
     for (size_t i = 0; i < s->ports.range; i++) {
-        /* Several apps may have the same port, because people can choose the numbers
+        /* Several apps may have the same port, because users can choose the numbers
          * themselves. */
         if (uses[i] == 0) {
             return (uint16_t)(s->cfg.local_port_min + i);

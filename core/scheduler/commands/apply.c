@@ -70,7 +70,7 @@ static void apply_tree(struct scheduler *s, struct proposal *p)
     for (size_t i = 0; i < d->change_count; i++) {
         struct sched_app *a = app_make(s, d->changes[i].app_id);
         app_define(s, a, d->changes[i].to);
-        /* A restart forgets the failures of the tasks that it replaces. */
+        /* A restart replaces the tasks that failed, so reset the app's launch delay. */
         if (d->states[i].kind == MU_ACTION_RESTART) {
             queue_reset(s, a);
         }
@@ -101,8 +101,8 @@ static void begin_deployment(struct scheduler *s, struct proposal *p)
 
 /* Deployment d, which killed tasks with scale=true, is being undone, so its apps return
  * to their earlier number of instances. If a user kills one of the tasks with scale=true
- * once more, the app must lose an instance again. Clear is_scaled, so that this
- * happens. */
+ * once more, the app must lose an instance again. The flag is_scaled would prevent this
+ * second scale-down, so clear the flag. */
 static void forget_victims(struct scheduler *s, const struct deployment *d)
 {
     for (size_t i = 0; i < d->victims.count; i++) {
@@ -141,7 +141,8 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
         if (t != NULL) {
             task_kill(s, t, true);
             /* The registry may have stored an update of the task since the command began.
-             * That record says that the task is not killed, so write it again. */
+             * The record from that update does not mark the task as being killed, so
+             * write the record again. */
             store_task(s, t, false);
         }
     }

@@ -127,8 +127,9 @@ void proposal_committed(struct scheduler *s,
         proposal_apply(s, p);
     } else {
         mark_cancelled(s, p, false);
-        /* The homes stay, and the scheduler may have declined offers that contain them.
-         */
+        /* The commit failed, so the homes are not given up after all. Ask for offers
+         * again, because the scheduler may have declined offers that contain these homes
+         * during the commit. */
         s->demand.new_work = s->demand.new_work || p->given_up.count > 0;
         mu_auto_free char *why =
             mu_xasprintf("the registry could not store the change: %s", text);
@@ -228,7 +229,8 @@ void commands_run(struct scheduler *s)
             run_reset(s, c);
             break;
         case MU_CMD_ABDICATE:
-            /* The next leader does not know this command, so answer it at once. */
+            /* Answer before giving up leadership, because the next leader cannot answer
+             * this command. */
             (void)reply_begin(s, c->token, 0);
             (void)emit(s, SCHED_FX_ABDICATE);
             queued_command_free(c);

@@ -1,4 +1,4 @@
-/* Checks that the definition of a pod keeps the rules that the scheduler and the master
+/* Checks that the definition of a pod follows the rules that the scheduler and the master
  * rely on. The check changes no state. */
 #ifndef MU_SCHEDULER_POD_CHECK_H
 #define MU_SCHEDULER_POD_CHECK_H

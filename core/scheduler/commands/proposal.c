@@ -70,8 +70,8 @@ void proposal_add_change(struct proposal *p,
 
 void proposal_deploy_again(struct proposal *p, const struct mu_app *app)
 {
-    /* The definition stays the same. Only `restart` gives the deployment something to
-     * do. */
+    /* The definition stays the same. Without `restart`, the deployment would have nothing
+     * to do. */
     proposal_add_change(p, app->id, app, app);
     p->deployment->changes[p->deployment->change_count - 1].restart = true;
 }

@@ -76,8 +76,8 @@ void proposal_add_change(struct proposal *p,
                          const struct mu_app *to);
 /* Return true if the new deployment changes this app. */
 bool proposal_has_app(const struct proposal *p, const char *id);
-/* Deploy app without a new version, to replace the tasks that run another configuration.
- * Such tasks are left over from a deployment that was stopped. */
+/* Deploy `app` without a new version, to replace the tasks that run another
+ * configuration. Such tasks are left over from a deployment that was stopped. */
 void proposal_deploy_again(struct proposal *p, const struct mu_app *app);
 /* Call this when the app already has the definition that the command asks for. If a
  * deployment is still rolling out that definition, the client gets the id of that

@@ -186,8 +186,9 @@ static void undo(struct scheduler *s, struct proposal *p, const struct deploymen
             continue;
         }
         if (now != NULL && put_apps_changes_nothing(now, c->from)) {
-            /* The deployment was a restart. Instances that it has killed may be
-             * missing. */
+            /* The definition has not changed, so the deployment was a restart. The
+             * restart may have killed instances without replacing them yet, so deploy the
+             * app again. */
             proposal_deploy_again(p, now);
             continue;
         }
@@ -340,8 +341,8 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
 }
 
 /* A deployment that deletes an app destroys the app's volumes when the deployment ends. A
- * cancelled deployment never gets there. So give up the volumes here, unless the command
- * restores the app. */
+ * cancelled deployment never reaches its end. So give up the volumes here, unless the
+ * command restores the app. */
 static void give_up_deleted(const struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->cancelled.count; i++) {

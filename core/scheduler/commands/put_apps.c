@@ -68,8 +68,8 @@ static int check_constraints(const struct mu_app *app, struct outcome *o)
 
 /* Persistent volumes need reserved resources, and nothing can be reserved for the role
  * "*". A Muster master in the same process lets the framework add a second role (link.c).
- * The master of another process (cfg.has_own_checks) may be a Mesos master, so the
- * configured role must not be "*" in that case. */
+ * A master in another process (indicated by cfg.has_own_checks) may be a Mesos master, so
+ * the configured role must not be "*" in that case. */
 static int
 check_role(const struct scheduler *s, const struct mu_app *app, struct outcome *o)
 {

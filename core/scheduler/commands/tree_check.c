@@ -32,8 +32,8 @@ bool tree_is_below_app(const struct scheduler *s,
 }
 
 /* Return true if id is already a group, because an existing app below id remains after
- * the changes. A new app below id is not found here. That clash is found when
- * tree_check() calls tree_is_below_app() for the new app. */
+ * the changes. A new app below id is not found here. tree_check() finds that clash when
+ * it calls tree_is_below_app() for the new app. */
 static bool above_an_app(const struct scheduler *s,
                          const struct scheduler_change *changes,
                          size_t count,

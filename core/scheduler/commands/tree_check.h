@@ -7,7 +7,7 @@
 
 #include "scheduler/scheduler.h"
 
-/* Marathon's text for an id that is an app and a group. */
+/* Marathon's text for an id that names both an app and a group. */
 #define TREE_CLASH_TEXT "Groups and Applications may not have the same identifier."
 
 /* Returns 0, or MU_E_INVALID with the JSON path of the invalid member in *out_path.

@@ -86,8 +86,8 @@ static void select_task(struct selection *sel, struct sched_task *t, bool listed
     MU_VEC_PUSH(sel, item);
 }
 
-/* Kill instances until only `keep` are left. Victims that users named are killed in any
- * case. */
+/* Kill instances until only `keep` are left. Tasks that users asked to kill are always
+ * killed. */
 static void kill_surplus(struct scheduler *s,
                          struct sched_app *a,
                          const struct mu_app *def,
@@ -339,9 +339,10 @@ converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
     a->launch.only_checks_room = false;
 }
 
-/* A wipe kills only the tasks that users could see when the command began. A task whose
- * launch was being stored at that time is in a home that is given up. The volumes cannot
- * be destroyed until that task ends. */
+/* Kill the tasks whose home (homes/homes.h) is given up, because the volumes cannot be
+ * destroyed while a task uses them. A kill command with `wipe` misses a task whose launch
+ * was still being stored when the command began, because users could not see that task
+ * yet. */
 static void kill_wiped(struct scheduler *s, struct sched_app *a)
 {
     if (s->homes.given_up == 0) {

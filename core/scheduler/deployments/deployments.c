@@ -61,7 +61,7 @@ void deployment_record_end(const struct scheduler *s,
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct sched_app *a = app_get(s, c->app_id);
-        /* Only a deployment that deletes an app keeps a version. */
+        /* The registry has kept a version only if the deployment deletes the app. */
         bool kept = c->to == NULL && c->from != NULL;
         if (kept && (a == NULL || app_version(a, c->from->version_ms) == NULL)) {
             record_version(l, c->from, true);

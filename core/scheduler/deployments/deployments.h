@@ -20,7 +20,7 @@ struct deployment {
     struct scheduler_change *changes; /* sorted by id */
     struct change_state *states;      /* one per change */
     size_t change_count;
-    struct mu_strings victims; /* ids of tasks that users chose to be killed */
+    struct mu_strings victims; /* ids of tasks that users asked to kill */
     struct planner_plan plan;
     /* The number of the current step, beginning with 1. 0: no step has begun. */
     size_t current;

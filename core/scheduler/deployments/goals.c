@@ -58,15 +58,17 @@ static bool scale_is_done(const struct sched_app *a, const struct goal *g)
         tally_alive(&a->tally) > g->count + p.extra) {
         return false;
     }
-    /* The agent of an inactive instance may come back with the instance still running. So
-     * scaling to 0 is only done when the scheduler has given up these instances too. */
+    /* An inactive instance is on an agent that has been unreachable for a long time. That
+     * agent may come back with the instance still running. So scaling to 0 is only done
+     * when the scheduler has given up these instances too. */
     if (g->count == 0) {
         return tally_both(&a->tally, CLASS_INACTIVE) == 0;
     }
-    /* Two classes count as done although they are not up. CLASS_SICK was healthy earlier,
-     * so scaling need not wait for it to recover. CLASS_FRESH has just started and has no
-     * health checks. Scaling kills no working instance in exchange for a fresh one, so it
-     * need not wait to see whether the fresh instance stays up. */
+    /* Instances of two classes count as done although they are not up. A CLASS_SICK
+     * instance was healthy earlier, so scaling need not wait for it to recover. A
+     * CLASS_FRESH instance has just started and has no health checks. Unlike a restart,
+     * scaling does not replace working instances with fresh ones. So scaling need not
+     * wait to see whether a fresh instance keeps running. */
     uint32_t counted = tally_both(&a->tally, CLASS_UP) +
                        tally_both(&a->tally, CLASS_SICK) +
                        tally_both(&a->tally, CLASS_FRESH);

@@ -22,7 +22,7 @@ struct node {
     enum visit visit;
     uint32_t depth; /* length of the longest chain of dependencies */
     const char *id;
-    MU_VEC(const char *) deps; /* apps, groups expanded */
+    MU_VEC(const char *) deps; /* app ids; a group is replaced by its apps */
     size_t next;
 };
 
@@ -111,8 +111,8 @@ static const char *walk_from(struct walk *w, const char *id, bool find_cycle)
             continue;
         }
         top->next++;
-        /* An open node is still on the stack, so it depends on top. This dependency
-         * closes a cycle. */
+        /* An open node is still on the stack, so it depends on `top`. If `top` also
+         * depends on that node, the dependencies form a cycle. */
         if (dep->visit == VISIT_OPEN && find_cycle) {
             return dep->id;
         }
@@ -143,7 +143,8 @@ const char *planner_find_cycle(const struct planner_input *in)
     return found;
 }
 
-/* The action that a change needs in its layer. 0: none. */
+/* Return the action that a change needs in the step of its app's layer, or 0 if the
+ * change needs no action. */
 static uint32_t action_kind(const struct planner_input *in, size_t change)
 {
     const struct scheduler_change *c = &in->changes[change];

@@ -11,8 +11,8 @@ void rolling_limits(uint32_t n,
                     struct rolling_limits *out)
 {
     uint64_t min_healthy = ((uint64_t)n * upgrade->min_health_ppm + PPM - 1) / PPM;
-    /* A second instance could not use the volumes of a tied app, whatever its strategy
-     * allows. */
+    /* Only one instance may use a volume of a tied app. So a tied app gets no additional
+     * instances, whatever its upgrade strategy allows. */
     uint64_t max_over = tied ? 0 : upgrade->max_over_ppm;
     uint64_t max_capacity = (uint64_t)n * (PPM + max_over) / PPM;
     /* If both limits are equal, no instance could be killed or launched. Like Marathon,

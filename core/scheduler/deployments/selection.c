@@ -1,6 +1,6 @@
-/* See selection.h. To keep the instances evenly distributed, the instances per value of
- * each GROUP_BY field are counted again after each choice of a victim. This is simple,
- * and fast enough because there are few victims. */
+/* See selection.h. A group is the set of instances that have the same value in a GROUP_BY
+ * field. To keep the groups balanced, this file counts them again after each choice of a
+ * victim. This is simple, and fast enough because there are few victims. */
 #include "scheduler/deployments/selection.h"
 
 #include <stdlib.h>

@@ -1,9 +1,10 @@
 /* Chooses the instances to kill when an app has too many. Pure.
  *
  * Instances that a user named are killed first. The others are chosen so that every
- * GROUP_BY constraint stays evenly distributed. Where that leaves a choice, the instance
- * with the lowest rank is killed first. If the ranks are equal, the app's killSelection
- * decides whether the youngest or the oldest instance is killed first. */
+ * GROUP_BY constraint stays evenly distributed. If several instances are equally
+ * suitable, the instance with the lowest rank is killed first. If the ranks are equal,
+ * the app's killSelection decides whether the youngest or the oldest instance is killed
+ * first. */
 #ifndef MU_SCHEDULER_DEPLOYMENTS_SELECTION_H
 #define MU_SCHEDULER_DEPLOYMENTS_SELECTION_H
 

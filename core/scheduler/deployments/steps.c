@@ -188,8 +188,8 @@ static void enter_step(struct scheduler *s, struct deployment *d)
             app_mark_dirty(s, a);
         }
     }
-    /* The step may be done already, for example after a failover. Then no task changes,
-     * so nothing else would mark the deployment as dirty. */
+    /* The step may be done already, for example after a failover. In that case no task
+     * will change, so nothing else would mark the deployment as dirty. */
     deployment_mark_dirty(s, d);
 }
 
@@ -238,8 +238,8 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
         return;
     }
     emit_log(s, MU_INFO, "deployment done: deployment=%s", d->id.s);
-    /* Until now, a user could undo the deployment. So the data of deleted apps was
-     * kept. */
+    /* The data of deleted apps was kept while a user could still undo the deployment.
+     * Give up that data now. */
     for (size_t i = 0; i < d->change_count; i++) {
         if (app_definition(s, d->changes[i].app_id) == NULL) {
             homes_give_up_all(s, d->changes[i].app_id);

@@ -74,7 +74,7 @@ void announce_settle(struct scheduler *s, struct sched_app *a)
         }
         tell(s, v->def, false);
         mu_app_unref(v->def);
-        /* i stays the same, because the next version moves to this place. */
+        /* i stays the same, because the next version moves to index i. */
         MU_VEC_REMOVE(&a->checked, i);
     }
 }

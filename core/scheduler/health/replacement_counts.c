@@ -49,8 +49,9 @@ void replacement_counts_update(struct sched_task *t)
     bool runs = t->counted_class == CLASS_SICK || t->counted_class == CLASS_SETTLING;
     bool is_failing = runs && t->verdict.is_failing;
     set_failing(t, is_failing);
-    /* A replacement ends when the new instance is healthy. It also ends when the instance
-     * fails its checks, so that another unhealthy instance can be replaced. */
+    /* A replacement stops counting in `under_way` when the new instance is healthy. It
+     * also stops counting when the new instance fails its checks, so that another
+     * unhealthy instance can be replaced. */
     if (t->counted_class == CLASS_UP || is_failing ||
         (runs && t->verdict.health == HEALTH_GOOD)) {
         replacement_counts_set(t, false);

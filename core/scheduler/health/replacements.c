@@ -160,7 +160,8 @@ void replacements_restore(struct sched_app *a)
             replacement_counts_set(t, true);
         }
     }
-    /* In a deployment, instances may be missing because they have never been launched. */
+    /* Count missing instances as owed replacements, except during a deployment, which may
+     * not have launched them yet. */
     uint32_t there = tally_present(&a->tally, 0) + tally_present(&a->tally, 1);
     if (a->deployment == NULL && has_health_checks(a->def) && a->def->instances > there) {
         a->replacements.owed = a->def->instances - there;

@@ -18,9 +18,10 @@ struct sched_app;
 struct sched_task;
 struct scheduler;
 
-/* A health check of t has failed again. Only a new failure lets the scheduler replace an
- * instance. Right after a fault is repaired, the last known result of most instances is
- * still a failure, although these instances have recovered. */
+/* A health check of t has failed again. The scheduler replaces an instance only after
+ * such a new failure, because older results may be outdated. Right after a fault is
+ * repaired, the last known result of most instances is still a failure, although these
+ * instances have recovered. */
 void replacements_failed(struct scheduler *s, struct sched_task *t);
 
 /* Kill the app's instances that failed a check in this step, as far as the limit

@@ -64,8 +64,8 @@ static bool has_failed_again(const struct change *c)
     return c->check->purpose == MU_CHECK_HEALTH && c->now->failures > 0 && is_news;
 }
 
-/* Does the change matter to verdict_of()? A change of only the failure count is not worth
- * a write. */
+/* Does the change matter to verdict_of()? If only the failure count has changed, the
+ * record need not be written. */
 static bool is_worth_storing(const struct change *c)
 {
     const struct mu_check_result *old = c->old, *now = c->now;

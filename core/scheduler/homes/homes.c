@@ -138,8 +138,8 @@ void homes_connect(struct scheduler *s)
         if (t != NULL && h != NULL && h->task == NULL) {
             t->home = h;
             h->task = t;
-            /* The last leader has launched the task, so an offer must have contained the
-             * home. */
+            /* An earlier leader has launched the task, so an offer must have contained
+             * the home. */
             if (h->state == HOME_ASKED) {
                 home_move(s, h, HOME_MADE);
             }

@@ -40,9 +40,9 @@ struct sched_home {
     bool is_wanted;
     /* A task may have written data there. Without data, the home can be replaced. */
     bool has_data;
-    struct sched_task *task; /* that uses this home; NULL: none */
-    /* Mono time of the last request to the master: to make the home, to destroy it, or
-     * to list the tasks that may hold it. */
+    struct sched_task *task; /* the task that uses this home; NULL: none */
+    /* Monotonic time of the last request to the master about this home. The request was
+     * to make the home, to clear it, or to list the tasks that may use it. */
     uint64_t asked_ms;
     /* The registry is storing a command that gives up the home. No task may start here
      * meanwhile, because the launch would overwrite the command's record of the home. */
@@ -57,12 +57,13 @@ struct sched_home {
 struct homes {
     struct mu_omap all; /* key -> struct sched_home */
     size_t given_up;
-    /* There are resident apps, so the framework needs a role that reservations can have.
+    /* There are resident apps, so the framework needs a role that can reserve resources.
      * link.c asks the master for that role, and then sets has_role. */
     bool need_role, has_role;
     struct sched_timer timer; /* see homes_on_timer() */
-    /* Mono time at which the timer last asked for offers, to find out whether the agents
-     * of homes that are given up are back. 0: never. */
+    /* Monotonic time at which the timer last asked for offers. A home cannot be cleared
+     * while its agent is unavailable, and only an offer shows that the agent is back. 0:
+     * never. */
     uint64_t polled_ms;
     /* While the records are loaded: task id -> key of its home. */
     struct mu_pairs tenants;

@@ -36,7 +36,7 @@ static bool fits_constraints(const struct mu_persistent_volume *v, const char *r
     return fits;
 }
 
-/* Can the volume be made of this resource? */
+/* Can the volume be created on this resource? */
 static bool is_disk_for(const struct mu_persistent_volume *v, const struct mu_resource *r)
 {
     static const uint32_t sources[] = {[MU_DISK_ROOT] = DISK_WORK_DIR,

@@ -13,7 +13,7 @@ static void add_volume(struct home_row *out, const struct mu_resource *r)
 {
     struct resource_details d = {0};
     int rc = resource_details_parse(r->role, &d, NULL);
-    MU_ASSERT(rc == 0); /* a resource is only in a list after a check of its role */
+    MU_ASSERT(rc == 0); /* roles are validated before a resource enters a list */
     size_t i = out->row.volume_count++;
     out->texts[2 * i] = mu_xstrdup(d.container_path);
     out->texts[2 * i + 1] = mu_xstrdup(d.volume_id);

@@ -17,22 +17,23 @@
  * scheduler then gives up the home and makes a new one. Marathon has the same timeout
  * (--task_reservation_timeout). */
 #define MAKING_TIMEOUT_MS 20000u
-/* If offers of its agent still lack a home this long after the last request, the home may
- * be gone: see on_missing(). An offer can lack an existing home for a moment, while the
- * master waits for the agent. */
+/* If a home is still missing from its agent's offers this long after the last request,
+ * the home may be gone: see on_missing(). An offer can lack an existing home for a
+ * moment, while the master waits for the agent. */
 #define GONE_AFTER_MS 60000u
 /* Pause before the next attempt to destroy a home. */
 #define CLEARING_RETRY_MS 5000u
-/* After this time, the scheduler stops receiving offers just to destroy a home, because
- * the home's agent is probably down or drained. */
+/* After this time, the scheduler stops asking for offers that it needs only to destroy a
+ * home. The home's agent is probably down or drained. */
 #define CLEARING_TIMEOUT_MS 600000u
-/* The master does not tell the scheduler when that agent is back. So the scheduler polls:
- * every POLL_INTERVAL_MS it asks for offers, and receives them for POLL_LENGTH_MS. */
+/* The master does not tell the scheduler when an agent that was down or drained is back.
+ * So the scheduler polls: every POLL_INTERVAL_MS it asks for offers, and receives them
+ * for POLL_LENGTH_MS. */
 #define POLL_INTERVAL_MS 300000u
 #define POLL_LENGTH_MS 60000u
 
-/* The time of the next poll for the agent of h, which is given up. One poll serves all
- * homes. */
+/* Return the time of the next poll for the agent of the given-up home h. One poll serves
+ * all homes. */
 static uint64_t next_poll_ms(const struct scheduler *s, const struct sched_home *h)
 {
     uint64_t since_ms = later_ms(h->asked_ms, CLEARING_TIMEOUT_MS);
@@ -48,7 +49,8 @@ static bool is_polling(const struct scheduler *s)
 
 void homes_set_timer(struct scheduler *s)
 {
-    /* The scheduler sends SUPPRESS in the step at the end of a poll. */
+    /* The timer must also fire at the end of a poll, so that the scheduler runs a step
+     * and can send SUPPRESS. */
     uint64_t next_ms =
         is_polling(s) ? later_ms(s->homes.polled_ms, POLL_LENGTH_MS) : MU_NEVER_MS;
     mu_omap_foreach (e, &s->homes.all) {
@@ -81,7 +83,7 @@ void home_give_up(struct scheduler *s, struct sched_home *h)
     store_home(s, h);
     homes_set_timer(s);
     if (h->task != NULL) {
-        task_touch(s, h->task); /* users may see another state: tally_shown_state() */
+        task_touch(s, h->task); /* tally_shown_state() depends on the home's state */
     }
 }
 
@@ -100,7 +102,7 @@ void home_forget(struct scheduler *s, struct sched_home *h)
 
 void homes_lose_agent(struct scheduler *s, const struct mu_agent_id *agent_id)
 {
-    /* The argument may belong to a home that is freed here. */
+    /* Copy the id, because agent_id may point into a home that is freed here. */
     const struct mu_agent_id gone = *agent_id;
     mu_omap_foreach_safe (e, &s->homes.all) {
         struct sched_home *h = e->value;
@@ -131,7 +133,9 @@ void homes_on_timer(struct scheduler *s)
             continue;
         }
         if (a != NULL && a->launch.want > 0 && !a->launch.is_ready) {
-            h->asked_ms = s->now.mono_ms; /* no offers are matched during a delay */
+            /* The app has a launch delay, so its offers are not matched. Restart the
+             * timeout. */
+            h->asked_ms = s->now.mono_ms;
         } else {
             emit_log(
                 s, MU_WARN,

@@ -22,8 +22,8 @@ void home_forget(struct scheduler *s, struct sched_home *h);
 /* An operator has marked the agent as gone, and its volumes are lost. New instances may
  * start elsewhere. A home that still has a task is kept until the task ends. */
 void homes_lose_agent(struct scheduler *s, const struct mu_agent_id *agent_id);
-/* The timer gives up the homes that are not made in time. It also asks for offers now and
- * then while a home that is given up waits for its agent. */
+/* The timer gives up the homes that are not made in time. The timer also asks for offers
+ * at intervals while a home cannot be cleared because its agent is unavailable. */
 void homes_set_timer(struct scheduler *s);
 void homes_on_timer(struct scheduler *s);
 /* The master was asked to make the home. */

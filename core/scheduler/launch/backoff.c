@@ -30,8 +30,8 @@ void backoff_fail(struct backoff *b, const struct mu_app *app, uint64_t now_ms)
     b->delay_ms = at_most(next, app->max_launch_delay_ms);
     b->deadline_ms =
         b->delay_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + b->delay_ms;
-    /* Nothing can fail during the delay. If the delay counted as quiet time, it would be
-     * forgotten whenever it reached the maximum. */
+    /* Nothing can fail during the delay. If the delay counted as quiet time, a delay of
+     * the maximum length would always reset itself. */
     b->reference_ms = b->deadline_ms;
 }
 

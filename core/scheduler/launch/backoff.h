@@ -1,11 +1,11 @@
 /* The delay between launches of an app whose instances keep ending. Pure.
  *
  * After the first failure the app waits for backoff_ms. Each further failure makes the
- * delay backoff_factor times longer, up to max_launch_delay_ms. The delay is forgotten
- * after a quiet time, which is a time without failures, of more than max_launch_delay_ms.
- * A new configuration, a restart or a user's request also resets the delay. The quiet
- * time begins when the delay is over and an instance runs. A zeroed struct means no
- * delay. */
+ * delay backoff_factor times longer, up to max_launch_delay_ms. A period without failures
+ * is called quiet time. The delay is reset when the quiet time exceeds
+ * max_launch_delay_ms. A new configuration, a restart or a user's request also resets the
+ * delay. The quiet time begins when the delay is over and an instance runs. A zeroed
+ * struct means no delay. */
 #ifndef MU_SCHEDULER_LAUNCH_BACKOFF_H
 #define MU_SCHEDULER_LAUNCH_BACKOFF_H
 

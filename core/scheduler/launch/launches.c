@@ -58,9 +58,9 @@ void launch_decline(struct scheduler *s, const struct mu_offer_id *id)
     s->demand.declines++;
 }
 
-/* A new home may replace a home that was given up or forgotten. The commit of that change
- * may fail, so this commit repeats the change. Otherwise the next leader could find more
- * homes than the app has instances. */
+/* A new home may replace a home that was given up or forgotten. The commit that stores
+ * the end of the old home may fail, so the commit of the launch stores it again.
+ * Otherwise the next leader could find more homes than the app has instances. */
 static void record_new_homes(const struct scheduler *s,
                              const struct launch *l,
                              struct record_list *out)

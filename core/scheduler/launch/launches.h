@@ -26,8 +26,8 @@ struct launch {
 
 struct launches {
     size_t in_flight; /* launches that the registry is storing */
-    /* Mono time before which nothing is launched, because the registry could not store
-     * a launch. */
+    /* Monotonic time before which nothing is launched, because the registry could not
+     * store a launch. */
     uint64_t paused_until_ms;
     /* The wall time in the newest task id. This value never decreases. */
     int64_t last_task_ms;

@@ -136,7 +136,8 @@ static void make_id(struct scheduler *s, const struct mu_app *app, struct mu_tas
 {
     mu_auto_free char *path = app_id_safe_path(app->id);
     struct mu_uuid uuid;
-    /* The time in the ids never goes back, even if the clock does. So ids stay unique. */
+    /* A task id contains a time, which never decreases even if the clock is set back. So
+     * ids stay unique. */
     if (s->now.wall_ms > s->launches.last_task_ms) {
         s->launches.last_task_ms = s->now.wall_ms;
         s->launches.task_seq = 0;
@@ -187,8 +188,9 @@ static void keep_ports(struct sched_task *t, const struct ports_pick *p)
     }
 }
 
-/* With GROUP_BY, a new instance in one group may allow another instance in other
- * groups. */
+/* Does the app have a GROUP_BY constraint? Such a constraint keeps the groups balanced.
+ * So when one group gets an instance, agents of other groups may become acceptable
+ * again. */
 static bool is_grouped(const struct mu_app *app)
 {
     bool yes = false;
@@ -311,8 +313,9 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
     enum resident_answer answer = RESIDENT_REFUSED;
     if (e->def->disk_count > 0) {
         answer = resident_match(r->s, a, o, &in, &m, &home);
-        /* The app has a new home, or a home has taken its host name from the offer. In
-         * the second case, c->placed points to the old name, which is freed. */
+        /* Collect the app's homes again. Either the app has a new home, or take_home()
+         * has replaced the host name of a home. In the second case, c->placed still
+         * points to the old name, which has been freed. */
         if (answer != RESIDENT_REFUSED && e->def->constraint_count > 0) {
             find_homes(r->s, c, a->id);
         }
@@ -382,7 +385,8 @@ static int by_place(const void *a, const void *b)
     return x->offer < y->offer ? -1 : x->offer > y->offer;
 }
 
-/* An offer counts once for an app, however many instances it took. */
+/* Count each used offer once per app, even if several instances of the app were placed on
+ * that offer. */
 static void count_uses(struct round *r)
 {
     if (r->uses.count > 1) {

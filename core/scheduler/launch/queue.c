@@ -70,9 +70,10 @@ static void unrecord(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* The app has had all its instances until now, which is its quiet time (backoff.h). If
- * the quiet time was long enough, forget the app's failures. But keep the failures while
- * an instance is still starting, because that instance may fail too. */
+/* The app wants instances again, which ends its quiet time (the period without failures,
+ * see backoff.h). If the quiet time was long enough, forget the app's failures. But keep
+ * the failures while an instance is still starting, because that instance may fail
+ * too. */
 static void end_quiet_time(struct scheduler *s, struct sched_app *a)
 {
     struct backoff *b = &a->launch.backoff;
@@ -164,7 +165,7 @@ void queue_reset(struct scheduler *s, struct sched_app *a)
 {
     bool was_delayed = queue_is_delayed(s, a);
     backoff_reset(&a->launch.backoff);
-    /* With 0, the next failure counts in any case: see queue_failed(). */
+    /* When failed_ms is 0, the next failure always counts: see queue_failed(). */
     a->launch.failed_ms = 0;
     unrecord(s, a);
     if (was_delayed) {
@@ -181,8 +182,8 @@ void queue_places_changed(struct scheduler *s, struct sched_app *a)
 }
 
 /* The clocks of the two leaders may differ, so a failure may seem to be in the future.
- * The remaining delay is therefore limited to the whole delay. If the delay ended so long
- * ago that the quiet time is over too, forget it. */
+ * The remaining delay is therefore limited to the whole delay. Forget the delay if it
+ * ended so long ago that the quiet time (backoff.h) has passed too. */
 void queue_restore(struct scheduler *s, struct sched_app *a)
 {
     struct launch_entry *e = &a->launch;

@@ -1,6 +1,6 @@
 /* The launch queue: which apps want instances, their delay after failures, and why offers
- * were refused for them. An app that is ready can use offers. A delayed app waits for the
- * end of its launch delay. */
+ * were refused for them. An app in the queue is either ready or delayed. A ready app can
+ * use offers. A delayed app waits for the end of its launch delay. */
 #ifndef MU_SCHEDULER_LAUNCH_QUEUE_H
 #define MU_SCHEDULER_LAUNCH_QUEUE_H
 

@@ -32,7 +32,8 @@ static void take_home(struct scheduler *s,
     if (h->state != HOME_MADE) {
         home_move(s, h, HOME_MADE);
     }
-    /* The agent has another id if its host was set up anew without losing the volumes. */
+    /* The agent's id may have changed, if the host was reinstalled but kept its
+     * volumes. */
     h->agent_id = o->offer.agent_id;
     mu_text_set(&h->host, o->offer.hostname);
     out->matched = true;
@@ -97,7 +98,8 @@ enum resident_answer resident_match(struct scheduler *s,
     if (!homes_fit_role(s, &o->offer)) {
         /* The master also offers this agent for the framework's other role. Leave
          * out->text empty, so that users still see why the offer for the other role was
-         * refused. A wrong role would tell them nothing about the agent. */
+         * refused. A message about the wrong role would tell users nothing about the
+         * agent. */
         out->reason = MATCH_ROLE;
         return RESIDENT_REFUSED;
     }

@@ -64,15 +64,15 @@ static uint64_t count_of(const struct tallies *t, const char *value)
     return 0;
 }
 
-/* GROUP_BY with a number of groups: each group gets instances / groups, and some get one
- * more. */
+/* GROUP_BY with a number of groups: each group gets `instances / groups` instances, and
+ * the remainder is spread over the groups, one instance each. */
 static bool group_by_number(const struct tallies *t,
                             uint64_t groups,
                             uint32_t instances,
                             const char *value)
 {
     uint64_t desired = instances / groups, remainder = instances % groups, used = 0;
-    /* Count the instances that groups already have beyond the desired number. */
+    /* Count how much of the remainder is already used. */
     for (size_t i = 0; i < t->count; i++) {
         used += t->v[i].count > desired ? t->v[i].count - desired : 0;
     }
@@ -165,7 +165,8 @@ bool constraint_allows(const struct mu_constraint *c,
     const char *value =
         constraint_field_value(c->field, offered->host, offered->attributes);
     bool has_value = c->value != NULL && c->value[0] != '\0';
-    /* Marathon's rule: an agent that lacks the attribute only meets UNLIKE. */
+    /* Marathon's rule: an agent that lacks the attribute fails every constraint except
+     * UNLIKE. */
     if (value == NULL) {
         return c->op == MU_OP_UNLIKE;
     }

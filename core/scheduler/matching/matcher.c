@@ -129,7 +129,7 @@ static void refuse_scalar(const struct scalar *x,
     const char *unit = "";
     mu_size_format(x->wanted, want);
     mu_size_format(there, have);
-    /* Sizes are rounded. If both look equal, the exact numbers tell them apart. */
+    /* Sizes are rounded. If the two rounded sizes look equal, print the exact numbers. */
     if (!x->is_size || strcmp(want, have) == 0) {
         (void)mu_milli_format(x->wanted, false, want);
         (void)mu_milli_format(there, false, have);

@@ -146,8 +146,8 @@ void needs_refuse(struct need *n, enum match_reason reason, int64_t wall_ms)
 
 void needs_count_use(struct launch_entry *e, const struct need *n, bool refused)
 {
-    /* needs_refuse() also counts this offer for the need, as unused. Correct that for the
-     * entry. */
+    /* needs_refuse() also counts this offer for the need, as unused. But this entry has
+     * used the offer, so correct the entry's counts. */
     if (refused && e->need == n) {
         e->counts.unused--;
     } else {

@@ -16,8 +16,8 @@ struct launch_entry;
 struct offer_counts {
     uint64_t processed, unused;
     int64_t last_unused_ms; /* wall; 0: never */
-    /* For each reason: offers that were refused for it, and offers that reached its
-     * check. */
+    /* Indexed by match_reason. `declined` counts the offers that failed that check, and
+     * `checked` counts the offers that reached that check. */
     uint64_t declined[MATCH_REASON_COUNT], checked[MATCH_REASON_COUNT];
 };
 
@@ -32,11 +32,12 @@ struct need {
     char key[];                 /* match_put_key() */
 };
 
-/* An entry joins its need when it becomes ready to launch, and leaves when it stops being
- * ready. The entry keeps its offer counts. */
+/* An app's entry in the launch queue joins a need when the app becomes ready to launch,
+ * and leaves the need when the app stops being ready. The entry keeps its offer
+ * counts. */
 void needs_join(struct scheduler *s, struct launch_entry *e);
 void needs_leave(struct scheduler *s, struct launch_entry *e);
-/* How many offers were looked at, refused and used for this entry. */
+/* How many offers were examined, refused and used for this entry. */
 void needs_counts(const struct launch_entry *e, struct offer_counts *out);
 const char *needs_refusal(const struct launch_entry *e); /* "": none yet */
 /* Reset the counts. The entry must have left its need. */

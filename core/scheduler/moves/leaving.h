@@ -2,8 +2,8 @@
  *
  * The master asks with INVERSE_OFFERS. A drained agent must be left at once. For planned
  * maintenance, the inverse offer contains the time at which the maintenance begins. The
- * tasks on such an agent are marked with sched_task.is_leaving, and moves.h replaces
- * them.
+ * tasks on such an agent are marked with sched_task.is_leaving, and the code in moves.c
+ * replaces them.
  *
  * The registry has no record of these requests. The master stores the request, and
  * repeats it to each new subscription. So the next leader receives the request too. */

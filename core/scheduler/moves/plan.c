@@ -42,7 +42,8 @@ static void plan_kills(const struct tally *t, uint32_t count, struct moves_plan 
     p->kill_up = least(t->leaving[CLASS_UP], least(replaced, missing(p->up, p->min_up)));
 }
 
-/* No additional instance may exist, so one must end before its replacement starts. */
+/* No additional instance may exist, so an old instance must end before its replacement
+ * starts. */
 static void plan_exchange(const struct tally *t, uint32_t count, struct moves_plan *p)
 {
     uint32_t coming = staying(t, CLASS_STARTING) + staying(t, CLASS_SETTLING) +

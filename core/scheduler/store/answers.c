@@ -43,8 +43,8 @@ static void item_done(struct scheduler *s, const struct store_item *i)
     }
     if (i->kind == STORE_FRAMEWORK) {
         s->framework_stored = !MU_ID_EMPTY(s->framework_id);
-        /* Without a stored framework id, the scheduler declines all offers. So ask for
-         * them again. */
+        /* The scheduler declined all offers while the framework id was not stored. So ask
+         * for offers again. */
         s->demand.new_work = true;
         return;
     }

@@ -21,8 +21,8 @@
 #include "scheduler/timers.h"
 
 #define STORE_WHY_MAX 4096u
-/* The log reports a registry that has not answered for SLOW_MS. It repeats the line with
- * growing pauses of at most TELL_MS. */
+/* The scheduler logs a line when the registry has not answered for SLOW_MS. It repeats
+ * the line with growing pauses of at most TELL_MS. */
 #define SLOW_MS 5000u
 #define TELL_MS 60000u
 
@@ -185,8 +185,8 @@ void store_again(struct scheduler *s, struct store_items *items)
 
 void store_on_retry_timer(struct scheduler *s)
 {
-    /* store_flush() sends these items at the end of the step, with the state that the
-     * records have then. */
+    /* store_flush() sends these items at the end of the step, and builds their records
+     * from the state at that time. */
     for (size_t i = 0; i < s->store.again.count; i++) {
         MU_VEC_PUSH(&s->store.batch, s->store.again.v[i]);
     }
@@ -276,7 +276,8 @@ void store_on_slow_timer(struct scheduler *s)
 /* The registry has answered op. */
 static void end_slowness(struct scheduler *s, const struct store_op *op)
 {
-    /* The log has reported that the registry is slow, so it also reports the end. */
+    /* If the log has reported that the registry is slow, also log that it answers
+     * again. */
     if (s->store.slow_pause_ms > 0) {
         emit_log(s, MU_INFO, "the registry answers again: after_ms=%llu",
                  (unsigned long long)age_of(op, s->now.mono_ms));

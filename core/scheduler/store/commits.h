@@ -60,8 +60,8 @@ void store_again(struct scheduler *s, struct store_items *items);
 void store_on_retry_timer(struct scheduler *s);
 void store_items_release(struct store_items *items);
 
-/* How long the registry has not answered the oldest commit. 0 if that is less than
- * 5 s. */
+/* Return how long the oldest commit has been waiting for the registry's answer. Returns 0
+ * if that time is less than 5 s. */
 uint64_t store_slow_ms(const struct scheduler *s, uint64_t now_ms);
 void store_on_slow_timer(struct scheduler *s);
 /* Append "the registry has not answered for 12 s: reason". */

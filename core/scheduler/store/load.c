@@ -67,8 +67,8 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
      * container. So keep it as the task's own address. */
     t->ip = r->ip[0] != '\0' ? mu_xstrdup(r->ip) : NULL;
     t->state = r->state < MU_TASK_STATE_COUNT ? r->state : MU_TASK_STAGING;
-    /* The record does not say whether ACCEPT was sent. If it was not, the master does not
-     * know the task, and the scheduler learns that when it asks about the task. */
+    /* The record does not say whether ACCEPT was sent. Assume that it was sent. If the
+     * master does not know the task, the scheduler finds out during reconciliation. */
     t->phase = TASK_LAUNCHED;
     t->kill = r->killing ? KILL_STORED : KILL_NONE;
     /* The record has no monotonic times, because they mean nothing in another process. So
@@ -250,8 +250,8 @@ static void resolve_tasks(struct scheduler *s)
         if (def != NULL) {
             t->def = mu_app_ref(def);
         } else {
-            /* The registry has no definition of the app. So the app is deleted, and the
-             * task will be killed. */
+            /* The registry has no definition of the app. This means that the app was
+             * deleted, and the task will be killed. */
             struct mu_app *stub = mu_app_create();
             stub->id = mu_xstrdup(t->app->id);
             stub->version_ms = t->version_ms;
@@ -339,8 +339,8 @@ static void drop_leftovers(struct scheduler *s)
                 store_version_removal(s, v->id, v->version_ms);
             }
         }
-        /* The deployment has a reference to the version that it needs, and removes its
-         * record when it ends. */
+        /* The deployment holds its own reference to the version that it needs. The record
+         * of that version is removed when the deployment ends. */
         if (a->def == NULL) {
             app_versions_release(&a->versions);
         }
@@ -348,8 +348,8 @@ static void drop_leftovers(struct scheduler *s)
 }
 
 /* Forget the tasks if the registry has no framework id. The id is stored before any task
- * is launched, so tasks without an id mean that the registry is damaged. Without the id
- * the scheduler cannot reach these tasks. */
+ * is launched, so tasks without a framework id mean that the registry is damaged. Without
+ * the framework id, the scheduler cannot reach these tasks. */
 static void drop_tasks_without_framework(struct scheduler *s)
 {
     if (!MU_ID_EMPTY(s->framework_id) || s->tasks.count == 0) {
@@ -398,8 +398,9 @@ void load_finished(struct scheduler *s, int status, const char *text)
     }
     s->state = mu_sm_move(&sched_sm, s->state, SCHED_READY);
     s->reconcile.unsure_delay_ms = RECONCILE_RETRY_MS;
-    /* The order matters. A task may find its definition only in a deployment. A
-     * deployment can only be planned when its tasks are known. */
+    /* The order matters. A task's definition may exist only in a deployment, so resolve
+     * the deployments before the tasks. A deployment can only be planned when its tasks
+     * are known, so resume the deployments afterwards. */
     homes_connect(s);
     homes_set_timer(s);
     resolve_deployments(s);

@@ -18,8 +18,9 @@ struct task_place { /* where a task will run */
     size_t port_count;
 };
 
-/* The variables that describe ports: PORT, PORTS, PORT0.., PORT_<requested>, PORT_<NAME>.
- * requested and effective have count entries; names may hold NULL. */
+/* Add the variables that describe ports: PORT, PORTS, PORT0.., PORT_<requested>,
+ * PORT_<NAME>. The arrays `requested` and `effective` have `count` entries. Entries of
+ * `names` may be NULL. */
 void env_add_ports(struct mu_pairs *env,
                    const uint16_t *requested,
                    const uint16_t *effective,
@@ -40,7 +41,7 @@ void env_build_container(const struct task_place *place,
                          struct mu_pairs *out);
 
 /* The port on which clients reach the instance: the host port if there is one, else the
- * container port. If the app gives neither, it is 1025 + i. */
+ * container port. If the app has neither port, the result is 1025 + i. */
 uint16_t task_effective_port(const struct task_place *place, size_t i);
 
 #endif

@@ -33,7 +33,8 @@ static void send_kill(struct scheduler *s,
     emit_send(s, &m);
 }
 
-/* Each container has a grace period of its own. */
+/* Send a separate KILL for each container of a pod instance, because each container can
+ * have its own grace period. */
 static void send_kills_of_containers(struct scheduler *s, const struct sched_task *t)
 {
     const struct mu_pod *pod = t->def->pod;

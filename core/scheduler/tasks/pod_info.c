@@ -101,8 +101,9 @@ static void add_volumes(const struct mu_pod *pod,
             if (strcmp(v->name, m->volume) != 0) {
                 continue;
             }
-            /* All tasks of the executor see this directory. It is called "volumes", as in
-             * Marathon, because the executor has other directories too. */
+            /* All tasks of the executor see this directory. Its parent is called
+             * "volumes", as in Marathon, and keeps the volumes apart from the executor's
+             * other directories. */
             mu_auto_free char *shared = mu_xasprintf("../../volumes/%s", v->name);
             (void)mu_volumes_add(
                 out, m->path, v->host_path != NULL ? v->host_path : shared, m->read_only);

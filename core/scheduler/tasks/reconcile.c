@@ -61,7 +61,7 @@ void reconcile_unsure(struct scheduler *s)
 {
     if (s->link != LINK_SUBSCRIBED || s->unheard_count == 0) {
         s->reconcile.to_ask = 0;
-        return; /* a new subscription or unconfirmed task restarts this */
+        return; /* the next subscription or unconfirmed task sets the timer again */
     }
     s->reconcile.to_ask =
         s->reconcile.to_ask == 0 ? s->unheard_count : s->reconcile.to_ask;
@@ -152,8 +152,8 @@ void reconcile_all(struct scheduler *s)
         const struct sched_task *t =
             n != NULL ? mu_list_entry(n, struct sched_task, known) : NULL;
         s->reconcile.to_ask_all = t != NULL ? s->reconcile.to_ask_all - 1 : 0;
-        /* Skip tasks before their ACCEPT, because the master does not know them yet. Also
-         * skip tasks that have ended. */
+        /* Skip tasks whose ACCEPT has not been sent, because the master does not know
+         * them yet. Also skip tasks that have ended. */
         if (t != NULL && t->phase == TASK_LAUNCHED) {
             ask_about(&m, t);
         }

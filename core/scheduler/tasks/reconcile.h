@@ -14,7 +14,7 @@ struct reconcile {
     struct sched_timer all_timer, unsure_timer; /* when to send the next RECONCILE */
     size_t to_ask_all; /* tasks of scheduler.known left to ask about in this round */
     size_t to_ask;     /* tasks of scheduler.unheard left in this round */
-    uint64_t unsure_delay_ms; /* pause before the next round about .unheard */
+    uint64_t unsure_delay_ms; /* pause before the next round for scheduler.unheard */
 };
 
 /* Start to reconcile. Call this when the master has accepted a subscription. */

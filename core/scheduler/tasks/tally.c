@@ -86,7 +86,7 @@ uint32_t tally_present(const struct tally *t, int old)
 {
     uint32_t n = 0;
     for (uint32_t c = 0; c < CLASS_COUNT; c++) {
-        /* An inactive task gets a replacement, which counts instead of it. */
+        /* An inactive task gets a replacement, and only the replacement is counted. */
         n += c != CLASS_INACTIVE ? t->n[old][c] : 0;
     }
     return n;

@@ -1,4 +1,5 @@
-/* Sorts tasks into classes and counts them. Deployments decide by these numbers. Pure. */
+/* Sorts tasks into classes and counts them. Deployments base their decisions on these
+ * counts. Pure. */
 #ifndef MU_SCHEDULER_TASKS_TALLY_H
 #define MU_SCHEDULER_TASKS_TALLY_H
 

@@ -17,7 +17,7 @@
 
 #define DISCOVERY_MAX (256u * 1024)
 
-/* The segments between slashes, in order; pieces point into id. */
+/* The parts of an app id between its slashes, in order. The parts point into the id. */
 struct segments {
     struct segment {
         const char *text;
@@ -80,8 +80,8 @@ static void build_command(const struct task_place *place, struct mu_command *c)
             c->value = mu_xstrdup(app->args.v[0]);
         }
     }
-    /* The app's user comes first, then the framework's. NULL leaves the choice to the
-     * agent. */
+    /* Run the task as the app's user, or else as the framework's user. NULL leaves the
+     * choice to the agent. */
     const char *user = app->user != NULL ? app->user : place->default_user;
     c->user = mu_xstrdup(user);
     env_build(place, &c->env);
@@ -247,7 +247,7 @@ static size_t port_of_check(const struct task_place *place, const struct mu_chec
 }
 
 /* Marathon connects to the host's port, unless the task has an address of its own. A
- * check inside the task's network sees the container's port. */
+ * check that runs inside the task's network connects to the container's port. */
 static uint16_t port_to_check(const struct task_place *place, const struct mu_check *c)
 {
     const struct mu_app *app = place->app;

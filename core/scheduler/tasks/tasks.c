@@ -87,7 +87,7 @@ static void set_unheard(struct scheduler *s, struct sched_task *t, bool unheard)
     if (unheard) {
         mu_list_append(&s->unheard, &t->unheard);
         s->unheard_count++;
-        /* reconcile_unsure() asks the master about it. */
+        /* When this timer fires, reconcile_unsure() asks the master about t. */
         if (!mu_heap_has(&s->reconcile.unsure_timer.node)) {
             timer_set(s, &s->reconcile.unsure_timer,
                       later_ms(s->now.mono_ms, s->reconcile.unsure_delay_ms));
@@ -242,7 +242,7 @@ void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
     t->state = state;
     t->phase = mu_sm_move(&task_phase_sm, t->phase, TASK_ENDED);
     leave_home(t);
-    /* Without this task, a constraint may allow an agent that it refused. */
+    /* Without this task, a constraint may allow an agent that was refused earlier. */
     queue_places_changed(s, t->app);
     task_touch(s, t);
 }

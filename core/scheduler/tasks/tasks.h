@@ -36,7 +36,7 @@ struct sched_task {
     struct sched_agent *agent;
     const struct sched_host *host;
     char *ip;                /* NULL: the host's address. Use task_ip() */
-    struct sched_home *home; /* of a resident app; NULL: none */
+    struct sched_home *home; /* see homes/homes.h; NULL: no persistent volumes */
     uint32_t state;          /* enum mu_task_state */
     uint32_t phase;          /* enum task_phase */
     uint32_t kill; /* enum kill_state: has the scheduler decided to kill the task? */
@@ -77,7 +77,8 @@ struct sched_task {
      * never reported). The agent sends its next report within next_report_ms. */
     uint64_t progress_ms;
     uint64_t next_report_ms;
-    /* The agent's current step of starting the task, for users. NULL: not reported. */
+    /* A text for users that says what the agent is doing to start the task. NULL: not
+     * reported. */
     char *doing;
     size_t in_batch; /* index + 1 in scheduler.store.batch; 0: not there */
     struct sched_timer timer;

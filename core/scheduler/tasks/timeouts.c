@@ -83,7 +83,8 @@ void task_on_timer(struct scheduler *s, struct sched_task *t)
         t->settled = true;
         task_touch(s, t);
     } else if (launch_time_end(s, t) > s->now.mono_ms) {
-        /* There was progress since the timer was set, so set it again. */
+        /* The launch has made progress since the timer was set, so set the timer
+         * again. */
         task_touch(s, t);
     } else {
         give_up_launch(s, t);

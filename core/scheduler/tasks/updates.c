@@ -40,7 +40,7 @@ void task_send_acknowledge(struct scheduler *s,
                            const struct mu_uuid *uuid)
 {
     if (s->link != LINK_SUBSCRIBED) {
-        return; /* the agent repeats the update */
+        return; /* the agent will send the update again */
     }
     struct mu_msg m;
     mu_msg_init(&m, MU_MSG_ACKNOWLEDGE);
@@ -302,7 +302,8 @@ static bool move_container(const struct scheduler *s,
     return true;
 }
 
-/* Users see the message as the reason of the whole instance, so name the container. */
+/* Users see this message as the reason why the whole instance ended, so add the
+ * container's name to the message. */
 static struct mu_task_status name_cause(const struct scheduler_container *c,
                                         const struct mu_task_status *st)
 {
@@ -355,8 +356,8 @@ static void on_container(struct scheduler *s,
     struct mu_check_results all = {0};
     containers_merge_results(t->def, c, results, &t->results, &all);
     if (whole != MU_TASK_RUNNING) {
-        /* The agent reports a success only once. So keep the results until the other
-         * containers run too. */
+        /* The agent reports the success of a check only once. So keep the results until
+         * the other containers run too. */
         mu_check_results_copy(&t->results, &all);
     }
     on_alive(s, t, whole, st, &all, moved);
@@ -377,7 +378,8 @@ void task_on_update(struct scheduler *s,
         return;
     }
     if (t->phase == TASK_ENDED) {
-        /* The registry is removing the record. Acknowledge the update after that. */
+        /* The registry is removing the record. Acknowledge the update when the removal is
+         * durable. */
         if (!MU_ID_EMPTY(st->uuid)) {
             store_task_update(s, t, st);
         }
