@@ -115,7 +115,8 @@ def a_stopped_master_is_told_of():
         check(apps["closed"] == "in order" and "torn tail" not in apps, "its end", apps)
         position = int(apps["committed"].removeprefix("position "))
         check(position >= 3, "what is committed", apps)
-        check(apps["accepted"] in ("nothing after the committed position", f"positions {position + 1} (1: applied at the next start)"), "a vote of which no record says yet that it is chosen", apps)
+        check(apps["accepted"] in ("nothing after the committed position", f"positions {position + 1} (1: applied at the next start)"),
+              "a vote of which no record says yet that it is chosen", apps)
         out, err = muster_log("verify", work=m.work)
         check([line.split(": ")[:2] for line in out.splitlines()] == [["apps", "ok"], ["master", "ok"]] and err == "", "both are whole", out, err)
         objects = [[json.loads(line) for line in muster_log(action, "--format=json", work=m.work)[0].splitlines()] for action in ("status", "verify")]

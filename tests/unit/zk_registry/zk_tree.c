@@ -97,10 +97,6 @@ static bool has_children(const struct zk_tree *t, const char *path, uint64_t num
 static int write_one(struct zk_tree *t, const struct world_op *op)
 {
     const struct tree_state *old = tree_state(t, op->path, t->head);
-    if (t->refuse_rc != ZOK && op->kind != ZKS_OP_CHECK &&
-        strstr(op->path, t->refuse_part) != NULL) {
-        return t->refuse_rc;
-    }
     if (op->kind == ZKS_OP_CREATE) {
         mu_auto_free char *parent = mu_xstrndup(op->path, parent_len(op->path));
         if (parent[0] != '\0' && tree_state(t, parent, t->head) == NULL) {
@@ -182,12 +178,6 @@ void tree_put(struct zk_tree *t, const char *path, const char *data)
     } else {
         write_state(t, path, data, strlen(data));
     }
-}
-
-void tree_set_version(struct zk_tree *t, const char *path, int32_t version)
-{
-    struct tree_node *n = mu_omap_get(&t->nodes, path);
-    n->v[n->count - 1].stat.version = version;
 }
 
 void tree_release(struct zk_tree *t)

@@ -29,10 +29,6 @@ struct tree_state {
 struct zk_tree {
     struct mu_omap nodes; /* path -> its states */
     uint64_t head;        /* number of the last change */
-    /* If this code is not ZOK, writes to nodes whose path contains refuse_part fail with
-     * this code. */
-    int refuse_rc;
-    const char *refuse_part;
 };
 
 /* The node's state at that change. NULL if the node did not exist. */
@@ -54,7 +50,6 @@ tree_children(const struct zk_tree *t, const char *path, uint64_t number, char *
 /* Write to a node as another client would do it: create or replace it, or delete it if
  * data is NULL. */
 void tree_put(struct zk_tree *t, const char *path, const char *data);
-void tree_set_version(struct zk_tree *t, const char *path, int32_t version);
 void tree_release(struct zk_tree *t);
 
 #endif

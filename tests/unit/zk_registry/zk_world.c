@@ -58,7 +58,7 @@ static struct zk_world *world_of(const struct mu_host *h)
 static MU_PRINTF(4, 5) void on_log(
     const struct mu_host *h, int level, const char *message, const char *fmt, ...)
 {
-    world_of(h)->warnings += level <= MU_WARN;
+    (void)h;
     if (getenv("MUSTER_TEST_LOG") != NULL) {
         char text[512] = "";
         if (fmt != NULL) {
@@ -225,7 +225,6 @@ static void ask(struct zks *s,
     }
     size_t size = size_of(r);
     assert_true(size <= WORLD_PACKET_MAX);
-    s->world->biggest = size > s->world->biggest ? size : s->world->biggest;
     if (s->state == AWAY) {
         r->rc = ZINVALIDSTATE;
         add_item(s, ANSWER)->request = r;
@@ -523,7 +522,7 @@ size_t world_count_below(const struct zk_world *w, const char *path)
 
 void world_open(struct zk_world *w, uint64_t seed)
 {
-    *w = (struct zk_world){.tree = {.refuse_rc = ZOK}};
+    *w = (struct zk_world){0};
     w->ghosts_end = &w->ghosts;
     mu_prng_seed(&w->random, seed);
     mu_omap_init(&w->tree.nodes);

@@ -69,8 +69,6 @@ struct zk_world {
      * answered with ZTHROTTLEDOP and has no effect. Later requests are carried out. With
      * 0, no request is throttled. */
     size_t throttled_at;
-    size_t biggest;  /* largest request so far, in bytes */
-    size_t warnings; /* number of warnings in the log */
     /* Called after each write that succeeds. */
     void (*on_written)(void *arg, const struct world_request *r);
     void *arg;

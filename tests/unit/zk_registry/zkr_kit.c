@@ -209,9 +209,6 @@ static void on_committed(void *arg, int status, const char *text)
     } else if (status == MU_E_FENCED) {
         assert_false(b->is_done);
     }
-    if (b->kit->answered != NULL) {
-        b->kit->answered(b);
-    }
 }
 
 static void on_entry(void *arg, const char *key, const void *value, size_t len)
@@ -234,9 +231,6 @@ static void on_recovered(void *arg, int status, const char *text)
         snprintf(takeover_id, sizeof(takeover_id), "%" PRIu64, w->store->takeover_id);
         assert_string_equal(mu_buf_str(&w->entries),
                             mu_omap_get(&w->kit->taken, takeover_id));
-    }
-    if (w->then != NULL) {
-        w->then(w);
     }
 }
 

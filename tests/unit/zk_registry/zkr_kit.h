@@ -44,7 +44,6 @@ struct kit_writer {
     int recovered;  /* status of the recovery, or KIT_PENDING */
     char *text;
     struct mu_buf entries;
-    void (*then)(struct kit_writer *w); /* called after a recovery */
 };
 
 struct zkr_kit {
@@ -64,8 +63,7 @@ struct zkr_kit {
     size_t series; /* number of series so far */
     /* The number in the node "last". Every write of a batch adds one. */
     uint64_t last;
-    uint64_t epoch;                        /* the highest epoch so far */
-    void (*answered)(struct kit_batch *b); /* may be NULL */
+    uint64_t epoch; /* the highest epoch so far */
 };
 
 /* Create and start the writers' plugins and open their stores. No session is connected
