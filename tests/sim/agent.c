@@ -28,7 +28,7 @@ struct event *sim_agent_later(struct sim *s,
     return e;
 }
 
-#define LOOK_AGAIN_MS 1000u /* while no master leads */
+#define LOOK_AGAIN_MS 1000u /* the poll interval while no master leads */
 
 /* ---- the connection ---- */
 
@@ -122,7 +122,7 @@ static void on_to_master(struct sim *s, struct event *e)
     size_t k = n->conn.master;
     struct master_node *master = &s->masters[k];
     if (master->up && master->gen == n->conn.master_gen &&
-        master->frozen_until > s->now.mono_ms) { /* until then the socket holds it */
+        master->frozen_until > s->now.mono_ms) { /* the message waits in the socket */
         struct event *again =
             sim_later(s, master->frozen_until - s->now.mono_ms, e->name, on_to_master);
         struct mu_heap_node node = again->node;
@@ -180,7 +180,8 @@ static void on_to_agent(struct sim *s, struct event *e)
     mu_msg_release(&m);
 }
 
-/* Deliver m after a short delay and after all earlier messages. A partition loses it. */
+/* Deliver m after a short delay and after all earlier messages. During a partition, m is
+ * lost. */
 static void transmit(struct sim *s,
                      size_t i,
                      const struct mu_msg *m,
@@ -217,13 +218,14 @@ static void look_again_later(struct sim *s, size_t i)
     sim_agent_later(s, i, LOOK_AGAIN_MS, "leader", on_leader_told)->number = 1;
 }
 
-/* The agent's detector names the leader. The agent leaves any other master. */
+/* The agent's leader detector reports the leader. If the agent is connected to another
+ * master, it closes that connection. */
 static void on_leader_told(struct sim *s, struct event *e)
 {
     struct agent_node *n = &s->agents[e->agent];
     size_t leader = sim_election_leader(s);
     if (!sim_agent_runs(s, e) || (e->number != 0 && n->leader != MASTERS_MAX)) {
-        return; /* the agent has learned of a leader since it asked to look again */
+        return; /* the process has ended, or the agent needs no poll: it has a leader */
     }
     if (leader == MASTERS_MAX) {
         look_again_later(s, e->agent);
@@ -611,12 +613,12 @@ static void apply(struct sim *s, size_t i, struct agent_effect *fx)
         (void)mu_buf_puts(&e->bytes, fx->sandbox);
         break;
     }
-    case AGENT_FX_UNPROBE: /* the answer still comes, and the agent must ignore it */
+    case AGENT_FX_UNPROBE: /* the agent must ignore the probe's late result */
     case AGENT_FX_MEASURE: /* simulated disks never fill up */
     case AGENT_FX_UNPREPARE:
     case AGENT_FX_ATTACH: /* the simulated frameworks have no external volumes */
     case AGENT_FX_DETACH:
-    case AGENT_FX_RECALL: /* nobody speaks the v0 protocol */
+    case AGENT_FX_RECALL: /* no simulated executor uses the v0 protocol */
     case AGENT_FX_DISMISS:
     case AGENT_FX_FORWARD:
         break;

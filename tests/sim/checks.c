@@ -31,9 +31,9 @@ running_of(const struct sim *s, const char *task, size_t *i)
     return NULL;
 }
 
-/* A master may only delete the record of a running task if it has not reached the agent
- * for too long. So it must not happen without partitions, nor while the agent is
- * connected to this master. */
+/* A master may only delete the record of a running task if the task's agent has been
+ * unreachable for too long. So the deletion is an error in a run without partitions. It
+ * is also an error if the agent has been connected to this master for SETTLED_MS. */
 static void check_forgotten(struct sim *s, size_t k, const char *task)
 {
     size_t i;
@@ -79,7 +79,8 @@ void sim_check_apps_change(struct sim *s,
     scheduler_record_release(&rec);
 }
 
-/* Is the container allowed to stop, because its instance is? */
+/* Return true if the registry allows the container to stop. For a container of a pod, the
+ * record of the pod's instance decides. */
 static bool may_stop(const struct sim *s, const struct container *c)
 {
     struct mu_task_id instance;
@@ -89,7 +90,8 @@ static bool may_stop(const struct sim *s, const struct container *c)
 
 /* An agent may only stop a running container if a scheduler has sent KILL for the task
  * and the registry has stored that decision. A leader must not stop a task only because
- * it does not know the task. But it stops the rest of a pod's instance by itself. */
+ * it does not know the task. There is one exception: when a container of a pod has
+ * failed, the agent stops the other containers of that instance by itself. */
 void sim_check_stop(struct sim *s, const struct container *c, const char *how)
 {
     struct mu_task_id instance;
@@ -211,10 +213,10 @@ void sim_check_room(struct sim *s, size_t i)
 }
 
 /* An app must not have more instances than its definitions allow, including the extra
- * capacity for upgrades. Older definitions count too, because a deployment may still be
- * replacing their tasks. Tasks that the scheduler has decided to kill do not count. The
- * rule does not hold with partitions: the scheduler replaces the tasks of an agent that
- * is away for too long, while the old ones still run. */
+ * capacity for upgrades. The limits of older definitions also apply, because a deployment
+ * may still be replacing their tasks. Tasks that the scheduler has decided to kill do not
+ * count. The rule does not hold with partitions: the scheduler replaces the tasks of an
+ * agent that is away for too long, while the old tasks still run. */
 void sim_check_start(struct sim *s, size_t agent, const struct container *c)
 {
     sim_check_room(s, agent);
@@ -261,8 +263,9 @@ static void check_row(void *arg, const void *data)
     if (mu_resources_contains(row->total_detailed, row->used_detailed)) {
         return;
     }
-    /* A reservation and the first task in it may get lost together. Until the agent has
-     * answered, the master still counts the task. */
+    /* A reservation and the first task that uses it may get lost together. The master
+     * counts the task until the agent has answered, so compare the resources again
+     * without their reservations. */
     struct mu_resources total = {0}, used = {0};
     resources_base(&total, row->total_detailed);
     resources_base(&used, row->used_detailed);
@@ -292,7 +295,8 @@ static void check_master(struct sim *s, size_t k)
 void sim_check_always(struct sim *s)
 {
     /* Leases ensure that only one master leads. They cannot do that if ZooKeeper deletes
-     * a znode or ends a session too early, so these two faults excuse a second leader. */
+     * a znode or ends a session too early, so a second leader is allowed in runs with one
+     * of these two faults. */
     size_t leaders = 0;
     for (size_t k = 0; k < s->master_count; k++) {
         if (s->masters[k].up && s->masters[k].is_changed) {
@@ -356,7 +360,7 @@ static void take_deployment(void *arg, const void *data)
     const struct mu_deployment_row *row = data;
     for (size_t i = 0; i < row->affected_count; i++) {
         if (sim_lacks_room(e->s, row->affected[i])) {
-            return; /* the deployment may stay open, because it waits for room */
+            return; /* the deployment may stay open, because it waits for resources */
         }
     }
     (void)snprintf(e->deployment, sizeof(e->deployment), "%s", row->id);
@@ -468,7 +472,7 @@ static void take_task_row(void *arg, const void *data)
 }
 
 struct pods {
-    size_t instances, containers; /* that have not ended */
+    size_t instances, containers; /* only those that have not ended */
 };
 
 static void take_instance(void *arg, const void *data)
@@ -524,7 +528,7 @@ void sim_check_end(struct sim *s)
                      pending);
         }
     }
-    size_t executors = 0; /* those of other frameworks were torn down */
+    size_t executors = 0; /* only pods count: the other frameworks were torn down */
     (void)master_query(s->masters[k].master, MU_Q_EXECUTORS, NULL, take_task_row,
                        &executors);
     if (executors != pods.instances) {

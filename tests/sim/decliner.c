@@ -1,12 +1,13 @@
 /* A second framework in the cluster. It keeps each offer for a moment and then declines
- * it. The master must not offer it the same resources again before the refusal ends. */
+ * it. The master must not offer the same resources to this framework again before the
+ * refusal ends. */
 #include "sim.h"
 
 #include <string.h>
 
 #include "codec/message_json.h"
 
-#define LOOK_MS 300u           /* the longest time that it keeps an offer */
+#define LOOK_MS 300u           /* the longest time that an offer is kept */
 #define LEAST_REFUSAL_MS 1000u /* one allocation interval */
 #define REFUSALS_MAX 8u        /* per framework and agent, in the master */
 
@@ -62,8 +63,9 @@ static void forget(struct sim *s, size_t i)
     MU_VEC_REMOVE(&s->refusals, i);
 }
 
-/* Remember r, but nothing that the master forgets. The master ignores a refusal that an
- * older one covers. When it has too many, it forgets the oldest. */
+/* Add r to the list of refusals, by the same rules as the master. The master ignores a
+ * refusal that an older refusal covers. When the master has too many refusals, it forgets
+ * the oldest. */
 static void remember(struct sim *s, struct refusal *r)
 {
     size_t count = 0, oldest = 0;

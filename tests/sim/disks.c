@@ -1,6 +1,6 @@
-/* The directories of persistent volumes on the agents. They do what the driver's
- * disk/volumes.h promises: a DESTROY that is repeated after a crash does not remove the
- * volume that was made in its place. */
+/* The directories of persistent volumes on the agents. They behave as
+ * core/drivers/agent/disk/volumes.h promises: if the agent repeats a DESTROY after a
+ * crash, a new volume with the same id is not removed. */
 #include "sim.h"
 
 #include <errno.h>

@@ -1,16 +1,18 @@
 /* ZooKeeper as the election sees it, and the lease of each master. The lease ends before
  * ZooKeeper can end the session. docs/high-availability.md describes both.
  *
- * ZooKeeper ends a session that it has not heard from for the session timeout. It may do
- * so late, and too early only as a fault. Znodes have growing numbers, and the master
- * with the lowest one leads. Masters learn of changes after a delay. */
+ * ZooKeeper ends a session when it has received nothing from the client for the session
+ * timeout. It may end the session late. It ends a session too early only if the simulator
+ * injects that fault. Znodes have growing numbers, and the master with the lowest number
+ * leads. Masters learn of changes after a delay. */
 #include "sim.h"
 
 #define SESSION_MS 10000u
 #define ASK_MS (SESSION_MS / 8)
 #define LEASE_MS (SESSION_MS - SESSION_MS / 4)
-/* ZooKeeper's leading server learns late from its followers which sessions are alive. So
- * its knowledge of a session may be older than the master's last request by this time. */
+/* ZooKeeper's leading server learns only after a delay from its followers which sessions
+ * are alive. So the last activity that it has recorded for a session may be up to LATE_MS
+ * older than the master's last request. */
 #define LATE_MS (SESSION_MS / 5)
 
 static void tell_all(struct sim *s);
@@ -38,7 +40,7 @@ size_t sim_election_leader(const struct sim *s)
     return leader;
 }
 
-/* ---- what a master hears ---- */
+/* ---- notifications to a master ---- */
 
 static void on_news(struct sim *s, struct event *e)
 {
@@ -59,15 +61,16 @@ static void on_news(struct sim *s, struct event *e)
         /* Znode numbers only grow, so each leadership gets a higher epoch. */
         sim_master_elected(s, e->master, n->own_znode);
     }
-    /* ZooKeeper has deleted the znode, for example with its session. Create another. */
+    /* ZooKeeper has deleted the znode, for example with its session. Create a new
+     * znode. */
     if (!n->leading && n->own_znode != 0 && n->znode != n->own_znode) {
         n->own_znode = 0;
         sim_election_join(s, e->master);
     }
 }
 
-/* Tell all masters that the znodes have changed. Each master reads the current znodes
- * when it gets the news, so late news do no harm. */
+/* Notify all masters that the znodes have changed. Each master reads the current znodes
+ * when the notification arrives, so a late notification does no harm. */
 static void tell_all(struct sim *s)
 {
     for (size_t k = 0; k < s->master_count; k++) {
@@ -85,8 +88,7 @@ static void on_session_over(struct sim *s, struct event *e)
     if (n->session != e->number) {
         return; /* the master has another session */
     }
-    if (n->heard_at + SESSION_MS >
-        s->now.mono_ms) { /* heard from since: look again later */
+    if (n->heard_at + SESSION_MS > s->now.mono_ms) { /* still active: check again later */
         struct event *again =
             sim_later(s, n->heard_at + SESSION_MS - s->now.mono_ms + sim_rand(s, 0, 1000),
                       "session_over", on_session_over);
@@ -114,7 +116,7 @@ static void on_ask(struct sim *s, struct event *e)
         if (n->own_session == 0) {
             return; /* not joined yet */
         }
-        if (n->session != n->own_session) { /* the session has ended: open another */
+        if (n->session != n->own_session) { /* the session ended: open a new one */
             n->own_session = 0;
             n->own_znode = 0;
             sim_master_later(s, k, sim_rand(s, 1, 50), "news", on_news);
@@ -206,7 +208,7 @@ void sim_election_leave(struct sim *s, size_t k)
 }
 
 /* A standby deletes the leader's znode because it believes that the leader's process has
- * ended. With the fault wrong_depose it is mistaken. */
+ * ended. With the fault wrong_depose, the process is in fact still running. */
 void sim_election_depose(struct sim *s, size_t k)
 {
     if (s->masters[k].znode != 0) {
@@ -240,8 +242,9 @@ void sim_election_died(struct sim *s, size_t k)
     struct master_node *n = &s->masters[k];
     n->own_znode = n->own_session = 0;
     n->lease_until = 0;
-    /* A standby notices the death if it reaches the master's host and ZooKeeper. It then
-     * deletes the znode, so that the next leader does not wait for the session's end. */
+    /* A standby notices the death if it reaches the master's host and ZooKeeper. The
+     * standby then deletes the znode, so that the next leader does not wait for the
+     * session's end. */
     bool seen = false;
     for (size_t i = 0; i < s->master_count; i++) {
         const struct master_node *o = &s->masters[i];

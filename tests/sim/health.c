@@ -10,7 +10,8 @@
 
 #include <string.h>
 
-#define SHOWN_FOR_MS 60000u /* after this time even a slow registry has stored it */
+#define SHOWN_FOR_MS 60000u /* even a slow registry stores a task's health in this time  \
+                             */
 #define USER_ACTS_MS 60000u /* the longest time until a command takes effect */
 
 /* ---- a new leader ---- */
@@ -18,8 +19,8 @@
 /* The health that the leader shows for one task. */
 struct shown {
     bool is_healthy;
-    size_t master;         /* the leader that showed it last */
-    uint64_t since, until; /* the first and the last time that it was shown */
+    size_t master;         /* the leader that last showed this health */
+    uint64_t since, until; /* the first and last time that this health was shown */
 };
 
 struct look {
@@ -41,8 +42,8 @@ static void take_task(void *arg, const void *data)
         return;
     }
     uint64_t lasted = x->until - x->since;
-    /* The versions of a deleted app are gone, and its last tasks are being stopped. The
-     * rule does not hold for them. */
+    /* The versions of a deleted app are gone, and its last tasks are being stopped. A new
+     * leader need not show these tasks as healthy. */
     bool has_version = row->app->version_ms == row->version_ms;
     if (x->is_healthy && !is_healthy && x->master != look->master &&
         row->state == MU_TASK_RUNNING && lasted > SHOWN_FOR_MS && has_version) {
@@ -96,7 +97,7 @@ static struct app_truth *truth_of(struct sim *s, const char *app_id)
     return NULL;
 }
 
-/* Return true if a user's command about this app may have taken effect since then. */
+/* Return true if a user's command about this app may have taken effect after since_ms. */
 static bool user_acts(const struct app_truth *t, uint64_t since_ms)
 {
     return t->token != 0 || t->unsure ||
@@ -140,7 +141,8 @@ void sim_check_ends(struct sim *s, size_t k, const struct scheduler_effect *comm
 {
     const char *app_id = NULL;
     if (s->ending_epoch != s->masters[k].epoch) {
-        /* A new leader does not know the decisions that the last one has not stored. */
+        /* A new leader does not know the decisions that the previous leader has not
+         * stored. */
         mu_omap_release(&s->ending);
         s->ending_epoch = s->masters[k].epoch;
     }
@@ -169,8 +171,8 @@ void sim_check_ends(struct sim *s, size_t k, const struct scheduler_effect *comm
 
 /* ---- unhealthy instances that are replaced ---- */
 
-/* Return true if a check of the task has failed too often, and if the task has never
- * passed all its checks. */
+/* Return true if both conditions hold: a check of the task has failed too often, and the
+ * task has never passed all its checks. */
 static bool has_failed_for_good(const struct mu_app_task_row *row)
 {
     bool was_good = true, has_failed = false;
@@ -216,11 +218,12 @@ static void check_replacement(struct sim *s,
                           &deployments);
     /* A new leader does not know which tasks a deployment has replaced before. */
     bool is_new = deployments > 0 && t->replaced_epoch != s->masters[k].epoch;
-    /* The last leader decided to replace the task, but the registry did not store it. */
+    /* The last leader decided to replace the task, but the registry did not store the
+     * decision. */
     bool is_void = t->replaced_epoch != s->masters[k].epoch &&
                    mu_omap_get(&s->may_stop, t->replaced) == NULL;
-    /* When an operator reactivates an agent, the last replacement may be surplus, and it
-     * ends before it is healthy. */
+    /* When an operator reactivates an agent, the last replacement may become surplus. The
+     * scheduler then stops the replacement before it is healthy. */
     bool agents_leave = s->faults.partition != 0 || s->faults.pair_cut != 0 ||
                         s->seed >= SIM_OPERATOR_SEEDS;
     if (!failed && !is_new && !is_void && !agents_leave &&

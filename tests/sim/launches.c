@@ -1,6 +1,6 @@
 /* Progress of slow launches. The app scheduler gives up a launch that shows no progress
- * for
- * --task_launch_timeout. So when the agent asks, the containerizer reports progress. */
+ * within --task_launch_timeout. To keep slow launches alive, the simulated containerizer
+ * reports progress whenever the agent asks. */
 #include "sim.h"
 
 static void on_seen(struct sim *s, struct event *e)

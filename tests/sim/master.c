@@ -37,8 +37,8 @@ bool sim_master_runs(struct sim *s, struct event *e)
         return false;
     }
     if (n->frozen_until > s->now.mono_ms) {
-        /* Repeat the whole event when the process wakes up. The copy takes over its
-         * bytes. */
+        /* Repeat the whole event when the process wakes up. The copy takes ownership of
+         * e->bytes. */
         struct event *again =
             sim_later(s, n->frozen_until - s->now.mono_ms, e->name, e->run);
         struct mu_heap_node node = again->node;
@@ -153,8 +153,9 @@ static void on_abdicate(struct sim *s, struct event *e)
     }
 }
 
-/* Both state machines may ask for this, but the leadership ends only once. It ends in a
- * later event, because the current step has not applied all its effects yet. */
+/* Both state machines may ask to give up the leadership, but the leadership ends only
+ * once. It ends in a later event, because the current step has not applied all its
+ * effects yet. */
 static void abdicate(struct sim *s, size_t k)
 {
     if (!s->masters[k].abdicating) {
@@ -237,7 +238,7 @@ static void master_apply(struct sim *s, size_t k, struct master_effect *fx)
     case MASTER_FX_ANSWER:
         sim_note(s, "master %zu answers an operator: %s", k, fx->text);
         break;
-    case MASTER_FX_NEWS: /* nobody has asked for them */
+    case MASTER_FX_NEWS: /* the simulator has no subscriber for these events */
         break;
     case MASTER_FX_ABDICATE:
         sim_note(s, "master %zu gives up: %s", k, fx->text);
@@ -247,7 +248,8 @@ static void master_apply(struct sim *s, size_t k, struct master_effect *fx)
 }
 
 /* The scheduler stores a task before it sends it. The first record of a task therefore
- * says that the scheduler has chosen a host for it. waiting.c needs to know. */
+ * shows that the scheduler has chosen a host for the task. Pass this choice to the checks
+ * in waiting.c. */
 static void
 note_launch(struct sim *s, size_t k, const struct scheduler_record *r, const char *key)
 {
@@ -390,7 +392,7 @@ void sim_master_start(struct sim *s, size_t k)
         .agent_reregister_timeout_ms = 600000,
         .allocation_interval_ms = 1000,
         .framework_heartbeat_ms = 15000,
-        /* Rivals keep offers for up to a minute. */
+        /* The frameworks of rivals.c keep offers for up to a minute. */
         .offer_share_ms = s->seed >= SIM_RIVAL_SEEDS ? 30000 : 0,
         .own_offers_at_once = is_paced ? (uint32_t)(1 + s->seed % 2) : 0,
         .registry_gc_interval_ms = 900000,
@@ -416,7 +418,7 @@ void sim_master_start(struct sim *s, size_t k)
         .scale_apps_initial_ms = 15000,
         .scale_apps_interval_ms = 300000,
         .launch_confirm_timeout_ms = 300000,
-        .launch_timeout_ms = 20000, /* a slow launch takes longer */
+        .launch_timeout_ms = 20000, /* a slow launch can exceed this */
         .kill_retry_ms = 30000,
         .max_tasks_per_offer = s->tasks_per_offer,
         .local_port_min = 10000,

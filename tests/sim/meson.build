@@ -8,11 +8,11 @@ test('sim_frameworks', sim_exe, args: ['--seeds', '1000001..1000060'], suite: 's
 test('sim_operator', sim_exe, args: ['--seeds', '2000001..2000060'], suite: 'sim', timeout: 900)
 # In these seeds the app scheduler gets fewer offers at a time than there are agents.
 test('sim_paced', sim_exe, args: ['--seeds', '2750001..2750010', '--once'], suite: 'sim', timeout: 900)
-# Each of these seeds fails if the fix for its fault in seeds.txt is taken out.
+# Each of these seeds fails without the fix for the bug that seeds.txt describes.
 foreach seed : ['500016', '505033', '505053', '2005167', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033']
     test('sim_seed_' + seed, sim_exe, args: ['--seeds', seed + '..' + seed, '--once'], suite: 'sim', timeout: 300)
 endforeach
-# The golden traces: what happens, in which order and when. An intended change: sim --story NAME > golden/NAME.txt
+# The golden traces: what happens, in which order and when. After an intended change, run: sim --story NAME > golden/NAME.txt
 foreach story : ['life', 'restart', 'failover', 'lost_host']
     test('story_' + story, find_program('golden.sh'), args: [sim_exe, story, files('golden' / story + '.txt')], suite: 'story')
 endforeach

@@ -1,5 +1,6 @@
-/* Apps leave an agent that is drained. health.c and scheduler_check() watch that enough
- * instances stay healthy. This file watches that instances do not stay for nothing. */
+/* The instances of apps must leave an agent that is drained. health.c and
+ * scheduler_check() check that enough instances stay healthy. This file checks that no
+ * instance stays on the agent without a reason. */
 #include "sim.h"
 
 #include <string.h>
@@ -7,11 +8,12 @@
 struct left {
     const struct sim *s;
     const char *host;
-    char why[300]; /* why a task stays although there is room; "": no task does */
+    char why[300]; /* why a task stays although it could move; empty if no task stays */
 };
 
-/* An app may lack room, its strategy may forbid the move, or its instances fail. All of
- * this is told to the operator. */
+/* A task may stay if no other agent has space for it, if the app's upgrade strategy
+ * forbids the move, or if the app's instances fail. The scheduler reports each of these
+ * reasons to the operator. */
 static bool may_stay(const struct sim *s, const struct mu_app_task_row *row)
 {
     static const char *const reasons[] = {"upgradeStrategy", "minimumHealthCapacity",

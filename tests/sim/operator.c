@@ -1,16 +1,16 @@
 /* An operator who takes agents out of the cluster and gives them back.
  *
- * Nobody may launch tasks on an agent that the master knows as deactivated. The master
- * kills tasks of frameworks that cannot move them, but none of the app scheduler:
- * sim_check_stop() notices that. When the faults are over, each drain must end, unless an
- * app finds no room elsewhere. */
+ * The master must not launch tasks on an agent that it has marked as deactivated. During
+ * a drain, the master kills the tasks of frameworks that cannot move their tasks. It must
+ * not kill tasks of the app scheduler, and sim_check_stop() fails the run if it does.
+ * When the faults are over, each drain must end, unless an app fits on no other agent. */
 #include "sim.h"
 
 #include <string.h>
 
-#define PAUSE_MS 60000u    /* the longest pause between two orders */
-#define LEFT_MS 300000u    /* after this time, only apps without room may be left */
-#define GIVE_UP_MS 600000u /* then the operator gives up the drain */
+#define PAUSE_MS 60000u    /* the longest pause between two requests */
+#define LEFT_MS 300000u    /* after this time, a drain may only wait for apps to move */
+#define GIVE_UP_MS 600000u /* after this time, the operator gives up the drain */
 
 struct view {
     char host[16];
@@ -80,8 +80,9 @@ static void finish(struct sim *s, size_t k, size_t i)
     const struct view v = look(s, k, i);
     uint64_t after_ms = s->now.mono_ms - FAULT_TIME_MS;
     bool may_wait = strstr(v.waits_for, "to move away") != NULL;
-    /* A drain waits until the end of each task is acknowledged. The rivals ignore updates
-     * for a while after the faults, and the agent's pauses between repetitions grow. */
+    /* A drain waits until the end of each task is acknowledged. The frameworks of
+     * rivals.c ignore updates for a while after the faults, and the agent waits longer
+     * and longer before it repeats an update. */
     if (v.drain == MU_DRAINING && sim_rivals_may_owe_acknowledgement(s) &&
         strstr(v.waits_for, "framework rival to be acknowledged") != NULL) {
         return;
@@ -126,7 +127,8 @@ void sim_operator_look(struct sim *s, size_t k, size_t i, const struct mu_msg *m
     if (v.deactivated && (m->type == MU_MSG_RUN_TASK || m->type == MU_MSG_RUN_GROUP)) {
         sim_fail(s, "master %zu starts a task on agent %zu, which is deactivated", k, i);
     }
-    /* Nobody else asks for the end of these tasks. */
+    /* The master itself kills the tasks of other frameworks during a drain. No scheduler
+     * sends KILL for these tasks, so record here that they may stop. */
     if (v.drain == MU_DRAINING && m->type == MU_MSG_KILL_TASK &&
         sim_is_foreign(s, m->framework_id.s)) {
         mu_omap_put(&s->asked_to_stop, m->task_id.s, s);

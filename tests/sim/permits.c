@@ -1,9 +1,12 @@
-/* How a standby deposes a leader that is silent (core/election). The masters' parts are
- * the real ones. This file plays their messages and ZooKeeper: it stores a mark with each
- * znode, and deletes a znode only if the mark is the expected one. */
+/* How a standby deposes a leader that is silent (core/election). The code for the leader
+ * and for the standbys is the real code. This file simulates their messages and
+ * ZooKeeper. The simulated ZooKeeper stores a mark (a number that the leader can raise)
+ * with each znode. It deletes a znode only if the znode has the mark that the standby
+ * expects. */
 #include "sim.h"
 
-/* These events have random numbers of their own, so they change nothing else in a run. */
+/* The events of this file use a separate random generator, so they do not change the
+ * other random numbers of a run. */
 static uint64_t some(struct sim *s, uint64_t low, uint64_t high)
 {
     return mu_prng_range(&s->permit_prng, low, high);
@@ -103,12 +106,13 @@ static void ask(struct sim *s, size_t k, size_t leader)
 {
     struct master_node *n = &s->masters[k];
     n->question++;
-    /* With half of the seeds, only the answers are lost between two masters. */
+    /* If two masters cannot reach each other, an even seed loses the question. An odd
+     * seed delivers the question and loses only the answer. */
     bool is_apart = sim_apart(s, k, leader) && s->seed % 2 == 0;
     if (sim_is_cut(s, k) || sim_is_cut(s, leader) || is_apart || !s->masters[leader].up) {
         return;
     }
-    /* Some questions come when the standby has given them up. */
+    /* Some questions arrive after the standby has stopped waiting for the answer. */
     uint64_t delay = some(s, 0, 49) == 0 ? some(s, 300, 2000) : some(s, 1, 50);
     struct event *e = sim_later(s, delay, "question", on_question);
     e->master = leader;
@@ -126,7 +130,7 @@ static void on_tick(struct sim *s, struct event *e)
     }
     size_t k = e->master;
     struct master_node *n = &s->masters[k];
-    if (!s->faults_over) { /* afterwards the masters do not die any more */
+    if (!s->faults_over) { /* no master dies after the faults are over */
         sim_master_later(s, k, PERMIT_EVERY_MS, "tick", on_tick);
     }
     if (n->leading) {

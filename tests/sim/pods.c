@@ -53,7 +53,8 @@ void sim_make_pod(struct mu_app *app)
     app->disk_milli = 1000;
 }
 
-/* The id of a container's task is that of the instance, a dot, and the name. */
+/* The task id of a pod's container consists of the instance's id, a dot, and the
+ * container's name. */
 bool sim_instance_of(const char *task, struct mu_task_id *out)
 {
     const char *dot = strrchr(task, '.');

@@ -5,8 +5,8 @@
 
 enum mood { MOOD_WELL, MOOD_FAILS, MOOD_HANGS };
 
-/* Return how the checks of c end now. A mood lasts for a while, so that some tasks fail
- * often enough to be replaced. */
+/* Return the mood of c: whether its checks succeed, fail or hang now. A mood lasts for a
+ * while, so that some tasks fail often enough to be replaced. */
 static enum mood mood_of(struct sim *s, struct container *c)
 {
     if (s->faults_over) {
@@ -56,6 +56,6 @@ void sim_probe(struct sim *s, size_t i, const struct agent_effect *fx)
     uint64_t delay = mood == MOOD_HANGS ? fx->probe.timeout_ms : sim_rand(s, 0, 50);
     struct event *e = sim_agent_later(s, i, delay, "probed", on_probed);
     e->probe = fx->probe;
-    e->probe.target = NULL; /* it belongs to the effect */
+    e->probe.target = NULL; /* the effect owns the target */
     e->status = (int)mood;
 }

@@ -1,6 +1,6 @@
 /* The custom executors of the frameworks in rivals.c: programs that run in a container,
  * subscribe to their agent, and report what their tasks do. They subscribe again when the
- * agent has restarted, and repeat the updates that it has not confirmed. */
+ * agent has restarted, and repeat the updates that the agent has not confirmed. */
 #include "sim.h"
 
 #include <string.h>
@@ -8,14 +8,14 @@
 struct guest {
     struct mu_task_id id;
     uint32_t state;
-    struct mu_uuid uuid; /* of its last update; empty: the agent has confirmed it */
+    struct mu_uuid uuid; /* of the last update; empty once the agent has confirmed it */
     bool was_reported;
 };
 
 struct sim_program {
     struct mu_framework_id framework;
     struct mu_executor_id id;
-    uint64_t gen; /* of the agent's process that it has subscribed to; 0: none */
+    uint64_t gen; /* the agent's gen when the program subscribed; 0: not subscribed */
     MU_VEC(struct guest) guests;
 };
 
@@ -65,7 +65,7 @@ static void subscribe(struct sim *s, size_t i, struct container *c)
     if (!s->agents[i].up ||
         agent_executor_get(s->agents[i].a, &p->framework, &p->id, &view, NULL) < 0 ||
         strcmp(view.container_id.s, c->id.s) != 0 || view.is_ending) {
-        return; /* the agent recovers, or will end the container */
+        return; /* the agent is down, is recovering, or will end the container */
     }
     p->gen = s->agents[i].gen;
     struct mu_msg m;
@@ -85,7 +85,7 @@ static void subscribe(struct sim *s, size_t i, struct container *c)
     mu_msg_release(&m);
 }
 
-/* Now and then, the program does one thing. */
+/* At random intervals, the program subscribes or changes the state of one task. */
 static void on_turn(struct sim *s, struct event *e)
 {
     struct container *c = find(s, e->agent, e->id.s);
@@ -120,7 +120,7 @@ void sim_program_start(struct sim *s,
     c->program = MU_NEW(struct sim_program);
     c->program->framework = info->framework_id;
     c->program->id = info->executor->id;
-    /* The agent may end it when its framework does not need it. */
+    /* The agent may stop the executor when the framework does not need it. */
     mu_omap_put(&s->asked_to_stop, c->task.s, s);
     mu_omap_put(&s->may_stop, c->task.s, s);
     struct event *e = sim_later(s, sim_rand(s, 10, 1500), "program", on_turn);

@@ -1,13 +1,14 @@
-/* The apps whose id begins with "/db" have persistent volumes. The rules:
+/* The apps whose id begins with "/db" have persistent volumes. A home is the reservation
+ * and the volumes that one instance has on one agent. The rules:
  *
  * - A volume that a task has used is only destroyed after a user has deleted the app or
  *   wiped the instance.
  * - Two tasks never use one volume, and a task never uses the volume of another instance.
- * - An app gets a new volume only while it has fewer than instances. So an instance that
- *   starts again has its old one.
+ * - An app gets a new volume only while it has fewer homes than instances. So an instance
+ *   that starts again gets its old volume.
  * - A new volume obeys the app's constraints UNIQUE and MAX_PER for the host name.
- * - No record of a volume goes before the volume, unless the agent keeps trying to
- * destroy the volume by itself.
+ * - The record of a home is not deleted before its volumes, unless the agent keeps trying
+ *   to destroy the volumes by itself.
  * - In the end the scheduler knows the owner of each volume and of each reservation, and
  *   each instance that has a volume runs.
  */
@@ -69,7 +70,8 @@ read_record(struct sim *s, const char *kind, const char *id, struct scheduler_re
     return true;
 }
 
-/* Does the home have a volume on any agent? has_data: one that a task has used. */
+/* Return true if the home has a volume on any agent. With has_data, consider only volumes
+ * that a task has used. */
 static bool has_volume(const struct sim *s, const char *home, bool has_data)
 {
     bool found = false;
@@ -83,10 +85,11 @@ static bool has_volume(const struct sim *s, const char *home, bool has_data)
     return found;
 }
 
-/* Does the home have a volume that only the scheduler can get destroyed? If a DESTROY
- * fails after the reservation was released, the agent repeats it. No offer shows that
- * volume, so the scheduler cannot wait for it. sim_check_homes() checks that the agent
- * succeeds in the end. */
+/* Return true if the home has a volume that will only be destroyed if the scheduler asks
+ * for it. Other volumes need no record: if a DESTROY fails after the reservation was
+ * released, the agent repeats the DESTROY by itself. No offer shows such a volume, so the
+ * scheduler cannot wait for its removal. sim_check_homes() checks that the agent succeeds
+ * in the end. */
 static bool needs_record(const struct sim *s, const char *home)
 {
     bool needs = false;
@@ -100,7 +103,8 @@ static bool needs_record(const struct sim *s, const char *home)
     return needs;
 }
 
-/* The number of homes that the app keeps on this host. NULL: on all hosts. */
+/* Return the number of homes that the app keeps on this host, or on all hosts if host is
+ * NULL. */
 static size_t count_kept(struct sim *s, const char *app_id, const char *host)
 {
     size_t n = 0;
@@ -116,7 +120,7 @@ static size_t count_kept(struct sim *s, const char *app_id, const char *host)
     return n;
 }
 
-/* h is new, and not in the registry yet. */
+/* Check the app's constraints for the new home h, which is not in the registry yet. */
 static void check_constraints(struct sim *s, const struct scheduler_home_record *h)
 {
     struct scheduler_record rec;
@@ -189,7 +193,7 @@ void sim_check_destroyed(struct sim *s, const char *volume_id, const struct sim_
     }
 }
 
-/* The volume is among the resources of c. */
+/* Check that container c may use the volume `id`, which is among its resources. */
 static void check_use(struct sim *s, size_t i, const struct container *c, const char *id)
 {
     struct sim_volume *v = mu_omap_get(&s->agents[i].volumes, id);
@@ -254,7 +258,7 @@ static void take_home(void *arg, const void *data)
     }
 }
 
-/* Is it part of a home that the app keeps? */
+/* Return true if `role` contains the id of a home that has a record in the registry. */
 static bool has_owner(struct sim *s, const char *role)
 {
     bool found = false;

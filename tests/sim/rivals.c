@@ -1,12 +1,13 @@
-/* Frameworks of other people, beside the app scheduler. They launch tasks, kill them,
- * keep offers, forget to acknowledge updates, disconnect, are replaced by a new scheduler
- * process, and are torn down.
+/* Rivals are other frameworks that run beside the app scheduler. They launch and kill
+ * tasks, keep offers, forget to acknowledge updates, disconnect, are replaced by a new
+ * scheduler process, and are torn down.
  *
- * Some time after the faults, each of them must have heard of the end of its tasks and of
- * the latest state of the others. So an update that a framework did not acknowledge was
- * repeated. Then they are all torn down, and the apps get the whole cluster.
+ * Some time after the faults, each rival must have received the latest state of each of
+ * its tasks, including those that have ended. This shows that the agents repeat the
+ * updates that a rival did not acknowledge. Then all rivals are torn down, and the apps
+ * get the whole cluster.
  *
- * They are only in runs with a seed of SIM_RIVAL_SEEDS or more, so that they do not
+ * Rivals exist only in runs with a seed of SIM_RIVAL_SEEDS or more, so that they do not
  * change the other runs. */
 #include "sim.h"
 
@@ -14,11 +15,12 @@
 
 #include "codec/message_json.h"
 
-#define FORGETS_PPM 300000u /* how often one does not acknowledge an update */
-#define HOARD_MS 60000u     /* the longest time that one keeps an offer */
-#define TASKS_MAX 6u        /* that one of them runs at the same time */
-/* They go on for a while after the faults. Nothing but the agent's own clock makes it
- * repeat the updates that they forget then. */
+#define FORGETS_PPM 300000u /* the chance that a rival ignores an update */
+#define HOARD_MS 60000u     /* the longest time that a rival keeps an offer */
+#define TASKS_MAX 6u        /* with this many live tasks, a rival launches no more */
+/* The rivals stay active for a while after the faults. In this period no connection
+ * breaks, so only the agent's timer makes the agent repeat an update that a rival
+ * ignored. */
 #define ACTIVE_MS (FAULT_TIME_MS + 3u * 60 * 1000)
 /* An agent repeats an update after 10 minutes at the latest. The update and its
  * acknowledgement need another moment to arrive. */
@@ -150,12 +152,12 @@ make_executor(struct sim *s, const struct sim_rival *r, uint32_t type)
         e->command.has_value = e->command.shell = true;
     }
     int status = mu_resources_parse("cpus:0.01;mem:32;disk:1", "*", &e->resources, NULL);
-    (void)status; /* the text is correct */
+    (void)status; /* the constant string is valid */
     return e;
 }
 
-/* Launch some tasks, on newer agents often as a group or with an executor. Some of them
- * need more than the offer has. */
+/* Launch some tasks. If the agent supports groups, the tasks are often a group or have a
+ * custom executor. Some launches need more resources than the offer has. */
 static void accept(struct sim *s, struct sim_rival *r, const struct mu_offer *o)
 {
     struct mu_msg m;
@@ -236,9 +238,10 @@ static void take_update(struct sim *s, struct sim_rival *r, const struct mu_msg 
         return;
     }
     if (!MU_ID_EMPTY(u->uuid) && is_active(s) && mu_prng_chance(&s->prng, FORGETS_PPM)) {
-        return; /* it is lost in the scheduler, so it must come again */
+        return; /* the rival ignores the update, so the agent must repeat it */
     }
-    /* While the agent is away, the master can only guess. Then the task may come back. */
+    /* An update without a uuid comes from the master, which can only guess the state
+     * while the agent is away. The task may come back after such an update. */
     bool is_sure = !MU_ID_EMPTY(u->uuid) || u->state == MU_TASK_ERROR;
     if (t->is_over && is_sure && !mu_task_state_is_terminal(u->state)) {
         sim_fail(s, "task %s is %s after its end", t->id,
@@ -249,7 +252,7 @@ static void take_update(struct sim *s, struct sim_rival *r, const struct mu_msg 
         t->is_over = is_sure && mu_task_state_is_terminal(u->state);
     }
     if (MU_ID_EMPTY(u->uuid)) {
-        return; /* nobody waits for an answer */
+        return; /* an update without a uuid needs no acknowledgement */
     }
     struct mu_msg ack;
     mu_msg_init(&ack, MU_MSG_ACKNOWLEDGE);
@@ -281,7 +284,7 @@ bool sim_rivals_hear(struct sim *s, size_t k, uint64_t link, const struct mu_msg
     return false;
 }
 
-/* ---- what they do by themselves ---- */
+/* ---- what the rivals do by themselves ---- */
 
 static void tear_down(struct sim *s, struct sim_rival *r)
 {
@@ -310,7 +313,8 @@ static void disconnect(struct sim *s, struct sim_rival *r)
     r->link = 0;
 }
 
-/* Ask for the tasks that have not ended. A master may have died before it got them. */
+/* Ask for the state of the tasks that have not ended. A master may have died before it
+ * received their launch. */
 static void ask(struct sim *s, const struct sim_rival *r)
 {
     struct mu_msg m;
@@ -344,7 +348,7 @@ static void act(struct sim *s, struct sim_rival *r)
     case 11:
         disconnect(s, r);
         break;
-    case 10: /* a new process of the scheduler replaces the old one */
+    case 10: /* a new process of the scheduler replaces the old process */
         subscribe(s, r, k);
         break;
     case 0:

@@ -6,13 +6,14 @@
  *
  *     sim --seeds A..B [--once]
  *
- * runs many seeds. Without --once each runs twice, and both runs must have the same hash.
+ * runs many seeds. Without --once, each seed runs twice, and both runs must have the same
+ * hash.
  *
  *     sim --story life|restart|failover|lost_host
  *
- * prints a trace without faults that tests compare with a stored one: the life of a task,
- * the restart of an agent, or the death of a leader.
- */
+ * prints the trace of a fixed scenario without random faults. Tests compare the trace
+ * with a file in golden/. The scenarios are the life of a task, the restart of an agent,
+ * the death of a leader, and the loss of the leader's host. */
 #include "sim.h"
 
 #include <inttypes.h>
@@ -40,7 +41,7 @@ struct event *sim_later(struct sim *s,
     struct event *e = MU_NEW(struct event);
     e->name = name;
     e->run = run;
-    /* The heap keeps the order of the calls among equal times. */
+    /* The heap returns events with equal times in the order in which they were added. */
     mu_heap_push(&s->heap, &e->node, s->now.mono_ms + delay_ms);
     return e;
 }
@@ -166,8 +167,8 @@ static void cut_pair(struct sim *s)
     e->number = part;
 }
 
-/* Choose a master and give it some of the enabled faults. In half of the calls this is
- * the leader, because its faults matter most. */
+/* Choose a master and inject some of the enabled faults into it. At least half of the
+ * calls choose the leader, because faults of the leader matter most. */
 static void hurt_masters(struct sim *s)
 {
     size_t k = sim_rand(s, 0, s->master_count - 1), leader = sim_election_leader(s);
@@ -199,8 +200,8 @@ static void hurt_masters(struct sim *s)
         s->master_cuts++;
         sim_story(s, "master %zu is cut off from the election for a while", k);
         if (s->faults.session_early != 0 && sim_rand(s, 0, 1) == 0) {
-            /* Another master is elected while k cannot hear of it. Both lead until k's
-             * lease ends. */
+            /* Another master is elected while k cannot learn of the election. Both lead
+             * until k's lease ends. */
             sim_election_expire(s, k);
         }
     }
@@ -221,7 +222,8 @@ static void crash_agent(struct sim *s, size_t i)
 }
 
 /* About once per virtual second, try each fault that does not belong to an operation.
- * The other faults happen where the operation is, such as launch() in agent.c. */
+ * The other faults are injected in the code of their operation, for example in launch()
+ * in agent.c. */
 static void on_faults(struct sim *s, struct event *e)
 {
     (void)e;
@@ -247,13 +249,13 @@ static void on_faults(struct sim *s, struct event *e)
         sim_story(s, "what all tasks need is down for a while");
     }
     if (sim_rand(s, 0, 99) == 0) {
-        /* Somebody sets the wall clock, by up to an hour in either direction. */
+        /* The wall clock jumps by up to an hour in either direction. */
         s->now.wall_ms += (int64_t)sim_rand(s, 0, 7200000) - 3600000;
     }
 }
 
 /* One seed in four has no faults, because some checks must tolerate what a fault causes.
- * Without faults they are strict. */
+ * Without faults, these checks are strict. */
 static void choose_faults(struct sim *s)
 {
     if (sim_rand(s, 0, 3) == 0) {
@@ -358,7 +360,7 @@ void sim_init(struct sim *s, uint64_t seed)
     }
 }
 
-/* Make agents that have room for only a few instances each. */
+/* Make the agents so small that only a few instances fit on each. */
 static void choose_sizes(struct sim *s)
 {
     s->crowded = true;
@@ -420,8 +422,8 @@ void sim_release(struct sim *s)
         event_free(mu_container_of(n, struct event, node));
     }
     mu_heap_release(&s->heap);
-    /* Release the masters before the agents: this may apply waiting commits, and the
-     * checks of a commit look at the agents' containers. */
+    /* Release the masters before the agents: the release of a master may apply waiting
+     * commits, and the checks of a commit look at the agents' containers. */
     for (size_t k = 0; k < MASTERS_MAX; k++) {
         sim_master_release(s, k);
     }

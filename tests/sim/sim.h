@@ -6,7 +6,7 @@
  *   links       delay and lose messages, break, and are cut by partitions
  *   journals    may lose the records that they have not acknowledged
  *   containers  outlive their agent
- *   registries  apply batches whole and in order, and may lose those not acknowledged
+ *   registries  apply batches whole and in order, and may lose unacknowledged ones
  *   processes   crash and restart
  *   a user      sends commands and remembers which ones were acknowledged
  *
@@ -23,16 +23,16 @@
  *   launches.c  the progress of slow launches
  *   user.c      the user
  *   decliner.c  a framework that declines every offer
- *   rivals.c    other frameworks, which launch tasks and do what they like
+ *   rivals.c    other frameworks, which launch tasks and misbehave
  *   programs.c  the custom executors of these frameworks
  *   operator.c  an operator, who drains agents
- *   moves.c     apps leave these agents
+ *   moves.c     the rule that apps leave drained agents
  *   pods.c      the apps that are pods
  *   disks.c     the directories of persistent volumes on the agents
- *   residents.c the apps with such volumes, which never lose their data
+ *   residents.c the apps with persistent volumes, which must not lose their data
  *   checks.c    what must hold after every event and at the end
- *   waiting.c   work starts as soon as there is room for it
- *   health.c    what must follow from health checks
+ *   waiting.c   the rule that an instance starts as soon as it fits on an agent
+ *   health.c    the rules for the health of instances
  */
 #ifndef SIM_H
 #define SIM_H
@@ -99,7 +99,7 @@ struct container {
     /* How the container's checks end (enum mood in probes.c), and until when. */
     int mood;
     uint64_t mood_until;
-    struct sim_program *program; /* a custom executor runs in it; NULL: a task */
+    struct sim_program *program; /* the custom executor; NULL if a task runs here */
 };
 
 /* A connection between an agent and a master's process. Messages stay in order. */
@@ -109,20 +109,21 @@ struct conn {
     uint64_t agent_link, master_link; /* master_link: 0 until the first message arrives */
     uint64_t gen, opened_at;
     bool open;
-    /* When the last message of each direction arrives. The next one must not overtake. */
+    /* When the last message of each direction arrives. The next message must not arrive
+     * earlier. */
     uint64_t to_master_at, to_agent_at;
 };
 
 /* The directory of a persistent volume. */
 struct sim_volume {
-    /* A DESTROY that has failed on the disk, and that the agent has not given up. Empty:
-     * there is none. */
+    /* The id of a DESTROY that has failed on the disk and that the agent still repeats.
+     * The id is empty if there is no such operation. */
     struct mu_uuid open_destroy;
-    bool has_data; /* a task has used it */
+    bool has_data; /* a task has used the volume */
 };
 
 struct agent_node {
-    bool is_changed;            /* since sim_check_always() has looked at it */
+    bool is_changed;            /* since the last sim_check_always() */
     char resources[64];         /* in the format of --resources */
     struct mu_pairs attributes; /* rack */
     bool up, connecting;
@@ -137,11 +138,12 @@ struct agent_node {
     struct mu_omap destroyed;
     struct conn conn;
     uint64_t last_link, backoff_ms;
-    size_t leader; /* that its detector named last; MASTERS_MAX: none yet */
+    size_t leader; /* as last reported by the leader detector; MASTERS_MAX: none yet */
     /* The epoch of the leader with which the agent registered last, and the time of that
      * leader's last message. */
     uint64_t newest_epoch, newest_at;
-    /* Until then the agent is partitioned: messages are lost and neither end is told. */
+    /* The agent is partitioned until this time. Messages are lost, and neither end is
+     * notified. */
     uint64_t silent_until;
     size_t total_starts;
 };
@@ -169,7 +171,7 @@ struct app_truth {
     bool exists;
     uint32_t instances;
     char cmd[32];
-    /* The other possible state. It only counts while `unsure` is set. */
+    /* The other possible state. It is only valid while `unsure` is set. */
     bool unsure;
     bool maybe_exists;
     uint32_t maybe_instances;
@@ -192,7 +194,8 @@ struct app_truth {
     char replaced[MU_ID_MAX]; /* the task that was replaced */
 };
 
-/* Since when instances wait although they are ready and fit on an agent, oldest first. */
+/* The times at which instances began to wait, oldest first. This covers only instances
+ * that are ready and fit on an agent. */
 #define WAITS_MAX 16u
 struct app_waits {
     uint64_t since[WAITS_MAX];
@@ -233,38 +236,39 @@ struct store {
 
 /* One master's process, and what ZooKeeper knows about it. */
 struct master_node {
-    bool up, is_changed; /* since sim_check_always() has looked at it */
+    bool up, is_changed; /* is_changed: since the last sim_check_always() */
     uint64_t gen, wake_gen, last_link, scheduler_link, decliner_link;
     struct master *master;
     struct scheduler *scheduler;
     bool leading, abdicating;
-    size_t told_leader; /* that its detector named last; MASTERS_MAX: none */
+    size_t told_leader; /* as last reported by ZooKeeper; MASTERS_MAX: none */
     uint64_t epoch, lease_until;
-    uint64_t frozen_until; /* SIGSTOP: the events of the process wait until then */
-    uint64_t cut_until;    /* until then nobody reaches the master */
-    uint64_t zk_cut_until; /* until then only ZooKeeper does not reach it */
+    uint64_t frozen_until; /* the end of a SIGSTOP, which delays all its events */
+    uint64_t cut_until;    /* the master is cut off from all nodes until this time */
+    uint64_t zk_cut_until; /* it is cut off from ZooKeeper until this time */
     uint64_t znode;        /* the number of its znode in ZooKeeper; 0: none */
-    uint64_t
-        own_znode; /* the number that the process knows, until it learns of a change */
-    /* The session in ZooKeeper, and when ZooKeeper last heard from it. */
+    /* The process's copy of `znode`. It is stale until the process learns of a change. */
+    uint64_t own_znode;
+    /* The session in ZooKeeper, and when ZooKeeper last received a request in this
+     * session. */
     uint64_t session, heard_at;
     uint64_t own_session; /* the session that the process knows */
     struct store own;     /* the registry `in_memory`, which is lost with the process */
-    MU_VEC(struct commit *) commits; /* that wait for their answer, oldest first */
+    MU_VEC(struct commit *) commits; /* not answered yet, oldest first */
     uint64_t commit_at;
-    uint64_t refused_at;  /* when the registry last had no room for apps; 0: never */
+    uint64_t refused_at;  /* when the store "apps" was last full; 0: never */
     uint64_t answered_at; /* when the last commit was answered */
     uint64_t answered_in; /* how long that commit took */
-    /* permits.c: the parts of the leader and of the standby. */
+    /* For permits.c: the master's state as a leader, and its state as a standby. */
     struct permits *permits;
     struct silence silence;
     /* The leader that has given this standby its permit, and the leader's znode. */
     size_t silent_master;
     uint64_t silent_znode;
-    uint64_t question; /* the number of the last question */
-    uint64_t mark;     /* what ZooKeeper has stored with the znode */
+    uint64_t question; /* the number of the standby's last request for a permit */
+    uint64_t mark;     /* the number that ZooKeeper stores with the znode */
     /* Task id -> host. The scheduler has chosen the host, and it sends the task once the
-     * registry has stored it. */
+     * registry has stored the task's record. */
     struct mu_omap chosen;
 };
 
@@ -281,11 +285,12 @@ struct sim {
 
     size_t master_count;
     struct master_node masters[MASTERS_MAX];
-    /* Until when a master and another node do not reach each other, although all others
-     * reach both. The second index counts the masters first and then the agents. */
+    /* A master and another node cannot reach each other until this time. All other nodes
+     * still reach both. The second index counts the masters first and then the agents. */
     uint64_t apart_until[MASTERS_MAX][MASTERS_MAX + AGENTS_MAX];
     struct store shared[2]; /* "master" and "apps", which all masters use */
-    /* Each process has a store "master" of its own: the registry `in_memory`. */
+    /* If true, each process has its own store "master", as with the registry
+     * `in_memory`. */
     bool own_master_store;
     uint64_t last_znode, last_session, last_link, commit_serial, command_token;
     size_t failovers, freezes, master_cuts, fenced, unknown, partitions, pair_cuts,
@@ -293,14 +298,15 @@ struct sim {
     struct mu_omap asked_to_stop; /* ids of tasks for which a scheduler has sent KILL */
     /* Ids of tasks that the registry has stored as killing or has deleted. */
     struct mu_omap may_stop;
-    /* Ids of instances of pods that have lost a container. The agent stops the others. */
+    /* Ids of pod instances in which a container has failed. The agent stops the other
+     * containers of such an instance. */
     struct mu_omap bereft;
-    /* Ids of homes. A user has wiped the instance, or wanted to. */
+    /* Ids of the homes (see residents.c) that a user has wiped or tried to wipe. */
     struct mu_omap wiped;
     /* Ids of homes whose data may be destroyed, because a user wants it. */
     struct mu_omap may_go;
 
-    bool crowded; /* agents are small: work waits for room, constraints and ports */
+    bool crowded; /* agents are small, so instances often fit on no agent */
     uint32_t tasks_per_offer;
     size_t agent_count;
     struct agent_node agents[AGENTS_MAX];
@@ -322,7 +328,7 @@ struct sim {
      * not have stored the decision yet. */
     struct mu_omap ending;
     uint64_t ending_epoch;
-    uint64_t outage_until; /* until then the checks of all tasks fail */
+    uint64_t outage_until; /* the checks of all tasks fail until this time */
     size_t replaced;       /* number of instances replaced because they were unhealthy */
     size_t commands, acknowledged, crashes, cuts;
 };
@@ -332,7 +338,8 @@ struct sim {
 #define SIM_AGENT(i) (MASTERS_MAX + (i))
 bool sim_apart(const struct sim *s, size_t master, size_t part);
 uint64_t sim_rand(struct sim *s, uint64_t low, uint64_t high);
-/* Return true with a chance of ppm in a million, and always false after the faults. */
+/* Return true with a chance of ppm in a million, but always return false after the faults
+ * are over. */
 bool sim_chance(struct sim *s, uint32_t ppm);
 struct event *sim_later(struct sim *s,
                         uint64_t delay_ms,
@@ -342,7 +349,7 @@ struct event *sim_later(struct sim *s,
 void sim_fail(struct sim *s, const char *fmt, ...) MU_PRINTF(2, 3);
 /* Write a line to the trace. The lines are part of the hash that two runs must share. */
 void sim_note(struct sim *s, const char *fmt, ...) MU_PRINTF(2, 3);
-/* The same, for the events that a reader of the trace looks for first. */
+/* Like sim_note(). Use it for the most important events of a trace. */
 void sim_story(struct sim *s, const char *fmt, ...) MU_PRINTF(2, 3);
 void sim_init(struct sim *s, uint64_t seed);
 void sim_run_until(struct sim *s, uint64_t mono_ms);
@@ -350,13 +357,13 @@ void sim_release(struct sim *s);
 
 /* pods.c */
 bool sim_is_pod(const char *app_id);
-/* Pods have views of their own. Return the one that answers MU_Q_APPS or MU_Q_APP_TASKS
- * for this app. */
+/* Return the type of query to use for this app. `type` is MU_Q_APPS or MU_Q_APP_TASKS.
+ * For a pod, the result is the matching query for pods. */
 uint32_t sim_view(const char *app_id, uint32_t type);
 /* The command that the user has chosen. */
 const char *sim_app_cmd(const struct mu_app *app);
 void sim_app_set_cmd(struct mu_app *app, const char *cmd);
-/* Make a pod of an app that has a command. */
+/* Convert the app into a pod. The app must have a command. */
 void sim_make_pod(struct mu_app *app);
 /* Return true if the task is a container of a pod, and set out to its instance. */
 bool sim_instance_of(const char *task, struct mu_task_id *out);
@@ -398,7 +405,8 @@ void sim_scheduler_step(struct sim *s, size_t k, struct scheduler_event *ev);
 /* The process of master k has started. */
 void sim_election_start(struct sim *s, size_t k);
 void sim_election_join(struct sim *s, size_t k);
-/* Master k gives up. Its znode is deleted as soon as the master reaches ZooKeeper. */
+/* Master k gives up its place in the election. Its znode is deleted as soon as the master
+ * reaches ZooKeeper. */
 void sim_election_leave(struct sim *s, size_t k);
 void sim_election_died(struct sim *s, size_t k);
 /* Return the master with the lowest znode in ZooKeeper, or MASTERS_MAX. */
@@ -413,14 +421,15 @@ bool sim_is_cut(const struct sim *s, size_t k);
 /* permits.c */
 /* The process of master k has started. */
 void sim_permits_start(struct sim *s, size_t k);
-/* Until when master k certainly leads. */
+/* Return the end of master k's lease. Until this time it certainly leads. */
 uint64_t sim_lease_until(const struct sim *s, size_t k);
 
 /* store.c */
 struct commit *sim_commit_create(struct sim *s, size_t k, bool is_apps, uint64_t token);
 void sim_commit_add(struct commit *c, struct mu_buf *key, struct mu_buf *value);
 void sim_commit_submit(struct sim *s, size_t k, struct commit *c);
-/* Master k dies or steps down. The store applies its first waiting commits or none. */
+/* Master k dies or steps down. The store applies a random number of the master's waiting
+ * commits, oldest first. The other commits are lost. */
 void sim_commits_lost(struct sim *s, size_t k);
 void sim_recover(struct sim *s, size_t k, uint64_t epoch);
 void sim_load(struct sim *s, size_t k, uint64_t epoch);
@@ -431,16 +440,16 @@ void sim_agent_start(struct sim *s, size_t i);
 void sim_agent_crash(struct sim *s, size_t i);
 /* Send a message from the agent's master to the agent, with the delay of the link. */
 void sim_agent_deliver(struct sim *s, size_t i, const struct mu_msg *m);
-/* Break the connection. Both ends learn of it later. */
+/* Break the connection. Both ends notice the break later. */
 void sim_agent_cut(struct sim *s, size_t i);
-/* The leader has changed. The agent's detector tells the agent later. */
+/* The leader has changed. The agent's leader detector notifies the agent later. */
 void sim_agent_new_leader(struct sim *s, size_t i);
 void sim_agent_release(struct sim *s, size_t i);
 /* Give the agent's state machine this event at once. */
 void sim_agent_step(struct sim *s, size_t i, struct agent_event *ev);
 
-/* Schedule an event of the agent's process. It must begin with sim_agent_runs(), which
- * returns false if the process has ended since. */
+/* Schedule an event of the agent's process. Its run function must begin with
+ * sim_agent_runs(), which returns false if the process has ended since. */
 struct event *sim_agent_later(struct sim *s,
                               size_t i,
                               uint64_t delay,
@@ -456,7 +465,8 @@ void sim_probe(struct sim *s, size_t i, const struct agent_effect *fx);
 /* disks.c */
 /* The answer to AGENT_FX_VOLUMES. */
 void sim_disk_apply(struct sim *s, size_t i, const struct mu_operation *o);
-/* Are all volumes among these resources there? If not, the driver starts no task. */
+/* Return true if all volumes in r exist on agent i. The driver starts no task whose
+ * volume is missing. */
 bool sim_disk_has(const struct sim *s, size_t i, const struct mu_resources *r);
 /* The agent will not ask for this operation again. */
 void sim_disk_forget(struct sim *s, size_t i, const struct mu_uuid *operation);
@@ -475,7 +485,7 @@ void sim_check_destroyed(struct sim *s,
                          const struct sim_volume *v);
 /* A container has started on agent i. */
 void sim_check_volumes(struct sim *s, size_t i, const struct container *c);
-/* At the end, with master k as the leader. */
+/* Check the homes at the end of the run. Master k is the leader. */
 void sim_check_homes(struct sim *s, size_t k);
 
 /* launches.c: the answer to AGENT_FX_LOOK */
@@ -497,17 +507,18 @@ void sim_decliner_release(struct sim *s);
 void sim_rivals_start(struct sim *s);
 /* Master k leads and has read its registry, so the frameworks subscribe. */
 void sim_rivals_join(struct sim *s, size_t k);
-/* Is it possible that a rival has ignored an update, and the agent has not repeated it
- * yet? */
+/* Return true while an agent may still have to repeat an update that a rival has
+ * ignored. */
 bool sim_rivals_may_owe_acknowledgement(const struct sim *s);
 /* Returns false if the link belongs to no rival. */
 bool sim_rivals_hear(struct sim *s, size_t k, uint64_t link, const struct mu_msg *m);
-/* Return true if the app scheduler has not this framework id. */
+/* Return true if the id belongs to a framework of decliner.c or rivals.c. */
 bool sim_is_foreign(const struct sim *s, const char *framework_id);
 void sim_rivals_release(struct sim *s);
 
 /* programs.c */
-/* A container has started. If it is that of a custom executor, the program begins. */
+/* A container has started. If the container belongs to a custom executor, start the
+ * simulated executor. */
 void sim_program_start(struct sim *s,
                        size_t i,
                        struct container *c,
@@ -522,11 +533,11 @@ void sim_operator_start(struct sim *s);
 void sim_operator_look(struct sim *s, size_t k, size_t i, const struct mu_msg *m);
 
 /* moves.c */
-/* No task may stay on this host, unless it says why it cannot leave. */
+/* Fail the run if a task stays on this drained host without a valid reason. */
 void sim_check_moves(struct sim *s, size_t k, const char *host);
 
 /* checks.c */
-/* The tasks that run on agent i must not use more than it has. */
+/* The tasks that run on agent i must not use more resources than the agent has. */
 void sim_check_room(struct sim *s, size_t i);
 /* The store "apps" is about to accept this change from master k. value->data is NULL if
  * the key is deleted. */
@@ -534,8 +545,8 @@ void sim_check_apps_change(struct sim *s,
                            size_t k,
                            const char *key,
                            const struct mu_buf *value);
-/* The largest number of instances that the definitions of the app allow, old ones
- * included. 0: there are none. */
+/* The largest number of instances that the definitions of the app allow, including old
+ * definitions. The result is 0 if the app has no definition. */
 size_t sim_most_instances(struct sim *s, const char *app_id);
 /* A leader acknowledges the command about app t. */
 void sim_check_acknowledged(struct sim *s, const struct app_truth *t);
@@ -553,7 +564,7 @@ void sim_check_end(struct sim *s);
 void sim_check_health(struct sim *s);
 /* A check of the task has failed, so a leader may show the task as unhealthy. */
 void sim_health_failed(struct sim *s, const char *task);
-/* The scheduler of master k stores decisions. Some of them may end tasks. */
+/* The scheduler of master k stores decisions. Some of these decisions may kill tasks. */
 void sim_check_ends(struct sim *s, size_t k, const struct scheduler_effect *commit);
 void sim_check_health_event(struct sim *s, size_t k, const struct mu_event *ev);
 void sim_health_release(struct sim *s);

@@ -1,6 +1,6 @@
 /* The registries: ordered maps that accept the batches of one leader, named by its epoch.
- * The shared ones behave as in ZooKeeper. A batch may be applied although its answer is
- * lost, but not after a later leader has taken over the store. */
+ * The shared registries behave as in ZooKeeper. A batch may be applied although its
+ * answer is lost, but not after a later leader has taken over the store. */
 #include "sim.h"
 
 #include <errno.h>
@@ -174,8 +174,9 @@ void sim_commit_submit(struct sim *s, size_t k, struct commit *c)
         ->number = c->serial;
 }
 
-/* A master dies or stops leading while commits wait. The registry has got some of them.
- * These are always the oldest, because the master sends them in order. */
+/* A master dies or stops leading while commits wait. The registry may have received some
+ * of the commits. These are always the oldest, because the master sends commits in
+ * order. */
 void sim_commits_lost(struct sim *s, size_t k)
 {
     struct master_node *n = &s->masters[k];
@@ -215,7 +216,8 @@ static bool take(struct sim *s, size_t k, bool is_apps, uint64_t epoch)
 }
 
 /* Return true if ZooKeeper can answer the master's request to read the store. While the
- * master is cut off from ZooKeeper, the request waits. It ends with the leadership. */
+ * master is cut off from ZooKeeper, the request waits. The request is dropped when the
+ * leadership ends. */
 static bool
 may_answer(struct sim *s, struct event *e, void (*run)(struct sim *, struct event *))
 {

@@ -2,8 +2,9 @@
  * remembers which commands were acknowledged, and sends one command per app at a time.
  *
  * Some commands go to a standby, which passes them on to the leader that it knows. If a
- * command has not reached a leader, the standby tries again for a while. If it has
- * reached one, the standby does not repeat it: the leader may have executed it. */
+ * command has not reached a leader, the standby tries again for a while. If the command
+ * has reached a leader, the standby does not repeat it, because the leader may have
+ * executed it. */
 #include "sim.h"
 
 #include <string.h>
@@ -108,7 +109,8 @@ static struct mu_app *look_up(struct sim *s, size_t k, const char *id)
 
 static void execute(struct sim *s, struct app_truth *t)
 {
-    /* A copy, because the answer may come inside sim_command() and clears t->wish. */
+    /* Use a copy, because the answer may arrive inside sim_command(), and the answer
+     * clears t->wish. */
     const struct user_command wish = t->wish;
     const struct mu_app *apps[] = {wish.app};
     const char *ids[] = {wish.id[0] != '\0' ? wish.id : t->id};
@@ -200,7 +202,7 @@ static void put(struct sim *s, struct app_truth *t, struct mu_app *app)
     submit(s, t);
 }
 
-/* Give the app needs that not every agent can meet. */
+/* Give the app requirements that some agents cannot meet. */
 static void make_demanding(struct sim *s, struct mu_app *app)
 {
     static const struct {
@@ -222,7 +224,7 @@ static void make_demanding(struct sim *s, struct mu_app *app)
     }
 }
 
-/* mood_of() in agent.c decides whether the tasks pass these checks. */
+/* mood_of() in probes.c decides whether the tasks pass these checks. */
 static void add_checks(struct mu_app *app)
 {
     static const uint32_t protocols[] = {MU_CHECK_HTTP, MU_CHECK_COMMAND};
@@ -290,7 +292,7 @@ static void take_task(void *arg, const void *row)
     (void)snprintf(v->id, sizeof(v->id), "%s", ((const struct mu_app_task_row *)row)->id);
 }
 
-/* Any home, also one where no task runs. */
+/* Choose any home, even if no task runs in it. */
 static void take_home(void *arg, const void *data)
 {
     struct victim *v = arg;

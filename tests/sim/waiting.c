@@ -1,12 +1,11 @@
-/* The rule: work that is ready does not wait while there is room for it.
+/* The rule: an instance that is ready must not wait while an agent has room for it.
  *
  * An instance is ready when its app wants it and has no launch delay. There is room if
  * the instance fits on an agent that the leader reaches, and the agent meets the app's
  * constraints. Resources that tasks use or that another framework has been offered are
- * not free. Then the leader must send the instance to an agent within START_WITHIN_MS.
- * The time does not count while a fault prevents the launch: there is no leader, or it
- * does not reach the agent or the registry.
- */
+ * not free. If an instance is ready and there is room, the leader must send the instance
+ * to an agent within START_WITHIN_MS. The time does not count while a fault prevents the
+ * launch: there is no leader, or the leader does not reach the agent or the registry. */
 #include "sim.h"
 
 #include <string.h>
@@ -45,8 +44,8 @@ struct places {
     const struct sim *s;
     const struct mu_app *app;
     size_t chosen;
-    /* A task is unreachable or leaves its agent, so it may count for the constraints or
-     * not. */
+    /* A task is unreachable, or an agent is being drained. So it is not certain which
+     * tasks count for the constraints. */
     bool unsure;
     MU_VEC(struct constraint_place) all;
 };
@@ -174,7 +173,7 @@ static void look_for_room(void *arg, const void *data)
         (void)master_query(r->s->masters[r->leader].master, MU_Q_OFFERS, NULL, take_held,
                            &held);
         struct mu_prng prng;
-        mu_prng_seed(&prng, 1); /* it only chooses ports, and any free port will do */
+        mu_prng_seed(&prng, 1); /* only used to choose ports; any free port will do */
         struct match_request in = {.app = r->places->app,
                                    .role = "*",
                                    .placed = r->places->all.v,
@@ -193,13 +192,14 @@ static void look_for_room(void *arg, const void *data)
 struct wishes {
     const struct sim *s;
     size_t leader;
-    const char *only; /* look at this app; NULL: at all apps without volumes */
+    const char *only; /* the app to check; NULL: all apps without volumes */
     size_t fitting[APPS_MAX], lacking[APPS_MAX];
 };
 
 static bool is_asked_for(const struct wishes *w, const char *app_id)
 {
-    /* An instance with volumes waits for them, or for its host. */
+    /* By default, skip apps with volumes. Their instances may have to wait for their
+     * volumes or for their host. */
     return w->only != NULL ? strcmp(w->only, app_id) == 0 : !sim_is_resident(app_id);
 }
 
@@ -253,7 +253,7 @@ bool sim_lacks_room(const struct sim *s, const char *app_id)
     return lacking > 0;
 }
 
-/* ---- how long they wait ---- */
+/* ---- how long instances wait ---- */
 
 static void take_connected(void *arg, const void *row)
 {

@@ -1,6 +1,6 @@
-/* The master and its agents in the test's world. They do what they are told at once,
- * repeat updates until these are acknowledged, and fail the test if the scheduler breaks
- * the protocol. */
+/* The fake master and its agents in the test's world (world.h). They execute each call of
+ * the scheduler at once, and they repeat each update until the scheduler acknowledges it.
+ * They fail the test if the scheduler breaks the protocol. */
 #include "fake_master.h"
 
 #include <stdio.h>
@@ -21,7 +21,7 @@ struct fake_task *fake_task(struct world *w, const char *task_id)
     return mu_map_get(&w->tasks, task_id);
 }
 
-/* Add the check results of a task. They are empty unless it runs. */
+/* Add the check results of a task. The results are empty until the task runs. */
 static void add_results(struct world *w, struct mu_msg *m, const char *task_id)
 {
     const struct fake_task *t = fake_task(w, task_id);
@@ -116,7 +116,8 @@ size_t fake_check_all(struct world *w, const char *app_id, bool is_good)
     return n;
 }
 
-/* Like the agent: when a task of a group fails or is killed, kill the others. */
+/* Like the agent: when a task of a group fails or is killed, kill the other tasks of the
+ * group. */
 static void end_group(struct world *w, const struct fake_task *lost)
 {
     mu_map_foreach (e, &w->tasks) {
@@ -195,8 +196,9 @@ static void free_of(struct world *w, size_t agent, struct mu_resources *out)
     }
 }
 
-/* Like the master: make no offers of this agent for the given time, unless more becomes
- * free. If nothing was launched, the time is at least one allocation interval. */
+/* Like the real master, do not offer this agent's resources for the time in m, unless
+ * more resources become free. If nothing was launched, the time is at least one
+ * allocation interval. */
 static void refuse(struct world *w, struct fake_agent *a, const struct mu_msg *m)
 {
     bool launches = m->task_count > 0 || m->operation_count > 0;
@@ -236,7 +238,7 @@ void fake_offers(struct world *w)
     }
 }
 
-/* Ask the scheduler to leave an agent. */
+/* Send an inverse offer, which asks the scheduler to move its tasks off the agent. */
 static void ask_to_leave(struct world *w, size_t agent)
 {
     struct fake_agent *a = &w->agents[agent];
@@ -330,7 +332,7 @@ static void take(struct fake_agent *a, const struct mu_resources *r)
     assert_int_equal(mu_resources_subtract(&a->offered, r, NULL), 0);
 }
 
-/* The first task of a group pays for the executor. */
+/* Launch the tasks. The resources of a group's executor are charged to its first task. */
 static void launch_all(struct world *w,
                        struct fake_agent *a,
                        const struct mu_task_info **tasks,
@@ -430,7 +432,8 @@ static void on_set_checks(struct world *w, const struct mu_msg *m)
     }
 }
 
-/* Like the master, which sends the checks when an agent returns that can run them. */
+/* Start the checks of the agent's running tasks. The real master also sends the checks to
+ * an agent that returns with a version that can run them. */
 void fake_upgrade(struct world *w, size_t agent)
 {
     w->agents[agent].is_old = false;
@@ -459,8 +462,8 @@ static void on_reconcile(struct world *w, const struct mu_msg *m)
                     : t->sent_count > 0          ? t->sent[0]
                                                  : t->state;
         } else if (!w->forgetful) {
-            /* The agent is known from the registry only, so the master does not
-             * answer. */
+            /* The agent is in the master's registry but has not registered again, so the
+             * master does not answer. */
             continue;
         }
         send_status(w, q->task_id.s, &q->agent_id, state, NULL, "REASON_RECONCILIATION");

@@ -1,4 +1,5 @@
-/* What world.c needs of the test's master (fake_master.c). Tests include world.h only. */
+/* The parts of the fake master (fake_master.c) that world.c uses. Tests include world.h
+ * only. */
 #ifndef TEST_SCHEDULER_FAKE_MASTER_H
 #define TEST_SCHEDULER_FAKE_MASTER_H
 

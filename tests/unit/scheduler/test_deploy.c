@@ -259,7 +259,7 @@ static void leadership_lost_answers_all_and_forgets_all(void **state)
     assert_string_equal(mu_buf_str(&w.log), "leadership_lost");
     assert_int_equal(view_count(&w, MU_Q_APPS, NULL), MU_E_NOT_LEADER);
     assert_int_equal(scheduler_deadline_ms(w.s), UINT64_MAX);
-    /* The change was stored, although the scheduler could not know it. */
+    /* The change was stored, although the scheduler never got the answer. */
     world_commit_one(&w, 0);
     w.hold_commits = false;
     w.subscribed = false;
@@ -390,7 +390,8 @@ static void service_ports_are_unique_kept_and_freed(void **state)
     assert_int_equal(view_app(&w, "/a").port, 10000);
     assert_int_equal(view_app(&w, "/b").port, 10001);
     size_t launched = w.launched;
-    /* The same app keeps its port, and nothing changes. */
+    /* When the same definition is sent again, the app keeps its port and does not
+     * restart. */
     run_app(&w, port_app("/a", 0));
     assert_int_equal(view_app(&w, "/a").port, 10000);
     assert_int_equal(w.launched, launched);
@@ -503,7 +504,7 @@ static void stop_with_force_leaves_things_as_they_are(void **state)
     assert_false(view_deployment(&w).found);
     assert_int_equal(world_records(&w, "deployments/"), 0);
     assert_string_equal(view_app(&w, "/a").cmd, "v2");
-    /* Surplus instances are killed. Those that never ran go first. */
+    /* Surplus instances are killed. Instances that never ran are killed first. */
     world_advance(&w, 20000);
     assert_int_equal(fake_count(&w, "/a", true, "v1"), 3);
     assert_int_equal(fake_count(&w, "/a", false, NULL), 3);

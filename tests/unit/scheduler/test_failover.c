@@ -1,6 +1,6 @@
 /* How a new leader continues with what the registry contains: deployments that refer to
  * versions, launch delays, unfinished kills, and tasks that no agent has reported yet.
- * Also, what the scheduler says while the registry does not answer. */
+ * This file also tests what the scheduler reports while the registry does not answer. */
 #include "lib/stride.h"
 #include "world.h"
 
@@ -144,7 +144,7 @@ static void deletion_is_undone_after_a_failover(void **state)
     assert_ok(&w, c);
     assert_string_equal(view_app(&w, "/a").cmd, "v2");
     assert_int_equal(fake_count(&w, "/a", true, "v2"), 2);
-    /* The version that the undo made. */
+    /* The only version is the one that the undo created. */
     assert_int_equal(world_records(&w, "versions/a/"), 1);
     world_close(&w);
 }
@@ -381,7 +381,7 @@ static void delay_of_a_new_leader_with_another_clock_is_no_longer_than_it_was(vo
     world_crash(&w);
     world_run(&w);
     assert_in_range(view_queue(&w, "/a").delay_left_ms, 1, 2000);
-    /* The clock of this leader is ahead, so the delay has ended. */
+    /* The clock of the next leader is ahead, so the delay has ended. */
     w.now.wall_ms += 2 * 3600000;
     world_crash(&w);
     world_run(&w);
@@ -406,8 +406,8 @@ static void delay_ends_with_the_configuration_that_failed(void **state)
     world_close(&w);
 }
 
-/* The leader removes the record of the delay after it has stored the change. It dies
- * between the two. */
+/* The leader removes the record of the delay after it has stored the change. In this
+ * test, the leader dies between these two commits. */
 static void delay_of_an_older_configuration_is_not_believed(void **state)
 {
     (void)state;
@@ -504,7 +504,7 @@ static void kill_is_sent_again_as_soon_as_the_task_is_heard_of(void **state)
     assert_string_equal(task_waits_for(&w, "/a"), "its agent to report its end");
     fake_reachable(&w, 0);
     fake_reachable(&w, 1);
-    world_run(&w); /* now, without waiting for kill_retry_ms */
+    world_run(&w); /* KILL is repeated at once, not after kill_retry_ms */
     assert_null(fake_task(&w, victim));
     world_close(&w);
 }
@@ -570,8 +570,9 @@ static void lead_again(struct world *w)
     world_run(w);
 }
 
-/* The registry has three instances, and the memory has one. If the scheduler answered
- * "one instance" with "no change", the next leader would not do what it promised. */
+/* After the commit, the registry says three instances, but the scheduler's memory says
+ * one. The scheduler must not confirm a request for one instance as "no change", because
+ * the next leader would run three. */
 static void nothing_is_promised_after_a_commit_of_unknown_outcome(void **state)
 {
     (void)state;
@@ -598,8 +599,9 @@ static void nothing_is_promised_after_a_commit_of_unknown_outcome(void **state)
     world_close(&w);
 }
 
-/* Another leader has taken over, but this one does not know it yet. Its memory may be
- * old. So even a command that changes nothing must wait for the registry. */
+/* Another leader has taken over, but this scheduler has not noticed yet. So its memory
+ * may be stale. For this reason, even a command that changes nothing must wait for the
+ * registry. */
 static void command_that_changes_nothing_is_answered_by_the_registry(void **state)
 {
     (void)state;
@@ -632,20 +634,21 @@ static void commit_that_another_leader_fenced_ends_the_reign(void **state)
         world_settle(&w);
         mu_auto_free char *task = mu_xstrdup(fake_nth(&w, "/a", 0));
         w.hold_commits = true;
-        /* If the commit merely failed, the scheduler would try this again. */
+        /* If the commit merely failed, the scheduler would repeat the commit. */
         fake_update(&w, task, MU_TASK_FINISHED);
         world_run(&w);
         size_t acks = w.acks;
         world_commit_one(&w, codes[i]);
         assert_true(w.abdicated);
         assert_int_equal(w.acks, acks);
-        /* It does not try again. */
+        /* The scheduler has no timer for a retry. */
         assert_int_equal(scheduler_deadline_ms(w.s), UINT64_MAX);
         world_close(&w);
     }
 }
 
-/* A driver may report the new link only after the reign has ended. */
+/* A driver may report a new link to the master late, when the leadership has already
+ * ended. */
 static void link_news_after_the_end_of_a_reign_do_not_subscribe_the_next(void **state)
 {
     (void)state;
@@ -658,7 +661,7 @@ static void link_news_after_the_end_of_a_reign_do_not_subscribe_the_next(void **
     world_connect(&w);
     stop(&w);
     w.hold_commits = false;
-    w.connected = true; /* from here on, the master hears the scheduler */
+    w.connected = true; /* from here on, the scheduler's messages reach the master */
     world_start(&w);
     assert_false(w.subscribed);
     world_connect(&w);

@@ -1,5 +1,5 @@
-/* Deployments of apps with checks. An instance counts when it is healthy and ready. Old
- * instances stay until enough new ones count. */
+/* Deployments of apps with checks. A deployment counts an instance as up when the
+ * instance is healthy and ready. Old instances stay until enough new instances are up. */
 #include "world.h"
 
 #define WORLD(w)                                                                         \
@@ -47,7 +47,8 @@ static size_t count_healthy(struct world *w, const char *cmd)
     return n;
 }
 
-/* Give one instance of a version this result. Returns false if all have it already. */
+/* Set the result of this check for one running instance with the command cmd. Returns
+ * false if all such instances already have this result. */
 static bool settle_one(struct world *w, const char *cmd, size_t check, bool is_good)
 {
     mu_map_foreach (e, &w->tasks) {
@@ -218,7 +219,7 @@ static void unhealthy_old_instances_go_first(void **state)
     world_close(&w);
 }
 
-/* A database is down, and somebody deploys a new version. */
+/* A database is down, so all instances are unhealthy. A user deploys a new version. */
 static void restart_of_unhealthy_instances_stops_them_no_faster(void **state)
 {
     WORLD(w);
@@ -254,7 +255,7 @@ static void unhealthy_instance_does_not_hold_up_scaling(void **state)
     run_healthy(&w, checked_app("v1", 2));
     mu_auto_free char *sick = mu_xstrdup(fake_nth(&w, "/a", 0));
     fake_check(&w, sick, 0, false);
-    world_advance(&w, 1000); /* the instance is older than the next ones */
+    world_advance(&w, 1000); /* makes `sick` older than the instances added below */
     world_put(&w, checked_app("v1", 4));
     world_run(&w);
     assert_string_equal(view_deployment(&w).waiting_for,
@@ -264,7 +265,7 @@ static void unhealthy_instance_does_not_hold_up_scaling(void **state)
     fake_check(&w, fake_nth(&w, "/a", 3), 0, true);
     world_run(&w);
     assert_false(view_deployment(&w).found);
-    world_put(&w, checked_app("v1", 3)); /* the unhealthy instance goes first */
+    world_put(&w, checked_app("v1", 3)); /* the unhealthy instance is killed first */
     world_run(&w);
     assert_null(fake_task(&w, sick));
     assert_false(view_deployment(&w).found);

@@ -1,4 +1,4 @@
-/* Results of checks: what they mean, which ones are reported and stored, and how a new
+/* Results of checks: what they mean, which results are reported and stored, and how a new
  * leader and agents of older versions handle them. */
 #include "world.h"
 
@@ -41,9 +41,10 @@ static void run_healthy(struct world *w, struct mu_app *a)
 
 /* ---- the meaning of results ---- */
 
-/* One letter for each check. Capital letters are health checks, small ones readiness
- * checks. G: good. B: bad, but good before. N: bad, and never good. F: too many failures.
- * U: unknown. */
+/* Return the verdict for the results in `text`, which has one letter for each check.
+ * Capital letters are health checks, and small letters are readiness checks. G means
+ * good, B bad after an earlier success, N bad without any success, F too many failures,
+ * and U unknown. */
 static struct verdict judge(const char *text)
 {
     struct mu_checks checks = {0};
@@ -161,8 +162,8 @@ static void only_changes_of_health_are_stored(void **state)
     world_close(&w);
 }
 
-/* The agent was cut off when the check succeeded. Later it reports only the last
- * result. */
+/* The agent was cut off when the check succeeded. Later the agent reports only the last
+ * result, which is a failure. */
 static void success_that_nobody_heard_of_counts(void **state)
 {
     WORLD(w);
@@ -279,7 +280,7 @@ static void agents_correct_what_a_new_leader_has_loaded(void **state)
     world_crash(&w);
     world_run(&w);
     clear_log(&w);
-    fake_check(&w, task, 0, false); /* the scheduler does not hear of this yet */
+    fake_check(&w, task, 0, false); /* this result does not reach the scheduler yet */
     world_run(&w);
     assert_int_equal(view_app(&w, "/a").healthy, 2);
     world_advance(&w, 20000);
@@ -302,7 +303,7 @@ static void agent_that_runs_no_checks_gets_them_for_later(void **state)
     assert_int_equal(w.set_checks, 2);
     assert_string_equal(view_task(&w, task).waiting_for,
                         "an upgrade of its agent, whose version runs no checks");
-    world_settle(&w); /* the instance counts as if the app had no checks */
+    world_settle(&w); /* the deployment ends as if the app had no checks */
     assert_int_equal(view_count(&w, MU_Q_DEPLOYMENTS, NULL), 0);
     assert_int_equal(view_app(&w, "/a").healthy, 0);
     world_advance(&w, 700000); /* long enough for a reconciliation */
@@ -323,7 +324,8 @@ static void agent_that_runs_no_checks_gets_them_for_later(void **state)
     world_close(&w);
 }
 
-/* As in `muster scheduler` on a cluster of Mesos. */
+/* The scheduler's process runs the checks itself, as `muster scheduler` does on a Mesos
+ * cluster. */
 static void without_results_a_deployment_waits_for_own_checks(void **state)
 {
     struct world w;
@@ -332,7 +334,7 @@ static void without_results_a_deployment_waits_for_own_checks(void **state)
     scheduler_destroy(w.s);
     w.cfg.has_own_checks = true;
     w.s = scheduler_create(&w.cfg);
-    w.agents[0].is_old = w.agents[1].is_old = true; /* they report no results */
+    w.agents[0].is_old = w.agents[1].is_old = true; /* old agents report no results */
     world_start(&w);
     world_connect(&w);
     world_run(&w);
@@ -348,7 +350,7 @@ static void without_results_a_deployment_waits_for_own_checks(void **state)
     world_run(&w);
     assert_int_equal(view_count(&w, MU_Q_DEPLOYMENTS, NULL), 0);
     assert_int_equal(view_app(&w, "/a").healthy, 1);
-    /* An update without results does not end the health of the instance. */
+    /* An update without results does not change the health of the instance. */
     mu_check_results_release(&fake_task(&w, fake_nth(&w, "/a", 0))->results);
     world_disconnect(&w);
     world_connect(&w);

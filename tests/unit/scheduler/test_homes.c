@@ -1,5 +1,6 @@
-/* The homes of apps with persistent volumes: where they are made, and how they are given
- * up while hosts are away or the registry is slow. test_residents.c has the life of an
+/* A home is the reservation and the persistent volumes that one instance has on one
+ * agent. These tests cover where homes are created, and how they are given up while hosts
+ * are away or the registry is slow. test_residents.c covers the life cycle of an
  * instance. */
 #include "residents_kit.h"
 
@@ -12,7 +13,7 @@ static void volumes_are_destroyed_when_their_host_returns_late(void **state)
     world_open(&w);
     put_ok(&w, resident_app(1));
     size_t host = fake_task(&w, fake_nth(&w, "/db", 0))->agent;
-    w.agents[host].is_drained = true; /* no offers */
+    w.agents[host].is_drained = true; /* the master stops offering this agent */
     uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/db", false, false);
     world_run(&w);
     assert_ok(&w, c);
@@ -39,7 +40,8 @@ static void take_home_id(void *arg, const void *row)
 }
 
 /* Start "/db" and let its task fail. The instance then waits for an offer, and the test
- * holds all commits. out_volume has 300 bytes. */
+ * holds all commits. out_volume receives the id of the volume and must have space for 300
+ * bytes. */
 static void open_with_empty_home(struct world *w, char *out_volume)
 {
     world_open(w);
@@ -105,8 +107,8 @@ static void a_new_leader_kills_the_task_in_a_wiped_home(void **state)
     open_with_empty_home(&w, volume);
     offer_again(&w);
     uint64_t c = begin_wipe(&w);
-    world_commit_one(&w, 0); /* the launch */
-    world_commit_one(&w, 0); /* the wipe */
+    world_commit_one(&w, 0); /* stores the launch */
+    world_commit_one(&w, 0); /* stores the wipe */
     assert_ok(&w, c);
     world_crash(&w);
     assert_volume_is_replaced(&w, volume);
@@ -159,13 +161,13 @@ static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void 
     world_run(&w);
     assert_ok(&w, c);
     w.hold_commits = w.offer_nothing = true;
-    world_advance(&w, 20000); /* the home is not made in time */
+    world_advance(&w, 20000); /* the home is not created in time */
     world_commit_one(&w, -EIO);
     for (size_t i = 0; i < WORLD_AGENTS; i++) {
         w.agents[i].is_offered = false;
     }
     offer_again(&w);
-    world_commit_one(&w, 0); /* the new home */
+    world_commit_one(&w, 0); /* stores the new home */
     assert_int_equal(world_records(&w, "homes/"), 2);
     size_t in_use = 0;
     mu_omap_foreach (e, &w.records) {
@@ -176,7 +178,8 @@ static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void 
     world_close(&w);
 }
 
-/* The restart cannot go on, because it waits for the drained hosts itself. */
+/* The drain must not name the restart as its obstacle, because the restart itself waits
+ * for the drained hosts. */
 static void a_drain_during_a_restart_names_the_minimum_health(void **state)
 {
     (void)state;
@@ -208,7 +211,7 @@ constrained_app(uint32_t instances, const char *field, uint32_t op, const char *
     return a;
 }
 
-/* Each of the two agents has room for all three instances. */
+/* Each of the two agents has enough resources for all three instances. */
 static void homes_of_one_step_obey_the_constraints(void **state)
 {
     (void)state;
@@ -225,7 +228,8 @@ static void homes_of_one_step_obey_the_constraints(void **state)
     world_close(&w);
 }
 
-/* One offer starts a task in the existing home, and has room for a second home. */
+/* One offer starts a task in the existing home, and has enough resources for a second
+ * home. */
 static void a_task_in_a_home_counts_once_for_the_constraints(void **state)
 {
     (void)state;
@@ -234,7 +238,7 @@ static void a_task_in_a_home_counts_once_for_the_constraints(void **state)
         struct world w;
         world_open(&w);
         mu_pairs_add(&w.agents[0].attributes, "rack", "r0");
-        w.agents[1].is_drained = true; /* no offers */
+        w.agents[1].is_drained = true; /* the master stops offering this agent */
         put_ok(&w, constrained_app(1, fields[i], MU_OP_MAX_PER, "2"));
         put_ok(&w, constrained_app(0, fields[i], MU_OP_MAX_PER, "2"));
         w.offer_nothing = true;

@@ -189,7 +189,7 @@ static void app_that_fits_at_last_is_launched_at_once(void **state)
     a->cpus_milli = 64000;
     world_put(&w, a);
     world_run(&w);
-    /* This needs less, but all offers have been declined by now. */
+    /* The new definition needs fewer cpus, but all offers have been declined by now. */
     world_put_forced(&w, make_app("/a", 1));
     world_run(&w);
     assert_int_equal(view_app(&w, "/a").running, 1);
@@ -316,7 +316,7 @@ static void repeated_update_is_acknowledged_again(void **state)
     assert_int_equal(w.acks, 2);
     /* Nothing has changed, so there is no event. */
     assert_string_equal(mu_buf_str(&w.log), "");
-    st.state = MU_TASK_STARTING; /* this update comes late */
+    st.state = MU_TASK_STARTING; /* an old update that arrives late */
     mu_msg_release(&m);
     mu_msg_init(&m, MU_MSG_UPDATE);
     mu_msg_add_status(&m, &st);
@@ -357,7 +357,7 @@ static void delay_grows_with_each_round_of_failures(void **state)
     w.run_state = 'f';
     world_put(&w, make_app("/a", 10));
     world_run(&w);
-    /* Ten failures in one round count as one. */
+    /* Ten failures in one round count as one failure. */
     assert_int_equal(view_queue(&w, "/a").delay_left_ms, 1000);
     world_advance(&w, 1000);
     assert_int_equal(w.launched, 20);
@@ -370,8 +370,8 @@ static void delay_grows_with_each_round_of_failures(void **state)
     world_close(&w);
 }
 
-/* An app with a low maximum of its launch delay. The delays are 1 s, 2 s, 4 s, 4 s and so
- * on. */
+/* Create an app whose maximum launch delay is low. The delays are 1 s, 2 s, 4 s, 4 s and
+ * so on. */
 static void put_app_with_short_delays(struct world *w)
 {
     struct mu_app *a = make_app("/a", 1);
@@ -467,11 +467,11 @@ static void finishing_counts_as_failure_but_killing_does_not(void **state)
     world_run(&w);
     fake_update(&w, fake_nth(&w, "/a", 0), MU_TASK_KILLED);
     world_run(&w);
-    assert_int_equal(w.launched, 2); /* without a delay */
+    assert_int_equal(w.launched, 2); /* the task is replaced without a delay */
     fake_update(&w, fake_nth(&w, "/a", 0), MU_TASK_FINISHED);
     world_run(&w);
     assert_false(view_queue(&w, "/a").overdue);
-    /* A task that ends well is no failure. */
+    /* A finished task delays the next launch, but it is not shown as a failure. */
     assert_string_equal(view_app(&w, "/a").failure, "");
     world_close(&w);
 }
@@ -708,7 +708,7 @@ static void tasks_have_legacy_ids_in_order_of_time(void **state)
         assert_int_equal(strlen(id), strlen("g_a.") + 36);
         assert_memory_equal(id, "g_a.", 4);
         assert_true(strcmp(before, id) != 0);
-        /* Version 1 of the uuid, which contains the time. */
+        /* The uuid has version 1, which contains the time. */
         assert_int_equal(id[4 + 14], '1');
         before = id;
     }

@@ -1,5 +1,5 @@
-/* How long a launch may take. Progress of a download or a pull gives it more time. When
- * the time ends, users see a failure. */
+/* How long a launch may take. A launch gets more time while its download or image pull
+ * makes progress. When the time runs out, users see a failure. */
 #include "world.h"
 
 #define TIMEOUT_MS 300000
@@ -13,7 +13,7 @@ static const char doing[] = "fetching 'http://a/b': 1 MB of 9 MB";
     world_open(&(w));                                                                    \
     begin(&(w))
 
-/* Launch one instance of /a. Its agent has begun to start it. */
+/* Launch one instance of /a. The task is then in TASK_STARTING. */
 static void begin(struct world *w)
 {
     struct mu_app *a = make_app("/a", 1);
@@ -26,7 +26,7 @@ static void begin(struct world *w)
     clear_log(w);
 }
 
-/* The launch makes progress for this time. */
+/* Let the launch report progress for `ms` milliseconds. */
 static void progress_for(struct world *w, uint64_t ms)
 {
     for (uint64_t at = 0; at < ms; at += NEXT_MS) {

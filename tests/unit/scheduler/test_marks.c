@@ -1,7 +1,7 @@
 /* Groups without apps, dry runs, and URLs for callbacks. */
 #include "world.h"
 
-/* Let everything happen that follows from the command. Returns the command. */
+/* Run the world until the command has had all its effects. Returns `command`. */
 static uint64_t done(struct world *w, uint64_t command)
 {
     world_run(w);
@@ -46,7 +46,7 @@ static void a_group_outlives_its_last_app(void **state)
     (void)world_ids(&w, MU_CMD_APP_DELETE, "/team/web", true, false);
     world_run(&w);
     assert_int_equal(world_records(&w, "groups/team"), 1);
-    /* An app may have the id of an empty group. The group then ends. */
+    /* An app may have the id of an empty group. The app then replaces the group. */
     assert_ok(&w, done(&w, world_put(&w, make_app("/team", 1))));
     assert_int_equal(view_count(&w, MU_Q_GROUPS, NULL), 0);
     world_close(&w);

@@ -1,5 +1,6 @@
-/* Agents that must be left: which instances start elsewhere, when the old ones end, and
- * what is told when that is impossible. */
+/* Instances that must leave an agent, because of a drain or maintenance. The tests cover
+ * which instances start elsewhere, when the old instances end, and what the scheduler
+ * reports when a move is impossible. */
 #include "world.h"
 
 #define MINUTE_MS 60000u
@@ -11,7 +12,7 @@ static void put_ok(struct world *w, struct mu_app *a)
     assert_ok(w, c);
 }
 
-/* A world in which agent 0 has all instances of /a, and agent 1 has room. */
+/* Open a world in which agent 0 runs all instances of /a, and agent 1 is empty. */
 static void open_full(struct world *w, struct mu_app *a)
 {
     world_open(w);
@@ -81,7 +82,8 @@ static void an_old_instance_ends_when_its_replacement_is_healthy(void **state)
 
 static void without_room_nothing_is_killed(void **state)
 {
-    /* The second strategy lets one instance be missing, but only for a replacement. */
+    /* The second strategy allows one missing instance. But the scheduler may only kill an
+     * instance if its replacement fits on another agent. */
     static const struct {
         uint32_t instances, min_ppm, over_ppm;
     } t[] = {{1, 1000000, 1000000}, {2, 500000, 0}, {1, 0, 0}};
@@ -102,7 +104,7 @@ static void without_room_nothing_is_killed(void **state)
         assert_int_equal(w.kills, 0);
         const char *text = view_task(&w, fake_nth(&w, "/a", 0)).waiting_for;
         assert_non_null(strstr(text, "its replacement on another host: cpus"));
-        /* Now there is room. */
+        /* Now agent 1 has enough resources. */
         mu_resources_release(&w.agents[1].total);
         assert_int_equal(mu_resources_parse("cpus:8;mem:8192;disk:9999", "*",
                                             &w.agents[1].total, NULL),
@@ -118,7 +120,7 @@ static void the_strategy_limits_how_many_move_at_a_time(void **state)
 {
     static const struct {
         uint32_t instances, min_ppm, over_ppm;
-        size_t first; /* instances that start before an old one ends */
+        size_t first; /* instances that start before any old instance ends */
     } t[] = {
         {10, 1000000, 1000000, 10},
         {10, 1000000, 300000, 3},
@@ -176,7 +178,7 @@ static void an_agent_may_be_left_although_a_constraint_counts_its_instance(void 
     world_advance(&w, 2000);
     fake_drain(&w, 0);
     world_advance(&w, MINUTE_MS);
-    /* Both other agents would be needed. */
+    /* The instance cannot move: agent 1 already has an instance, and agent 2 is down. */
     assert_int_equal(count_on(&w, 0), 1);
     assert_non_null(strstr(view_task(&w, fake_nth(&w, "/a", 0)).waiting_for, "UNIQUE"));
     w.agents[2].is_up = w.agents[2].is_known = true;
@@ -197,7 +199,7 @@ static void unhealthy_staging_and_unreachable_instances_leave_too(void **state)
     world_run(&w);
     fake_drain(&w, 0);
     world_run(&w);
-    /* The new instances run, so the sick one is of no use. */
+    /* The new instances run, so the unhealthy instance is killed at once. */
     assert_null(fake_task(&w, sick));
     assert_int_equal(count_on(&w, 0), 2);
     assert_int_equal(count_on(&w, 1), 3);
@@ -230,7 +232,8 @@ static void a_reactivated_agent_keeps_its_instances(void **state)
         world_run(&w);
         assert_int_equal(fake_count(&w, "/a", true, NULL), 4);
         if (is_offline) {
-            /* The scheduler never hears of it, but it gets an offer again. */
+            /* The scheduler is not notified of the reactivation, but it gets an offer
+             * from the agent again. */
             world_disconnect(&w);
             fake_reactivate(&w, 0);
             world_connect(&w);
@@ -286,7 +289,7 @@ static void instances_leave_before_maintenance_begins(void **state)
     world_advance(&w, 2 * MINUTE_MS);
     assert_int_equal(count_on(&w, 0), 0);
     assert_int_equal(count_on(&w, 1), 2);
-    /* The agent is still offered, but takes nothing until its maintenance is over. */
+    /* The agent is still offered, but gets no new tasks until its maintenance is over. */
     w.agents[1].is_known = false;
     (void)world_put(&w, make_app("/b", 1));
     world_advance(&w, 60 * MINUTE_MS);

@@ -1,5 +1,6 @@
-/* Apps that need the same from an offer wait in one queue. So the work of a step does not
- * grow with their number. Each app still learns why offers did not fit. */
+/* Apps that have the same requirements for an offer wait in one queue. So the work of a
+ * scheduler step does not grow with the number of such apps. Each app still reports why
+ * offers did not fit. */
 #include "world.h"
 
 #include <muster/buf.h>
@@ -30,7 +31,8 @@ static struct mu_app *make_huge(const char *id)
     return a;
 }
 
-/* The work that it takes to start an app while others wait in vain. */
+/* Return how many offer matches the scheduler needs to start one app, while `waiting`
+ * other apps fit on no agent. */
 static size_t work_beside(size_t waiting)
 {
     struct world w;
@@ -67,10 +69,10 @@ static void apps_with_equal_needs_take_turns(void **state)
     struct world w;
     world_open(&w);
     w.agents[1].is_known = false;
-    w.offer_nothing = true; /* until both apps are there */
+    w.offer_nothing = true; /* until both apps exist */
     for (size_t i = 0; i < 2; i++) {
         struct mu_app *a = make_app(i == 0 ? "/a" : "/b", 8);
-        a->cpus_milli = 1000; /* the agent has room for 8 instances */
+        a->cpus_milli = 1000; /* 8 instances fit on the agent */
         world_put(&w, a);
     }
     world_run(&w);

@@ -1,5 +1,5 @@
-/* Apps start at once while an agent has room for them, and the master is not asked for
- * offers that nobody needs. */
+/* Apps start at once if they fit on an agent. The scheduler does not ask the master for
+ * offers that no app needs. */
 #include "world.h"
 
 #define ONE_AGENT(w)                                                                     \
@@ -122,7 +122,7 @@ static void group_opens_when_an_instance_starts_in_another(void **state)
     put_grouped(&w, 5);
     assert_int_equal(view_app(&w, "/a").running, 3);
     small->is_known = true;
-    /* One more instance fits into r1. After that, the last one may go to r0. */
+    /* One more instance fits into r1. After that, the last instance may start in r0. */
     world_run(&w);
     assert_int_equal(view_app(&w, "/a").running, 5);
     world_close(&w);
@@ -161,7 +161,7 @@ static void next_request_for_all_offers_waits_when_many_are_declined(void **stat
     assert_int_equal(view_app(&w, "/a").running, 1);
     step_offers(&w, 40000);
     world_put(&w, make_app("/b", 1));
-    world_advance(&w, 500); /* the pause is never longer than this */
+    world_advance(&w, 500); /* the longest pause between two REVIVEs */
     assert_int_equal(view_app(&w, "/b").running, 1);
     world_close(&w);
 }

@@ -9,8 +9,8 @@
 
 #define RACKS 8
 
-/* Each letter of `placed` stands for an instance on the rack of that name. May the next
- * instance run on `rack`? */
+/* Each letter of `placed` stands for an instance on the rack of that name. Return true if
+ * the next instance may run on `rack`. */
 static bool allowed(uint32_t op,
                     const char *value,
                     uint32_t instances,
@@ -68,8 +68,8 @@ static void constraints_follow_their_table(void **state)
         {MU_OP_GROUP_BY, "3", 7, "aabbcc", "b", true},
         {MU_OP_GROUP_BY, "3", 7, "aaabbcc", "b", false},
         {MU_OP_GROUP_BY, "3", 7, "aaabbc", "c", true},
-        /* Without a number, the next instance goes to the rack with the fewest, or to a
-         * new one. */
+        /* Without a number, the next instance starts on the rack with the fewest
+         * instances, or on a new rack. */
         {MU_OP_GROUP_BY, NULL, 9, "aab", "c", true},
         {MU_OP_GROUP_BY, NULL, 9, "aab", "a", false},
         {MU_OP_GROUP_BY, NULL, 9, "aab", "b", true},
@@ -309,8 +309,8 @@ static void ports_of_another_role_are_not_used(void **state)
     assert_int_equal(p.rc, 0);
 }
 
-/* Apps use what the flags of an agent reserve for their role, but nothing that a
- * framework has reserved for itself. */
+/* Apps use the resources that an agent's flags reserve for their role. They do not use
+ * resources that a framework has reserved for itself. */
 static void dynamic_reservations_are_not_for_apps(void **state)
 {
     (void)state;

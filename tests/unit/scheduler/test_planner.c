@@ -14,8 +14,8 @@ struct world {
     size_t count;
 };
 
-/* Add a change to the world, which takes over both references. from NULL: created. to
- * NULL: deleted. */
+/* Add a change to the world, which takes over both references. `from` is NULL for a new
+ * app, and `to` is NULL for a deleted app. */
 static void change(struct world *w, struct mu_app *from, struct mu_app *to)
 {
     const char *id = from != NULL ? from->id : to->id;
@@ -278,7 +278,7 @@ static void restart_arithmetic_follows_the_vectors(void **state)
         {10, 100000, 0, false, 1, 10, 0},
         {10, 100000, 1000000, false, 10, 20, 9},
         {10, 1000000, 1000000, false, 10, 20, 0},
-        /* The examples in the comment of the formula. */
+        /* Further examples for the formula of rolling_limits(). */
         {10, 500000, 0, false, 10, 10, 5},
         {10, 1000000, 0, false, 10, 11, 0},
         {10, 0, 0, false, 10, 10, 10},
@@ -337,8 +337,8 @@ static void youngest_go_first(void **state)
     assert_victims(make_app("/a", 0), i, 3, 0, "r3,r2,r1");
 }
 
-/* The agent's clock says when a task started, and may be wrong by a day. So it does not
- * count. */
+/* The start time of a task comes from the agent's clock, which may be wrong by a day. So
+ * the choice of tasks to kill depends on the launch time, not on the start time. */
 static void the_order_of_launching_decides(void **state)
 {
     (void)state;
@@ -391,7 +391,8 @@ static void listed_then_even_groups_then_age(void **state)
     struct selection_item i[] = {item("1", 1), item("2", 2), item("3", 3), item("4", 4)};
     i[0].attributes = &r1;
     i[1].attributes = &r1;
-    /* Without 2, rack 1 has two tasks and rack 2 has one. So 3 goes before 4. */
+    /* After task 2 is killed, rack 1 has two tasks and rack 2 has one. So task 3 is
+     * killed before task 4. */
     i[2].attributes = &r1;
     i[3].attributes = &r2;
     i[1].listed = true;
@@ -410,7 +411,8 @@ static void groups_stay_even(void **state)
     for (size_t n = 0; n < 4; n++) {
         i[n].host = "big";
     }
-    /* Four and two: the first two victims are on the big one, then any may go. */
+    /* Host "big" has four tasks and host "small" has two. So the first two victims are on
+     * "big". The third victim may be on either host. */
     i[4].host = i[5].host = "small";
     assert_victims(a, i, 6, 3, "4,3,6");
 }

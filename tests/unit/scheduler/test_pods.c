@@ -78,8 +78,8 @@ static void an_app_does_not_become_a_pod(void **state)
     world_close(&w);
 }
 
-/* They would take it for an app without a command. They leave out records without `id`.
- */
+/* An older master would read a pod as an app without a command. But it skips records
+ * without `id`, so the record of a pod has `pod_id` instead. */
 static void masters_that_do_not_know_pods_leave_out_the_record(void **state)
 {
     (void)state;
@@ -185,7 +185,7 @@ static void take_port(void *arg, const void *row)
     *(uint16_t *)arg = ((const struct mu_app_row *)row)->app->ports[0].port;
 }
 
-/* A number here would make the pod wait for that port of the host. */
+/* If the endpoint got a service port, the pod would wait for that port on a host. */
 static void an_endpoint_without_a_port_gets_no_service_port(void **state)
 {
     (void)state;
@@ -301,7 +301,8 @@ static void a_failure_replaces_the_instance_and_counts_once(void **state)
     update(&w, old.containers[1].task, MU_TASK_FAILED);
     assert_int_equal(w.warnings, warnings + 1);
     assert_int_equal(view(&w, "/p").count, 0);
-    /* After one failure the launch delay is one second. After two, it would be longer. */
+    /* After one failure the launch delay is one second. After two failures, the delay
+     * would be longer. */
     struct queue_view q = view_queue(&w, "/p");
     assert_true(q.delay_left_ms > 0 && q.delay_left_ms <= 1000);
     world_advance(&w, 1000);
@@ -313,8 +314,8 @@ static void a_failure_replaces_the_instance_and_counts_once(void **state)
     world_close(&w);
 }
 
-/* The agent may not know of the loss, for example if a container was gone after a crash.
- */
+/* The agent may not know that a container is lost, for example after a crash. So the
+ * scheduler kills the other containers itself. */
 static void the_scheduler_ends_the_rest_of_an_instance(void **state)
 {
     (void)state;
@@ -335,7 +336,7 @@ static void the_scheduler_ends_the_rest_of_an_instance(void **state)
     world_step(&w, &ev);
     mu_msg_release(&m);
     world_run(&w);
-    assert_int_equal(w.kills, 1); /* of the other container */
+    assert_int_equal(w.kills, 1); /* the KILL for the other container */
     assert_string_equal(only(&w, "/p").id, i.id);
     world_advance(&w, 10000);
     assert_string_not_equal(only(&w, "/p").id, i.id);
@@ -354,7 +355,7 @@ static void a_container_may_finish_before_the_others(void **state)
     struct instance now = only(&w, "/p");
     assert_int_equal(now.state, MU_TASK_RUNNING);
     assert_int_equal(now.containers[0].state, MU_TASK_FINISHED);
-    /* The next leader knows it too. */
+    /* The next leader also knows that the container has finished. */
     world_crash(&w);
     world_advance(&w, 100000);
     now = only(&w, "/p");
@@ -458,7 +459,7 @@ static void an_instance_is_healthy_if_all_containers_are(void **state)
     put(&w, pod);
     struct instance i = only(&w, "/p");
     update(&w, i.containers[0].task, MU_TASK_RUNNING);
-    /* The agent reports this only once, before the other container runs. */
+    /* The agent reports this success only once, before the other container runs. */
     fake_check(&w, i.containers[0].task, 0, true);
     world_run(&w);
     update(&w, i.containers[1].task, MU_TASK_RUNNING);

@@ -1,6 +1,6 @@
 /* The scheduler crashes at every commit. Everything durable must come back, no task may
- * start twice or get lost, and deployments must continue. Then the same with random
- * events. */
+ * start twice or get lost, and deployments must continue. The last tests check these
+ * rules with random sequences of events. */
 #include "lib/stride.h"
 #include "world.h"
 
@@ -120,7 +120,8 @@ static uint64_t story_length(void)
 }
 
 struct interruption {
-    /* The crash comes after the scheduler has processed the registry's answer. */
+    /* If true, the crash happens after the scheduler has processed the registry's
+     * answer. */
     bool answered;
     uint64_t away_ms;
     bool forgetful;
@@ -221,7 +222,7 @@ static void failover_touches_no_task(void **state)
     assert_int_equal(w.kills, kills);
     assert_non_null(fake_task(&w, first));
     assert_int_equal(view_app(&w, "/a").running, 5);
-    assert_int_equal(w.next_framework, 1); /* the same framework */
+    assert_int_equal(w.next_framework, 1); /* no new framework id was assigned */
     world_close(&w);
 }
 
@@ -249,7 +250,7 @@ static void many_tasks_are_asked_about_in_slices(void **state)
     assert_int_equal(fake_count(&w, "/a", false, NULL), 1);
     before = w.reconciles;
     world_advance(&w, 16000);
-    /* One slice of known tasks, and the question about all tasks. */
+    /* One RECONCILE lists the known tasks, and a second one asks about all tasks. */
     assert_int_equal(w.reconciles, before + 2);
     world_close(&w);
 }
@@ -365,7 +366,7 @@ static void ended_deployment_does_not_come_back(void **state)
     uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/a", true, false);
     world_commit_one(&w, 0);
     assert_ok(&w, c);
-    /* The record of the deletion. */
+    /* The only deployment record is that of the deletion. */
     assert_int_equal(world_records(&w, "deployments/"), 1);
     w.hold_commits = false;
     world_crash(&w);
@@ -383,7 +384,7 @@ static void damaged_records_do_not_stop_the_rest(void **state)
     world_open(&w);
     world_put(&w, version("/a", 1, "v1"));
     world_settle(&w);
-    /* A task of an app that does not exist, and the failure of another such app. */
+    /* Add a task record and a failure record whose apps do not exist. */
     struct scheduler_record *r = MU_NEW(struct scheduler_record);
     r->kind = SCHED_REC_TASK;
     r->task = MU_NEW(struct scheduler_task_record);

@@ -1,5 +1,5 @@
 /* Instances that fail their health checks: when they are replaced, how many at a time,
- * and what prevents it. */
+ * and what prevents a replacement. */
 #include "world.h"
 
 #define WORLD(w)                                                                         \
@@ -55,7 +55,7 @@ static size_t count_new(struct world *w)
     return n;
 }
 
-/* The instances whose health is known fail a check. */
+/* Let each instance whose health is known fail a check. */
 static void fail_known(struct world *w)
 {
     mu_map_foreach (e, &w->tasks) {
@@ -159,7 +159,8 @@ static void wait_for_a_turn_is_told(void **state)
     assert_string_equal(view_queue(&w, "/a").waiting_for,
                         "delayed after a failure for another 1 s, 2 unhealthy to be "
                         "replaced later, at most 1 at a time");
-    /* One warning says that an instance is replaced, the other that more must wait. */
+    /* One warning says that an instance is replaced, and the second warning says that
+     * other instances must wait. */
     assert_int_equal(w.warnings, warnings + 2);
     world_close(&w);
 }
@@ -179,7 +180,7 @@ static void healthy_replacement_makes_way_for_the_next(void **state)
             }
         }
         world_run(&w);
-        assert_int_equal(w.kills, kills); /* the next one waits for another failure */
+        assert_int_equal(w.kills, kills); /* the next kill needs another failure */
         fail_sick(&w);
         world_run(&w);
     }
@@ -231,7 +232,7 @@ static void nothing_else_is_stopped_while_replacements_die(void **state)
     world_close(&w);
 }
 
-/* The database is down, so the version that somebody deploys fails again and again. The
+/* The database is down, so the version that a user deploys fails again and again. The
  * first old instance takes long to end. By then, all new instances have been launched. */
 static void old_instances_stay_while_a_new_version_dies(void **state)
 {
@@ -283,7 +284,7 @@ static void end_of_an_outage_stops_nothing_more(void **state)
             fake_check(&w, t->info->id.s, 0, true);
         }
     }
-    world_advance(&w, 60000); /* the others are checked once a minute */
+    world_advance(&w, 60000); /* the other instances are checked once a minute */
     (void)fake_check_all(&w, "/a", true);
     world_run(&w);
     assert_int_equal(w.kills, 1);
@@ -299,7 +300,7 @@ static void unreachable_instance_is_not_killed_for_its_health(void **state)
     run_healthy(&w, a);
     mu_auto_free char *task = mu_xstrdup(fake_nth(&w, "/a", 0));
     mu_auto_free char *other = mu_xstrdup(fake_nth(&w, "/a", 1));
-    fail_check(&w, task, 4); /* this task takes the only replacement */
+    fail_check(&w, task, 4); /* only one task is replaced at a time: this one */
     fail_check(&w, other, 5);
     size_t agent = fake_task(&w, other)->agent;
     fake_unreachable(&w, agent);

@@ -36,7 +36,7 @@ static void an_instance_waits_for_its_host(void **state)
     const struct fake_task *t = fake_task(&w, fake_nth(&w, "/db", 0));
     size_t home = t->agent;
     fake_update(&w, t->info->id.s, MU_TASK_FAILED);
-    w.agents[home].is_drained = true; /* no offers */
+    w.agents[home].is_drained = true; /* the master stops offering this agent */
     world_run(&w);
     world_advance(&w, 10 * MINUTE_MS);
     assert_int_equal(fake_count(&w, "/db", false, NULL), 0);
@@ -68,8 +68,8 @@ static void scaling_down_keeps_the_data(void **state)
     world_close(&w);
 }
 
-/* After scaling down, an instance that fails must not continue with old data of another
- * one. */
+/* After scaling down, an instance that fails must not continue with the old data of
+ * another instance. */
 static void a_kept_volume_replaces_no_other(void **state)
 {
     (void)state;
@@ -126,7 +126,8 @@ static void undoing_a_deletion_brings_the_data_back(void **state)
     world_close(&w);
 }
 
-/* The deployment would have destroyed the volumes at its end. */
+/* The deletion's deployment would have destroyed the volumes at its end. They must also
+ * be destroyed when a user cancels the deployment. */
 static void a_deletion_that_is_cancelled_leaves_nothing_behind(void **state)
 {
     (void)state;
@@ -148,7 +149,8 @@ static void a_deletion_that_is_cancelled_leaves_nothing_behind(void **state)
     world_close(&w);
 }
 
-/* The last task ends while the registry stores that a user brings the app back. */
+/* The last task ends while the registry is storing a user's request to bring the app
+ * back. */
 static void an_app_that_comes_back_late_has_its_data(void **state)
 {
     (void)state;
@@ -260,7 +262,8 @@ static void a_wiped_instance_leaves_a_dead_host(void **state)
     wipe(&w, task);
     world_advance(&w, 5 * MINUTE_MS);
     assert_int_equal(w.launched, 2);
-    /* The host comes back after all. Its task and its volume must go. */
+    /* The host comes back after all. Its task must be killed, and its volume must be
+     * destroyed. */
     fake_reachable(&w, dead);
     world_advance(&w, 5 * MINUTE_MS);
     assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
@@ -301,8 +304,9 @@ static void a_volume_that_a_wiped_task_holds_keeps_its_record(void **state)
     }
 }
 
-/* Delete the app. The registry fails to store the end of the deployment. Then it stores
- * `next`, and the leader dies before it can try again. */
+/* Delete the app. The registry fails to store the end of the deployment. Then the
+ * registry stores the app `next`, and the leader dies before it can repeat the failed
+ * commit. */
 static void lose_the_end_of_a_deletion(struct world *w, struct mu_app *next)
 {
     w->kill_takes_ms = 1000;
@@ -311,7 +315,7 @@ static void lose_the_end_of_a_deletion(struct world *w, struct mu_app *next)
     assert_ok(w, c);
     w->hold_commits = true;
     world_advance(w, 2000);
-    world_commit_one(w, 0); /* the end of the task */
+    world_commit_one(w, 0); /* stores the end of the task */
     world_commit_one(w, -EIO);
     assert_int_equal(world_records(w, "deployments/"), 1);
     c = world_put(w, next);
@@ -394,7 +398,8 @@ static void a_volume_that_was_never_made_is_not_awaited(void **state)
     world_close(&w);
 }
 
-/* Such offers never contain a volume, so they do not prove that it is gone. */
+/* Offers for another role never contain the app's volume, so they do not prove that the
+ * volume is gone. */
 static void offers_for_another_role_say_nothing_about_volumes(void **state)
 {
     (void)state;
@@ -423,7 +428,8 @@ static void offers_for_another_role_say_nothing_about_volumes(void **state)
     world_close(&w);
 }
 
-/* Without the role of the reservations, it would never be offered the volumes. */
+/* The new leader must subscribe with the role of the reservations. Otherwise the master
+ * would never offer it the volumes. */
 static void a_new_leader_destroys_the_volumes_of_a_deleted_app(void **state)
 {
     (void)state;
@@ -444,7 +450,8 @@ static void a_new_leader_destroys_the_volumes_of_a_deleted_app(void **state)
     world_close(&w);
 }
 
-/* The scheduler has stopped waiting for the agent, but its offer is on the way. */
+/* The scheduler has stopped waiting for the agent, but an offer of the agent is already
+ * on its way. */
 static void a_volume_in_an_offer_after_suppress_leaves_no_record(void **state)
 {
     (void)state;
@@ -506,7 +513,8 @@ static void an_instance_ends_on_a_drained_host_and_returns(void **state)
     world_close(&w);
 }
 
-/* No task runs there at this moment, so no update tells the scheduler. */
+/* No task runs on the agent when it is marked as gone, so no status update notifies the
+ * scheduler. */
 static void volumes_are_lost_with_an_agent_that_is_gone(void **state)
 {
     (void)state;
@@ -515,7 +523,7 @@ static void volumes_are_lost_with_an_agent_that_is_gone(void **state)
     put_ok(&w, resident_app(1));
     const struct fake_task *t = fake_task(&w, fake_nth(&w, "/db", 0));
     size_t home = t->agent;
-    w.agents[home].is_drained = true; /* no offers */
+    w.agents[home].is_drained = true; /* the master stops offering this agent */
     fake_update(&w, t->info->id.s, MU_TASK_FAILED);
     world_run(&w);
     w.agents[home].is_gone = true;
@@ -562,8 +570,8 @@ static void the_last_instance_that_may_not_end_is_counted_as_one(void **state)
     world_close(&w);
 }
 
-/* Create, scale, restart and delete the app. The scheduler crashes at one commit after
- * the other. */
+/* Create the app, let a task fail, scale the app, and delete it. Each round crashes the
+ * scheduler at a later commit. */
 static void a_crash_at_any_commit_forgets_no_volume(void **state)
 {
     (void)state;
@@ -588,7 +596,7 @@ static void a_crash_at_any_commit_forgets_no_volume(void **state)
                 (void)world_ids(&w, MU_CMD_APP_DELETE, "/db", false, false);
                 world_advance(&w, 5 * MINUTE_MS);
             }
-            /* The crash can have come before the command was stored. */
+            /* The crash may have happened before the command was stored. */
             if (!view_app(&w, "/db").found) {
                 assert_false(has_reservations(&w));
                 assert_int_equal(world_records(&w, "homes/"), 0);
@@ -620,7 +628,7 @@ static void what_the_reservation_needs_cannot_change(void **state)
     world_close(&w);
 }
 
-/* No disk would match it, and UNLIKE would allow every disk. */
+/* No disk would match an invalid expression, so UNLIKE would allow every disk. */
 static void an_expression_for_disks_must_be_valid(void **state)
 {
     (void)state;

@@ -52,8 +52,8 @@ static void watch_rolling(struct world *w)
     }
 }
 
-/* Let the staged tasks run one after another, so that the test sees every step
- * between. */
+/* Let the staged tasks run one after another, so that the test sees every intermediate
+ * step. */
 static void run_one_by_one(struct world *w)
 {
     for (int i = 0; i < 200 && view_deployment(w).found; i++) {
@@ -257,7 +257,7 @@ static void app_before_its_step_is_kept_as_it_was(void **state)
     world_run(&w);
     fake_update(&w, fake_nth(&w, "/web", 0), MU_TASK_FAILED);
     world_advance(&w, 2000);
-    /* The failed instance is replaced by one of the same version. */
+    /* The failed instance is replaced by an instance of the same version. */
     assert_int_equal(fake_count(&w, "/web", false, "v1"), 2);
     assert_int_equal(fake_count(&w, "/web", false, "v2"), 0);
     w.auto_run = true;

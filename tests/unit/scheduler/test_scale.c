@@ -1,5 +1,6 @@
-/* Deployments that change the number of instances. They end when that number runs. A task
- * that is to be killed counts once. */
+/* Deployments that change the number of instances. Such a deployment ends when the wanted
+ * number of instances runs. Repeated requests to kill the same task and scale down lower
+ * the number only once. */
 #include "world.h"
 
 #define WORLD(w)                                                                         \
@@ -163,7 +164,7 @@ static void named_task_goes_though_another_deployment_takes_over(void **state)
     WORLD(w);
     run_app(&w, make_app("/db", 2));
     run_app(&w, web_app(3));
-    /* Without the request, an older task than this one would be chosen. */
+    /* If the request did not name this task, the scheduler would choose an older task. */
     mu_auto_free char *victim = mu_xstrdup(fake_nth(&w, "/web", 2));
     const char *ids[] = {fake_nth(&w, "/db", 0), victim};
     struct mu_command_request r = {.struct_size = sizeof(r),

@@ -1,5 +1,5 @@
-/* The description of a task: environment, command and container. Also the delay between
- * launches. */
+/* The description of a task: environment, command and container. This file also tests the
+ * delay between launches. */
 #include "kit.h"
 
 #include "scheduler/launch/backoff.h"
@@ -244,8 +244,8 @@ static struct mu_check *add_check(struct mu_app *a, uint32_t protocol, bool is_i
     return c;
 }
 
-/* An app with two ports. The first is port 80 in the container, and the second is the
- * same as on the host. */
+/* An app with two ports. The first is port 80 in the container. The second has the same
+ * number in the container as on the host. */
 static struct mu_app *with_two_ports(uint32_t network_mode)
 {
     struct mu_app *a = with_args(true);
@@ -343,7 +343,8 @@ static void delay_grows_and_is_forgotten(void **state)
     backoff_fail(&b, a, 1000);
     assert_int_equal(b.deadline_ms, 21000);
     assert_int_equal(backoff_left(&b, 20000), 1000);
-    /* The delay ends exactly at the limit, so it stays active. */
+    /* Exactly max_launch_delay_ms has passed since the deadline, so the delay is still
+     * active. */
     backoff_expire(&b, a, 81000);
     assert_true(b.active);
     backoff_expire(&b, a, 81001);
@@ -375,7 +376,8 @@ static void sign_of_life_keeps_the_delay(void **state)
     struct backoff b = {0};
     backoff_fail(&b, a, 0);
     backoff_advance(&b, 200000);
-    /* This is within the limit since the last progress, so the delay grows. */
+    /* Less than max_launch_delay_ms has passed since backoff_advance(), so the delay
+     * grows. */
     backoff_fail(&b, a, 400000);
     assert_int_equal(backoff_left(&b, 400000), 1150);
     mu_app_unref(a);

@@ -1,5 +1,6 @@
-/* Apps with a volume that only one task may use at a time. The old instance has certainly
- * ended before the next one starts, whatever the strategies of the app allow. */
+/* Apps with a volume that only one task may use at a time. The old instance must have
+ * ended before the next instance starts, even if the app's upgrade strategy allows both
+ * to run. */
 #include "world.h"
 
 #define HOUR_MS 3600000u
@@ -75,7 +76,8 @@ static void an_instance_that_is_away_has_no_successor(void **state)
     fake_unreachable(&w, old);
     world_advance(&w, HOUR_MS);
     assert_int_equal(w.launched, 1);
-    /* Neither does a restart give it up. The agent ends it when it is back. */
+    /* A restart does not give up the unreachable instance either. The agent stops the
+     * instance when the agent is back. */
     put_ok(&w, app_with_volume("two"));
     world_advance(&w, HOUR_MS);
     assert_int_equal(w.launched, 1);
@@ -92,7 +94,7 @@ static void a_strategy_of_the_owner_gives_it_up(void **state)
     struct world w;
     (void)state;
     open_with_one(&w);
-    w.watch = NULL; /* the program of the agent has to refuse the volume */
+    w.watch = NULL; /* two tasks may exist: --volume_program must refuse the second */
     struct mu_app *a = app_with_volume("one");
     a->unreachable = (struct mu_unreachable_strategy){.inactive_after_ms = 60000,
                                                       .expunge_after_ms = 120000};

@@ -1,4 +1,5 @@
-/* Older versions that users add to an app, so that they can go back to them. */
+/* Older versions that users add to an app, so that the app can be rolled back to these
+ * versions. */
 #include "world.h"
 
 static int64_t present(struct world *w)
@@ -6,8 +7,8 @@ static int64_t present(struct world *w)
     return view_app(w, "/a").version_ms;
 }
 
-/* Add versions of /a, which are ages[i] ms older than the present one. name: the app that
- * the definitions belong to. */
+/* Add versions of /a, which are ages[i] ms older than the current version. `name` is the
+ * app id in the definitions. */
 static uint64_t add(struct world *w, const char *name, const int64_t *ages, size_t count)
 {
     const struct mu_app *apps[8];
@@ -74,12 +75,12 @@ static void older_versions_are_stored_without_a_deployment(void **state)
     assert_int_equal(w.launched, launched);
     assert_int_equal(present(&w), version);
     assert_int_equal(view_app(&w, "/a").instances, 1);
-    /* The next leader knows them too. */
+    /* The next leader also has the added versions. */
     world_crash(&w);
     world_run(&w);
     assert_int_equal(present(&w), version);
     assert_ages(&w, (const int64_t[]){0, 1000, 2000, 3000}, 4);
-    /* They go with the app. */
+    /* The versions are deleted with the app. */
     c = world_ids(&w, MU_CMD_APP_DELETE, "/a", true, false);
     world_settle(&w);
     world_settle(&w);
@@ -93,14 +94,14 @@ static void nothing_is_stored_if_one_version_is_refused(void **state)
     (void)state;
     static const struct {
         const char *name;
-        int64_t ages[3]; /* the first one is always good */
+        int64_t ages[3]; /* the first age is always valid */
         int status;
     } cases[] = {
-        {"/a", {5000, 0, 4000}, MU_E_INVALID},    /* the present one */
-        {"/a", {5000, -1, 4000}, MU_E_INVALID},   /* a newer one */
-        {"/a", {5000, 4000, 4000}, MU_E_INVALID}, /* twice in the request */
-        {"/a", {5000, 1000, 4000}, MU_E_EXISTS},  /* the app has it already */
-        {"/b", {5000, 3000, 4000}, MU_E_INVALID}, /* of another app */
+        {"/a", {5000, 0, 4000}, MU_E_INVALID},    /* age 0 is the current version */
+        {"/a", {5000, -1, 4000}, MU_E_INVALID},   /* age -1 is a newer version */
+        {"/a", {5000, 4000, 4000}, MU_E_INVALID}, /* age 4000 appears twice */
+        {"/a", {5000, 1000, 4000}, MU_E_EXISTS},  /* age 1000 is already stored */
+        {"/b", {5000, 3000, 4000}, MU_E_INVALID}, /* versions of another app */
         {"/a", {5000, INT64_C(1) << 50, 4000}, MU_E_INVALID},
     };
     struct world w;
@@ -140,11 +141,11 @@ static void the_newest_of_them_fill_the_free_places(void **state)
     assert_ok(&w, c);
     assert_int_equal(world_reply(&w, c)->apps, 2);
     assert_ages(&w, (const int64_t[]){0, 1000, 2000, 9000}, 4);
-    /* There is no room for more. */
+    /* The app has max_versions versions, so no more are added. */
     c = add(&w, "/a", (const int64_t[]){500}, 1);
     assert_ok(&w, c);
     assert_int_equal(world_reply(&w, c)->apps, 0);
-    /* A change of the app removes the oldest one. */
+    /* A change of the app removes the oldest version. */
     int64_t before = present(&w);
     world_put(&w, make_app("/a", 2));
     world_settle(&w);

@@ -250,8 +250,8 @@ void world_step(struct world *w, const struct scheduler_event *given)
     struct scheduler_effects fx = {0};
     ev.now = w->now;
     scheduler_step(w->s, &ev, &fx);
-    /* The check looks at every task, so it would take most of the time in a large world.
-     */
+    /* The check visits every task and would take most of the time in a large world. So a
+     * large world is checked less often. */
     if (++w->unchecked > w->tasks.count / 64) {
         check(w);
     }
@@ -279,8 +279,8 @@ static bool deliver_one(struct world *w)
         return false;
     }
     size_t at = 0;
-    /* Only updates get lost, come twice or change places. Agents repeat them until they
-     * are acknowledged, so the scheduler must cope with all of that. */
+    /* Only updates get lost, arrive twice or are reordered. Agents repeat updates until
+     * they are acknowledged, so the scheduler must cope with all of that. */
     if (w->chaos != NULL && mu_prng_chance(w->chaos, 200000)) {
         size_t other = (size_t)mu_prng_below(w->chaos, w->inbox.count);
         bool swap = w->inbox.v[0].type == MU_MSG_UPDATE &&
@@ -311,7 +311,7 @@ static void pump(struct world *w)
 {
     int limit = 100000;
     for (;;) {
-        assert_true(limit-- > 0); /* otherwise, the world would never come to rest */
+        assert_true(limit-- > 0); /* fail instead of looping for ever */
         if (w->commits.count > 0 && !w->hold_commits) {
             /* -28 is -ENOSPC. */
             int status = w->fail_commits > 0 ? -28 : 0;

@@ -1,9 +1,10 @@
-/* A test world around one scheduler: a registry, and a master with agents that do what
- * they are told. With hold_commits, the test decides when a commit becomes durable.
+/* A test world around one scheduler: a fake registry, and a fake master with agents that
+ * execute the scheduler's calls. With hold_commits, the test decides when a commit
+ * becomes durable.
  *
  * world_run() delivers messages and commits until nothing is left to deliver.
- * world_advance() lets time pass and stops at each deadline on the way. Every step is
- * followed by scheduler_check(). */
+ * world_advance() lets time pass and stops at each deadline on the way. scheduler_check()
+ * runs after every step, but less often in a world with 64 tasks or more. */
 #ifndef TEST_SCHEDULER_WORLD_H
 #define TEST_SCHEDULER_WORLD_H
 
@@ -24,22 +25,23 @@ struct fake_agent {
     struct mu_pairs attributes;
     /* is_known: the agent is registered with the master. */
     bool is_up, is_known;
-    bool is_old; /* of an older version: it runs no checks */
+    bool is_old; /* the agent has an older version, which runs no checks */
     bool is_drained;
     bool is_gone; /* an operator has marked it as gone */
     struct mu_unavailability unavailable;
     struct mu_offer_id offer;
-    /* The resources in the offer. After the scheduler's answer: those that it refused. */
+    /* The resources in the offer. After the scheduler has answered, these are the
+     * resources that it refused. */
     struct mu_resources offered;
     bool is_offered;
-    /* The master makes no offer until then, unless more than `offered` is free. */
+    /* The master makes no offer until this time, unless more than `offered` is free. */
     uint64_t refused_until_ms;
 };
 
 struct fake_task {
     const struct mu_task_info *info;
     size_t agent;
-    bool pays_executor; /* its agent also holds the resources of its executor for it */
+    bool pays_executor; /* the executor's resources are charged to this task */
     uint32_t state;     /* the task's real state */
     /* Updates that the scheduler has not acknowledged, oldest first. */
     uint32_t sent[16];
@@ -51,7 +53,7 @@ struct fake_task {
     /* When the task ends after a KILL. 0: there is no KILL. */
     uint64_t dies_ms;
     struct mu_checks checks;
-    /* One for each check, as soon as the task runs. */
+    /* One result for each check, as soon as the task runs. */
     struct mu_check_results results;
 };
 
@@ -83,15 +85,15 @@ struct world {
         struct world_commit *v;
         size_t count, cap;
     } commits;            /* not durable yet */
-    bool hold_commits;    /* until world_commit_one() */
+    bool hold_commits;    /* commits wait for world_commit_one() */
     size_t largest_value; /* bytes */
     int unreadable;       /* number of loads that will fail */
     int fail_commits;     /* number of commits that will fail */
     uint64_t durable;     /* number of durable commits so far */
     /* The scheduler crashes when `durable` reaches this number. 0: never. */
     uint64_t crash_at;
-    /* The crash comes after the scheduler has processed the registry's answer. Otherwise
-     * it comes before the answer. */
+    /* If true, the crash happens after the scheduler has processed the registry's answer.
+     * Otherwise it happens before the answer. */
     bool crash_answered;
     uint64_t crashes;
 
@@ -103,14 +105,14 @@ struct world {
         size_t count, cap;
     } inbox; /* messages to the scheduler, not delivered yet */
     bool connected, subscribed, suppressed;
-    /* On reconciliation, the master answers TASK_UNKNOWN for the tasks of agents that are
-     * not registered. Otherwise it does not answer. */
+    /* If true, the master answers a reconciliation with TASK_UNKNOWN for the tasks of
+     * agents that are not registered. Otherwise it does not answer. */
     bool forgetful;
-    const char *role;       /* of the offers; NULL: the only one of the framework */
+    const char *role;       /* of the offers; NULL if the framework has one role */
     uint64_t kill_takes_ms; /* from KILL to the task's end */
     /* After a crash, the agents need this time to register again. */
     uint64_t agents_away_ms;
-    /* When they register again. 0: they are registered. */
+    /* The time at which the agents register again, or 0 if they are registered. */
     uint64_t agents_back_ms;
     uint64_t next_offer, next_uuid, next_framework;
     bool offer_nothing, auto_run;
@@ -125,15 +127,17 @@ struct world {
         size_t count, cap;
     } replies;
     uint64_t next_command;
-    /* Numbers of messages from the scheduler, and of launched tasks. */
+    /* Counters of messages and of launched tasks. `promises` counts the inverse offers
+     * that the scheduler has accepted. */
     size_t accepts, declines, revives, suppresses, kills, acks, reconciles, launched,
         set_checks, inverse_offers, promises;
     uint64_t last_refuse_ms;
-    size_t warnings; /* logged */
+    size_t warnings; /* the number of logged warnings */
     bool abdicated;
-    /* Decides which updates get lost, come twice or change places. NULL: none. */
+    /* Decides which updates get lost, arrive twice or are reordered. If it is NULL, all
+     * updates arrive once and in order. */
     struct mu_prng *chaos;
-    void (*watch)(struct world *w); /* after every step */
+    void (*watch)(struct world *w); /* called after every step */
 };
 
 void world_open(struct world *w);   /* leading, connected, subscribed, two agents */
@@ -157,7 +161,7 @@ void world_commit_one(struct world *w, int status);
 
 /* Returns the number of the command; see world_reply. */
 uint64_t world_command(struct world *w, const struct mu_command_request *c);
-/* Takes over the reference to app. Not forced. */
+/* Create or update the app, without force. Takes ownership of the reference to app. */
 uint64_t world_put(struct world *w, struct mu_app *app);
 uint64_t world_put_forced(struct world *w, struct mu_app *app);
 uint64_t
@@ -168,8 +172,8 @@ void assert_refused_with(struct world *w, uint64_t command, int status, const ch
 
 /* ---- the master's side ---- */
 void fake_update(struct world *w, const char *task_id, uint32_t state);
-/* The agent reports that the task's launch makes progress, and that it looks again in
- * next_ms. */
+/* The agent reports that the task's launch makes progress, and that it will check the
+ * progress again in next_ms. */
 void fake_progress(struct world *w,
                    const char *task_id,
                    const char *doing,
@@ -177,22 +181,24 @@ void fake_progress(struct world *w,
 /* A check of a running task succeeds or fails. The agent reports every failure, but only
  * the first of several successes in a row. */
 void fake_check(struct world *w, const char *task_id, size_t check, bool is_good);
-/* Call fake_check() for the first check of each running instance of an app. Returns their
- * number. */
+/* Call fake_check() for the first check of each running instance of an app. Returns the
+ * number of these instances. */
 size_t fake_check_all(struct world *w, const char *app_id, bool is_good);
 /* The agent runs checks from now on. */
 void fake_upgrade(struct world *w, size_t agent);
 void fake_unreachable(struct world *w, size_t agent);
-void fake_reachable(struct world *w, size_t agent); /* with all of its tasks */
+void fake_reachable(struct world *w, size_t agent); /* returns with all its tasks */
 void fake_offers(struct world *w);
-/* The master offers nothing more of the agent, and asks the scheduler to leave it. */
+/* The master stops offering the agent's resources, and asks the scheduler to move its
+ * tasks off the agent. */
 void fake_drain(struct world *w, size_t agent);
 void fake_reactivate(struct world *w, size_t agent);
-/* The same, for maintenance that begins in in_ms. length_ms 0: it does not end. */
+/* The master announces maintenance of the agent, and asks the scheduler to move its
+ * tasks. The maintenance begins in in_ms. If length_ms is 0, it never ends. */
 void fake_maintenance(struct world *w, size_t agent, uint64_t in_ms, uint64_t length_ms);
 struct fake_task *fake_task(struct world *w, const char *task_id);
-/* Number of the app's tasks that have not ended. running: only those that run. command:
- * only those with this command; NULL: all. */
+/* Return the number of the app's tasks that have not ended. With `running`, count only
+ * running tasks. If `command` is not NULL, count only tasks with this command. */
 size_t fake_count(struct world *w, const char *app_id, bool running, const char *command);
 /* The n-th live task of an app, in the order of launch. */
 const char *fake_nth(struct world *w, const char *app_id, size_t n);
@@ -214,7 +220,7 @@ struct task_view {
     uint32_t state;
     int64_t version_ms;
     size_t checks;
-    struct mu_check_result first; /* of the first check, without texts */
+    struct mu_check_result first; /* of the first check, without its strings */
     char waiting_for[300];
 };
 struct task_view view_task(struct world *w, const char *task_id);
@@ -225,8 +231,8 @@ struct queue_view {
     char waiting_for[400], rejects[300];
 };
 struct queue_view view_queue(struct world *w, const char *id);
-/* The same, but it also finds an app that has nothing to launch, if some of its instances
- * are starting or unreachable. */
+/* Like view_queue(), but this function also finds an app that has nothing to launch, if
+ * some of its instances are starting or unreachable. */
 struct queue_view view_queue_with_starting(struct world *w, const char *id);
 struct deployment_view {
     bool found;

@@ -1,4 +1,5 @@
-/* The scheduler's rows, as plain values for the tests. */
+/* Queries of the scheduler. They copy the result rows into plain structs for the
+ * tests. */
 #include "world.h"
 
 #include <stdio.h>
