@@ -49,7 +49,7 @@ dep_ltdl = cc.find_library('ltdl', has_headers: 'ltdl.h')
 dep_dl = cc.find_library('dl', required: false)
 dep_m = cc.find_library('m', required: false)
 
-# Find llhttp with pkg-config if possible. Debian 12 has only its sources, which the package node-llhttp installs.
+# Find llhttp with pkg-config if possible. Debian 12 has only llhttp's sources, in the package node-llhttp.
 dep_llhttp = dependency('libllhttp', required: false)
 if not dep_llhttp.found()
     llhttp_src = '/usr/share/llhttp'
