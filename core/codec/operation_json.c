@@ -5,7 +5,8 @@
 
 /* After a downgrade, an older agent may read operations from the journal, and it refuses
  * an unknown operation type. So an operation that resizes a volume is written with the
- * type 0 and the member `resize`, which is negative if the volume shrinks. */
+ * type 0, which the older decoder accepts, and with the member `resize`. That member is
+ * negative if the volume shrinks. */
 static bool is_resize(uint32_t type)
 {
     return type == MU_OPERATION_GROW || type == MU_OPERATION_SHRINK;

@@ -318,8 +318,9 @@ static int request_as_member(struct rt_host *host,
     }
     headers[ask->header_count] =
         (struct mu_http_header){"Authorization", host->access.authorization};
-    /* The caller has set `bits`, so its struct has at least all members up to `bits`. The
-     * struct of a newer plugin may be larger than our copy, so struct_size is reset. */
+    /* Copying the whole struct is safe: the caller has set `bits`, so its struct has at
+     * least all members up to `bits`. The struct of a newer plugin may be larger than the
+     * copy, so set struct_size to the size of the copy. */
     struct mu_http_ask as_member = *ask;
     as_member.struct_size = sizeof(as_member);
     as_member.headers = headers;

@@ -141,8 +141,8 @@ int join_server_create(const struct mu_host *host,
     s->dir = mu_xstrdup(dir);
     s->tokens = mu_xasprintf("%s/tokens", dir);
     s->master = mu_xstrdup(master);
-    /* Read a file at once, so that a master fails at its start if the folder of
-     * --secure_dir is missing. */
+    /* Read ca.pem now, so that a master fails at its start if the folder of --secure_dir
+     * is missing. */
     mu_auto_free char *cert = NULL;
     int status = secure_dir_read(s->dir, "ca.pem", &cert, err);
     status = status < 0 ? status : add_route(s, "GET", on_get, err);

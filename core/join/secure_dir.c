@@ -264,10 +264,10 @@ int secure_dir_import(const char *dir,
             status = write_one(dir, shared[i].name, text, shared[i].mode, err);
         }
     }
-    /* All agents share a credential, and only this credential can sign in at an agent's
-     * own port. So write ACLs that deny this credential access to the agent's tasks. The
-     * masters' acls.json is not sent to agents, because the administrator's rules in it
-     * name people. */
+    /* An agent's own port accepts only one credential, which all agents share. Without
+     * ACLs, one agent could use it to reach the tasks of another agent. So write ACLs
+     * that deny this credential access to the agent's tasks. The masters' acls.json is
+     * not sent to agents, because the administrator's rules in it name people. */
     if (status == 0 && json_object_get(files, "acls.json") == NULL) {
         status = write_acls(dir, err);
     }

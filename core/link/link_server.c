@@ -122,7 +122,8 @@ static struct link *link_open(struct link_server *s, struct mu_http_exchange *x)
     mu_uuid_make(s->host->random(s->host), s->host->random(s->host), &l->stream);
     char key[24];
     number_text(l->number, key, sizeof(key));
-    /* The master names a link by its number, and the agent by the id of its stream. */
+    /* The master refers to a link by its number. The agent refers to it by the id of its
+     * stream. */
     mu_map_put(&s->by_number, key, l);
     mu_map_put(&s->by_stream, l->stream.s, l);
     const struct mu_http_header headers[] = {

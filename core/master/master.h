@@ -261,8 +261,8 @@ void master_task_reader_destroy(struct master_task_reader *r);
 /* The resources of an offer with the details of their reservations and volumes, which
  * MU_Q_OFFERS leaves out. NULL: there is no such offer. */
 const struct mu_resources *master_offer_resources(const struct master *m, const char *id);
-/* Call cb for each operation whose end its framework has not acknowledged. type is 0 if
- * the master has learned of the operation after a failover. */
+/* Call cb for each operation, until the framework has acknowledged that the operation has
+ * ended. type is 0 if the master has learned of the operation after a failover. */
 typedef void (*master_operation_cb)(void *arg,
                                     const struct mu_framework_id *framework_id,
                                     uint32_t type,

@@ -61,7 +61,8 @@ static int query_master(const struct master *m, mu_row_cb cb, void *arg)
     if (m->leadership != NULL) {
         const uint32_t *in = m->leadership->agents_in;
         row.agents_active = in[AGENT_ACTIVE];
-        /* Until the registry has answered, the agent's tasks still count. */
+        /* An agent that is being marked unreachable or gone, or is being removed, keeps
+         * its tasks until the registry has answered. So count it as inactive. */
         row.agents_inactive = in[AGENT_DISCONNECTED] + in[AGENT_MARKING] +
                               in[AGENT_REMOVING] + in[AGENT_MARKING_GONE];
         row.agents_unreachable = in[AGENT_UNREACHABLE];

@@ -7,7 +7,7 @@
 
 struct x509_store_ctx_st;
 
-/* Write to out why the certificate that `store` is verifying was refused. */
+/* `store` has refused a certificate. Write the reason into the buffer `out`. */
 void tls_words_refused(struct x509_store_ctx_st *store, char *out, size_t size);
 /* Write to out a message for the oldest error in OpenSSL's error queue of this thread,
  * and clear the queue. */

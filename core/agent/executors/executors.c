@@ -122,7 +122,8 @@ void agent_executor_on_run(struct agent *a, const struct mu_msg *m)
     const struct mu_executor_info *info = m->tasks[0]->executor;
     const struct mu_framework_info *f = &m->frameworks[0];
     if (info == NULL || agent_task_has_come(a, m)) {
-        return; /* every group has an executor */
+        /* A group without an executor is invalid, and a repeated launch is ignored. */
+        return;
     }
     struct executor *e = agent_executor_find(a, &f->id, &info->id);
     const char *why = refusal(e, m);

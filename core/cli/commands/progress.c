@@ -155,8 +155,9 @@ static void print_result(struct follow *f, const char *result)
                              f->deployment, "version", f->version, "result", result));
 }
 
-/* A wrong command ends right after its start, when the deployment is already over. So
- * watch the app for another second, unless it has health checks. */
+/* If the app's command is wrong, its task ends right after it starts, but by then the
+ * deployment is already over. So watch the app for another second, unless it has health
+ * checks. */
 static int watch_start(struct follow *f, json_t **app)
 {
     int status = CLI_DONE;

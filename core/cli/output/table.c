@@ -79,8 +79,8 @@ static void measure(const struct cli_table *t, size_t *widths)
     }
 }
 
-/* Narrow the widest column that may be cut by one character, and repeat until the table
- * fits. So short texts stay whole as long as possible. */
+/* Among the columns that may be cut, make the widest one character narrower. Repeat until
+ * the table fits. So short texts stay whole as long as possible. */
 static void shrink(const struct cli_table *t, size_t width, size_t *widths)
 {
     /* Only columns with text take space. */

@@ -145,7 +145,7 @@ struct mu_pod {
 
 enum mu_disk_type {
     MU_DISK_ROOT = 1, /* a part of the disk that holds the agent's work_dir */
-    MU_DISK_PATH,     /* a part of another disk, which the agent's --resources name */
+    MU_DISK_PATH,     /* a part of another disk, listed in the agent's --resources */
     MU_DISK_MOUNT     /* the whole of such a disk */
 };
 /* Each instance of an app has persistent volumes of its own. The volumes are on the disk

@@ -10,7 +10,8 @@
 
 #include "master/structs.h"
 
-/* The registry is recovered. Sort the agents that it names as unreachable or gone. */
+/* The registry is recovered. Collect the unreachable and gone agents, and sort them by
+ * age. */
 void master_old_records_begin(struct master *m);
 /* Agent a has become unreachable or gone. */
 void master_old_records_add(struct master *m, struct master_agent *a);

@@ -1,9 +1,10 @@
 /* Compares the tasks that a returning agent reports with the tasks that the master knows.
  *
  * The master accepts the agent's report about tasks that the master does not know, and
- * about tasks whose state the master had to guess while the agent was unreachable. A task
- * that the master has really seen end stays ended. The master's answer lists the tasks
- * that the agent has not reported. The agent then reports that these tasks are gone. */
+ * about tasks whose state the master had to guess while the agent was unreachable. If the
+ * master knows for certain that a task has ended, the task stays ended. The master's
+ * answer lists the tasks that the agent has not reported. The agent then reports that
+ * these tasks are gone. */
 #ifndef MU_MASTER_REPORTED_TASKS_H
 #define MU_MASTER_REPORTED_TASKS_H
 

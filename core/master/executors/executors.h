@@ -1,9 +1,8 @@
 /* The executors of frameworks that run on agents.
  *
- * An executor begins with its first task and lasts until its agent reports its end, also
- * while it has no tasks. Its own resources are booked once for this time. Tasks with a
- * command need no executor.
- */
+ * An executor begins with its first task and exists until its agent reports its end, even
+ * if it has no tasks in between. The executor's own resources are booked only once, and
+ * stay booked as long as it exists. Tasks with a command need no executor. */
 #ifndef MU_MASTER_EXECUTORS_H
 #define MU_MASTER_EXECUTORS_H
 

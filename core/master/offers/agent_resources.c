@@ -60,7 +60,8 @@ void master_agent_recount(struct master_agent *a)
     mu_resources_copy(&a->used, &a->info.resources);
     if (a->is_irregular || mu_resources_subtract(&a->used, &left, NULL) < 0) {
         mu_resources_release(&a->used);
-        /* This fails if one name has different types. The agent is irregular then. */
+        /* This fails if resources with the same name have different types. In that case
+         * the agent is irregular (see agent_resources.h). */
         (void)count_all(a, mu_resources_add, &a->used);
     }
     mu_resources_release(&left);

@@ -55,8 +55,8 @@ static struct declined *entry_for(struct declines *all, const struct master_offe
 }
 
 /* If one DECLINE names several offers of an agent, add up their resources and refuse the
- * sum. The next offer would contain all of them, and a filter for a part would not match
- * it. */
+ * sum. The next offer would contain all these resources, so a refusal of only some of
+ * them would not prevent that offer. */
 void master_on_decline(struct master *m,
                        struct master_framework *f,
                        const struct mu_msg *msg)

@@ -88,8 +88,8 @@ static void describe_task(const struct master_task *t, struct mu_msg *msg)
         memcpy(s->ip, known.ip, sizeof(s->ip));
     }
     mu_task_info_unref(info);
-    /* Schedulers of Mesos find the task by this address, even if it is the address of the
-     * host. */
+    /* Schedulers of Mesos find the task by the IP address in the status. So add the
+     * host's address if the container has none of its own. */
     master_status_locate(t, s);
 }
 

@@ -19,9 +19,9 @@ int mesos_v0_update_read(const Mesos__Internal__StatusUpdate *update,
         strcmp(update->framework_id->value, framework->s) != 0) {
         return mu_fail(err, MU_E_INVALID, "the update does not name this executor");
     }
-    /* In v0, the following members are in the StatusUpdate around the status, or the
-     * agent has to set them. `status` and `call` are shallow copies, so they must not be
-     * freed. */
+    /* Complete the status. In v0, some of its members are in the enclosing StatusUpdate
+     * instead, and the agent has to set the others. `status` and `call` are shallow
+     * copies, so they must not be freed. */
     Mesos__V1__TaskStatus status = *update->status;
     status.has_uuid = update->has_uuid;
     status.uuid = update->uuid;

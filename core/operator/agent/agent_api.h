@@ -7,8 +7,8 @@
 struct agent_api;
 struct agent_driver;
 
-/* The driver must outlive the API. core answers the queries, and common belongs to the
- * process. */
+/* The driver must outlive the API. `core` answers the queries. `common` is the state that
+ * the master and the agent of one process share (common_calls.h). */
 struct agent_api *agent_api_create(const struct mu_host *host,
                                    const struct mu_core *core,
                                    struct agent_driver *driver,

@@ -34,8 +34,8 @@ struct sched_app {
     } checked;
     struct deployment *deployment; /* the running deployment of this app; NULL: none */
     size_t change;                 /* index of the app in deployment->changes */
-    /* The version of the running restart, which replaces all tasks with an older version.
-     * 0 if no restart is running. */
+    /* The version of the running restart. The restart replaces every task whose version
+     * is older than this one. 0 if no restart is running. */
     int64_t restart_ms;
     struct launch_entry launch;
     struct mu_list dirty; /* in scheduler.dirty_apps */

@@ -242,10 +242,10 @@ static void converge_scale(struct scheduler *s, struct sched_app *a, const struc
  * instances that run.
  *
  * An old instance may serve users although its health is not known yet, or although its
- * check is wrong. So a restart kills such an instance before a healthy one, but the
- * minimum health capacity limits these kills too. Marathon counts only healthy instances
- * here. With Marathon's rule, a deployment that is meant to repair unhealthy instances
- * has no capacity left for new instances. */
+ * check is wrong. So the minimum health capacity also limits the kills of such instances,
+ * although a restart kills them before healthy ones. Marathon counts only healthy
+ * instances here. With Marathon's rule, a deployment that is meant to repair unhealthy
+ * instances has no capacity left for new instances. */
 static uint32_t serving(const struct sched_app *a)
 {
     return tally_both(&a->tally, CLASS_UP) + running(a, 1, false);
@@ -340,9 +340,9 @@ converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
 }
 
 /* Kill the tasks whose home (homes/homes.h) is given up, because the volumes cannot be
- * destroyed while a task uses them. A kill command with `wipe` misses a task whose launch
- * was still being stored when the command began, because users could not see that task
- * yet. */
+ * destroyed while a task uses them. A kill command with `wipe` gives up the home, but can
+ * leave such a task alive: if the task's launch was still being stored when the command
+ * began, users could not see the task yet, so the command does not name it. */
 static void kill_wiped(struct scheduler *s, struct sched_app *a)
 {
     if (s->homes.given_up == 0) {

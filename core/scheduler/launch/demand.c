@@ -1,8 +1,9 @@
 /* When resources become free, the master offers them without being asked. But it offers
  * declined resources again only after REVIVE, or when their filter expires. So the
  * scheduler sends REVIVE when an app begins to want instances, and when an app's
- * constraints may now allow an agent that was refused earlier. It sends SUPPRESS when no
- * app wants instances and none will soon, or when it has declined many offers.
+ * constraints may now allow an agent that was refused earlier. It sends SUPPRESS only
+ * while no app is ready to launch, and only if no app will want instances soon or many
+ * offers have been declined.
  *
  * After REVIVE the master may offer all agents again. With thousands of agents this takes
  * a noticeable time. So the pause before the next REVIVE grows with the number of
@@ -50,7 +51,7 @@ static bool wants_no_offers(const struct scheduler *s)
     if (s->leaving.tasks > 0) {
         return false;
     }
-    /* Without SUPPRESS, the master would go on to offer every other agent of a large
+    /* Without SUPPRESS, the master would go on to offer all remaining agents of a large
      * cluster. */
     if (s->demand.declines >= MANY_DECLINES) {
         return true;

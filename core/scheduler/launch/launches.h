@@ -21,7 +21,9 @@ struct launch {
         struct launch_item *v;
         size_t count, cap;
     } items;
-    struct mu_strings homes; /* keys of the homes that the ACCEPT creates */
+    /* Keys of the homes (reserved resources and volumes, see homes/homes.h) that the
+     * ACCEPT creates. */
+    struct mu_strings homes;
 };
 
 struct launches {

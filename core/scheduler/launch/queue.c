@@ -182,8 +182,9 @@ void queue_places_changed(struct scheduler *s, struct sched_app *a)
 }
 
 /* The clocks of the two leaders may differ, so a failure may seem to be in the future.
- * The remaining delay is therefore limited to the whole delay. Forget the delay if it
- * ended so long ago that the quiet time (backoff.h) has passed too. */
+ * Treat such a failure as if it had just happened, so that the app never waits longer
+ * than the full delay. Forget the delay if it ended so long ago that the quiet time
+ * (backoff.h) has passed too. */
 void queue_restore(struct scheduler *s, struct sched_app *a)
 {
     struct launch_entry *e = &a->launch;

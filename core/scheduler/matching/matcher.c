@@ -301,8 +301,8 @@ static void put_name(const char *name, struct mu_buf *out)
 
 void match_put_key(const struct mu_app *app, struct mu_buf *out)
 {
-    /* For such an app, a match also depends on where its other instances or its homes
-     * are. So the app gets a key of its own. */
+    /* If an app has constraints or persistent volumes, a match also depends on where its
+     * other instances or its reserved volumes are. So the app gets a key of its own. */
     if (app->constraint_count > 0 || app->disk_count > 0) {
         (void)mu_buf_puts(out, app->id);
         return;

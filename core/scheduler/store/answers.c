@@ -23,9 +23,9 @@
 #include "scheduler/tasks/tasks.h"
 #include "scheduler/tasks/updates.h"
 
-/* Allow the volumes of a home to be destroyed only when the registry has stored that the
- * home is given up. Otherwise the next leader could believe that the home still has its
- * data. */
+/* A home is the resources and volumes that are reserved for one instance (homes/homes.h).
+ * Its volumes may be destroyed only after the registry has stored that the home is given
+ * up. Otherwise the next leader could believe that the home still has its data. */
 static void home_stored(struct scheduler *s, const struct store_item *i)
 {
     struct sched_home *h = home_get(s, i->app_id);

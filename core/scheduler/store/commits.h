@@ -42,8 +42,9 @@ struct store {
  * proposal of the returned op. That launch or proposal then receives the registry's
  * answer. */
 struct store_op *store_commit(struct scheduler *s, struct record_list *records);
-/* Add to out the app's homes that were given up or forgotten, if the registry may not
- * have stored that yet. */
+/* Add to `out` a record for each of the app's homes (homes/homes.h) that was given up or
+ * forgotten. Homes for which the registry has already confirmed this change are left
+ * out. */
 void store_record_ended_homes(const struct scheduler *s,
                               const char *app_id,
                               struct record_list *out);

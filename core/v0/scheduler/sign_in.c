@@ -88,7 +88,8 @@ static void on_broken(void *arg, int status, const char *why)
 
 static const struct v0_peer_events peer_events = {.broken = on_broken};
 
-/* Find the running attempt of the sender, or its pass. */
+/* Find the sender's running attempt. If is_pass is set, find the sender's successful
+ * attempt instead (its "pass", see sign_in.h). */
 static struct attempt *
 find(const struct v0_sign_in *s, const char *address, const char *source, bool is_pass)
 {

@@ -53,7 +53,8 @@ static void write_master(void *arg, const void *data)
     mu_jw_kv_string(w, "id", m->id);
     mu_jw_kv_string(w, "pid", pid);
     mu_jw_kv_string(w, "hostname", m->hostname);
-    /* Capabilities are optional abilities of Mesos. Muster announces none. */
+    /* Capabilities are optional abilities of Mesos. This endpoint announces none, unlike
+     * the MasterInfo of the v1 API. */
     mso_write_empty(w, "capabilities");
     write_count(w, "activated_slaves", m->agents_active);
     write_count(w, "deactivated_slaves", m->agents_inactive);

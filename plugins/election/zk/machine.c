@@ -226,7 +226,8 @@ bool zke_stands(const struct zke_machine *m)
 
 const char *zke_znode_of(const struct zke_machine *m, const struct mu_member *member)
 {
-    /* A leader does not depose itself. */
+    /* The driver uses the result to depose the leader. Return NULL while this master
+     * leads, so that it never deposes itself. */
     bool is_it = m->told.id != NULL && member->id != NULL && !m->elected &&
                  strcmp(m->told.id, member->id) == 0 &&
                  (member->znode == NULL || strcmp(m->told.znode, member->znode) == 0);

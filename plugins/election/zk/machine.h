@@ -35,8 +35,9 @@
  * The last quarter is a margin, because the servers may learn late that this master is
  * alive. A follower reports its clients to the leading ZooKeeper server every half tick
  * (ZooKeeper's tickTime). With a sensible configuration, half a tick is at most a tenth
- * of the timeout. The follower may have received this master's last request an eighth of
- * the timeout before that report. */
+ * of the timeout. In addition, this master asks only eight times per timeout, so its last
+ * request may be an eighth of the timeout old when the follower reports. A tenth and an
+ * eighth together are less than the quarter. */
 #ifndef ZKE_MACHINE_H
 #define ZKE_MACHINE_H
 
@@ -148,8 +149,8 @@ uint64_t zke_deadline_ms(const struct zke_machine *m);  /* UINT64_MAX: none */
 uint64_t zke_lease_ms(const struct zke_machine *m);     /* 0: does not lead */
 const char *zke_own_znode(const struct zke_machine *m); /* NULL: does not lead */
 bool zke_stands(const struct zke_machine *m);
-/* If member is the leader that was last reported to the core, return the leader's znode.
- * Otherwise return NULL. */
+/* If member is the leader that was last reported to the core, and this master does not
+ * lead, return the leader's znode. Otherwise return NULL. */
 const char *zke_znode_of(const struct zke_machine *m, const struct mu_member *member);
 
 #endif

@@ -187,8 +187,8 @@ static void finish_close(struct rim_request *r)
     }
 }
 
-/* Answer the requests. New requests that the callbacks make wait for the next call of
- * on_turn(). */
+/* Answer the requests. If a callback makes a new request, that request waits for the next
+ * call of on_turn(). */
 static void on_turn(void *arg)
 {
     struct rim *rim = arg;

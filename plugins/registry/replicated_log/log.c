@@ -201,7 +201,7 @@ static void start_recovery(struct rlog_log *log, struct rlog_request *r)
 {
     r->is_started = true;
     if (log->driver.status < 0 ||
-        r->store->is_closing) { /* without a quorum a recovery never ends */
+        r->store->is_closing) { /* without a quorum, the close would wait for ever */
         r->is_ready = true;
         r->status = log->driver.status < 0 ? log->driver.status : -ECANCELED;
         answer_later(log);

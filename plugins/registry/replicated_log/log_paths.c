@@ -1,5 +1,5 @@
-/* See log_paths.h. These functions block, so they run only when the master starts and in
- * `muster log`. The journal does all other I/O. */
+/* See log_paths.h. rlog_paths_prepare() and rlog_paths_names() block, so they run only
+ * when the master starts and in `muster log`. The journal does all other I/O. */
 #include "log_paths.h"
 
 #include <dirent.h>

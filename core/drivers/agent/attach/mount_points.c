@@ -70,8 +70,9 @@ int mount_point_make(const char *work_dir, const char *path, struct mu_error *er
     if (rc < 0) {
         return rc;
     }
-    /* Make base a shared mount (see mount_points.h). Ignore errors, because an agent that
-     * may not mount has no containers with their own copies of the mounts. */
+    /* Make base a shared mount (see mount_points.h). Ignore errors. If the agent lacks
+     * the permission to mount, its containers get no copies of the host's mounts, so no
+     * shared mount is needed. */
     if (directories_is_mount(base) || mount(base, base, "none", MS_BIND, NULL) == 0) {
         (void)mount("none", base, "none", MS_SHARED, NULL);
     }

@@ -74,7 +74,8 @@ static void work_remove(void *arg)
     if (j->status == 0) {
         remove_empty_parents(j->of, j->sandbox);
     }
-    /* The machine decides by the free space whether to remove more. */
+    /* The agent's state machine uses the free space to decide whether to remove more
+     * sandboxes. */
     measure(j->of->work_dir, &j->room);
 }
 
@@ -99,7 +100,8 @@ static void start(struct cleaner *c, const char *sandbox)
     *j = (struct job){.of = c, .sandbox = sandbox == NULL ? NULL : mu_xstrdup(sandbox)};
     int rc =
         c->host->work(c->host, sandbox == NULL ? work_measure : work_remove, on_done, j);
-    /* The machine waits for an answer, so answer even if no worker can run. */
+    /* The agent's state machine waits for an answer, so answer even if no worker can
+     * run. */
     if (rc < 0) {
         j->status = mu_fail(&j->err, rc, "no worker: %s", mu_strerror(rc));
         (void)c->host->timer_start(c->host, 0, on_done, j);

@@ -1,9 +1,9 @@
 /* Reads JSON members in all forms that clients of Marathon have used. Numbers may be
  * strings (".3", "+1", "1e1", " 0,5 "), and null is treated as an absent member.
  *
- * Each mrt_read_*() function returns whether the member exists and has a usable value.
- * For a wrong type, it adds a problem of the kind MRT_SHAPE (problems.h) at the member's
- * path. */
+ * The mrt_read_*() functions that return bool say whether the member exists and has a
+ * usable value. For a wrong type, every mrt_read_*() function adds a problem of the kind
+ * MRT_SHAPE (problems.h) at the member's path. */
 #ifndef MRT_CODEC_VALUE_H
 #define MRT_CODEC_VALUE_H
 

@@ -14,8 +14,8 @@ struct mrt_app_parts {
     bool counts, deployments, last_failure;
     /* Writes the elements of `tasks`, each with mrt_task_write. NULL: no `tasks`. */
     void (*write_tasks)(void *arg, struct mu_jw *w, const char *app_id);
-    /* Writes the elements of `readinessCheckResults`, for each task with
-     * mrt_readiness_write. NULL: none. */
+    /* Writes the elements of `readinessCheckResults` by calling mrt_readiness_write for
+     * each task. NULL: none. */
     void (*write_readiness)(void *arg, struct mu_jw *w, const char *app_id);
     /* Writes the value of `taskStats`. NULL: none. */
     void (*write_stats)(void *arg, struct mu_jw *w, const struct mu_app *app);

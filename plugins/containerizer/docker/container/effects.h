@@ -30,8 +30,8 @@ void dkr_fx_stop_following(struct dkr_machine *m, struct dkr_effects *out);
 
 void dkr_fx_launched(struct dkr_machine *m, struct dkr_effects *out, int status);
 void dkr_fx_recovered_running(struct dkr_machine *m, struct dkr_effects *out);
-/* Report the container's end. If the agent waits for the answer to recover, this answer
- * carries the end. Otherwise the agent gets an event. */
+/* Report the container's end. If the agent still waits for the result of its recover
+ * call, that result reports the end. Otherwise the agent gets an event. */
 void dkr_fx_exit(struct dkr_machine *m, struct dkr_effects *out);
 void dkr_fx_destroyed(struct dkr_machine *m, struct dkr_effects *out, int status);
 

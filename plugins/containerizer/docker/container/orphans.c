@@ -129,7 +129,8 @@ static void sweep(struct dkr_instance *in)
     }
     filter = dkr_encode_label_filter(DKR_LABEL_AGENT, in->agent_label);
     if (filter == NULL) {
-        /* The work_dir is not UTF-8, so no container has it as a label. */
+        /* The label's value (the agent's work_dir) is not UTF-8, so no container can have
+         * this label. */
         return;
     }
     /* on_listed() sets the timer again when the engine has answered. */

@@ -14,7 +14,8 @@
 MU_NODISCARD int
 dkr_encode_create(const struct dkr_fields *fields, char **out_json, struct mu_error *err);
 /* The body of "update container". The paths of all fields must begin with "HostConfig.".
- * The body has these members at its top level. */
+ * This prefix is removed, so the members of "HostConfig" are at the top level of the
+ * body. */
 MU_NODISCARD int
 dkr_encode_update(const struct dkr_fields *fields, char **out_json, struct mu_error *err);
 /* Return {"label":["key=value"]}, the filter for a list of containers. The caller frees

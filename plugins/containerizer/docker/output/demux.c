@@ -172,7 +172,7 @@ static void stamp_complete(struct dkr_demux *d, bool has_blank)
  * that cannot be part of a time. */
 static size_t take_stamp(struct dkr_demux *d, const char *data, size_t len)
 {
-    /* In a frame, the first word ends with the frame at the latest. */
+    /* With frames, the first word cannot extend beyond the end of its frame. */
     size_t max = d->is_raw || len < d->left ? len : (size_t)d->left;
     size_t take = 0;
     bool is_complete = false;

@@ -10,7 +10,7 @@
  * `stamp` is the time of the last message that was read. `same` is the number of messages
  * with exactly this time that were read. `extra` is the number of bytes that were read
  * after these messages. To continue without loss or repetition, read the log from the
- * time `stamp` or from a little earlier. The demuxer drops everything in front of the
+ * time `stamp` or from a little earlier. The demuxer drops everything before the
  * position.
  *
  * The output of a program that runs beside a task (exec/) has the same frames, but no

@@ -243,8 +243,8 @@ int dkr_log_files_open(const struct dkr_log_files *f,
         }
         for (int i = 0; i < DKR_STREAMS; i++) {
             /* The agent may have died after writing the output and before writing the
-             * note. Bytes added to the file since the note come after the noted
-             * position. */
+             * note. So the file may be larger than the note says. The additional bytes
+             * are the output that follows the note's position. */
             pos[i].extra = size[i] > noted[i] ? size[i] - noted[i] : 0;
         }
     }

@@ -462,7 +462,7 @@ static void tick(struct dkr_logs *logs)
         }
         return;
     }
-    /* After a failure, the timer ends the pause before the next try. */
+    /* After a failed write, do not write again until the retry timer has fired. */
     if (pending_bytes(logs) > 0 && !(logs->write_is_failing && logs->timer != NULL)) {
         start_job(logs, JOB_WRITE); /* reading goes on meanwhile */
     }
@@ -517,7 +517,8 @@ void dkr_logs_drain(struct dkr_logs *logs,
         logs->final_done = true; /* the engine never had this container */
     }
     stop_timer(logs);
-    /* Let the open stream end by itself for a while. Then a last call reads the rest. */
+    /* Give the open stream some time to end by itself. Then a last call reads the
+     * rest. */
     if (logs->call != NULL) {
         logs->timer =
             logs->host->timer_start(logs->host, END_WAIT_MS, on_end_wait_over, logs);

@@ -4,7 +4,7 @@
  * of the Engine API that it sets. Options with a syntax of their own are in
  * params_special.c. If an option is repeated, a path with "+" gets all values, and a path
  * with "*" gets one value for each key. Otherwise the last value wins, as on the command
- * line. */
+ * line. The exception is `net` or `network`, whose first value wins. */
 #include "params.h"
 
 #include <stdlib.h>

@@ -31,7 +31,8 @@ struct dkr_spec {
     struct dkr_fields fields;
     struct mu_strings ignored; /* docker parameters without effect here */
     char *image;               /* with a tag or digest */
-    bool has_tty;              /* its output has no frames */
+    /* The engine sends the output raw, without frame headers. */
+    bool has_tty;
 };
 
 /* MU_E_INVALID: the task is wrong, and err says why. On success the caller releases

@@ -220,9 +220,9 @@ static bool is_in_group(const char *tag)
 }
 
 /* Service managers use two hierarchies to find the processes of a service: name=systemd
- * with v1, and the v2 hierarchy. They kill these processes when the service stops. So
- * supervisors must leave the agent's groups in both hierarchies. This function creates
- * the parents of the groups that the supervisors move to. */
+ * with v1, and the v2 hierarchy. They kill these processes when the service stops. So in
+ * both hierarchies, the supervisor process of each container must move out of the agent's
+ * group. This function creates the parents of the groups that the supervisors move to. */
 static void find_leaves(const struct nat_cgroups_config *config, struct nat_layout *out)
 {
     const char *h = config->hierarchy;

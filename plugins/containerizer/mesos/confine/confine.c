@@ -18,7 +18,8 @@
 
 /* ---- --isolation ---- */
 
-/* These isolators describe what the containerizer does anyway, as far as the host allows
+/* Return true if Muster has this isolator. linux/nnp applies only if --isolation names
+ * it. The others describe what the containerizer does anyway, as far as the host allows
  * it. */
 static bool is_built_in(const char *name)
 {

@@ -84,8 +84,9 @@ void nat_container_keep_rights(struct nat_instance *n,
                                const struct nat_rights *rights);
 /* Call `visit` for each container. The callback may free the container that it gets. */
 void nat_containers_visit(struct nat_instance *n, void (*visit)(struct nat_container *c));
-/* Choose and create the parent of the state directories. It is below the agent's
- * work_dir. If the agent has no work_dir, it is below the path `agent_label` instead. */
+/* Choose and create the parent of the state directories. This parent is below the agent's
+ * work_dir. If the agent has no work_dir, `agent_label`, which is a path too, takes the
+ * place of the work_dir. */
 void nat_containers_use_label(struct nat_instance *n, const char *agent_label);
 
 #endif

@@ -357,8 +357,8 @@ int nat_exec_begin(const struct nat_container *c,
     x->events = events;
     x->arg = arg;
     /* The container's environment or the caller may set HOME. Otherwise talk() sets HOME
-     * to the user's home directory. That cannot happen here, because the user may not
-     * have been looked up yet. */
+     * to the user's home directory. This function cannot set HOME itself, because the
+     * user may not have been looked up yet. */
     x->has_home = mu_pairs_get(&c->env, "HOME") != NULL ||
                   (c->rootfs != NULL && mu_pairs_get(&c->rootfs->env, "HOME") != NULL) ||
                   (spec->env != NULL && mu_pairs_get(spec->env, "HOME") != NULL);

@@ -5,9 +5,10 @@
 
 #include "user.h"
 
-/* If the task names a user, the name is looked up on the host, as in Mesos. The uid
- * decides which host files the task can access in the sandbox and in volumes, and
- * operators allow users by name. So an image must not map the name to another uid.
+/* If the task names a user, the name is looked up on the host, as in Mesos. The rules of
+ * --acls say by name which users a task may run as. But the uid decides which host files
+ * the task can access in the sandbox and in volumes. So an image must not map the name to
+ * another uid.
  *
  * If the task names no user, image_user is looked up in the image's own /etc/passwd and
  * /etc/group. image_user is "name", "uid", "uid:gid", "name:group", or NULL for root.

@@ -78,5 +78,5 @@ export const scaleGroup = (id: string, scaleBy: number, force = false) =>
 const operate = (type: string, call: object) => change("POST", "/muster/operator", { type, [type.toLowerCase()]: call });
 
 export const drainNode = (id: string) => operate("DRAIN_AGENT", { agent_id: { value: id } });
-/* With `force`, this also stops a drain that is still under way. */
+/* The call always sets `force`, so it also stops a drain that is still under way. */
 export const reactivateNode = (id: string) => operate("REACTIVATE_AGENT", { agent_id: { value: id }, force: true });

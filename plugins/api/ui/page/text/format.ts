@@ -2,7 +2,7 @@
 
 const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
 
-/* Three digits at most: 0.95, 1.3, 14, 512. */
+/* Two decimals below 1, one decimal below 10, otherwise none: 0.95, 1.3, 14, 512. */
 export function number(value: number): string {
   const digits = value >= 10 ? 0 : value >= 1 ? 1 : 2;
   return String(Number(value.toFixed(digits)));

@@ -62,9 +62,8 @@ export function ownReason(why: string): string {
   return why.replace(/(^|; )step \d+ of \d+: (waits for \S+$)?/, "");
 }
 
-/* What is known about the past of a check. Agents report a success only if it follows a
- * failure, so the time of the last success is known only for a check that is failing
- * now. */
+/* What is known about the past of a check. While a check keeps passing, its agent sends no new reports, so last_success is out of date. For this reason,
+ * last_success is shown only for a check that does not pass now. */
 export function historyOf(check: CheckResult): { words: string; at?: string; suffix: string } {
   if (check.good !== true) return { words: "last passed", at: check.last_success, suffix: " ago" };
   const { first_success: first, last_failure: failure } = check;

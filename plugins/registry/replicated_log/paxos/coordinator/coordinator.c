@@ -256,9 +256,10 @@ void coordinator_on_promised(struct paxos *p,
     co->promised |= paxos_members_bit(&p->members, from);
     gather(p, m);
     if (co->has_led && co->is_doubled) {
-        /* Another coordinator of the same epoch has written after the members entry. The
-         * map would accept its batches, because they have the same epoch. But our client
-         * has not seen these batches, so our client must stop writing. */
+        /* This leader asks for promises again because it has written a members entry. The
+         * answer shows that another coordinator of the same epoch has written after that
+         * entry. The map would accept its batches, because they have the same epoch. But
+         * our client has not seen these batches, so our client must stop writing. */
         fenced(p, &p->promised);
     } else if (m->committed > p->committed) {
         fetch_to(p, m->committed, from);
@@ -309,9 +310,10 @@ void coordinator_on_ignored(struct paxos *p, uint64_t from, const struct paxos_m
  * A members entry is written alone. The new members must vote on all later values, so
  * these values wait until the entry is chosen. The entry itself waits until all earlier
  * values are chosen. This puts the entry at the first position that the next leader
- * writes to, so that leader decides about the entry at once. At a later position, an
- * entry that only a minority has accepted could survive the next leader's epoch. Such an
- * entry could be chosen much later, when the members that it names are gone. */
+ * writes to, so that leader decides about the entry at once. If the entry were at a later
+ * position and only a minority had accepted it, the next leader might neither see it nor
+ * overwrite it during its whole epoch. Such an entry could be chosen much later, when the
+ * members that it names are gone. */
 static void write_waiting(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -369,10 +371,11 @@ static void maybe_leading(struct paxos *p)
  * While the log is open, its owner may call recover twice in one epoch. A batch from
  * before the second recovery may have been accepted by only a minority. The map would
  * still apply this batch, because its epoch is not over. A later leader could find the
- * batch and choose it after the values that follow the second recovery. To prevent this,
- * also fill all positions up to last_batch, the last batch that this coordinator has
- * written. (After a failed write, the log is opened again and last_batch is lost. For
- * this reason log.c fences the writer in that case.)
+ * batch and choose it, so that the old batch takes effect after values that were written
+ * since the second recovery. To prevent this, also fill all positions up to last_batch,
+ * the last batch that this coordinator has written. (After a failed write, the log is
+ * opened again and last_batch is lost. For this reason log.c fences the writer in that
+ * case.)
  *
  * Stop after a members entry. The new members decide about later positions, so they must
  * first promise and report what they have accepted (members_changed). */

@@ -133,10 +133,10 @@ void proposals_resend(struct paxos *p)
 /* Return true if a quorum has accepted the value.
  *
  * A leader that replaces a member does not ask the new members for a promise. Instead, a
- * replica that accepts the entry also promises the leader's ballot. The vote of the
- * replaced member does not count, because the new members need a quorum of these
- * promises. If the entry changes the quorum, the leader asks for promises afterwards.
- * In that case every vote counts. */
+ * vote for the members entry also counts as a promise of the leader's ballot. The leader
+ * needs such promises from a quorum of the new members, so the vote of the replaced
+ * member does not count. If the entry changes the quorum, the leader asks for promises
+ * afterwards. In that case every vote counts. */
 static bool is_chosen(const struct paxos *p, const struct paxos_proposal *prop)
 {
     uint32_t votes = prop->votes;

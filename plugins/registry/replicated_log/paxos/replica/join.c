@@ -30,8 +30,8 @@ static void begin_alone(struct paxos *p)
 
 void join_start(struct paxos *p)
 {
-    /* The journal has no promise for an epoch that the replica has only learned from the
-     * map. */
+    /* Promise the map's epoch again (chosen.h). That promise is never written to the
+     * journal, so the replay has not restored it. */
     (void)chosen_promise_epoch(p); /* no coordinator runs yet */
     if (p->is_new) {
         const struct paxos_entry e = {.kind = PAXOS_ENTRY_IDENTITY, .id = p->id};
