@@ -1,7 +1,8 @@
 /* Finds the directory or the log that the path in a request begins with.
  *
- * Each sandbox has several names: its own path, the same path with "latest" at its end,
- * and Mesos' virtual path "/frameworks/F/executors/E/runs/latest". Loop thread. */
+ * Each sandbox has several names: its own path, the same path with its last component
+ * replaced by "latest", and Mesos' virtual path "/frameworks/F/executors/E/runs/latest".
+ * Loop thread. */
 #ifndef MU_FILES_PLACES_H
 #define MU_FILES_PLACES_H
 

@@ -36,10 +36,11 @@ void http_crowd_give_back(struct http_taken *t);
 void http_crowd_leave(struct http_conn *c);
 /* Keep the connection of this exchange open while it is idle. Some clients need this,
  * because they assume that the server has died when their connection closes. Such a
- * client does not read its answers, so its requests are still served after it has
- * disconnected. Call this before the answer. keeper identifies the client, and is not 0.
- * Each keeper has only one kept connection, so its previous kept connection becomes an
- * ordinary connection again. */
+ * client does not wait for answers, and may disconnect right after its last request. So
+ * the server also serves the requests that are pending when a kept connection ends. Call
+ * this before the answer. keeper identifies the client, and is not 0. Each keeper has
+ * only one kept connection, so its previous kept connection becomes an ordinary
+ * connection again. */
 void http_crowd_keep(struct mu_http_exchange *x, uint64_t keeper);
 /* Call `lost` when this connection has ended while it had a keeper. By that time, all
  * requests of the connection have reached their handlers. arg must outlive the server's

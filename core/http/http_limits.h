@@ -13,8 +13,9 @@ struct http_server_config {
     /* 30 s: the longest pause while a body arrives. The whole body may take ten times as
      * long. */
     uint64_t body_timeout_ms;
-    uint64_t send_timeout_ms; /* 60 s: time in which a client reads no unsent byte */
-    size_t max_connections;   /* 1024; 503 */
+    /* 60 s: how long a client may read nothing while bytes wait for it. */
+    uint64_t send_timeout_ms;
+    size_t max_connections; /* 1024; 503 */
     /* A third of max_connections, for each listener; 503. */
     size_t max_event_streams;
     size_t max_files;        /* the limit of open files; 0: not checked */

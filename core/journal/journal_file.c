@@ -27,9 +27,9 @@
 #include "base/check.h"
 
 #define READ_BYTES (256u * 1024)
-/* The number of zero bytes that reserve() writes after a small group. With a larger
- * reserve, the journal would notice a full disk late. A file that is shorter than
- * RESERVE_BYTES gets no reserve. */
+/* The number of zero bytes that reserve() writes after a small group. Appends into the
+ * reserve succeed even on a full disk, so a larger reserve would hide a full disk for
+ * longer. A file that is shorter than RESERVE_BYTES gets no reserve. */
 #define RESERVE_BYTES (32u * 1024)
 #define OPEN_ROUNDS 16 /* a try fails if another process renames its file */
 

@@ -6,8 +6,9 @@
 #include <muster/journal.h>
 
 /* Pass all good records to on_record, in order, inside this call. No process can open the
- * journal meanwhile. A damaged file is not an error: *out says where the damage is, as
- * journal_open() does. An incomplete write at the end is not cut off.
+ * journal meanwhile. A damaged file is not an error here. *out says where the damage is,
+ * with the text of the error that journal_open() would return. An incomplete write at the
+ * end is not cut off.
  * Errors: -EWOULDBLOCK (a process has the journal open, and the error text names that
  * process), MU_E_INVALID (not a regular file), errno codes. */
 MU_NODISCARD int journal_read(const char *path,

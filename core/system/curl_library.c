@@ -48,7 +48,7 @@ static const char file_name[] = "libcurl.so.4";
     X(curl_multi_setopt)
 /* clang-format on */
 
-/* NOLINTNEXTLINE(bugprone-macro-parentheses): the name of a member has none */
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): a member's name needs no parentheses */
 #define POINTER(name) __typeof__(&name) name;
 static struct {
     FUNCTIONS(POINTER)

@@ -33,7 +33,8 @@ struct nat_tool {
     char *program;
     struct nat_link *link;
     struct mu_timer *timer;
-    /* Files in memory. Without an input, both stdout and stderr go to output_fd. */
+    /* Files in memory for the program's stdout and stderr. If the caller gives no text
+     * for stdin (nat_tool_ask.input), both go to output_fd. */
     int output_fd, errors_fd;
     pid_t helper;
     int64_t pid; /* of the program; 0: it does not run yet */

@@ -442,9 +442,9 @@ void executor_links_on_lost(struct executor_links *all, uint64_t peer_id)
     }
     l->is_heard = false;
     /* After its connection has ended, Mesos' library accepts no tasks until it gets
-     * ReconnectExecutor. That message also makes the library replace its connection. So
-     * if the link is not up, the end of the connection is expected, and needs no further
-     * ReconnectExecutor. */
+     * ReconnectExecutor. So a link that is up must send that message. A link that is not
+     * up needs no further ReconnectExecutor: that message makes the library replace its
+     * connection, so the end of the old connection is expected. */
     if (l->state == LINK_UP) {
         pause_link(l);
     } else if (l->state == LINK_EXITED) {

@@ -517,7 +517,7 @@ typedef void (*mu_operator_cb)(void *arg, const struct mu_operator_answer *answe
  * tasks, and the log of a master or an agent. The names are those of Mesos:
  *
  *   /master/log, /slave/log
- *   the path of a sandbox on the host, or the same path with "latest" at its end
+ *   the path of a sandbox on the host, or that path with "latest" as its last component
  *   /frameworks/F/executors/E/runs/latest
  */
 enum mu_file_verb {

@@ -41,8 +41,8 @@ typedef void (*mu_members_cb)(void *arg,
                               const struct mu_member *const *members,
                               size_t count);
 
-/* Since 0.8. Receives the result of change_mark(). mark is 0 if the current mark of the
- * entry is unknown. */
+/* Since 0.8. Receives the result of change_mark(), whose comment below explains marks.
+ * mark is 0 if the current mark of this master's entry in the election is unknown. */
 typedef void (*mu_mark_cb)(void *arg, uint64_t mark);
 
 struct mu_election_ops {

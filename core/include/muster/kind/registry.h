@@ -28,8 +28,9 @@ struct mu_registry_op {
 };
 
 struct mu_registry_events {
-    /* Another master is now the writer, or may become the writer while this process
-     * cannot write. The leadership is over: all pending and later commits fail. */
+    /* Either another master is now the writer, or this process cannot write any more and
+     * another master may take over. The leadership is over: all pending and later commits
+     * fail. */
     void (*fenced)(void *arg);
 };
 

@@ -8,7 +8,7 @@
 void mst_on_exec(void *arg,
                  struct mu_http_exchange *x,
                  const struct mu_http_request *req);
-/* Kill all programs. Wait for m->jobs to learn when they have ended. */
+/* Kill all programs. To learn when they have ended, wait for m->jobs. */
 void mst_exec_stop(struct mst *m);
 
 #endif

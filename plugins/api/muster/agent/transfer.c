@@ -174,8 +174,8 @@ void mst_transfers_stop(struct mst *m)
             mst_refuse(m, t->x, 503, "This process is stopping.");
         }
         t->x = NULL;
-        /* A worker still uses the source. on_read() ends the transfer when the worker is
-         * done. */
+        /* If a worker still uses the source, on_read() ends the transfer later, when the
+         * worker is done. */
         if (!t->is_reading) {
             end(t);
         }

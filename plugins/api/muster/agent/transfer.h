@@ -42,7 +42,7 @@ void mst_transfer_start(struct mst *m,
                         struct mu_http_exchange *x,
                         const struct mst_transfer_ops *ops,
                         void *source);
-/* Abort all answers. Wait for m->jobs to learn when the workers are done. */
+/* Abort all answers. To learn when the workers are done, wait for m->jobs. */
 void mst_transfers_stop(struct mst *m);
 
 #endif

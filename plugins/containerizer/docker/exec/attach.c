@@ -90,7 +90,7 @@ static void send_bytes(struct dkr_attach *a, const void *data, size_t len)
 
 static void on_shut_down(uv_shutdown_t *req, int status)
 {
-    /* The connection is broken: on_read() gets an error, too. */
+    /* If the shutdown has failed, on_read() gets an error, too. */
     (void)status;
     free(req);
 }

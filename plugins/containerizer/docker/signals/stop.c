@@ -301,8 +301,8 @@ static void on_blind_ended(void *arg, const struct mu_exec_exit *how)
 
 /* Run a script in the container that signals all processes, unless the first process
  * handles the signal and so must end the other processes itself. $0 is the signal's
- * number. The script uses only features that every shell has. `kill -1` signals all
- * processes except the first process and the script's own shell. */
+ * number. The script uses only features that every shell has. With the pid -1, `kill`
+ * signals all processes except the first process and the script's own shell. */
 static void signal_from_inside(struct dkr_stop *s, struct dkr_container *c)
 {
     static const struct mu_exec_events events = {.output = on_blind_output,

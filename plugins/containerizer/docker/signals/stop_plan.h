@@ -8,9 +8,10 @@
  * must end them itself.
  *
  * A process that does not handle the signal dies of it. Its parent may be a shell, which
- * then ends or goes on with its next command. If the first process ends, the whole
- * container ends with it. So a process without a handler gets the signal only when it has
- * no children left. */
+ * then ends or goes on with its next command. So one death can end the first process, and
+ * with it the whole container, while children of the dead process are still shutting
+ * down. Therefore a process without a handler gets the signal only when it has no
+ * children left. */
 #ifndef DKR_SIGNALS_STOP_PLAN_H
 #define DKR_SIGNALS_STOP_PLAN_H
 

@@ -2,9 +2,10 @@
  *
  *   outer    waits for inner. It stays outside of the container's PID namespace, so it is
  *            a child of the agent, which can reap it.
- *   inner    ends the processes that the program leaves behind. It is in the container's
- *            namespaces, because orphans there get a subreaper only from the same PID
- *            namespace. It is in none of the container's cgroups.
+ *   inner    ends the processes that the program leaves behind. It is their
+ *            subreaper. A subreaper can adopt only orphans of its own PID namespace, so
+ *            inner is in the container's namespaces. It is in none of the container's
+ *            cgroups.
  *   program  is in the container's namespaces and cgroups.
  *
  * If the container has no PID namespace, outer and inner are the same process. They are

@@ -26,8 +26,9 @@ static void incoming_free(struct rlog_incoming *d)
 }
 
 /* Return true if the replica is connected through this address, or was until a moment
- * ago. A connection through a second address ends the first connection (outgoing.c), but
- * this master soon connects through the first address again. */
+ * ago. A connection that was just lost counts too: when this master connects through a
+ * second address, the replica ends the first connection (outgoing.c), and this master
+ * soon restores it. */
 static bool has_connected(const struct rlog_incoming *d, uint64_t id)
 {
     const struct mu_host *host = d->links->host;
