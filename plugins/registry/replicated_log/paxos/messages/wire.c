@@ -273,7 +273,8 @@ int paxos_message_decode(const void *data,
     }
     uint64_t count = get(&r, 4);
     for (uint64_t i = 0; i < count && !r.bad; i++) {
-        struct paxos_record record = {.position = get(&r, 8), .ballot = get_ballot(&r)};
+        struct paxos_record record = {.position = get(&r, 8)};
+        record.ballot = get_ballot(&r);
         record.value = get_value(&r);
         /* An invalid value has set r.bad, which ends the loop. */
         if (record.value != NULL) {
