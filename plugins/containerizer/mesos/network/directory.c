@@ -65,8 +65,8 @@ int nat_net_dir_make(const char *dir, const struct nat_record *r, struct mu_erro
         rc = -errno;
     }
     int fd = rc == 0 ? open_dir(dir) : rc;
+    rc = fd < 0 ? fd : put_record(fd, r);
     if (fd >= 0) {
-        rc = put_record(fd, r);
         close(fd);
     }
     if (rc < 0) {
@@ -168,6 +168,8 @@ int nat_net_dir_remove(const char *dir, struct mu_error *err)
     if (fd >= 0) {
         close(fd);
         rc = rmdir(dir) < 0 ? -errno : 0;
+    } else {
+        rc = fd;
     }
     return rc < 0 && rc != -ENOENT
                ? mu_fail(err, rc, "remove '%s': %s", dir, mu_strerror(rc))
