@@ -194,8 +194,9 @@ int cli_collection_read(const json_t *json,
     }
     json_decref(none);
     json_array_foreach (out->apps, i, one) {
-        /* resolve() turns a missing id into "/". */
-        if (status == 0 && strlen(cli_text(one, "id")) < 2) {
+        /* For a missing id, resolve() returns the path of the group and a slash. */
+        const char *id = cli_text(one, "id");
+        if (status == 0 && (id[0] == '\0' || id[strlen(id) - 1] == '/')) {
             status = mu_fail(err, MU_E_INVALID, "app %zu has no id", i + 1);
         }
     }

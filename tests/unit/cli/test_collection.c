@@ -74,7 +74,8 @@ static void lists_and_single_apps_are_collections_too(void **state)
 static void other_json_is_refused(void **state)
 {
     (void)state;
-    static const char *const cases[] = {"{}", "{'message':'x'}", "[{'cmd':'x'}]", "[1]"};
+    static const char *const cases[] = {"{}", "{'message':'x'}", "[{'cmd':'x'}]", "[1]",
+                                        "{'id':'/g','apps':[{'cmd':'x'}]}"};
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct cli_collection c;
         struct mu_error err;
