@@ -3,7 +3,7 @@
 
     tests/bench/request_cost.py BUILD_DIR [APPS...]        APPS: how many wait for resources that no agent has (default: 0 1000)
 
-The numbers hardly depend on what else the machine does. A request whose answer has all apps in it grows with them."""
+The numbers hardly depend on what else the machine does. If the answer to a request lists all apps, its instruction count grows with the number of apps."""
 import os
 import pathlib
 import re

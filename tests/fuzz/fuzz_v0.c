@@ -1,6 +1,6 @@
 /* Fuzzes the messages that drivers of Mesos' v0 protocol send. The first byte chooses the
- * type of the message. '@' means the address of a sender, which must stay harmless in the
- * head of a request. */
+ * type of the message. If that byte is '@', the rest is a sender's address. An address
+ * that the parser accepts must be safe to put into the head of an HTTP request. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

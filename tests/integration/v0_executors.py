@@ -219,7 +219,7 @@ def a_broken_connection_is_repaired():
 
 
 def a_repeated_update_is_acknowledged_when_the_driver_listens():
-    """A driver ignores acknowledgements until the agent has confirmed its return."""
+    """After a reconnection, a driver ignores acknowledgements until the agent has sent ExecutorReregisteredMessage."""
     with stage() as s:
         p = s.running_puppet("a")
         p.update("a", "TASK_RUNNING", message="twice")

@@ -12,8 +12,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Children that share no threads with their parent call this too, so the sanitizer must
- * not instrument this function. */
+/* This function also runs in child processes that a raw clone has created. The sanitizer
+ * does not know about those processes, so it must not instrument this function. */
 __attribute__((no_sanitize("thread"))) long syscall(long number, ...)
 {
     static long (*next)(long, ...);

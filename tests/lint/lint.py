@@ -60,8 +60,7 @@ ARROWS = {
 COMMON = "plugins/common"
 SHARED = {folder: "plugins/zk" for folder in ("plugins/election/zk", "plugins/registry/zk", "plugins/registry/replicated_log")}
 SHARED["plugins/api/muster"] = "plugins/api/marathon"  # the form of app definitions
-# The libraries that each plugin may use, besides jansson in codec*.c. Plugins that watch
-# sockets or processes use the host's loop.
+# The libraries that each plugin may use, besides jansson in codec*.c. Plugins that watch sockets or processes need uv.h, because they use the core's libuv loop.
 PLUGIN_LIBRARIES = {
     "plugins/api/ui": ("wslay/", "openssl/"),
     "plugins/zk": ("uv.h",),

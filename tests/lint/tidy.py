@@ -7,7 +7,7 @@ Usage: tidy.py BUILD_DIR              all files of core/ and plugins/, as CI doe
 
 The static analyser takes 95 % of the time, so it runs only on files that are named or changed.
 
-A file without findings is not read again until it changes, or a file that it includes, its compiler's options, or the checks.
+A file without findings is skipped until one of these changes: the file, a file that it includes, its compiler options, or the checks.
 The folder ~/.cache/muster-tidy ($XDG_CACHE_HOME) remembers that for a month, as ccache remembers what was compiled.
 """
 import concurrent.futures

@@ -49,8 +49,7 @@ byte settle[2]; /* it leads when all positions up to this one are chosen */
 #define FOUND(c, p) found[(c)*2 + (p)-1]
 
 /* The network. Only WRITE and WROTE need variables. A PROMISE? of any ballot can be received at
- * any time. COMMITTED of a ballot can be received when its votes are CHOSEN, and VALUES when
- * `chosen` has the values. */
+ * any time. The message COMMITTED of a ballot can be received once that ballot's votes are CHOSEN. The message VALUES can be received once `chosen` has the values. */
 byte value[10]; /* by ballot and position: WRITE */
 byte votes[10]; /* by ballot and position: WROTE: a bit for each replica */
 #define VALUE(b, p) value[(b)*2 + (p)-1]
@@ -145,8 +144,7 @@ inline forget_answers(c) {
     FOUND(c, 2) = 0;
 }
 
-/* A quorum has promised. The coordinator fetches the chosen positions, and writes the values
- * that it found after them again. */
+/* A quorum has promised. The coordinator fetches the chosen positions. If it has found values at later positions, it writes these values again. */
 inline take() {
 #ifdef MUTANT_NO_FETCH
     upto[c] = 0;

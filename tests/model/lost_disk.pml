@@ -241,8 +241,7 @@ inline lead_if_settled() {
     fi;
 }
 
-/* A quorum has promised. The coordinator fetches the chosen positions, and writes the values
- * that it found after them again. */
+/* A quorum has promised. The coordinator fetches the chosen positions. If it has found values at later positions, it writes these values again. */
 inline take() {
     seen = (disk == LOST && (heard[c] & 1 << LAST) -> seen | LOST_PROMISE_COUNTED : seen);
     upto[c] = (from[c] > upto[c] -> from[c] : upto[c]);

@@ -131,8 +131,8 @@ static void lose_disk(struct world *w, size_t k, bool is_replaced)
 
 /* ---- the spare: one master more than the log has members ---- */
 
-/* Return true if a log exists. This includes a log of which a replica has committed a
- * position before it went down. */
+/* Return true if a log exists. A replica that is down counts too, if it had committed a
+ * position. */
 static bool has_begun(const struct world *w)
 {
     for (size_t i = 0; i < w->count; i++) {
@@ -234,10 +234,9 @@ static void elect(struct world *w)
     make_lead(w, k, epoch);
 }
 
-/* While the leader replaces a member, some members are cut off from the leader, and the
- * members that were cut off reconnect. The replaced member may be among those that
- * reconnect. Then the late result of an earlier election reaches another node, which
- * tries to lead. */
+/* While the leader replaces a member, its broken links are restored, and some of its
+ * working links are cut. So the replaced member may come back. Then the late result of an
+ * earlier election reaches another node, which tries to lead. */
 static void on_exchanging(struct world *w, struct event *e)
 {
     for (size_t i = 0; i < w->count && w->nodes[e->to].up && !w->faults_over; i++) {

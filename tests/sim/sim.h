@@ -56,11 +56,11 @@
 #define SIM_RIVAL_SEEDS 1000000u
 /* Runs with this seed or a higher one have an operator, too. */
 #define SIM_OPERATOR_SEEDS 2000000u
-/* Of each million of seeds, those from this one on have an app with persistent volumes.
- */
+/* A run has an app with persistent volumes if its seed modulo 1,000,000 is at least this
+ * number. */
 #define SIM_RESIDENT_SEEDS 500000u
-/* Of each half million of seeds, those from this one on give the app scheduler only one
- * or two offers at a time. */
+/* The app scheduler gets only one or two offers at a time if the run's seed modulo
+ * 500,000 is at least this number. */
 #define SIM_PACED_SEEDS 250000u
 /* Faults and the user's commands end at this time. */
 #define FAULT_TIME_MS (10u * 60 * 1000)

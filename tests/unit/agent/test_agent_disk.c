@@ -81,8 +81,9 @@ static void a_full_disk_loses_its_oldest_sandboxes_and_no_more_than_it_must(void
     assert_int_equal(w.removed.count, 0);
     w.room.free_bytes = 1 * MB;
     wait_connected(61000);
-    /* Each removal frees 10 MB. Sandboxes may reach an age of 10 s when 11 MB are free,
-     * and an age of 110 s when 21 MB are free. */
+    /* Each removal frees 10 MB. The sandboxes are about 60 s old. After one removal, 11
+     * MB are free and the age limit is 10 s. After two, 21 MB are free and the limit is
+     * 110 s, so the removals stop. */
     assert_int_equal(w.removed.count, 2);
     assert_non_null(strstr(w.removed.v[0], "/executors/t0/"));
     assert_null(unwell());

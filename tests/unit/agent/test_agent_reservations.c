@@ -241,8 +241,8 @@ static void without_a_directory_there_is_no_volume(void **state)
     assert_int_equal(state_of(2), MU_OPERATION_FAILED);
 }
 
-/* Frameworks free the reservation together with the volume, so a removal that fails
- * cannot be undone. */
+/* Frameworks free the reservation together with the volume. So if the removal fails, the
+ * agent cannot take the DESTROY back, and must try again. */
 static void a_removal_that_fails_is_tried_again(void **state)
 {
     (void)state;

@@ -94,7 +94,8 @@ static void a_standby_that_gets_no_answer_in_time_loses_its_permit(void **state)
     permits_destroy(p);
 }
 
-/* An old request arrives late, so the standby never receives the leader's last answer. */
+/* An old request arrives after a newer one. The leader's last answer is thus for the old
+ * request, and the standby ignores that answer. */
 static void a_late_question_makes_no_lease_longer(void **state)
 {
     (void)state;

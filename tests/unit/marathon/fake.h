@@ -21,7 +21,8 @@ struct http_router;
 
 #define FAKE_WALL_MS INT64_C(1451606400000) /* 2016-01-01T00:00:00.000Z */
 #define FAKE_WALL "2016-01-01T00:00:00.000Z"
-/* The version of every group without apps, and of the third app. */
+/* The version of every group without apps. The third app that a test adds has this
+ * version too, because versions count up from FAKE_WALL_MS. */
 #define FAKE_GROUP_MS (FAKE_WALL_MS + 2)
 
 /* A request and its answer. */

@@ -393,7 +393,7 @@ static void refused_return_gets_its_time_again(void **state)
     kit_destroy(&k);
 }
 
-/* ---- a registry that another master did not write ---- */
+/* ---- a private registry, which lacks the records of other masters ---- */
 
 static void private_registry(struct master_config *cfg)
 {

@@ -7,8 +7,8 @@
  *     world_close(w);
  *
  * The server's real router matches the routes. A HEAD request must be asked as GET,
- * because the server passes it on as GET. The test fills the rows with what the core
- * answers. */
+ * because the server passes it on as GET. The fake core answers queries with the rows
+ * that the test puts into struct world. */
 #ifndef TESTS_UNIT_MESOS_WORLD_H
 #define TESTS_UNIT_MESOS_WORLD_H
 

@@ -139,7 +139,8 @@ static void input_that_nobody_reads_any_more_is_refused(void **state)
     begin(k, &p, "exec <&-; echo closed; exec sleep 1000", true);
     kit_wait(k, &p.has_output);
     int rc;
-    /* The program's helper closes the pipe last. */
+    /* The helper process that started the program may still have the pipe open, so the
+     * first writes may succeed. */
     while ((rc = k->ops->exec_write(p.x, "x", 1)) == 0) {
         kit_pause(k, 5);
     }

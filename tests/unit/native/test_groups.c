@@ -272,8 +272,9 @@ static void delegated_group_that_cannot_be_entered_is_dropped(void **state)
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
-/* Move this process into the cgroup `dir`. A service manager kills all processes in the
- * agent's group when it stops the agent. */
+/* Move this process into the cgroup `dir`, as a service manager does with an agent. The
+ * supervisor must leave that group, because the service manager kills all processes in it
+ * when it stops the agent. */
 static void move_to_group(const char *dir, bool is_v2)
 {
     mu_auto_free char *file =

@@ -254,7 +254,8 @@ static void a_stop_answers_the_plugins_that_still_wait(void **state)
     assert_int_equal(w->status, 503);
     /* The handler still ends the call, but the plugin gets no second answer. */
     operator_call_done(w->kept, 200);
-    /* A stop immediately delivers an answer that waits for the next loop iteration. */
+    /* An answer normally waits for the next loop iteration, but a stop delivers it at
+     * once. */
     call(w, json);
     operator_call_done(w->kept, 200);
     operator_api_stop(w->api);

@@ -324,7 +324,8 @@ static void replaced_replica_that_is_elected_asks_the_new_members(void **state)
 
 /* The log has five members. Replica 5 replaces replica 4, but replica 3 does not receive
  * that *members* entry. Two values follow the entry, and replica 3 receives only the
- * second value. Replica 4 must not fill the gap with the votes of the old members. */
+ * second value. Then replica 4, the replaced one, is elected. It must not fill the
+ * position of the first value with the votes of the old members. */
 static void nothing_is_settled_behind_a_members_entry(void **state)
 {
     (void)state;
@@ -375,8 +376,8 @@ static void nothing_is_settled_behind_a_members_entry(void **state)
     kit_release(&k);
 }
 
-/* The new members have not promised anything to the leader. Instead, a replica that
- * accepts the *members* entry also promises the leader's ballot. The leader needs these
+/* The leader does not ask the new set of members for promises. Instead, a vote for the
+ * *members* entry also counts as a promise of the leader's ballot. The leader needs these
  * promises from a quorum of the new members, so the vote of the replaced replica does not
  * count. */
 static void replaced_replica_has_no_vote_on_that(void **state)
@@ -396,8 +397,8 @@ static void replaced_replica_has_no_vote_on_that(void **state)
 }
 
 /* Replica 1, which is to stay a member, is dead. Replica 2, which is being replaced, is
- * back. The next leader can decide with the votes of the old members. So this leader must
- * give up, and not wait for ever. */
+ * back. This leader may not count the vote of replica 2 for the *members* entry, but the
+ * next leader may. So this leader must give up, and not wait for ever. */
 static void leader_gives_up_when_one_that_stays_is_dead(void **state)
 {
     (void)state;

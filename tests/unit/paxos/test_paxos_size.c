@@ -102,8 +102,8 @@ static void one_becomes_three(void **state)
     kit_release(&k);
 }
 
-/* The log grows in one step. Replica 4 starts earlier, and is elected before it has read
- * that there are five members. */
+/* The log grows in one step. Replicas 1 to 4 start while replica 0, the only member, is
+ * down. Replica 4 is elected before the log has five members. */
 static void one_becomes_five(void **state)
 {
     (void)state;
@@ -134,8 +134,8 @@ static void one_becomes_five(void **state)
 }
 
 /* Replica 1 leads a log whose only member is replica 0, which is away for a long time.
- * Replica 2 must not replace replica 0. The replacement would need the vote of replica 0,
- * and again only one master would have the log. */
+ * Replica 2 must not replace replica 0. No member would remain to vote for the
+ * replacement, and afterwards the log would still have only one member. */
 static void only_member_is_not_exchanged(void **state)
 {
     (void)state;

@@ -1,6 +1,6 @@
 /* Deployments that change the number of instances. Such a deployment ends when the wanted
- * number of instances runs. Repeated requests to kill the same task and scale down lower
- * the number only once. */
+ * number of instances runs. If a "kill and scale" request is repeated for the same task,
+ * the number goes down only once. */
 #include "world.h"
 
 #define WORLD(w)                                                                         \

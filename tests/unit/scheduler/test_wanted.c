@@ -326,7 +326,8 @@ static void undone_restart_waits_for_instances_that_are_missing(void **state)
 }
 
 /* Constraints ignore tasks that are being replaced. When a restart is stopped, these
- * tasks count again. This may allow an agent that was not allowed before. */
+ * tasks count again. With a constraint such as GROUP_BY, the new counts may allow an
+ * agent that was not allowed before. So the scheduler asks for offers again. */
 static void offers_are_looked_at_anew_when_a_restart_is_stopped(void **state)
 {
     WORLD(w);

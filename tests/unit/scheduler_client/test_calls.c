@@ -246,8 +246,8 @@ static void agents_of_muster_get_checks_and_secrets(void **state)
     mu_task_info_unref(t);
 }
 
-/* An older master or a Mesos master sees the volume as a Docker volume. So such a master
- * cannot start the task without the volume's data. */
+/* An older master or a Mesos master sees the volume as a Docker volume. This keeps such a
+ * master from ignoring the volume and starting the task without its data. */
 static void an_external_volume_is_a_volume_of_docker_for_mesos(void **state)
 {
     (void)state;

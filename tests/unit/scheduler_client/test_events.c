@@ -58,8 +58,8 @@ static void an_offer_has_a_place_and_resources(void **state)
     mu_msg_release(&m);
 }
 
-/* Mesos offers revocable resources only to frameworks that ask for them, or after a
- * mistake. */
+/* Mesos should offer revocable resources only to frameworks that ask for them, so this
+ * offer would be a mistake. */
 static void a_resource_of_an_unknown_kind_does_not_hide_the_others(void **state)
 {
     (void)state;

@@ -177,9 +177,9 @@ static void last_is_a_number_or_none(void **state)
     assert_int_equal(number, 0);
 }
 
-/* A series is a batch that is written in several requests. Masters of versions without
- * series read its mark in the fence as a very high epoch, so these masters do not
- * write. */
+/* A series is a batch that is written in several requests. During a series, the node
+ * "fence" contains a special mark. Older masters, which do not support series, take this
+ * mark for a very high epoch, so they do not write. */
 static void the_mark_of_a_series_reads_as_an_epoch_above_all(void **state)
 {
     (void)state;

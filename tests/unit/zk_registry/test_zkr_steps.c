@@ -16,8 +16,9 @@
 #define BIG (540u * 1024) /* BIG needs two chunks, BIG / 4 one */
 #define MANY 16u
 #define ROUNDS_MAX 100000u
-/* With sanitizers, the stories are many times slower. Sanitizers look for other errors,
- * and a fault at every eighth request is enough to find them. */
+/* With sanitizers, the stories are many times slower. Those runs look for memory errors
+ * and undefined behaviour, and a fault at every eighth request is enough to find
+ * these. */
 #if defined(ZKR_SANITIZING)
 #define STEP 8u
 #else
@@ -208,8 +209,8 @@ static void a_throttled_request_only_delays_the_first_recovery(void **state)
     }
 }
 
-/* The core answers MU_E_UNKNOWN_OUTCOME with a new election and a recovery. The kit
- * checks that no batch overtakes the throttled batch. */
+/* When a commit fails with MU_E_UNKNOWN_OUTCOME, the core starts a new election and a
+ * recovery. The kit checks that no batch overtakes the throttled batch. */
 static void after_a_throttled_write_a_recovery_makes_the_store_work(void **state)
 {
     (void)state;
