@@ -90,7 +90,8 @@ void plug_relays_stop(struct plug_relays *all)
 {
     while (all->first != NULL) {
         if (all->first->x != NULL) {
-            plug_relay_refuse(all->first, 503, "this process is stopping");
+            plug_relay_refuse(all->first, all->first->is_connected ? 502 : 503,
+                              "this process is stopping");
         } else {
             end(all->first);
         }

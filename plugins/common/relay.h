@@ -28,7 +28,7 @@ struct plug_relay_end {
     /* The target has not answered. The callback must answer the request x, or pass it on
      * again. status is one of
      *   431  the request has too many headers
-     *   502  the target has closed the connection without an answer
+     *   502  the connection has ended after the target may have received the request
      *   503  the target has certainly not received the request, so it may be sent again
      *   504  the target has not answered in time
      * and text is a phrase that says why. */
@@ -74,7 +74,7 @@ void plug_relay_send(struct plug_relay *r,
 /* End a relay for which there is no target. refused() runs inside this call. */
 void plug_relay_refuse(struct plug_relay *r, int status, const char *text);
 /* End all relays, because the plugin stops. For each request that has no answer yet,
- * refused() is called with 503. */
+ * refused() is called with 502 or 503. */
 void plug_relays_stop(struct plug_relays *all);
 
 /* Return the rest of a path after its first `count` segments. For example, "/a/b/c%20d"

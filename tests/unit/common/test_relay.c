@@ -202,7 +202,8 @@ static void stop_ends_every_relay(void **state)
             relay_kit_say(r.target, "x", 1);
         }
         plug_relays_stop(&r.relays);
-        assert_int_equal(r.x.status, is_answered ? 0 : 503);
+        /* Not 503, because the target may have carried out the request. */
+        assert_int_equal(r.x.status, is_answered ? 0 : 502);
         close_rig(&r);
     }
 }
