@@ -89,6 +89,13 @@ static const struct link_dialect of_agents = {
 static void post_queue(struct link_client *c);
 static void offer(struct link_client *c);
 
+/* Keep the start of the body of an error answer, up to REFUSAL_MAX bytes. */
+static void keep_refusal(struct call *call, const char *data, size_t len)
+{
+    size_t space = REFUSAL_MAX - call->refusal.len;
+    (void)mu_buf_append(&call->refusal, data, len < space ? len : space); /* it fits */
+}
+
 static void call_free(struct call *call)
 {
     mu_buf_release(&call->refusal);
@@ -265,8 +272,7 @@ static void on_stream_data(void *arg, const char *data, size_t len)
     struct call *call = arg;
     struct link_client *c = call->client;
     if (call == c->stream && c->state == LINK_OPENING) {
-        /* Keep the body of an error answer. Data beyond the limit is dropped. */
-        (void)mu_buf_append(&call->refusal, data, len);
+        keep_refusal(call, data, len);
     }
     if (call != c->stream || c->state != LINK_OPEN) {
         return; /* the body of an error answer, or a link that was dropped */
@@ -306,8 +312,7 @@ static void on_stream_done(void *arg, const struct mu_http_answer *answer)
 
 static void on_post_data(void *arg, const char *data, size_t len)
 {
-    struct call *call = arg;
-    (void)mu_buf_append(&call->refusal, data, len); /* a text that is too long is cut */
+    keep_refusal(arg, data, len);
 }
 
 /* True if the next message can follow on this link. */

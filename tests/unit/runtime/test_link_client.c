@@ -7,6 +7,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -20,6 +21,7 @@ struct fake_master {
     struct fixture *x;
     char address[32];
     const char *redirect; /* NULL: opens the stream */
+    const char *refusal;  /* if set, the body of an answer 400 */
     bool is_frozen;       /* accepts requests and does not answer */
     struct mu_http_exchange *stream;
     int asked;
@@ -33,6 +35,7 @@ struct fixture {
     struct fake_master a, b;
     uint64_t link; /* from the last call of `up` */
     int ups, downs;
+    char why[128]; /* from the last call of `down` */
     bool happened; /* a callback has run */
 };
 
@@ -54,6 +57,10 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     if (m->is_frozen) {
         h->http_on_close(x, on_gone, m);
         m->stream = x;
+        return;
+    }
+    if (m->refusal != NULL) {
+        h->http_reply(x, 400, NULL, 0, m->refusal, strlen(m->refusal));
         return;
     }
     if (m->redirect != NULL) {
@@ -85,6 +92,7 @@ static void on_down(void *arg, uint64_t link, const char *why)
     (void)link;
     assert_non_null(why);
     struct fixture *x = arg;
+    snprintf(x->why, sizeof(x->why), "%s", why);
     x->downs++;
     x->happened = true;
 }
@@ -283,6 +291,21 @@ static void masters_that_name_each_other_are_not_run_between(void **state)
     close_fixture(x);
 }
 
+static void the_start_of_a_long_refusal_is_reported(void **state)
+{
+    (void)state;
+    struct fixture *x = open_fixture();
+    mu_auto_free char *refusal = mu_xasprintf("the reason%3000s", "and more");
+    x->a.refusal = refusal;
+    link_client_set_master(x->client, x->a.address);
+    while (x->downs == 0) {
+        x->happened = false;
+        assert_true(test_host_run_until(x->th, &x->happened, TEST_LIMIT_MS));
+    }
+    assert_non_null(strstr(x->why, "the master answered 400: the reason"));
+    close_fixture(x);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -293,6 +316,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_that_names_the_old_one_is_asked_again),
         cmocka_unit_test(a_named_leader_that_is_silent_is_left),
         cmocka_unit_test(masters_that_name_each_other_are_not_run_between),
+        cmocka_unit_test(the_start_of_a_long_refusal_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
