@@ -16,7 +16,8 @@ void digest_of(const void *data, size_t len, struct digest *out)
 {
     /* This call fails only if memory runs out, or if the system's settings of OpenSSL
      * forbid SHA-256. Without SHA-256, Muster cannot check any secret. */
-    MU_ASSERT(EVP_Digest(data, len, out->bytes, NULL, EVP_sha256(), NULL) == 1);
+    int rc = EVP_Digest(data, len, out->bytes, NULL, EVP_sha256(), NULL);
+    MU_ASSERT(rc == 1);
 }
 
 void digest_sign(
@@ -24,9 +25,9 @@ void digest_sign(
 {
     unsigned size = 0;
     MU_PRE(key_len <= INT32_MAX);
-    MU_ASSERT(HMAC(EVP_sha256(), key, (int)key_len, data, len, out->bytes, &size) !=
-                  NULL &&
-              size == DIGEST_SIZE);
+    const void *result =
+        HMAC(EVP_sha256(), key, (int)key_len, data, len, out->bytes, &size);
+    MU_ASSERT(result != NULL && size == DIGEST_SIZE);
 }
 
 bool digest_sign_md5(const char *key, const char *text, char out[DIGEST_MD5_TEXT_SIZE])

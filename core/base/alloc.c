@@ -27,7 +27,7 @@ void *mu_xcalloc(size_t count, size_t size)
     /* As with malloc(), a size of 0 might give NULL. */
     void *p = count > 0 && size > 0 ? calloc(count, size) : calloc(1, 1);
     if (p == NULL) {
-        out_of_memory(count);
+        out_of_memory(count * size);
     }
     return p;
 }

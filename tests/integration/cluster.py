@@ -147,7 +147,7 @@ class Cluster:
         else:
             self.processes = [Process(["local", f"--port={self.port}", f"--marathon_port={self.api}",
                                        f"--agent_port={self.agent_port}", f"--work_dir={work_dir}",
-                                       *common, *agent, *flags], self.dir / "local.log")]
+                                       *common, *agent, *flags, *agent_flags], self.dir / "local.log")]
 
     def __enter__(self):
         for p in self.processes:
