@@ -172,6 +172,8 @@ def main():
         check("master=127.0.0.1:5050" in (worker.dir / "config/agent.conf").read_text().splitlines(), "the address that has answered")
         late = Host(root, "late")
         check("USER:PASSWORD@" in late.run("status", "--url=https://127.0.0.1:8080", f"--ca={ca}", code=1), "how to sign in")
+        text = late.run("run", "--url=https://127.0.0.1:8080", "true", code=3)
+        check("certificate" in text and "may have" not in text, "a change is not sent to an unknown server, and the user can be sure of that", text)
         check("not valid" in late.configure(*join, code=1), "a token works once")
         processes.append(worker.process("agent", "--resources=cpus:2;mem:512;disk:1000;ports:[31000-31100]",
                                         f"--cgroups_root={root.name}", "--containerizers=mesos"))
