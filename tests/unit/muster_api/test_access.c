@@ -708,6 +708,38 @@ static void too_many_problems_give_an_error_and_no_half_json(void **state)
     close_world(w);
 }
 
+/* Like core_query(), but with one agent, which is deactivated and has a full disk. */
+static int query_with_unwell_agent(
+    const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    if (type != MU_Q_AGENTS) {
+        return core_query(c, type, key, cb, arg);
+    }
+    static const struct mu_resources none = {0};
+    const struct mu_agent_row row = {.id = "S1",
+                                     .hostname = "h",
+                                     .connected = true,
+                                     .deactivated = true,
+                                     .total = &none,
+                                     .used = &none,
+                                     .offered = &none,
+                                     .waiting_for = "the disk is full"};
+    cb(arg, &row);
+    return 1;
+}
+
+static void the_problem_of_a_deactivated_agent_is_a_sentence(void **state)
+{
+    (void)state;
+    bool has_sentence = false;
+    struct world *w = open_world(MU_ROLE_MASTER);
+    w->core.query = query_with_unwell_agent;
+    assert_int_equal(ask(w, "/muster/status", "agent h: the disk is full", &has_sentence),
+                     200);
+    assert_true(has_sentence);
+    close_world(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -719,6 +751,7 @@ int main(void)
         cmocka_unit_test(an_agent_decides_about_each_task),
         cmocka_unit_test(an_app_that_is_too_long_gives_an_error_and_no_half_json),
         cmocka_unit_test(too_many_problems_give_an_error_and_no_half_json),
+        cmocka_unit_test(the_problem_of_a_deactivated_agent_is_a_sentence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

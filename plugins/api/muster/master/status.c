@@ -92,11 +92,11 @@ static void on_agent(void *arg, const void *row)
     const struct mu_agent_row *a = row;
     struct mu_buf prefix;
     mu_buf_init(&prefix, 1024);
-    /* While the agent is not active, waiting_for names what has to happen, so it needs
-     * the prefix "waits for". Otherwise waiting_for describes what is wrong with the
-     * agent. */
-    (void)mu_buf_printf(&prefix, "agent %s: %s", a->hostname,
-                        a->active ? "" : "waits for ");
+    /* While the agent is away or draining, waiting_for names what has to happen, so it
+     * needs the prefix "waits for". Otherwise waiting_for describes what is wrong with
+     * the agent. */
+    bool waits = (!a->active && !a->connected) || a->drain == MU_DRAINING;
+    (void)mu_buf_printf(&prefix, "agent %s: %s", a->hostname, waits ? "waits for " : "");
     problem(s, mu_buf_str(&prefix), a->waiting_for);
     mu_buf_release(&prefix);
 }
