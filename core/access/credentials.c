@@ -188,7 +188,7 @@ int credentials_parse(const char *text, struct credentials **out, struct mu_erro
     status = first == '{' || first == '[' ? parse_json(c, text, err)
                                           : parse_lines(c, text, err);
     if (status == 0 && c->list.count == 0) {
-        status = mu_fail(err, MU_E_INVALID, "no credentials in it");
+        status = mu_fail(err, MU_E_INVALID, "it contains no credentials");
     }
     if (status < 0) {
         credentials_destroy(c);

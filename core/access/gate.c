@@ -244,7 +244,7 @@ static int authenticate(struct access_gate *g, const struct mu_http_request *r)
         break;
     case SENDER_MALFORMED:
         (void)snprintf(g->text, sizeof(g->text),
-                       "the header Authorization has neither the form Basic nor Bearer");
+                       "the Authorization header must use the scheme Basic or Bearer");
         break;
     case SENDER_PASSWORD:
         status = sign_in(g, r->peer, mu_buf_str(&s.text), s.password);
@@ -368,7 +368,7 @@ is_over_rate(struct access_gate *g, const struct http_visit *v, const char *who)
         rate.is_shared ? "all people without a limit of their own" : who, rate.qps,
         set_retry_after(g, rate.wait_ms));
     if (rate.is_news) {
-        h->log(h, MU_WARN, "too many requests: --rate_limits refuses some",
+        h->log(h, MU_WARN, "too many requests: some are refused because of --rate_limits",
                "principal=%.100s from=%s qps=%g", who != NULL ? who : "-",
                v->request->peer, rate.qps);
     }
@@ -589,7 +589,7 @@ access_gate_take_rate(struct access_gate *g, const char *principal, const char *
     }
     struct rate_answer rate = rate_limits_take(g->cfg.rates, principal, h->now_ms(h));
     if (rate.wait_ms > 0 && rate.is_news) {
-        h->log(h, MU_WARN, "too many requests: --rate_limits delays some",
+        h->log(h, MU_WARN, "too many requests: some are delayed because of --rate_limits",
                "principal=%.100s from=%s qps=%g", principal != NULL ? principal : "-",
                peer, rate.qps);
     }

@@ -154,7 +154,7 @@ read_signature(const char *text, size_t len, struct digest *out, struct mu_error
     if (status == 0 && bytes.len == DIGEST_SIZE) {
         memcpy(out->bytes, bytes.data, DIGEST_SIZE);
     } else {
-        status = mu_fail(err, MU_E_INVALID, "the token has no signature of HS256");
+        status = mu_fail(err, MU_E_INVALID, "the token has no HS256 signature");
     }
     mu_buf_release(&bytes);
     return status;

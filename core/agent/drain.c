@@ -18,7 +18,8 @@ void agent_drain_on_message(struct agent *a, const struct mu_msg *m)
                                   .began_ms = began_ms};
     }
     if (!was_draining && a->drain.is_on) {
-        agent_log(a, MU_INFO, "draining: an operator takes the tasks away");
+        agent_log(a, MU_INFO,
+                  "draining: an operator is removing the tasks from this agent");
     } else if (was_draining && !a->drain.is_on) {
         agent_log(a, MU_INFO, "draining is over");
     }

@@ -89,12 +89,11 @@ void agent_garbage_collect(struct agent *a)
     bool is_early = g->due_ms > a->now.mono_ms;
     if (is_early && a->now.mono_ms >= a->hurry_told_ms) {
         a->hurry_told_ms = a->now.mono_ms + TOLD_MS;
-        agent_log(
-            a, MU_INFO,
-            "the disk gets full, so sandboxes are removed before --gc_delay is over: "
-            "free_mb=%llu size_mb=%llu",
-            (unsigned long long)(a->disk.room.free_bytes >> 20),
-            (unsigned long long)(a->disk.room.size_bytes >> 20));
+        agent_log(a, MU_INFO,
+                  "the disk is filling up, so sandboxes are removed before --gc_delay "
+                  "has passed: free_mb=%llu size_mb=%llu",
+                  (unsigned long long)(a->disk.room.free_bytes >> 20),
+                  (unsigned long long)(a->disk.room.size_bytes >> 20));
     }
     a->is_removing = true;
     agent_emit(a, AGENT_FX_REMOVE_SANDBOX)->sandbox = mu_xstrdup(g->sandbox);

@@ -43,7 +43,8 @@ void agent_retire(struct agent *a)
         return;
     }
     agent_log(a, MU_INFO,
-              "the agent retires, and its tasks start again on other agents: tasks=%zu",
+              "the agent is retiring, and its tasks will start again on other agents: "
+              "tasks=%zu",
               a->tasks.count);
     enter(a, RETIREMENT_WITHDRAWING, WITHDRAW_MS);
     mu_resources_release(&a->info.resources);
@@ -90,7 +91,8 @@ void agent_on_shutdown(struct agent *a, const struct mu_msg *m)
     }
     mu_text_set(&a->expelled_why, m->text != NULL ? m->text : "the master asked for it");
     agent_log(a, MU_WARN,
-              "the master has expelled this agent, so its tasks end: tasks=%zu reason=%s",
+              "the master has expelled this agent, so its tasks are stopped: tasks=%zu "
+              "reason=%s",
               a->tasks.count, a->expelled_why);
     enter(a, RETIREMENT_EXPELLED, 0);
     kill_all(a);

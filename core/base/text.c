@@ -40,7 +40,7 @@ static int fail_at(const char *s, size_t len, struct mu_error *err, const char *
 static int fail_at_byte(const char *s, size_t i, struct mu_error *err)
 {
     return fail_at(s, i, err,
-                   s[i] == '\0' ? "a zero byte, so this is not a text"
+                   s[i] == '\0' ? "a zero byte, so this is not text"
                                 : "not UTF-8; the text is probably in an older code page "
                                   "such as Windows-1252, save or send it as UTF-8");
 }

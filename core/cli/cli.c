@@ -117,7 +117,7 @@ static void print_group(struct cli_session *s, const char *group)
     mu_buf_init(&out, HELP_MAX);
     (void)mu_buf_printf(&out, "Usage: muster %s COMMAND\n\n", group);
     cli_help_list(group, &out);
-    (void)mu_buf_puts(&out, "\nThe options of each: muster help ");
+    (void)mu_buf_puts(&out, "\nFor the options of a command: muster help ");
     (void)mu_buf_printf(&out, "%s COMMAND\n", group);
     cli_write(s, mu_buf_str(&out), out.len);
     mu_buf_release(&out);
@@ -183,7 +183,7 @@ static int run_help(struct cli_session *s, const char *const *words, size_t coun
         mu_buf_init(&out, HELP_MAX);
         (void)mu_buf_puts(&out, "Usage: muster COMMAND [OPTION...] [ARGUMENT...]\n\n");
         cli_help_list("", &out);
-        (void)mu_buf_puts(&out, "\nThe options of each: muster help COMMAND\n"
+        (void)mu_buf_puts(&out, "\nFor the options of a command: muster help COMMAND\n"
                                 "Commands that run masters and agents: muster --help\n");
         cli_write(s, mu_buf_str(&out), out.len);
         mu_buf_release(&out);

@@ -184,8 +184,8 @@ int cli_collection_read(const json_t *json,
         add_app(out, "/", json_object_get(json, "app"), none);
     } else if (list == NULL) {
         status = mu_fail(err, MU_E_INVALID,
-                         "this has no apps; it must be a file of 'muster export', or an "
-                         "answer of /v2/groups or /v2/apps");
+                         "no apps found; expected a file written by 'muster export', or "
+                         "a response from /v2/groups or /v2/apps");
     }
     size_t i;
     json_t *one;
@@ -327,9 +327,8 @@ static const struct {
     bool (*concerns)(const json_t *app);
     const char *text;
 } differences[] = {
-    {has_master_checks,
-     "The agents make the health checks, and not the leading master. So the "
-     "agents' hosts must reach the apps."},
+    {has_master_checks, "Health checks run on the agents, not on the leading master. So "
+                        "the agents' hosts must be able to reach the apps."},
     {has_secrets,
      "The 'source' of a secret names a file below the agents' --secrets_dir."},
     {has_gpus, "A task sees all GPUs of its host, and not only its own."},

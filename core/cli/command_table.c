@@ -38,8 +38,8 @@ static const struct cli_command table[] = {
      .arguments = "IMAGE|COMMAND [ARGUMENT...]",
      .summary = "start an app from an image or a command",
      .text = "An image is a single word, or has a tag or a path: redis, redis:7, "
-             "ghcr.io/acme/shop. Everything else is a command of the host. --image and "
-             "--native decide in other cases.\n"
+             "ghcr.io/acme/shop. Anything else is run as a command on the host. Use "
+             "--image or --native to override this rule.\n"
              "\n"
              "  muster run redis:7\n"
              "  muster run --name web -n 3 -p 80 nginx\n"
@@ -67,7 +67,7 @@ static const struct cli_command table[] = {
      .run = cli_app_show},
     {.name = "app why",
      .arguments = "APP",
-     .summary = "say why an app does not run as it should",
+     .summary = "explain why an app is not running as it should",
      .least = 1,
      .most = 1,
      .first = CLI_APP,
@@ -129,8 +129,8 @@ static const struct cli_command table[] = {
     {.name = "app rollback",
      .arguments = "APP [VERSION]",
      .summary = "go back to an earlier configuration",
-     .text = "Without VERSION, this is the newest one that differs from the present one. "
-             "The number of instances stays.",
+     .text = "The default VERSION is the newest version that differs from the current "
+             "one. The number of instances does not change.",
      .options = CLI_DEPLOYS,
      .least = 1,
      .most = 2,
@@ -167,7 +167,7 @@ static const struct cli_command table[] = {
      .run = cli_task_list},
     {.name = "task logs",
      .arguments = "TASK",
-     .summary = "print the output of a task, also of one that has ended",
+     .summary = "print the output of a task, even if it has ended",
      .text = TASK_TEXT,
      .options = LOGS,
      .least = 1,
@@ -176,7 +176,7 @@ static const struct cli_command table[] = {
      .run = cli_task_logs},
     {.name = "task files",
      .arguments = "TASK [PATH]",
-     .summary = "list a directory of a task's sandbox, or print a file of it",
+     .summary = "list a directory of a task's sandbox, or print one of its files",
      .text = TASK_TEXT "\n"
                        "\n"
                        "  muster task files web\n"
@@ -205,7 +205,7 @@ static const struct cli_command table[] = {
      .run = cli_task_exec},
     {.name = "task kill",
      .arguments = "TASK...",
-     .summary = "kill tasks; their apps start others",
+     .summary = "kill tasks; their apps start replacements",
      .text =
          "An instance with persistent volumes starts again on the same host, with its "
          "data. If the host will never come back, give up the data with --wipe. Then "
@@ -225,11 +225,12 @@ static const struct cli_command table[] = {
     {.name = "node drain",
      .arguments = "HOST",
      .summary = "move all tasks away from a host, and wait until it is free",
-     .text = "New instances start on other hosts first. An old one ends when enough "
-             "others are healthy. The command shows what the last tasks wait for.\n"
-             "\n"
-             "  muster node drain host-03\n"
-             "  muster node undrain host-03",
+     .text =
+         "New instances start on other hosts first. An old instance is stopped when "
+         "enough others are healthy. The command shows what the last tasks wait for.\n"
+         "\n"
+         "  muster node drain host-03\n"
+         "  muster node undrain host-03",
      .options = CLI_BIT(CLI_GRACE) | CLI_BIT(CLI_GONE) | CLI_BIT(CLI_DETACH) |
                 CLI_BIT(CLI_TIMEOUT),
      .least = 1,
@@ -266,25 +267,25 @@ static const struct cli_command table[] = {
     {.name = "export",
      .arguments = "[FILE]",
      .summary = "write all apps and groups to a file, or to standard output",
-     .text = "The file holds the apps' variables, and so perhaps passwords. Only you can "
-             "read it.",
+     .text = "The file contains the apps' environment variables, which may include "
+             "passwords. Only you can read it.",
      .most = 1,
      .first = CLI_FILE,
      .run = cli_export},
     {.name = "import",
      .arguments = "FILE|-|URL",
      .summary = "create apps and groups from an export or from a running Marathon",
-     .text =
-         "It first shows what it will do, and what Muster does in another way than "
-         "Marathon. Apps that exist stay as they are.\n"
-         "\n"
-         "A move keeps each app at its number of healthy instances. It goes on only "
-         "while the command runs. After Ctrl-C or --timeout, repeat it or move back.\n"
-         "\n"
-         "  muster import backup.json\n"
-         "  muster import --dry-run http://old-marathon:8080\n"
-         "  muster import --move --group=/shop http://old-marathon:8080\n"
-         "  muster import --move-back --group=/shop http://old-marathon:8080",
+     .text = "It first shows what it will do, and what Muster does differently from "
+             "Marathon. Apps that exist stay as they are.\n"
+             "\n"
+             "A move keeps each app at its number of healthy instances. It continues "
+             "only while the command is running. After Ctrl-C or --timeout, repeat it or "
+             "move back.\n"
+             "\n"
+             "  muster import backup.json\n"
+             "  muster import --dry-run http://old-marathon:8080\n"
+             "  muster import --move --group=/shop http://old-marathon:8080\n"
+             "  muster import --move-back --group=/shop http://old-marathon:8080",
      .options = CLI_DEPLOYS | CLI_BIT(CLI_YES) | CLI_BIT(CLI_DRY_RUN) |
                 CLI_BIT(CLI_REPLACE) | CLI_BIT(CLI_SUSPENDED) | CLI_BIT(CLI_GROUP) |
                 CLI_BIT(CLI_MOVE) | CLI_BIT(CLI_MOVE_BACK) | CLI_BIT(CLI_SETTLE),
@@ -310,7 +311,7 @@ static const struct cli_command table[] = {
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",
      .text = "Writes certificates, credentials and flags. From then on, every request "
-             "needs a password. Each NAME is a further host name or address by which "
+             "needs a password. Each NAME is an additional host name or address by which "
              "clients and other hosts reach this host.",
      .options = CLI_BIT(CLI_DIR),
      .most = CLI_ANY_NUMBER,

@@ -300,8 +300,8 @@ static int add_volume(json_t *volumes, const char *text, struct mu_error *err)
     if (colon == NULL || text[0] != '/' || colon[1] != '/' ||
         (*end != '\0' && !is_read_only && strcmp(end, ":rw") != 0)) {
         return mu_fail(err, MU_E_INVALID,
-                       "--volume: '%.60s' must be /DIR/ON/HOST:/DIR/IN/CONTAINER, with "
-                       ":ro behind it if the container must not write",
+                       "--volume: '%.60s' must be /DIR/ON/HOST:/DIR/IN/CONTAINER, "
+                       "followed by :ro if the container must not write",
                        text);
     }
     (void)json_array_append_new(
@@ -389,7 +389,7 @@ static int add_program(json_t *app,
         return mu_fail(err, MU_E_INVALID, "muster run needs an image or a command");
     }
     if (image != NULL && cli_has(args, CLI_NATIVE)) {
-        return mu_fail(err, MU_E_INVALID, "--image and --native exclude each other");
+        return mu_fail(err, MU_E_INVALID, "--image and --native cannot be used together");
     }
     if (image == NULL && !cli_has(args, CLI_NATIVE) &&
         looks_like_image(words[0], count)) {

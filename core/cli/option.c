@@ -11,8 +11,8 @@
 static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_URL] =
         {"url", 0, "URL", CLI_TEXT,
-         "The master's address, or several with commas between them. Default: "
-         "$MUSTER_URL, then the file of 'muster init', then http://127.0.0.1:8080."},
+         "The master's address, or several separated by commas. Default: $MUSTER_URL, "
+         "then the file of 'muster init', then http://127.0.0.1:8080."},
     [CLI_CA] = {"ca", 0, "FILE", CLI_FILE,
                 "The authority that has signed the masters' certificates, as PEM. "
                 "Default: $MUSTER_CA."},
@@ -23,15 +23,14 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                     "done."},
     [CLI_TIMEOUT] = {"timeout", 0, "TIME", CLI_DURATION,
                      "Stop waiting after this time, such as 30s or 5m. A deployment or "
-                     "drain goes on, "
-                     "and the exit status is 6."},
+                     "drain continues, and the exit status is 6."},
     [CLI_FORCE] = {"force", 0, NULL, CLI_NOTHING,
                    "Cancel running deployments that are in the way of the change."},
     [CLI_YES] = {"yes", 'y', NULL, CLI_NOTHING, "Do not ask."},
     [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_NOTHING,
                      "Show what would change, and change nothing."},
     [CLI_NAME] = {"name", 0, "ID", CLI_TEXT,
-                  "The id of the app. Default: made from the image or the command."},
+                  "The id of the app. Default: derived from the image or the command."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER,
@@ -54,14 +53,14 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_IMAGE] = {"image", 0, "IMAGE", CLI_TEXT,
                    "Run this image. All arguments are its command."},
     [CLI_NATIVE] = {"native", 0, NULL, CLI_NOTHING,
-                    "Run a command of the host, even if it looks like an image."},
+                    "Run a command on the host, even if it looks like an image."},
     [CLI_REPLACE] = {"replace", 0, NULL, CLI_NOTHING, "Replace apps that exist."},
     [CLI_SUSPENDED] = {"suspended", 0, NULL, CLI_NOTHING,
                        "Create the apps without instances. 'muster app scale' starts "
                        "them."},
     [CLI_GROUP] =
         {"group", 0, "ID", CLI_APP,
-         "Only this group with all below it, or only this app. Can be repeated."},
+         "Only this group and everything in it, or only this app. Can be repeated."},
     [CLI_MOVE] = {"move", 0, NULL, CLI_NOTHING,
                   "Also scale the apps down in the other cluster, as their instances "
                   "come up here."},
@@ -78,7 +77,7 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                   "Also destroy the persistent volumes of the instances. Their data is "
                   "lost, and new instances may start on other hosts."},
     [CLI_FOLLOW] = {"follow", 'f', NULL, CLI_NOTHING,
-                    "Go on with new output until the task ends."},
+                    "Keep printing new output until the task ends."},
     /* tail(1) uses the same letter. */
     [CLI_TAIL] = {"tail", 'n', "N", CLI_COUNT, "Begin with the last N lines."},
     [CLI_ONE_STREAM] = {"stream", 0, "NAME", CLI_STREAM, "Only stdout, or only stderr."},

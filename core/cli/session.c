@@ -107,7 +107,7 @@ void cli_print_table(struct cli_session *s, struct cli_table *t)
 bool cli_confirm(struct cli_session *s, const char *question)
 {
     if (isatty(STDIN_FILENO) != 1) {
-        cli_hint(s, "%s Nobody can answer here. --yes answers yes.", question);
+        cli_hint(s, "%s There is no terminal to ask on. Use --yes to confirm.", question);
         return false;
     }
     struct mu_buf text;

@@ -246,7 +246,7 @@ void app_extra_decode(struct mu_jr *r, const char *text, struct mu_app *a)
     }
     json_auto_t *o = json_loads(text, 0, NULL);
     if (!json_is_object(o)) {
-        mu_jr_fail(r, "extra", "a JSON object as text was expected");
+        mu_jr_fail(r, "extra", "a string that contains a JSON object was expected");
         return;
     }
     mu_auto_free char *plain = json_dumps(o, JSON_COMPACT);

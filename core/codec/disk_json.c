@@ -24,7 +24,7 @@ int disk_decode(const json_t *o,
         return refuse(err, "the type of disk.source is not PATH or MOUNT");
     }
     if (json_object_get(disk, "persistence") != NULL) {
-        return refuse(err, "a framework makes persistent volumes, not a flag");
+        return refuse(err, "persistent volumes are created by frameworks, not by a flag");
     }
     const json_t *place = json_object_get(source, is_mount ? "mount" : "path");
     const char *root = json_string_value(json_object_get(place, "root"));

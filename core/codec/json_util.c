@@ -13,13 +13,13 @@ static const struct {
     enum json_error_code code;
     const char *text;
 } words[] = {
-    {json_error_stack_overflow, "too many brackets inside each other"},
+    {json_error_stack_overflow, "brackets are nested too deeply"},
     {json_error_invalid_utf8, "a character is not UTF-8"},
     {json_error_premature_end_of_input,
      "the text ends too early: a bracket or a quotation mark is missing"},
     {json_error_end_of_input_expected, "the JSON has ended, but more follows"},
-    {json_error_null_character, "a text cannot hold the character \\u0000"},
-    {json_error_null_byte_in_key, "a text cannot hold the character \\u0000"},
+    {json_error_null_character, "a string cannot contain the character \\u0000"},
+    {json_error_null_byte_in_key, "a string cannot contain the character \\u0000"},
     {json_error_duplicate_key, "a name is given twice"},
     {json_error_numeric_overflow, "a number is too large"},
 };
@@ -59,7 +59,7 @@ struct mu_jv *mu_jr_load(struct mu_jr *r, const void *data, size_t len, size_t m
     /* Check the size before the tree is allocated. */
     if (len > max) {
         r->status = mu_fail(r->err, -E2BIG,
-                            "document of %zu bytes: at most %zu are taken", len, max);
+                            "document of %zu bytes: at most %zu are accepted", len, max);
         return NULL;
     }
     /* mu_jv_parse() refuses two members with the same name, because only one of them
@@ -99,7 +99,7 @@ const char *mu_jr_string(struct mu_jr *r, const struct mu_jv *o, const char *key
     }
     /* Refuse a string that contains \u0000, because a C string would end there. */
     if (!mu_jv_is(v, MU_JV_TEXT) || strlen(v->u.text) != v->count) {
-        mu_jr_fail(r, key, "a text was expected");
+        mu_jr_fail(r, key, "a string was expected");
         return NULL;
     }
     return mu_jv_text(v);
@@ -241,7 +241,7 @@ static bool is_pair(struct mu_jr *r, const struct mu_jv *e, const char *key)
 {
     /* mu_jv_at() returns NULL if e is not a list or is too short. */
     if (mu_jv_text(mu_jv_at(e, 0)) == NULL || mu_jv_text(mu_jv_at(e, 1)) == NULL) {
-        mu_jr_fail(r, key, "a list of [key, value] texts was expected");
+        mu_jr_fail(r, key, "a list of [key, value] strings was expected");
         return false;
     }
     return true;
@@ -315,7 +315,7 @@ void mu_strings_decode(struct mu_jr *r,
     mu_jv_foreach(e, mu_jr_array(r, o, key))
     {
         if (!mu_jv_is(e, MU_JV_TEXT)) {
-            mu_jr_fail(r, key, "a list of texts was expected");
+            mu_jr_fail(r, key, "a list of strings was expected");
             return;
         }
         mu_strings_add(out, mu_jv_text(e));

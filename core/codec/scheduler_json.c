@@ -465,7 +465,7 @@ int scheduler_record_decode(const char *key,
     struct scheduler_record rec = {.kind = kind_of_key(key)};
     if (rec.kind == 0) {
         return mu_fail(err, MU_E_INVALID,
-                       "registry key '%s' is none of the app scheduler's", key);
+                       "registry key '%s' does not belong to the app scheduler", key);
     }
     struct mu_jr reader = {.err = err}, *r = &reader;
     mu_auto_jv struct mu_jv *o = mu_jr_load(r, data, len, MU_REGISTRY_VALUE_MAX);

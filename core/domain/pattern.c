@@ -176,7 +176,7 @@ static void parse_class(struct parser *p, struct set *out)
             p->at += 2;
         }
         if (high < low) {
-            fail(p, "range the wrong way round");
+            fail(p, "range in reverse order");
             return;
         }
         set_add_range(out, low, high);

@@ -163,11 +163,12 @@ static int check_add(const struct mu_resources *dst,
     /* Each volume exists only once, so two equal entries must not be merged into a larger
      * volume. */
     if (at < dst->count && reservation_is_whole(more->role)) {
-        return mu_fail(err, MU_E_INVALID, "resource '%s' (%.200s) is there already",
+        return mu_fail(err, MU_E_INVALID, "resource '%s' (%.200s) already exists",
                        more->name, more->role);
     }
     if (at < dst->count && !resource_value_can_add(&dst->v[at], more)) {
-        return mu_fail(err, MU_E_INVALID, "resource '%s' grows too big", more->name);
+        return mu_fail(err, MU_E_INVALID, "resource '%s' would become too large",
+                       more->name);
     }
     return 0;
 }
@@ -219,8 +220,7 @@ int mu_resources_subtract(struct mu_resources *dst,
     }
     const struct mu_resource *lacking = missing(dst, less);
     if (lacking != NULL) {
-        return mu_fail(err, MU_E_INVALID,
-                       "resource '%s' of role '%s' is not there to be taken",
+        return mu_fail(err, MU_E_INVALID, "resource '%s' of role '%s' is not available",
                        lacking->name, lacking->role);
     }
     for (size_t i = 0; i < less->count; i++) {
@@ -322,7 +322,8 @@ int mu_resources_add_range(struct mu_resources *dst,
 {
     if (begin > end) {
         return mu_fail(err, MU_E_INVALID,
-                       "resource '%s': range %" PRIu64 "-%" PRIu64 " is upside down",
+                       "resource '%s': range %" PRIu64 "-%" PRIu64
+                       " ends before it begins",
                        name, begin, end);
     }
     struct mu_range range = {begin, end};

@@ -71,9 +71,10 @@ parse_scalar(const struct piece *p, struct mu_resources *out, struct mu_error *e
         return mu_wrap(err, status, "resource '%s'", p->name);
     }
     if (lost) {
-        return mu_fail(err, MU_E_INVALID,
-                       "resource '%s': '%s' is too small (three decimals count)", p->name,
-                       p->value);
+        return mu_fail(
+            err, MU_E_INVALID,
+            "resource '%s': '%s' is too small (the precision is three decimals)", p->name,
+            p->value);
     }
     return mu_resources_add_scalar(out, p->name, p->role, milli, err);
 }
@@ -147,7 +148,7 @@ parse_set(const struct piece *p, struct mu_resources *out, struct mu_error *err)
         struct mu_resources one = {0};
         status = mu_resources_add_item(&one, p->name, p->role, part, err);
         if (status == 0 && mu_resources_contains(&seen, &one)) {
-            status = mu_fail(err, MU_E_INVALID, "resource '%s': item '%s' comes twice",
+            status = mu_fail(err, MU_E_INVALID, "resource '%s': item '%s' appears twice",
                              p->name, part);
         }
         if (status == 0) {

@@ -29,8 +29,8 @@ static const struct messages of_masters = {
     .standing_by = "no longer the leading master, standing by",
     .none = "no leading master is known",
     .found = "new leading master detected",
-    .unwilling = "the election takes this master for the leader although its lease was "
-                 "over: withdrawing, standing again",
+    .unwilling = "the election reports this master as the leader although its lease has "
+                 "expired: withdrawing and standing for election again",
 };
 
 static const struct messages of_schedulers = {
@@ -39,8 +39,8 @@ static const struct messages of_schedulers = {
     .standing_by = "no longer the leading scheduler, standing by",
     .none = "no leading scheduler is known",
     .found = "new leading scheduler detected",
-    .unwilling = "the election takes this scheduler for the leader although its lease "
-                 "was over: withdrawing, standing again",
+    .unwilling = "the election reports this scheduler as the leader although its lease "
+                 "has expired: withdrawing and standing for election again",
 };
 
 struct candidate {
@@ -294,7 +294,7 @@ void candidate_check_lease(struct candidate *c)
     if (!c->leading || lease_left_ms(c) > 0) {
         return;
     }
-    step_down(c, MU_WARN, "the lease of its leadership is over");
+    step_down(c, MU_WARN, "its leadership lease has expired");
     if (c->lost_wait == NULL && c->withdrawal == WITHDRAW_NO) {
         c->lost_wait = c->host->timer_start(c->host, LOST_WAIT_MS, on_lost_wait, c);
     }
@@ -407,8 +407,8 @@ static void on_withdraw_max(void *arg)
     struct candidate *c = arg;
     c->withdraw_max = NULL;
     c->host->log(c->host, MU_WARN,
-                 "the election does not confirm the withdrawal, going on", "waited_ms=%u",
-                 WITHDRAW_MAX_MS);
+                 "the election does not confirm the withdrawal, continuing",
+                 "waited_ms=%u", WITHDRAW_MAX_MS);
     stopped_one(c);
 }
 

@@ -186,8 +186,7 @@ on_agent(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
     int len = mu_http_query_get(req->query, "id", 0, secret, sizeof(secret));
     struct channel *entry = len < 0 ? NULL : channel_table_claim(&c->table, secret);
     if (entry == NULL) {
-        refuse(c, x, 404,
-               "this master does not wait for this connection, or not any more");
+        refuse(c, x, 404, "this master is not expecting this connection");
         return;
     }
     /* byte_stream_join() moves the connection with all bytes that are still unsent,

@@ -51,7 +51,8 @@ static void on_leader(void *arg, const struct mu_member *leader)
         /* Keep the last leader. It may still work, and only ZooKeeper may be
          * unreachable. */
         host->log(host, MU_WARN,
-                  "no leading master is known, keeping the last one; tasks run on", NULL);
+                  "no leading master is known, keeping the last one; tasks keep running",
+                  NULL);
         /* The election may report this several times. The waiting time counts from the
          * first report. */
         if (d->timer == NULL) {

@@ -452,7 +452,7 @@ static void on_fenced(void *arg)
 {
     struct master_driver *r = arg;
     candidate_abdicate(r->candidate, MU_WARN,
-                       "the registry takes no more changes from this master");
+                       "the registry accepts no more changes from this master");
 }
 
 static const struct registry_store_events store_events = {on_entry, on_recovered,
@@ -752,7 +752,7 @@ void master_driver_unwell(const struct master_driver *r, struct mu_buf *out)
     if (candidate_is_stopping(r->candidate)) {
         mu_buf_puts(out, "this master is stopping");
     } else if (leads && !candidate_may_act(r->candidate)) {
-        mu_buf_puts(out, "the lease of its leadership is over");
+        mu_buf_puts(out, "its leadership lease has expired");
     } else if (leads) {
         (void)master_query(r->machine, MU_Q_MASTER, NULL, tell_recovering, out);
         registry_store_tell_refusal(r->store, out);

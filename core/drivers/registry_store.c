@@ -225,10 +225,10 @@ static void break_down(struct registry_store *s,
     /* Repair the store only for the current leadership. In all other cases, the next
      * recovery repairs it. */
     if (is_full(status) && s->heal == NULL && q->generation == s->writing) {
-        s->host->log(
-            s->host, MU_ERROR,
-            "there is no room for the registry: changes are refused until there is",
-            "store=%s error=%s", s->name, text);
+        s->host->log(s->host, MU_ERROR,
+                     "there is no space for the registry: changes are refused until "
+                     "space is freed",
+                     "store=%s error=%s", s->name, text);
         heal_later(s);
     }
 }
@@ -335,7 +335,7 @@ static void on_healed(void *arg, int status, const char *text)
         s->heal_ms = 0;
         free(s->broken_text);
         s->broken_text = NULL;
-        s->host->log(s->host, MU_INFO, "the registry takes changes again", "store=%s",
+        s->host->log(s->host, MU_INFO, "the registry accepts changes again", "store=%s",
                      s->name);
     } else if (q->generation == s->generation) {
         s->host->log(s->host, MU_DEBUG, "the registry cannot be written yet",

@@ -274,7 +274,7 @@ void remote_master_unwell(const struct remote_master *r, struct mu_buf *out)
     if (candidate_is_stopping(r->candidate)) {
         mu_buf_puts(out, "this scheduler is stopping");
     } else if (leads && !candidate_may_act(r->candidate)) {
-        mu_buf_puts(out, "the lease of its leadership is over");
+        mu_buf_puts(out, "its leadership lease has expired");
     } else if (candidate_leader(r->candidate) == NULL) {
         mu_buf_puts(out, "no leading scheduler is known");
     }

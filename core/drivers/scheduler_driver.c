@@ -433,7 +433,7 @@ static void on_fenced(void *arg)
 {
     struct scheduler_driver *r = arg;
     r->host->log(r->host, MU_WARN,
-                 "app scheduler: the registry takes no more changes from this master",
+                 "app scheduler: the registry accepts no more changes from this master",
                  NULL);
     /* Another master has written to the registry, so that master leads, or has led in the
      * meantime. */

@@ -154,7 +154,7 @@ static int open_file(struct file_reader *r, const char *verb)
     } else if (S_ISDIR(st.st_mode)) {
         fail(r, 400, "Cannot %s a directory.\n", verb);
     } else if (!S_ISREG(st.st_mode)) {
-        fail(r, 400, "Cannot %s what is not a regular file.\n", verb);
+        fail(r, 400, "Cannot %s anything but a regular file.\n", verb);
     } else {
         r->size = st.st_size;
         return fd;
@@ -232,7 +232,7 @@ void file_reader_run(struct file_reader *r)
         }
         return;
     }
-    fail(r, 501, "This version cannot do this with files.\n");
+    fail(r, 501, "This version does not support this file operation.\n");
 }
 
 void file_reader_init(struct file_reader *r, uint32_t verb)

@@ -156,7 +156,8 @@ static int add_entry(struct flags *f, const struct mu_flag *flag, struct mu_erro
                    is_bare ? "" : "_", flag->name);
     for (size_t i = 0; i < MU_COUNT_OF(reserved); i++) {
         if (strcmp(reserved[i], e.full_name) == 0) {
-            return mu_fail(err, MU_E_EXISTS, "flag '--%s' is muster's own", e.full_name);
+            return mu_fail(err, MU_E_EXISTS, "flag '--%s' is reserved by muster",
+                           e.full_name);
         }
     }
     struct entry *taken = find(f, e.full_name);

@@ -16,7 +16,7 @@ static const char no_native[] = "--containerizers does not name mesos";
 static const char no_docker[] = "--containerizers does not name docker";
 static const char no_images[] = "--containerizers names neither docker nor mesos";
 static const char one_election[] =
-    "Muster always elects a leader, and one that is alone is elected at once";
+    "Muster always elects a leader, and a single candidate is elected at once";
 static const char in_master[] = "the app scheduler runs inside of the master";
 static const char no_marathon[] = "--api does not name marathon";
 

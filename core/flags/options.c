@@ -492,8 +492,9 @@ static void resolve_listen_ips(struct check *c, struct options *o)
     check_ip(c, "ip");
     const char *command = mu_flags_string(c->flags, "ip_discovery_command");
     if (command != NULL && mu_flags_is_set(c->flags, "ip")) {
-        complain(c,
-                 "--ip and --ip_discovery_command exclude each other; give one of them");
+        complain(
+            c,
+            "--ip and --ip_discovery_command cannot be used together; give one of them");
     } else if (command != NULL) {
         o->listen_ip = discover_ip(c, command);
     }
@@ -569,7 +570,8 @@ static void resolve_log(struct check *c, struct options *o)
     /* After an error, the level stays INFO. */
     o->log_level = MU_INFO;
     if (rt_log_level_parse(level, &o->log_level) < 0) {
-        complain(c, "--logging_level: '%s' is none of ERROR, WARNING, INFO, DEBUG, TRACE",
+        complain(c,
+                 "--logging_level: '%s' is not one of ERROR, WARNING, INFO, DEBUG, TRACE",
                  level);
     }
     o->is_quiet = mu_flags_bool(c->flags, "quiet");

@@ -31,15 +31,12 @@ struct option {
 static const struct option option_table[] = {
     /* ---- plugins ---- */
     {OPTIONS_MASTER | OPTIONS_AGENT | OPTIONS_LOCAL,
-     .flag =
-         {"election", MU_FLAG_STRING, 0, NULL, "NAME",
-          "Election plugin: who leads. Default: zk when --zk (or --master=zk://...) is "
-          "given, "
-          "in_memory otherwise."}},
-    {OPTIONS_SCHEDULER,
      .flag = {"election", MU_FLAG_STRING, 0, NULL, "NAME",
-              "Election plugin: which app scheduler leads. Default: zk when --zk is "
-              "given, in_memory otherwise."}},
+              "Election plugin: decides which master leads. Default: zk when --zk (or "
+              "--master=zk://...) is given, in_memory otherwise."}},
+    {OPTIONS_SCHEDULER, .flag = {"election", MU_FLAG_STRING, 0, NULL, "NAME",
+                                 "Election plugin: decides which app scheduler leads. "
+                                 "Default: zk when --zk is given, in_memory otherwise."}},
     {MASTERS,
      .flag =
          {"registry", MU_FLAG_STRING, 0, NULL, "NAME",
@@ -61,14 +58,13 @@ static const struct option option_table[] = {
               "container."}},
     {MASTERS, .flag = {"api", MU_FLAG_LIST, 0,
                        "mesos,marathon,muster" MUSTER_PAGE_API MUSTER_V0_API, "NAME,...",
-                       "Api plugins: the HTTP dialects that are spoken."}},
+                       "API plugins: the HTTP APIs to serve."}},
     /* The API of Marathon belongs to the app scheduler, which an agent does not have. */
-    {OPTIONS_AGENT,
-     .flag = {"api", MU_FLAG_LIST, 0, "mesos,muster" MUSTER_V0_API, "NAME,...",
-              "Api plugins: the HTTP dialects that are spoken."}},
+    {OPTIONS_AGENT, .flag = {"api", MU_FLAG_LIST, 0, "mesos,muster" MUSTER_V0_API,
+                             "NAME,...", "API plugins: the HTTP APIs to serve."}},
     {OPTIONS_SCHEDULER,
      .flag = {"api", MU_FLAG_LIST, 0, "marathon,muster" MUSTER_PAGE_API, "NAME,...",
-              "Api plugins: the HTTP dialects that are spoken."}},
+              "API plugins: the HTTP APIs to serve."}},
     {ALL, .flag = {"plugin_dir", MU_FLAG_STRING, 0, NULL, "DIR",
                    "Directory to look for plugins in before the usual places."}},
 
@@ -184,18 +180,17 @@ static const struct option option_table[] = {
               "File with the key of bearer tokens (JWT with HS256), which can be used "
               "instead of a password."}},
     {ALL, .flag = {"acls", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE|JSON",
-                   "Who may do what, in the form of Mesos."}},
+                   "Access control lists, in Mesos' format."}},
     {SCHEDULERS,
      .flag = {"rate_limits", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE|JSON",
-              "How many requests each principal may send per second, in the form of "
-              "Mesos."}},
+              "How many requests each principal may send per second, in Mesos' format."}},
     {SCHEDULERS,
      .flag = {"http_realm", MU_FLAG_STRING, FLAGS_YIELDS, "Mesosphere", "TEXT",
               "Name that browsers show when they ask for a password for the app "
               "scheduler's API."}},
     /* ---- TLS: named like Mesos' variables, without their prefix LIBPROCESS_ ---- */
     {ALL, .flag = {"ssl_enabled", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
-                   "Speak TLS on every port, and with the other members of the cluster. "
+                   "Use TLS on every port, and with the other members of the cluster. "
                    "Default: true when --ssl_cert_file is given."}},
     {ALL,
      .flag = {"ssl_cert_file", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
@@ -217,9 +212,9 @@ static const struct option option_table[] = {
                    "Serve only clients that have a certificate from the CA."}},
     {ALL, .flag = {"ssl_support_downgrade", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
                    "Also accept plain requests on each port, and talk to members without "
-                   "TLS. For the time in which a cluster is switched to TLS."}},
+                   "TLS. Use this while you switch a cluster to TLS."}},
     {ALL, .flag = {"ssl_ciphers", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "CIPHERS",
-                   "Ciphers for TLS 1.2, in the form of OpenSSL."}},
+                   "Ciphers for TLS 1.2, in OpenSSL's format."}},
     {ALL, .flag = {"ssl_enable_tls_v1_2", MU_FLAG_BOOL, FLAGS_YIELDS, "true", NULL,
                    "Allow TLS 1.2. Older versions are never used."}},
     {ALL, .flag = {"ssl_enable_tls_v1_3", MU_FLAG_BOOL, FLAGS_YIELDS, "true", NULL,
@@ -248,20 +243,19 @@ static const struct option option_table[] = {
     /* ---- storage and log ---- */
     {OPTIONS_MASTER | OPTIONS_SCHEDULER,
      .flag = {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
-              "Directory for what must survive a restart. Made if it is missing."}},
+              "Directory for data that must survive a restart. Created if it does not "
+              "exist."}},
     {AGENTS, .flag = {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
-                      "Directory for what must survive a restart, and for the sandboxes "
-                      "of tasks. Made "
-                      "if it is missing. Default: /var/lib/muster/agent for root, "
-                      "~/.local/state/muster "
-                      "for others; apps are kept only when this flag is given."}},
+                      "Directory for data that must survive a restart, and for the "
+                      "sandboxes of tasks. Created if it does not exist. Default: "
+                      "/var/lib/muster/agent for root, ~/.local/state/muster for others; "
+                      "apps are kept only when this flag is given."}},
     {ALL, .flag = {"log_format", MU_FLAG_STRING, 0, "text", "text|json",
-                   "Form of log lines."}},
+                   "Format of log lines."}},
     {ALL, .flag = {"log_dir", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "DIR",
                    "Directory for a log file, muster-master.log, muster-agent.log or "
-                   "muster-local.log, "
-                   "beside the log on standard error. SIGHUP opens the file anew, for "
-                   "logrotate."}},
+                   "muster-local.log, beside the log on standard error. SIGHUP reopens "
+                   "the file, for logrotate."}},
     {ALL, .flag = {"external_log_file", MU_FLAG_STRING, 0, NULL, "FILE",
                    "The log, if another program writes it. The HTTP API shows it as "
                    "/master/log or /slave/log. Without this flag, it shows the file in "
@@ -286,8 +280,7 @@ static const struct option option_table[] = {
           "file:///PATH of a file that holds this."}},
     {ALL,
      {"zk_session_timeout", MU_FLAG_DURATION, 0, "10secs", NULL,
-      "Time after which ZooKeeper takes a silent master for dead: 1secs to "
-      "15mins; the "
+      "Time after which ZooKeeper considers a silent master dead: 1secs to 15mins; the "
       "servers may allow less."},
      SECOND,
      15 * MINUTE},
@@ -297,7 +290,7 @@ static const struct option option_table[] = {
      1,
      1000},
     {MASTERS, .flag = {"cluster", MU_FLAG_STRING, 0, NULL, "NAME",
-                       "Name of the cluster, for people."}},
+                       "Display name of the cluster."}},
     {MASTERS,
      {"agent_ping_timeout", MU_FLAG_DURATION, 0, "15secs", NULL,
       "Time for an agent to answer a ping: 1secs to 15mins."},
@@ -351,7 +344,8 @@ static const struct option option_table[] = {
      1,
      HOUR},
     {MASTERS, .flag = {"weights", MU_FLAG_STRING, 0, NULL, "ROLE=WEIGHT,...",
-                       "Roles that get more or less than others. Default: 1 for each."}},
+                       "Weights of roles: a role with a higher weight gets a larger "
+                       "share. Default: 1 for each."}},
     {MASTERS,
      {"offer_timeout", MU_FLAG_DURATION, 0, NULL, NULL,
       "Time after which an unused offer is withdrawn. Default: 30secs, and only if "
@@ -364,8 +358,8 @@ static const struct option option_table[] = {
                        "Whether the metrics of masters name each framework."}},
     {MASTERS,
      {"max_operator_event_stream_subscribers", MU_FLAG_INT, 0, "1000", NULL,
-      "Clients that follow the events of the cluster at the same time. If there are "
-      "more, the oldest stream ends."},
+      "Maximum number of clients that follow the events of the cluster at the same time. "
+      "If there are more, the oldest stream ends."},
      1,
      1000000},
     {MASTERS,
@@ -407,7 +401,7 @@ static const struct option option_table[] = {
     {SCHEDULERS,
      {"min_revive_offers_interval", MU_FLAG_INT, 0, "500", "MS",
       "Longest pause between two requests for all offers, in milliseconds. With few "
-      "agents there is none."},
+      "agents there is no pause."},
      1,
      YEAR},
     {SCHEDULERS,
@@ -437,8 +431,8 @@ static const struct option option_table[] = {
      YEAR},
     {SCHEDULERS,
      {"task_launch_timeout", MU_FLAG_INT, 0, "300000", "MS",
-      "Time for a launched task to run, in milliseconds. It begins anew whenever a "
-      "download or a pull for the task makes progress."},
+      "Time for a launched task to start running, in milliseconds. The time restarts "
+      "whenever a download or a pull for the task makes progress."},
      1,
      YEAR},
     {SCHEDULERS,
@@ -449,22 +443,22 @@ static const struct option option_table[] = {
      YEAR / 1000},
     {SCHEDULERS,
      {"kill_retry_timeout", MU_FLAG_INT, MU_FLAG_HIDDEN, "30000", "MS",
-      "Time after which a kill is asked for again, in milliseconds."},
+      "Time after which a kill request is repeated, in milliseconds."},
      1,
      YEAR},
     {SCHEDULERS,
      {"max_instances_per_offer", MU_FLAG_INT, 0, "100", NULL,
-      "Tasks that one offer may start."},
+      "Maximum number of tasks to start from one offer."},
      1,
      1000000},
     {SCHEDULERS,
      {"max_running_deployments", MU_FLAG_INT, 0, "100", NULL,
-      "Deployments at a time; more are refused."},
+      "Maximum number of deployments at a time; more are refused."},
      1,
      1000000},
     {SCHEDULERS,
      {"zk_max_versions", MU_FLAG_INT, FLAGS_YIELDS, "50", NULL,
-      "Versions of each app to keep, in whatever registry."},
+      "Versions of each app to keep, with any registry."},
      1,
      1000000},
     {SCHEDULERS,
@@ -494,12 +488,13 @@ static const struct option option_table[] = {
               "FILE", "File with the secret of --mesos_authentication_principal."}},
 
     /* ---- agent ---- */
-    {AGENTS, .flag = {"resources", MU_FLAG_STRING, 0, NULL, "RESOURCES",
-                      "What to offer: 'cpus:4;mem:4096;disk:10000;ports:[31000-32000]', "
-                      "or the same as a JSON list in the form of Mesos. Resources that "
-                      "are not named are detected."}},
+    {AGENTS,
+     .flag =
+         {"resources", MU_FLAG_STRING, 0, NULL, "RESOURCES",
+          "What to offer: 'cpus:4;mem:4096;disk:10000;ports:[31000-32000]', or the same "
+          "as a JSON list in Mesos' format. Resources that are not named are detected."}},
     {AGENTS, .flag = {"default_role", MU_FLAG_STRING, FLAGS_YIELDS, "*", "ROLE",
-                      "Role of the resources that name none."}},
+                      "Role of the resources that do not name a role."}},
     {AGENTS,
      .flag = {"switch_user", MU_FLAG_BOOL, FLAGS_YIELDS, "true", NULL,
               "Run each task as the user that it names; if false, as the agent's own."}},
@@ -544,7 +539,7 @@ static const struct option option_table[] = {
                       "disk is free, no such sandbox is kept. 0 to 1."}},
     {AGENTS,
      {"disk_watch_interval", MU_FLAG_DURATION, FLAGS_YIELDS, "1mins", NULL,
-      "How often to measure the room on the disk of --work_dir."},
+      "How often to measure the free space on the disk of --work_dir."},
      SECOND,
      DAY},
     {AGENTS,
@@ -573,15 +568,15 @@ static const struct option option_table[] = {
     /* ---- log ---- */
     {OPTIONS_LOG,
      .flag = {"work_dir", MU_FLAG_STRING, MU_FLAG_REQUIRED, NULL, "DIR",
-              "The work_dir of a master that does not run. Nothing in it is changed."}},
+              "The work_dir of a stopped master. Nothing in it is changed."}},
     {OPTIONS_LOG,
      .flag = {"log", MU_FLAG_STRING, 0, NULL, "NAME",
               "Look at one log only: master (agents and roles) or apps. Default: all."}},
     {OPTIONS_LOG,
      .flag = {"format", MU_FLAG_STRING, 0, "text", "text|json",
-              "status and verify: json prints an object for each log, a line each."}},
+              "status and verify: json prints an object for each log, one per line."}},
     {OPTIONS_LOG, .flag = {"values", MU_FLAG_BOOL, 0, "false", NULL,
-                           "dump: print values whole, however long they are."}},
+                           "dump: print values in full, however long they are."}},
     {OPTIONS_LOG,
      .flag = {"map", MU_FLAG_BOOL, 0, "false", NULL,
               "dump: at the end, print the map that results from the records."}},

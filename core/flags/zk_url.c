@@ -39,10 +39,9 @@ static int take_path(struct parts *p, const char *path, size_t len, struct mu_er
         p->path = path;
         p->path_len = len;
     } else if (len != p->path_len || memcmp(p->path, path, len) != 0) {
-        return mu_fail(
-            err, MU_E_INVALID,
-            "Error parsing ZooKeeper URL: the servers have different paths, but "
-            "one path holds for all of them: zk://HOST:PORT,HOST:PORT/PATH");
+        return mu_fail(err, MU_E_INVALID,
+                       "Error parsing ZooKeeper URL: the servers have different paths, "
+                       "but they must share one path: zk://HOST:PORT,HOST:PORT/PATH");
     }
     return 0;
 }

@@ -378,8 +378,8 @@ static void on_journal_missing(void *arg, const char *path, int status)
     const struct mu_host *h = rt_host_get(arg);
     if (status == 0) {
         h->log(h, MU_WARN,
-               "a file was deleted from the work_dir and has been written again: no "
-               "cleaner may touch that directory",
+               "a file was deleted from the work_dir and has been written again: keep "
+               "cleanup jobs away from that directory",
                "path=%s", path);
     } else {
         const char *why = status == -EEXIST    ? "another file is in its place"

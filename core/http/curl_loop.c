@@ -149,7 +149,7 @@ int curl_loop_create(uv_loop_t *loop,
     CURLM *multi = curl_multi_init();
     if (multi == NULL) {
         curl_global_cleanup();
-        return mu_fail(err, -ENOMEM, "libcurl gives no multi handle");
+        return mu_fail(err, -ENOMEM, "libcurl cannot create a multi handle");
     }
     struct curl_loop *l = MU_NEW(struct curl_loop);
     l->loop = loop;

@@ -123,7 +123,7 @@ static void on_stall_check(struct http_conn *c)
     uint64_t sent = c->queued_total - uv_stream_get_write_queue_size(&c->io.stream);
     if (sent == c->stall_sent) {
         c->server->stats.timeouts++;
-        http_log(c->server, MU_INFO, "http client takes no more bytes, disconnecting it",
+        http_log(c->server, MU_INFO, "http client has stopped reading, disconnecting it",
                  "peer=%s unsent=%zu", c->peer, http_conn_unsent(c));
         http_conn_close(c);
         return;
@@ -462,7 +462,7 @@ static void on_tls_bytes(struct http_conn *c, const char *data, size_t len)
         http_conn_feed(c, data, len);
     } else if (news == HTTP_TLS_WRONG) {
         c->linger = true;
-        c->events->refuse(c, 400, "this port speaks TLS: use https://");
+        c->events->refuse(c, 400, "this port requires TLS: use https://");
     } else if (s->decrypted.len > 0) {
         http_conn_feed(c, s->decrypted.data, s->decrypted.len);
     }

@@ -47,9 +47,8 @@ void http_crowd_warn(struct http_server *s)
     }
     s->crowd_told_until = now + TOLD_MS;
     http_log(s, MU_WARN,
-             "connections run short: idle ones are closed, and then new clients get "
-             "503. Raise the limit of open files (LimitNOFILE= of the unit, ulimit "
-             "-n)",
+             "running out of connections: idle ones are closed, and then new clients get "
+             "503. Raise the limit of open files (LimitNOFILE= of the unit, ulimit -n)",
              "connections=%zu max=%zu open_files_limit=%zu", count_connections(s),
              s->cfg.max_connections, s->cfg.max_files);
 }

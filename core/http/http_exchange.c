@@ -419,8 +419,8 @@ static bool refuse_foreign(struct http_conn *c)
                        site);
     } else {
         (void)snprintf(text, sizeof(text),
-                       "this page was opened as %.200s, a name that may belong to a "
-                       "stranger, so it may only read (open it by the address of the "
+                       "this page was opened as %.200s, a name that someone else may "
+                       "control, so it may only read (open it by the address of the "
                        "host, or name %.200s in --access_control_allow_origin)",
                        site, site);
     }

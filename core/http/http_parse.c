@@ -232,7 +232,7 @@ static int check_coding(struct http_conn *c)
     }
     /* RFC 9110, section 8.4.1.3: x-gzip is an old name of gzip. */
     if (strcasecmp(coding, "gzip") != 0 && strcasecmp(coding, "x-gzip") != 0) {
-        return refuse(c, 415, "the only Content-Encoding understood is gzip");
+        return refuse(c, 415, "the only supported Content-Encoding is gzip");
     }
     c->body_gzip = true;
     return 0;
@@ -278,7 +278,7 @@ static int check_framing(struct http_conn *c)
             return refuse(c, 400, "Transfer-Encoding in an HTTP/1.0 request");
         }
         if (strcasecmp(te, "chunked") != 0) {
-            return refuse(c, 501, "the only Transfer-Encoding understood is chunked");
+            return refuse(c, 501, "the only supported Transfer-Encoding is chunked");
         }
     }
     c->has_body = te != NULL || (length != NULL && p->content_length > 0);
@@ -309,7 +309,7 @@ static int check_expect(struct http_conn *c)
         return 0;
     }
     if (strcasecmp(expect, "100-continue") != 0) {
-        return refuse(c, 417, "the only expectation understood is 100-continue");
+        return refuse(c, 417, "the only supported expectation is 100-continue");
     }
     c->expect_continue = true;
     return 0;
@@ -323,7 +323,7 @@ static int on_headers_complete(llhttp_t *p)
     if (p->http_major != 1 || p->http_minor > 1) {
         /* In this callback, the results 1 and 2 have special meanings for llhttp (no
          * body, upgrade). So return -1 to refuse the request. */
-        return refuse(c, 505, "only HTTP/1.0 and HTTP/1.1 are spoken here") ? -1 : 0;
+        return refuse(c, 505, "only HTTP/1.0 and HTTP/1.1 are supported") ? -1 : 0;
     }
     if (check_host(c) != 0 || check_expect(c) != 0 || check_framing(c) != 0 ||
         check_coding(c) != 0) {
@@ -443,7 +443,7 @@ size_t http_parse_feed(struct http_conn *c, const char *data, size_t len)
     /* A client that begins with HTTP/2 sends "PRI * HTTP/2.0", which llhttp
      * recognizes. */
     if (status == HPE_INVALID_VERSION || status == HPE_PAUSED_H2_UPGRADE) {
-        (void)refuse(c, 505, "only HTTP/1.0 and HTTP/1.1 are spoken here");
+        (void)refuse(c, 505, "only HTTP/1.0 and HTTP/1.1 are supported");
     }
     /* If a reason is already recorded, refuse() keeps that reason. */
     (void)refuse(c, 400, llhttp_get_error_reason(&c->parser));

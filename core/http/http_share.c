@@ -148,7 +148,8 @@ tell(const struct http_conn *c, const struct http_share *h, enum http_resource r
     uint64_t now = uv_now(s->loop);
     if (now >= s->share_told_until[resource]) {
         s->share_told_until[resource] = now + TOLD_MS;
-        http_log(s, MU_WARN, "one client holds too much: it gets 503 for more",
+        http_log(s, MU_WARN,
+                 "one client uses more than its share: its further requests get 503",
                  "client=%.100s what=%s holds=%zu listener=%s", h->client,
                  texts[resource].name, h->held[resource], c->listener->name);
     }

@@ -48,7 +48,7 @@ static enum http_tls_news become_plain(struct http_conn *c, bool is_allowed)
     tls_session_destroy(c->tls);
     c->tls = NULL;
     if (!is_allowed) {
-        tell(c, "a plain request on a port that speaks TLS");
+        tell(c, "a plain request on a port that requires TLS");
     }
     return is_allowed || waiting > 0 ? HTTP_TLS_PLAIN : HTTP_TLS_WRONG;
 }

@@ -73,7 +73,7 @@ int authority_make_key(char **out_key, char **out_public, struct mu_error *err)
     /* P-256 is quick, and every TLS library of the last ten years supports it. */
     EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
     if (key == NULL) {
-        return fail(err, "no key can be made");
+        return fail(err, "cannot generate a key");
     }
     BIO *secret = BIO_new(BIO_s_mem());
     BIO *open = BIO_new(BIO_s_mem());

@@ -87,7 +87,7 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     const char *key = NULL;
     json_t *body = json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, NULL);
     if (body == NULL || json_unpack(body, "{s:s, s:s}", "token", &token, "key", &key)) {
-        refuse(s, x, 400, "the body must be JSON with the texts 'token' and 'key'");
+        refuse(s, x, 400, "the body must be JSON with the strings 'token' and 'key'");
         json_decref(body);
         return;
     }

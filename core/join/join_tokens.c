@@ -89,9 +89,8 @@ int join_token_take(const char *dir,
                     struct join_invitation *out,
                     struct mu_error *err)
 {
-    static const char refusal[] =
-        "the token is not valid: it works once, within a day, and for the master that "
-        "made it";
+    static const char refusal[] = "the token is not valid: a token works once, within a "
+                                  "day, and only with the master that issued it";
     if (join_token_fingerprint(text) == NULL) {
         return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
     }

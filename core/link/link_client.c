@@ -538,7 +538,7 @@ void link_client_send(struct link_client *c, uint64_t link, const struct mu_msg 
         c->last_once = c->queued;
     }
     if (!fits) {
-        drop(c, "more is waiting to be sent than a link may hold");
+        drop(c, "the link's send queue is full");
     } else if (c->state == LINK_OFFERED) {
         start_call(c, true);
     } else {

@@ -73,7 +73,7 @@ decode(void *arg, const char *data, size_t len, struct mu_msg *out, struct mu_er
     if (mesos_event_read(data, len, &c->framework_id, out, err) < 0) {
         /* Skip the event and keep the link. Subscribing again would not help, because the
          * master would send the same event again. */
-        c->host->log(c->host, MU_ERROR, "an event of the master is left out", "error=%s",
+        c->host->log(c->host, MU_ERROR, "skipping an event from the master", "error=%s",
                      err->text);
         mu_msg_init(out, MU_MSG_NONE);
     }
@@ -117,7 +117,7 @@ static void on_up(void *arg, uint64_t link)
 static void log_problem(struct scheduler_client *c, const char *why)
 {
     if (c->told == NULL || strcmp(c->told, why) != 0) {
-        c->host->log(c->host, MU_WARN, "no connection to the master; tasks run on",
+        c->host->log(c->host, MU_WARN, "no connection to the master; tasks keep running",
                      "master=%s why=%s", link_client_master(c->link), why);
         free(c->told);
         c->told = mu_xstrdup(why);

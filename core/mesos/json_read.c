@@ -507,7 +507,7 @@ static int read_message(struct reader *r,
 {
     if (depth >= MESOS_DEPTH_MAX) {
         return mu_fail(r->err, MU_E_INVALID,
-                       "More than %d objects and lists inside each other",
+                       "More than %d levels of nested objects and lists",
                        MESOS_DEPTH_MAX);
     }
     const ProtobufCMessageDescriptor *d = m->descriptor;

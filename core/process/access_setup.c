@@ -210,7 +210,8 @@ static int read_own(struct access_setup *s, struct mu_error *err)
     }
     int status = read_credentials(s, "credential", &s->own, err);
     if (status == 0 && s->own != NULL && credentials_count(s->own) != 1) {
-        status = mu_fail(err, MU_E_INVALID, "--credential: file '%s': more than one",
+        status = mu_fail(err, MU_E_INVALID,
+                         "--credential: file '%s': more than one credential",
                          text_flag(s, "credential"));
     }
     return status;

@@ -24,11 +24,11 @@ static const char *const actions[] = {
 const char *log_tool_usage(void)
 {
     return "Usage: muster log status|dump|verify --work_dir=DIR [--flag=value ...]\n\n"
-           "Looks at the logs of a master that does not run, and changes nothing.\n"
+           "Inspects the logs of a stopped master, and changes nothing.\n"
            "  status    what each log holds: members, positions, epoch, size\n"
-           "  dump      every record, a line each: log, offset, number, kind, ...\n"
-           "  verify    is each log whole? If not: where, why, and what to do\n"
-           "Exit status: 0, or 1 when a log is damaged or cannot be looked at.\n";
+           "  dump      every record, one per line: log, offset, number, kind, ...\n"
+           "  verify    is each log intact? If not: where, why, and what to do\n"
+           "Exit status: 0, or 1 when a log is damaged or cannot be read.\n";
 }
 
 /* Returns the question for the plugin, or 0 if the action is missing or unknown. */
@@ -41,15 +41,17 @@ static uint32_t parse_action(const char *action, struct mu_buf *errors)
         }
     }
     if (action == NULL) {
-        (void)mu_buf_puts(errors, "muster log: what? status, dump or verify, in front of "
-                                  "the flags\n");
+        (void)mu_buf_puts(
+            errors,
+            "muster log: give an action before the flags: status, dump or verify\n");
         return 0;
     }
     const char *nearest = nearest_name(action, actions + MU_REGISTRY_STATUS,
                                        MU_COUNT_OF(actions) - MU_REGISTRY_STATUS);
     (void)mu_buf_printf(errors, "muster log: no action '%.40s'; ", action);
     (void)mu_buf_printf(errors, nearest != NULL ? "did you mean '%s'?\n" : "%s\n",
-                        nearest != NULL ? nearest : "there are status, dump and verify");
+                        nearest != NULL ? nearest
+                                        : "the actions are status, dump and verify");
     return 0;
 }
 
@@ -126,7 +128,7 @@ int log_tool_bind(struct log_tool *t,
     if (!MU_HAS(struct mu_registry_ops, ops, inspect) || ops->inspect == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "muster log: registry %s keeps no log in the work_dir that could "
-                       "be looked at; replicated_log does",
+                       "be inspected; replicated_log does",
                        plugin->name);
     }
     t->ops = ops;
@@ -151,7 +153,8 @@ static int finish_printing(int status, struct mu_buf *errors)
     }
     /* EPIPE: the reader, such as `head`, has closed the pipe, which needs no message */
     if (status < 0 && status != -EPIPE) {
-        (void)mu_buf_printf(errors, "the answer is not whole: %s\n", mu_strerror(status));
+        (void)mu_buf_printf(errors, "the output is incomplete: %s\n",
+                            mu_strerror(status));
     }
     return status;
 }
@@ -189,9 +192,9 @@ int log_tool_run(const struct log_tool *t, struct mu_buf *errors)
     }
     /* A running master holds the lock on its journal. */
     if (rc == -EWOULDBLOCK) {
-        (void)mu_buf_puts(errors,
-                          "stop that master first; while it runs, GET /metrics/snapshot "
-                          "of it says how its log is (registrar/log/...)\n");
+        (void)mu_buf_puts(
+            errors, "stop that master first; while it runs, its GET /metrics/snapshot "
+                    "shows the state of its log (registrar/log/...)\n");
     }
     printed = finish_printing(printed, errors);
     return rc == 0 && printed == 0 ? 0 : 1;

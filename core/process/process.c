@@ -105,7 +105,7 @@ static void request_stop(struct runtime *rt, int exit_code, const char *reason)
     p->exit_code = exit_code > p->exit_code ? exit_code : p->exit_code;
     int level = exit_code == 0 ? MU_INFO : MU_ERROR;
     if (p->stop_requested) {
-        host_of(p)->log(host_of(p), level, "stop asked for again", "reason=%s", reason);
+        host_of(p)->log(host_of(p), level, "stop requested again", "reason=%s", reason);
         return;
     }
     p->stop_requested = true;
@@ -150,8 +150,8 @@ static void on_hangup(struct process *p)
     }
     struct mu_error err;
     if (o->log_file != NULL && open_log_file(o->log_file, &p->log_file_fd, &err) < 0) {
-        host_of(p)->log(host_of(p), MU_ERROR, "cannot open the log file anew",
-                        "reason=%s", err.text);
+        host_of(p)->log(host_of(p), MU_ERROR, "cannot reopen the log file", "reason=%s",
+                        err.text);
         return;
     }
     host_of(p)->log(host_of(p), MU_INFO, "SIGHUP: going on", "log_file=%s",
@@ -168,7 +168,7 @@ static void on_signal(uv_signal_t *handle, int number)
     if (number == SIGUSR1) {
         if (!roles_retire(&p->rt)) {
             host_of(p)->log(host_of(p), MU_WARN,
-                            "SIGUSR1 retires agents and nothing else: going on", NULL);
+                            "ignoring SIGUSR1, which only retires agents", NULL);
         }
         return;
     }
@@ -392,7 +392,7 @@ static void announce(const struct process *p, const struct startup *s)
            options_command_name(s->command), MUSTER_VERSION, s->options.hostname,
            s->options.work_dir, mu_buf_str(&plugins));
     mu_buf_release(&plugins);
-    log_line_each(p, MU_WARN, "a flag is not taken as it is, going on",
+    log_line_each(p, MU_WARN, "a flag is not applied as given, continuing",
                   mu_buf_str(&s->warnings));
     /* The union removes `const`, because flags_each() passes a plain void pointer.
      * log_flag() only reads the host. */

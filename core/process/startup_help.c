@@ -169,7 +169,8 @@ static const char man_head[] =
     "Several stand for election.\n"
     ".TP\n.B log status, log dump, log verify\n"
     "Shows what each log in the work_dir of a stopped master holds; prints every record\n"
-    "of it; checks that it is whole, and says what to do if it is not. Changes nothing.\n"
+    "of it; checks that it is intact, and says what to do if it is not. Changes "
+    "nothing.\n"
     ".SH FLAGS\n"
     "Values are given as \\-\\-name=value or \\-\\-name value, booleans as \\-\\-name "
     "and\n"
@@ -204,8 +205,9 @@ static const char man_tail[] =
     "plugin that is refused, a port that is taken, a failure while running; of log: a\n"
     "log that is damaged.\n"
     ".SH SIGNALS\n"
-    "SIGTERM and SIGINT stop muster in order, within 10 seconds; containers run on. A\n"
-    "second one ends the wait. SIGHUP opens the file in \\-\\-log_dir anew.\n"
+    "SIGTERM and SIGINT stop muster cleanly, within 10 seconds; containers keep running. "
+    "A\n"
+    "second one ends the wait. SIGHUP reopens the file in \\-\\-log_dir.\n"
     "SIGUSR1 retires an agent: its tasks stop and start again on other agents, the "
     "master\n"
     "forgets it, and the process ends.\n";
@@ -301,7 +303,8 @@ bool startup_print(const struct startup_ask *ask,
         cli_manual(out);
         return true;
     }
-    (void)mu_buf_printf(errors, "--help: no topic '%.40s'; there are all, man and man1\n",
+    (void)mu_buf_printf(errors,
+                        "--help: no topic '%.40s'; the topics are all, man and man1\n",
                         ask->help);
     return false;
 }

@@ -89,7 +89,7 @@ int curl_library_start(struct mu_error *err)
     }
     is_loaded = true;
     if (library.curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        return mu_fail(err, MU_E_UNAVAILABLE, "libcurl does not start");
+        return mu_fail(err, MU_E_UNAVAILABLE, "libcurl cannot be initialized");
     }
     return 0;
 }

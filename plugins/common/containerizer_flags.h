@@ -15,7 +15,7 @@
 #define PLUG_FLAG_OUTPUT_MAX \
     {.name = "max_sandbox_log_size", .type = MU_FLAG_BYTES, .bits = MU_FLAG_GLOBAL_NAME, \
      .default_text = "1GB", .value_name = "BYTES", \
-     .help = "At most how much of each task's stdout is kept on the disk. The same " \
+     .help = "Maximum size of each task's stdout on the disk. The same " \
              "limit applies to its stderr. A file that exceeds the limit is cut to " \
              "half of the limit. The oldest output is removed, and a line in the " \
              "file says so. 0: no limit."}

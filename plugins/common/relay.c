@@ -197,7 +197,7 @@ static size_t pass_status_line(struct plug_relay *r, const char *data, size_t le
     bool upgrades = false;
     bool fits = mu_buf_append(&r->status_line, data, part) == 0;
     if (!fits || (end_of_line != NULL && !is_last_answer(r, &upgrades))) {
-        plug_relay_refuse(r, 502, "the other side does not answer as it should");
+        plug_relay_refuse(r, 502, "the other side sent an invalid answer");
         return len;
     }
     if (end_of_line != NULL) {

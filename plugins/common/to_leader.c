@@ -52,7 +52,7 @@ static void on_master(void *arg, const void *row)
     struct leader *l = arg;
     if (r->leading) {
         l->place = r->recovered ? HERE : NOWHERE;
-        l->why = "this master leads and still reads its state";
+        l->why = "this master leads, but is still loading its state";
         return;
     }
     if (m == NULL || (r->id != NULL && m->id != NULL && strcmp(r->id, m->id) == 0)) {

@@ -16,7 +16,7 @@
      "ZooKeeper servers and path: zk://[USER:PASSWORD@]HOST:PORT,.../PATH."},            \
     {                                                                                    \
         "zk_session_timeout", MU_FLAG_DURATION, MU_FLAG_GLOBAL_NAME, "10secs", NULL,     \
-            "ZooKeeper gives up a master that is silent for this time."                  \
+            "Time after which ZooKeeper considers a silent master dead."                 \
     }
 
 /* Read and check the flags. needed_by names the caller, such as "the registry zk". The

@@ -31,7 +31,7 @@ static const struct {
 static void enter(struct zks *s, enum zks_state next)
 {
     if ((states[s->state].next & 1u << next) == 0) {
-        s->host->log(s->host, MU_ERROR, "a ZooKeeper session changes its state wrongly",
+        s->host->log(s->host, MU_ERROR, "invalid state transition of a ZooKeeper session",
                      "from=%s to=%s", states[s->state].name, states[next].name);
         abort(); /* a bug in this file */
     }

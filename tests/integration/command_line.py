@@ -188,12 +188,12 @@ def a_host_that_cannot_be_emptied_says_why():
         c.accepted("POST", "/v2/apps", {"id": "/exact", "cmd": SLEEP, "cpus": 0.1, "mem": 32, "upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0}})
         c.wait_quiet()
         user.run("node", "drain", "nowhere", code=4)
-        check("The drain goes on" in user.error("node", "drain", "127.0.0.1", "--timeout=100ms", code=6), "it says that this is not the end")
+        check("The drain continues" in user.error("node", "drain", "127.0.0.1", "--timeout=100ms", code=6), "it says that this is not the end")
         check("draining" in user.out("node", "list"), "the list shows it")
         with user.terminal("node", "drain", "127.0.0.1", columns=200) as t:
             for text in "2 tasks left on 127.0.0.1", "/first waits for its replacement on another host", "/exact waits for its app to change: upgradeStrategy":
                 t.expect(text)
-            t.expect("Ctrl-C stops waiting. The drain goes on")
+            t.expect("Ctrl-C stops waiting. The drain continues")
             t.type("\x03")
             check("To stop it: muster node undrain" in t.end(130), "it says how to go on", t.text)
         user.run("node", "undrain", "127.0.0.1")
@@ -302,7 +302,7 @@ def apps_come_from_a_running_marathon():
             user = User(c)
             done = user.run("import", "--yes", "--suspended", f"http://127.0.0.1:{server.server_port}", code=1)
             for part in ("create   /good (1 instance, copy 3 older versions)", "refuse   /disk: container/volumes(0)", "refuse   /pod",
-                         "agents make the health checks", "2 older versions are copied"):
+                         "Health checks run on the agents", "2 older versions are copied"):
                 check(part in done.stdout, f"the import says {part!r}", done.stdout)
             check("/good: version 2018-03-01T00:00:00.000Z is not copied: container/volumes(0)" in done.stderr, "and what is missing", done.stderr)
             check(c.app("good")["instances"] == 0, "it has no instances yet")

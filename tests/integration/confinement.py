@@ -136,7 +136,7 @@ def mistakes_in_the_flags_end_the_start():
         pathlib.Path(directory, "broken.json").write_text('{"defaultAction": "SCMP_ACT_ERRNO", "syscalls": [{"names": ["read"]}]}')
         for flags, text in (
                 (["--effective_capabilities=NET_RAW"], "--effective_capabilities: no JSON"),
-                ([f"--bounding_capabilities={capabilities('FLY')}"], "--bounding_capabilities: 'FLY' is no capability"),
+                ([f"--bounding_capabilities={capabilities('FLY')}"], "--bounding_capabilities: 'FLY' is not a capability"),
                 ([f"--effective_capabilities={capabilities('KILL')}", f"--bounding_capabilities={capabilities()}"], "has KILL, but --bounding_capabilities"),
                 (["--seccomp_profile_name=a.json"], "the seccomp profile 'a.json' needs --seccomp_config_dir"),
                 ([f"--seccomp_config_dir={directory}", "--seccomp_profile_name=absent.json"], f"seccomp profile '{directory}/absent.json': read: "),

@@ -7,7 +7,7 @@ from cluster import check, wait
 from ha_cluster import HaCluster
 from ha_log_kit import LOGS, Writes, begin, log_cluster, logged, make_master, metrics
 
-GROWS = "the log gets other members"
+GROWS = "the members of the log are changing"
 
 
 def start_again(c, node, quorum):

@@ -82,7 +82,7 @@ def without_a_quorum_everybody_is_told_why():
         for m in others:
             m.kill()
         message = change(c, leader, "POST", "/v2/apps", {**EMPTY, "id": "unknown"}, others)
-        check("Nobody knows yet whether it will be stored" in message, "its outcome is not claimed to be known", message)
+        check("It may still be stored later" in message, "its outcome is not claimed to be known", message)
         message = change(c, leader, "PUT", "/v2/apps/steady", {"instances": 2}, others)
         check("was not made" in message, "what only waited was not made", message)
         check(says_who_is_away(registry(leader)["apps"]["waiting_for"], others), "/registry says it")

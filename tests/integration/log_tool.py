@@ -261,7 +261,7 @@ def wrong_usage_says_what_is_right():
         check("no log 'app'; there are: apps, master" in err, "the logs that there are", err)
         with open("/dev/full", "w", encoding="ascii") as full:
             done = subprocess.run([cluster.MUSTER, "log", "dump", f"--work_dir={m.work}"], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
-        check(done.returncode == 1 and "the answer is not whole: No space left" in done.stderr, "an answer that cannot be written", done)
+        check(done.returncode == 1 and "the output is incomplete: No space left" in done.stderr, "an answer that cannot be written", done)
         out, _ = muster_log("verify", "--log", "apps", "--registry=log_storage", work=m.work)
         check(out.startswith("apps: ok: ") and out.count("\n") == 1, "one of them, by Mesos' name of the plugin", out)
 

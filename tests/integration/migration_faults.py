@@ -48,10 +48,10 @@ def old_instances_end_only_for_healthy_ones():
             wait(lambda: old.scalings, "one instance is healthy")
             command.send_signal(signal.SIGINT)
             out, err = end(command, 130)
-            check(json.loads(out)["unfinished"] == ["/web"] and "The same command goes on" in err, "Ctrl-C says how to go on", out, err)
+            check(json.loads(out)["unfinished"] == ["/web"] and "Repeat the command to continue" in err, "Ctrl-C says how to go on", out, err)
             check(old.scalings == [2], "one instance has moved", old.scalings)
             err = User(c).error(*MOVE, "--timeout=0s", old.url, code=6)
-            check("/web: " in err and "The time is over" in err, "--timeout says what the move waits for", err)
+            check("/web: " in err and "Timed out" in err, "--timeout says what the move waits for", err)
 
 
 def an_app_that_ends_at_once_replaces_nothing():
@@ -80,7 +80,7 @@ def failed_requests_are_repeated_and_refused_ones_are_not():
         user = User(c)
         old.on_change = lambda now: 403
         err = user.error(*MOVE, old.url, code=1)
-        check("/web does not move on: it cannot be scaled there" in err and "Not now" in err, "a refusal ends the move", err)
+        check("The move of /web cannot continue: it cannot be scaled there" in err and "Not now" in err, "a refusal ends the move", err)
         faults = [503, "drop", 409, None, "drop"]  # the last fault loses the answer to a change that was made
         old.on_change = lambda now: faults.pop(0) if faults else None
         check(user.json(*MOVE, old.url)["moved"] == ["/web"] and not faults, "the move outlasts the faults", faults)
@@ -106,13 +106,13 @@ def changes_of_others_are_respected():
             wait_looks(old)
             with old.lock:
                 old.scale(3)
-            check("somebody has scaled it" in end(command, 1)[1] and old.scalings == [2], "the move does not fight an autoscaler", old.scalings)
+            check("it was scaled in the meantime" in end(command, 1)[1] and old.scalings == [2], "the move does not fight an autoscaler", old.scalings)
         with running(user, *MOVE, old.url) as command:
             wait(lambda: old.scalings == [2, 2], "the move goes on")
             with old.lock:
                 old.app.update(cpus=0.1, versionInfo={"lastConfigChangeAt": "2999-01-01T00:00:00.000Z"})
-            check("somebody has changed its definition" in end(command, 1)[1], "a new definition stops the move")
-        check("--replace takes the change" in user.out(*MOVE, old.url, code=1), "and the next one")
+            check("its definition was changed" in end(command, 1)[1], "a new definition stops the move")
+        check("--replace imports the change" in user.out(*MOVE, old.url, code=1), "and the next one")
         old.deployment = "RestartApplication"
         user.run(*MOVE, "--replace", "--force", old.url)
         app = c.app("web")
@@ -131,7 +131,7 @@ def two_opposite_moves_leave_the_app_running():
             c.accepted("PUT", "/v2/apps/web", {"instances": 0})
         old.on_change = move_back
         err = user.error(*MOVE, old.url, code=1)
-        check("somebody has scaled it" in err and old.scalings == [0, 3], "the move takes back its last step", err, old.scalings)
+        check("it was scaled in the meantime" in err and old.scalings == [0, 3], "the move takes back its last step", err, old.scalings)
 
 
 def mistakes_change_nothing():

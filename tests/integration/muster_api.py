@@ -220,10 +220,10 @@ def the_sandbox_can_be_read():
         status, headers, body = raw(port, base + "/file?path=d/x+%221%22.html")
         check(status == 200 and body == b"<script>\n" and headers["X-Content-Type-Options"] == "nosniff", "a file", status, body)
         check(headers["Content-Disposition"] == "attachment; filename*=UTF-8''x%20%221%22.html", "it is a download", headers.items())
-        for path, status, text in (("out", 403, "leads out"), ("../" * 30 + "etc/passwd", 403, "leads out"), ("pipe", 400, "no regular file"),
+        for path, status, text in (("out", 403, "leads out"), ("../" * 30 + "etc/passwd", 403, "leads out"), ("pipe", 400, "not a regular file"),
                                    ("d", 400, "is a directory"), ("none", 404, "has no 'none'"), ("", 400, "must name a file")):
             refused(c, f"{base}/file?path={path}", status, text, port)
-        refused(c, base + "/files?path=stdout", 400, "no directory", port)
+        refused(c, base + "/files?path=stdout", 400, "not a directory", port)
         refused(c, base + "/files?path=..", 403, "leads out", port)
         sandbox = c.executor_of(base.rsplit("/", 1)[1])["directory"]
         mesos_paths_stay_in_the_sandbox(port, sandbox)

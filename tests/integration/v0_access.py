@@ -102,7 +102,7 @@ def the_rules_and_the_rate_limits_hold():
             connection.sendall(b"".join(libprocess.request(d.process.address, d.master, "Call", call) for call in calls))
             d.state(names[-1], "TASK_LOST")
             check(list(d.states)[1:] == names, "all calls count, in their order", list(d.states))
-            logged(c, "--rate_limits delays some")
+            logged(c, "some are delayed because of --rate_limits")
 
 
 def a_restarted_master_asks_a_driver_to_sign_in_again():

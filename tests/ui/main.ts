@@ -129,7 +129,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("heading", { name: "This app is suspended" }).waitFor();
   }],
 
-  ["texts of users stay texts", async ({ cluster, page }) => {
+  ["user input is shown as plain text", async ({ cluster, page }) => {
     const evil = '<img src=x onerror="document.title=1">';
     await cluster.ask("POST", "/v2/apps", { id: "/evil", cmd: `echo '${evil}'; sleep 1000`, labels: { note: evil }, cpus: 0.1, mem: 32 });
     await page.goto(`${cluster.url}/ui/apps/evil`);
@@ -342,12 +342,12 @@ const tests: Tests<Cluster> = [
     }
   }],
 
-  ["a page whose name may be a stranger's shows everything, and says why it changes nothing", async ({ cluster, page }) => {
+  ["a page opened under an untrusted host name shows everything, and explains why it is read-only", async ({ cluster, page }) => {
     await page.goto(`${cluster.url.replace("127.0.0.1", STRANGE_NAME)}/ui/apps/shop/clock`);
-    await page.locator(".banner", { hasText: "a name that may belong to a stranger" }).waitFor();
+    await page.locator(".banner", { hasText: "a name that someone else may control" }).waitFor();
     await page.getByRole("log").getByText("good morning").waitFor();
     await page.getByRole("tab", { name: "Terminal" }).click();
-    await page.locator(".tabs", { hasText: "a name that may belong to a stranger" }).waitFor();
+    await page.locator(".tabs", { hasText: "a name that someone else may control" }).waitFor();
   }],
 
   ["an app is deleted after its name is typed", async ({ cluster, page }) => {

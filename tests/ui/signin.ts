@@ -108,7 +108,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByRole("log").getByText("good morning").waitFor();
   }],
 
-  ["news and terminals know the person", async ({ cluster, page }) => {
+  ["live updates and terminals use the rights of the signed-in user", async ({ cluster, page }) => {
     await useTerminal(page);
     const news = page.waitForEvent("websocket", (socket) => socket.url().endsWith("/ui/socket"));
     await page.goto(`${cluster.url}/ui/create`);
@@ -148,7 +148,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByRole("heading", { name: "late" }).waitFor();
   }],
 
-  ["another person gets a new page, and hears what he may not do", async ({ cluster, page }) => {
+  ["a different user gets a fresh page, and sees which actions are not allowed", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/apps/clock`);
     await page.getByRole("button", { name: "Signed in as admin" }).click();
     await page.getByRole("menuitem", { name: "Sign out" }).click();

@@ -44,7 +44,7 @@ export const texts: [string, () => void][] = [
     assert.equal(sentence("step 1 of 2: waits"), "Step 1 of 2: waits.");
     assert.equal(sentence("cart.8f on a: waits"), "cart.8f on a: waits.");
   }],
-  ["a step names its apps once, and each app its own reason", () => {
+  ["a deployment step lists its apps once, and each app shows its own waiting reason", () => {
     const start = ["/a", "/b/c", "/d", "/e", "/f", "/g", "/h", "/i"].map((id) => ({ action: "start", app: id }));
     assert.equal(stepText(start.slice(0, 2)), "Start a, c");
     assert.equal(stepText([...start, { action: "StopApplication", app: "/x" }]), "Start a, c, d, e, f, g and 2 more. Stop x");
@@ -120,7 +120,7 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(openProblems(problems, sent, { ...sent }), problems);
     assert.deepEqual(openProblems(problems, sent, { ...sent, id: "a" }), [problems[1]]);
   }],
-  ["people read words and no patterns", () => {
+  ["validation errors are shown in plain words, not as regular expressions", () => {
     assert.equal(readable("must fully match regular expression 'x'", "/id"), "Use lower-case letters, digits and hyphens. A slash makes a group.");
     assert.equal(readable("must fully match regular expression 'x'", "/role"), "must fully match regular expression 'x'");
     assert.equal(readable("error.min", "/cpus"), "is too small");
@@ -140,6 +140,6 @@ export const texts: [string, () => void][] = [
   ["a sentence sums up all apps", () => {
     assert.equal(sumUpApps([app("/a"), app("/b", { status: "failing", running: 0 })]), "2 apps, 2 of 4 instances run. One app fails.");
     assert.deepEqual([{}, { cpus: 1.5 }, { cpus: 2, mem: 4096 * MB }].map(amountsText), ["", "1.5 CPU", "2 CPU, 4 GB"]);
-    assert.equal(sumUpApps([app("/a", { instances: 0, running: 0, status: "suspended" })]), "1 app, none of them runs.");
+    assert.equal(sumUpApps([app("/a", { instances: 0, running: 0, status: "suspended" })]), "1 app, none running.");
   }],
 ];

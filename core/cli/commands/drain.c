@@ -198,11 +198,11 @@ static int report(struct drain *d, int status)
                     "masters do not store drains, because of --registry=in_memory.");
     } else if (status == CLI_UNREACHABLE) {
         cli_error(s, "No master has answered for a minute.");
-        cli_hint(s, "The drain is stored, and the next leader goes on with it.");
+        cli_hint(s, "The drain is stored, and the next leader will continue it.");
     } else if (goes_on) {
-        cli_hint(s, "%s The drain goes on, with %d task%s left.",
-                 status == CLI_TIMED_OUT ? "The time is over." : "Stopped waiting.",
-                 d->tasks, d->tasks == 1 ? "" : "s");
+        cli_hint(s, "%s The drain continues, with %d task%s left.",
+                 status == CLI_TIMED_OUT ? "Timed out." : "Stopped waiting.", d->tasks,
+                 d->tasks == 1 ? "" : "s");
         cli_hint(s,
                  "To follow it again, repeat the command. To stop it: muster node "
                  "undrain %s",

@@ -105,7 +105,7 @@ static void on_begin(void *arg, int64_t offset)
     if (e->was_open) {
         cli_hint(e->s, "Connected again. Some events may be missing.");
     } else if (e->s->err.is_terminal) {
-        cli_hint(e->s, "Waiting for events. Ctrl-C ends this.");
+        cli_hint(e->s, "Waiting for events. Press Ctrl-C to stop.");
     }
     e->was_open = true;
 }

@@ -91,7 +91,7 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     d->is_over = true;
     if (!end->is_complete || end->status != 200) {
         cli_error(d->s, "%s",
-                  end->message[0] != '\0' ? end->message : "The file is cut.");
+                  end->message[0] != '\0' ? end->message : "The file is incomplete.");
         /* A part of the file may have been printed, so the exit status must show that the
          * output is incomplete. */
         d->status = end->status == 404 ? CLI_NOT_FOUND : CLI_FAILED;

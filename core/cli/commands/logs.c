@@ -193,9 +193,8 @@ static void on_end(void *arg, const struct cli_stream_end *end)
             /* Another source has already printed an error. */
         } else if (strncmp(end->message, "URI not found", 13) == 0 ||
                    end->message[0] == '\0') {
-            cli_error(l->s,
-                      "The output needs a newer master, or one that has 'muster' in "
-                      "--api.");
+            cli_error(l->s, "Reading the output needs a newer master, or one that has "
+                            "'muster' in --api.");
         } else {
             cli_error(l->s, "%s: %s", so->task, end->message);
         }

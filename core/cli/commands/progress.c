@@ -185,7 +185,8 @@ static int report_failure(struct follow *f, const json_t *failure)
     /* An exit with status 0 is not a task failure, but an app must keep running. */
     if (failure == NULL) {
         cli_error(s,
-                  "%s has finished, and Muster starts it again. Apps must go on running.",
+                  "%s has finished, and Muster starts it again. Apps are expected to "
+                  "keep running.",
                   f->app);
     } else {
         cli_error(s, "%s does not run: %s", f->app, cli_text(failure, "message"));
@@ -248,7 +249,7 @@ static int report_app(struct follow *f)
             print_result(f, "replaced");
         }
         if (app == NULL) {
-            cli_error(f->s, "Somebody has deleted %s meanwhile.", f->app);
+            cli_error(f->s, "%s was deleted in the meantime.", f->app);
         } else {
             cli_error(f->s,
                       "Another change has replaced this one. 'muster app show %s' shows "
@@ -281,10 +282,11 @@ static int report(struct follow *f, int status)
         cli_error(s, "No master has answered for a minute.");
         /* The master has accepted the change with a 2xx status, so the registry holds it
          * (docs/marathon-api.md). */
-        cli_hint(s, "The change is stored, and the next leader goes on with it.");
+        cli_hint(
+            s, "The change is stored, and the next leader will continue the deployment.");
     } else {
-        cli_hint(s, "%s The deployment goes on.",
-                 status == CLI_TIMED_OUT ? "The time is over." : "Stopped waiting.");
+        cli_hint(s, "%s The deployment continues.",
+                 status == CLI_TIMED_OUT ? "Timed out." : "Stopped waiting.");
         if (f->app != NULL && f->goal != CLI_APP_GONE) {
             cli_hint(s, "See what it waits for: muster app why %s", f->app + 1);
         }

@@ -112,8 +112,8 @@ static int make_token(struct cli_session *s, bool is_master)
     }
     int status = secure_dir_read(dir, "ca.pem", &ca, &err);
     if (status == -ENOENT) {
-        cli_error(s, "This host is no master of a secure cluster: %s", err.text);
-        cli_hint(s, "'muster init' makes one.");
+        cli_error(s, "This host is not a master of a secure cluster: %s", err.text);
+        cli_hint(s, "'muster init' creates a secure cluster.");
         return CLI_FAILED;
     }
     status = status < 0 ? status : authority_fingerprint(ca, fingerprint, &err);
@@ -186,7 +186,7 @@ static int join(struct cli_session *s, bool is_master)
     mu_auto_free char *public_key = NULL;
     json_t *answer = NULL;
     if (fingerprint == NULL) {
-        cli_error(s, "This is not a token. It has three parts with dots between them.");
+        cli_error(s, "This is not a token. A token has three parts, separated by dots.");
         return CLI_USAGE;
     }
     if (cli_join_address(s->args.words.v[0], &address, &err) < 0) {

@@ -265,11 +265,12 @@ static void say_plan(struct cli_session *s, const struct plan *p, bool is_cluste
     say_apps(s, NULL, "move", p->choice.moving);
     say_apps(s, NULL, "stay", p->choice.staying);
     if (json_array_size(p->keep) > 0) {
-        cli_say(s, "Apps to keep exist already. --replace replaces them.");
+        cli_say(s,
+                "The apps marked 'keep' already exist. Use --replace to replace them.");
     }
     json_t *notes = cli_collection_notes(&p->c);
     if (json_array_size(notes) > 0) {
-        cli_say(s, "What Muster does in another way than Marathon:");
+        cli_say(s, "What Muster does differently from Marathon:");
     }
     json_array_foreach (notes, i, text) {
         cli_say(s, "  %s", json_string_value(text));
@@ -277,10 +278,9 @@ static void say_plan(struct cli_session *s, const struct plan *p, bool is_cluste
     json_decref(notes);
     if (is_cluster && json_array_size(p->create) > 0 &&
         !cli_has(&s->args, CLI_SUSPENDED) && !cli_has(&s->args, CLI_MOVE)) {
-        cli_say(
-            s,
-            "The apps go on in the other cluster, so they will run in both. "
-            "--suspended creates them without instances, and --move ends the old ones.");
+        cli_say(s, "The apps keep running in the other cluster, so they will run in "
+                   "both. --suspended creates them without instances, and --move stops "
+                   "the old instances.");
     }
 }
 
@@ -588,8 +588,8 @@ static const char *check_options(const struct cli_arguments *args, bool is_clust
     if (cli_has(args, CLI_SUSPENDED)) {
         return "A move starts instances, so it cannot be used with --suspended.";
     }
-    return cli_has(args, CLI_DETACH) ? "A move goes on only while the command runs, so "
-                                       "it cannot be used with --detach."
+    return cli_has(args, CLI_DETACH) ? "A move continues only while the command is "
+                                       "running, so it cannot be used with --detach."
                                      : NULL;
 }
 

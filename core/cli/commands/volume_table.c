@@ -15,7 +15,7 @@ static void add_state(struct cli_table *t, const json_t *row)
         const char *state, *text;
         enum cli_colour colour;
     } states[] = {
-        {"waiting", "its instance does not run", CLI_YELLOW},
+        {"waiting", "its instance is not running", CLI_YELLOW},
         {"kept", "kept, because the app was scaled down", CLI_DIM},
         {"creating", "is being created", CLI_YELLOW},
     };

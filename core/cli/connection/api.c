@@ -53,7 +53,7 @@ int cli_ask_text(struct cli_session *s,
         result = CLI_INTERRUPTED;
     } else if (status == MU_E_UNKNOWN_OUTCOME) {
         cli_error(s, "The master did not answer the change (%s).", err.text);
-        cli_hint(s, "It may have been made all the same. Check before you repeat it.");
+        cli_hint(s, "The change may have been made anyway. Check before you repeat it.");
         result = CLI_UNREACHABLE;
     } else {
         result = refuse_unreachable(s, &err);
@@ -132,7 +132,7 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
     if (message[0] != '\0') {
         cli_error(s, "%s", message);
     } else {
-        cli_error(s, "%s answers with status %ld, and not as a master does.",
+        cli_error(s, "%s answers with status %ld, and does not seem to be a master.",
                   cli_client_shown_url(s->client), r->status);
     }
     if (r->status == 401) {

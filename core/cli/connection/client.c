@@ -205,8 +205,9 @@ static bool is_unsent(struct cli_client *c, CURLcode code)
 static const char *reason(struct cli_client *c, CURLcode code)
 {
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
-        return c->ca == NULL ? "its certificate is not trusted: name the CA with --ca"
-                             : "its certificate is not from this CA, or for another name";
+        return c->ca == NULL
+                   ? "its certificate is not trusted: name the CA with --ca"
+                   : "its certificate is not from this CA, or is for another name";
     }
     if (code == CURLE_SSL_CACERT_BADFILE) {
         return "the file of --ca or MUSTER_CA holds no certificate";

@@ -138,7 +138,7 @@ static int find_authority(const char *address,
         authority_fingerprint(ca, actual, NULL) < 0 || strcmp(actual, fingerprint) != 0) {
         status =
             mu_fail(err, MU_E_INVALID,
-                    "%s does not belong to the cluster that has made the token", address);
+                    "%s does not belong to the cluster that issued the token", address);
     } else {
         *out_ca = mu_steal(&ca);
     }

@@ -93,7 +93,7 @@ find_task(struct cli_session *s, const char *text, bool takes_any, char **out_id
     } else if (count == 0) {
         status = refuse(s, text, tasks);
     } else {
-        cli_error(s, "'%s' can be one of %zu tasks:", text, count);
+        cli_error(s, "'%s' matches %zu tasks:", text, count);
         for (size_t i = 0; i < count && i < SHOWN_MAX; i++) {
             cli_hint(s, "  %s", cli_text(json_array_get(fitting, i), "id"));
         }

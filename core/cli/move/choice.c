@@ -67,7 +67,8 @@ reason_to_stay(const struct cli_choice_input *in, const json_t *definition, bool
                                                    : NULL;
     }
     return !in->replaces && is_outdated(in, id)
-               ? "it has changed there since its import; --replace takes the change"
+               ? "it has changed in the other cluster since its import; --replace "
+                 "imports the change"
                : NULL;
 }
 

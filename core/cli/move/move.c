@@ -103,7 +103,7 @@ static void explain(struct move *m, const struct cluster *c, const struct cli_re
 static void give_up(struct move *m, struct app *a, const char *why)
 {
     cli_status_line_clear(&m->status);
-    cli_error(m->s, "%s does not move on: %s.", a->id, why);
+    cli_error(m->s, "The move of %s cannot continue: %s.", a->id, why);
     a->has_failed = true;
 }
 
@@ -255,10 +255,10 @@ static const char *find_interference(struct app *a,
     } else if (a->config == NULL) {
         a->config = json_incref(source->config);
     } else if (!json_equal(a->config, source->config)) {
-        why = "somebody has changed its definition meanwhile";
+        why = "its definition was changed in the meantime";
     } else if (source->side.instances > a->source_instances ||
                target->side.instances < a->target_instances) {
-        why = "somebody has scaled it meanwhile";
+        why = "it was scaled in the meantime";
     }
     a->source_instances = source->side.instances;
     a->target_instances = target->side.instances;
@@ -377,7 +377,7 @@ static int report(struct move *m, int status)
     if (status == CLI_UNREACHABLE) {
         cli_error(s, "One of the two clusters has not answered for a minute.");
     } else if (status == CLI_TIMED_OUT) {
-        cli_hint(s, "The time is over.");
+        cli_hint(s, "Timed out.");
         /* cli_hint() would show the line ends as text. */
         const char *line = mu_buf_str(&m->waiting);
         for (const char *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
@@ -387,8 +387,8 @@ static int report(struct move *m, int status)
     if (count == m->app_count) {
         return status;
     }
-    cli_hint(s, "The move has stopped, and the instances of both clusters run on.");
-    cli_hint(s, "The same command goes on with it. With %s, it goes back.",
+    cli_hint(s, "The move has stopped, and the instances in both clusters keep running.");
+    cli_hint(s, "Repeat the command to continue the move, or use %s to reverse it.",
              m->choice->is_back ? "--move" : "--move-back");
     return status == CLI_DONE ? CLI_FAILED : status;
 }

@@ -87,7 +87,8 @@ void cli_status_line_show(struct cli_status_line *l, const char *text)
     }
     each_line(text, append, &b);
     if (seconds > 2) {
-        (void)mu_buf_printf(&b, "\n       Ctrl-C stops waiting. %s goes on.", l->goes_on);
+        (void)mu_buf_printf(&b, "\n       Ctrl-C stops waiting. %s continues.",
+                            l->goes_on);
     }
     cli_screen_status(&l->s->err, mu_buf_str(&b));
     mu_buf_release(&b);

@@ -98,7 +98,7 @@ static int check(const struct exec_calls *calls,
                  struct mu_error *err)
 {
     if (calls->is_stopping) {
-        return mu_fail(err, MU_E_UNAVAILABLE, "the agent stops");
+        return mu_fail(err, MU_E_UNAVAILABLE, "the agent is stopping");
     }
     if (spec->argv == NULL || spec->argv[0] == NULL || spec->argv[0][0] == '\0') {
         return mu_fail(err, MU_E_INVALID, "no program is given");
@@ -175,7 +175,7 @@ int exec_calls_begin(struct exec_calls *calls,
     if (rc < 0) {
         free(x);
         /* The container has not started yet, or it has ended. */
-        return rc == -ESRCH ? mu_fail(err, MU_E_NOT_FOUND, "the container does not run")
+        return rc == -ESRCH ? mu_fail(err, MU_E_NOT_FOUND, "the container is not running")
                             : rc;
     }
     if (calls->first != NULL) {
@@ -189,7 +189,7 @@ int exec_calls_begin(struct exec_calls *calls,
 void exec_calls_stop(struct exec_calls *calls)
 {
     static const struct mu_exec_exit how = {.struct_size = sizeof(how),
-                                            .message = "the agent stops"};
+                                            .message = "the agent is stopping"};
     calls->is_stopping = true;
     for (struct mu_exec_call *x = calls->first; x != NULL; x = x->next) {
         const struct mu_exec_events *events = x->events;

@@ -19,8 +19,9 @@ void link_news_down(struct link_news *n,
     bool may_repeat = !has_several_masters || now_ms - n->told_ms >= SEVERAL_TOLD_MS;
     bool is_news = n->told == NULL || (may_repeat && strcmp(n->told, why) != 0);
     n->told_ms = is_news ? now_ms : n->told_ms;
-    host->log(host, is_news ? MU_WARN : MU_DEBUG, "no link to the master, tasks run on",
-              "link=%" PRIu64 " why=%s", link, why);
+    host->log(host, is_news ? MU_WARN : MU_DEBUG,
+              "no link to the master, tasks keep running", "link=%" PRIu64 " why=%s",
+              link, why);
     free(n->told);
     n->told = mu_xstrdup(why);
 }

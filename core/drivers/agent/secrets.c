@@ -43,7 +43,7 @@ find_file(const char *dir, const char *source, char **out_path, struct mu_error 
 {
     if (!stays_below(source)) {
         return mu_fail(err, MU_E_INVALID,
-                       "its source is no path below the agent's --secrets_dir");
+                       "its source is not a path below the agent's --secrets_dir");
     }
     mu_auto_free char *path = mu_xasprintf("%s/%s", dir, source);
     mu_auto_free char *top = realpath(dir, NULL);
@@ -85,7 +85,7 @@ static int take_value(int fd, char *buf, struct mu_error *err)
 {
     struct stat st;
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
-        return mu_fail(err, MU_E_INVALID, "it is no regular file");
+        return mu_fail(err, MU_E_INVALID, "it is not a regular file");
     }
     /* Read one byte more than allowed, to detect a file that is too long. */
     ssize_t len = read_all(fd, buf, SECRETS_VALUE_MAX + 1);
@@ -96,8 +96,9 @@ static int take_value(int fd, char *buf, struct mu_error *err)
         return mu_fail(err, -E2BIG, "it is longer than %u KiB", SECRETS_VALUE_MAX / 1024);
     }
     if (memchr(buf, '\0', (size_t)len) != NULL) {
-        return mu_fail(err, MU_E_INVALID,
-                       "it has a byte 0, which no variable of an environment can hold");
+        return mu_fail(
+            err, MU_E_INVALID,
+            "it contains a zero byte, which an environment variable cannot hold");
     }
     /* Editors and `echo` add a newline at the end, which does not belong to the
      * secret. */

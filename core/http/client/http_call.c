@@ -396,7 +396,7 @@ int http_call_create(struct http_client *client,
     call->easy = curl_easy_init();
     if (call->easy == NULL) {
         call_destroy(call);
-        return mu_fail(err, -ENOMEM, "libcurl gives no handle");
+        return mu_fail(err, -ENOMEM, "libcurl cannot create a handle");
     }
     set_policy(call, user_agent);
     set_reach(call);

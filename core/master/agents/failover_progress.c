@@ -113,7 +113,7 @@ void master_failover_text(const struct master *m, char *out, size_t size)
     if (l->failover.is_held) {
         (void)snprintf(out, size,
                        "%" PRIu32 " of %" PRIu32
-                       " agents to re-register, too many to give them up",
+                       " agents to re-register, too many to mark as unreachable",
                        missing, l->failover.known);
     } else if (missing > 0) {
         (void)snprintf(out, size,

@@ -37,11 +37,10 @@ static int check_ability(const struct master_agent *a,
     if (is_group && info->container.network != 0 &&
         info->container.network != MU_NETWORK_HOST &&
         (a->info.abilities & MU_CAN_NETWORK) == 0) {
-        return mu_fail(
-            err, MU_E_INVALID,
-            "Agent %.80s of version %.40s does not know networks for groups of "
-            "tasks. Upgrade it, or use the offers of other agents",
-            a->info.id.s, a->info.version != NULL ? a->info.version : "?");
+        return mu_fail(err, MU_E_INVALID,
+                       "Agent %.80s of version %.40s does not support networks for task "
+                       "groups. Upgrade it, or use the offers of other agents",
+                       a->info.id.s, a->info.version != NULL ? a->info.version : "?");
     }
     uint32_t needed = is_group ? MU_CAN_GROUP : MU_CAN_EXECUTE;
     return (a->info.abilities & needed) != 0

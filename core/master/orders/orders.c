@@ -147,7 +147,8 @@ static void carry_out(struct master *m, uint64_t token, const struct mu_order *o
         operate(m, token, o);
         return;
     }
-    master_order_answer(m, token, MU_E_UNSUPPORTED, "This version cannot do this");
+    master_order_answer(m, token, MU_E_UNSUPPORTED,
+                        "This version does not support this operation");
 }
 
 void master_on_order(struct master *m, uint64_t token, const struct mu_order *order)

@@ -48,7 +48,7 @@ int container_id_read(const Mesos__V1__ContainerID *m,
         }
         size_t len = strlen(c->value);
         if (len + 1 > at) {
-            return mu_fail(err, MU_E_INVALID, "Too many containers inside each other");
+            return mu_fail(err, MU_E_INVALID, "Containers are nested too deeply");
         }
         if (c != m) {
             text[--at] = '.';

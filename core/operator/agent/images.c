@@ -84,7 +84,7 @@ void images_stop(struct agent_calls *a)
     struct mu_list *node;
     while ((node = mu_list_first(&a->removals)) != NULL) {
         struct removal *r = mu_list_entry(node, struct removal, node);
-        (void)mu_fail(&r->err, -ECANCELED, "the agent stops");
+        (void)mu_fail(&r->err, -ECANCELED, "the agent is stopping");
         answer(r);
     }
 }

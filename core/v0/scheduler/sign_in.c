@@ -113,7 +113,7 @@ static void end_if_found(struct attempt *a)
 static void *decode(struct v0_inbox *in, const struct v0_message *m)
 {
     if (m->body_len > BODY_MAX_BYTES) {
-        v0_inbox_drop(in, m, "a message of the sign-in has at most 4096 bytes");
+        v0_inbox_drop(in, m, "a sign-in message may have at most 4096 bytes");
         return NULL;
     }
     return v0_inbox_decode(in, m);
@@ -191,7 +191,7 @@ static void challenge(struct attempt *a, const char *mechanism)
 {
     const struct v0_sign_in_config *cfg = &a->owner->cfg;
     if (strcmp(mechanism, MECHANISM) != 0) {
-        end_with_error(a, "this master knows only the mechanism " MECHANISM);
+        end_with_error(a, "this master supports only the mechanism " MECHANISM);
         return;
     }
     /* RFC 2195, section 2: the challenge has the form of a message id. It never repeats,
@@ -258,7 +258,7 @@ static bool on_later_step(void *arg, const struct v0_message *m)
     struct attempt *a = find(s, m->sender.text, m->source, false);
     bool is_start = m->type == MESSAGE(authentication_start);
     if (a == NULL || a->state != (is_start ? OFFERED : CHALLENGED)) {
-        v0_inbox_drop(s->later, m, "no sign-in of this driver waits for this step");
+        v0_inbox_drop(s->later, m, "this sign-in step is not expected from this driver");
         return false;
     }
     void *body = decode(s->later, m);

@@ -205,7 +205,7 @@ static int number_parameter(const struct mso_route *r,
     }
     if (len < 0 || mu_milli_parse(text, &milli, NULL) < 0 || milli % 1000 != 0) {
         (void)snprintf(message, sizeof(message),
-                       "Failed to parse %s: '%s' is no whole number.\n", name,
+                       "Failed to parse %s: '%s' is not a whole number.\n", name,
                        len < 0 ? "" : text);
         mso_reply_text(r->mso, x, 400, message);
         return -1;

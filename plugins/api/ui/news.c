@@ -238,7 +238,7 @@ void news_on_request(void *arg,
     static const struct websocket_events events = {.message = on_message,
                                                    .closed = on_closed};
     static const struct mu_http_header headers[] = {{"Content-Type", "text/plain"}};
-    static const char text[] = "This master has no news at the moment.\n";
+    static const char text[] = "This master cannot send live updates at the moment.\n";
     struct news *n = arg;
     if (n->reader_count >= PAGES_MAX || !start_watching(n)) {
         n->host->http_reply(x, 503, headers, 1, text, sizeof(text) - 1);
@@ -277,7 +277,7 @@ void news_attach(struct news *n, const struct mu_core *core)
 
 void news_stop(struct news *n)
 {
-    close_all(n, "this master stops");
+    close_all(n, "this master is stopping");
 }
 
 void news_destroy(struct news *n)

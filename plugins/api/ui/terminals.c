@@ -237,7 +237,7 @@ void terminals_on_request(void *arg,
     if (all->count >= TERMINALS_MAX) {
         refuse_request(all, x, 503, "Too many terminals are open.\n");
     } else if (permission == PLUG_UNKNOWN || place.has_ended) {
-        refuse_request(all, x, 404, "No such task runs.\n");
+        refuse_request(all, x, 404, "No such task is running.\n");
     } else if (permission == PLUG_FORBIDDEN) {
         refuse_request(all, x, 403, "You may not run programs in this container.\n");
     } else {
@@ -262,7 +262,7 @@ void terminals_attach(struct terminals *all, const struct mu_core *core)
 void terminals_stop(struct terminals *all)
 {
     while (all->list != NULL) {
-        end_terminal(all->list, WEBSOCKET_GOING_AWAY, "This master stops.");
+        end_terminal(all->list, WEBSOCKET_GOING_AWAY, "This master is stopping.");
     }
 }
 

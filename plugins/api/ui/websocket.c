@@ -151,7 +151,8 @@ static struct websocket *refuse(const struct mu_host *host, struct mu_http_excha
         {"Upgrade", "websocket"},
         {"Sec-WebSocket-Version", "13"},
     };
-    static const char text[] = "This address speaks WebSocket (RFC 6455) only.\n";
+    static const char text[] =
+        "This address accepts only WebSocket connections (RFC 6455).\n";
     host->http_reply(x, 426, headers, 3, text, sizeof(text) - 1);
     return NULL;
 }

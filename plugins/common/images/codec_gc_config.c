@@ -59,11 +59,12 @@ int plug_decode_gc_config(const char *text,
     c.headroom = headroom == NULL ? DEFAULT_HEADROOM : json_number_value(headroom);
     if ((headroom != NULL && !json_is_number(headroom)) || c.headroom < 0 ||
         c.headroom > 1) {
-        return mu_fail(err, MU_E_INVALID, "image_disk_headroom is no number from 0 to 1");
+        return mu_fail(err, MU_E_INVALID,
+                       "image_disk_headroom is not a number from 0 to 1");
     }
     if (interval_ms < 1 || interval_ms > MAX_INTERVAL_MS) {
         return mu_fail(err, MU_E_INVALID,
-                       "image_disk_watch_interval.nanoseconds is no time from a "
+                       "image_disk_watch_interval.nanoseconds is not a duration from a "
                        "millisecond to a year");
     }
     c.interval_ms = (uint64_t)interval_ms;

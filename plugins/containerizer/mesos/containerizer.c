@@ -122,7 +122,7 @@ static int containerizer_launch(void *instance,
         return mu_fail(err, MU_E_UNSUPPORTED, "not a native container");
     }
     if (n->is_stopping) {
-        return mu_fail(err, -ECANCELED, "the agent stops");
+        return mu_fail(err, -ECANCELED, "the agent is stopping");
     }
     if (nat_container_find(n, spec->id.s) != NULL) {
         /* A container keeps its id until it is removed. */
@@ -149,7 +149,7 @@ static int containerizer_kill(void *instance,
     }
     /* A container that is still starting gets the signal later. */
     if (c == NULL || !nat_supervisor_signal(c, signal_number)) {
-        return mu_fail(err, -ESRCH, "container '%s' does not run", id->s);
+        return mu_fail(err, -ESRCH, "container '%s' is not running", id->s);
     }
     return 0;
 }
@@ -226,7 +226,7 @@ static struct nat_container *find_running(struct nat_instance *n,
      * The state machine may still be in the state RUNNING. It is notified only after the
      * container's other programs, such as health checks, have ended. */
     if (c == NULL || c->machine.state != NAT_IS_RUNNING || c->link == NULL) {
-        (void)mu_fail(err, -ESRCH, "container '%s' does not run", id->s);
+        (void)mu_fail(err, -ESRCH, "container '%s' is not running", id->s);
         return NULL;
     }
     return c;

@@ -36,12 +36,13 @@ static const struct mu_flag flags[] = {
      "Directory of the executable muster-container. By default, Muster looks beside its "
      "own executable, and then where it was installed."},
     {"launcher", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "auto", "auto|linux|posix",
-     "How native containers are kept apart. linux: PID and mount namespaces and cgroups "
-     "(needs root). posix: sessions and process groups only. auto: what is possible."},
+     "How native containers are isolated. linux: PID and mount namespaces and cgroups "
+     "(needs root). posix: sessions and process groups only. auto: the best that this "
+     "host allows."},
     {"cgroups_hierarchy", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "/sys/fs/cgroup", "DIR",
      "Where the cgroups are mounted."},
     {"cgroups_root", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "muster", "NAME",
-     "Cgroup below which each native container gets its own."},
+     "Parent cgroup of the cgroups of native containers."},
     PLUG_FLAG_ENABLE_CFS,
     {"cgroups_limit_swap", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
      "Let the memory limit count swap, too (cgroups v1 only)."},
@@ -112,8 +113,8 @@ static int choose_isolation(struct nat_instance *n,
         return 0;
     }
     if (strcmp(launcher, "linux") != 0 && strcmp(launcher, "auto") != 0) {
-        return mu_fail(err, MU_E_INVALID, "launcher '%s' is none of auto, linux, posix",
-                       launcher);
+        return mu_fail(err, MU_E_INVALID,
+                       "launcher '%s' is not one of auto, linux, posix", launcher);
     }
     if (strcmp(launcher, "linux") == 0 && !is_root) {
         return mu_fail(err, -EPERM, "launcher 'linux' needs root");

@@ -296,7 +296,7 @@ struct nat_tool *nat_tool_start(struct nat_instance *n,
     t->program = find_program(n->path, ask->argv[0]);
     int rc = 0;
     if (n->is_stopping) {
-        rc = mu_fail(&err, -ECANCELED, "the agent stops");
+        rc = mu_fail(&err, -ECANCELED, "the agent is stopping");
     } else if (t->program == NULL) {
         rc = mu_fail(
             &err, MU_E_NOT_FOUND,

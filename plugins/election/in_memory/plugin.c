@@ -140,7 +140,8 @@ static int eim_contend(void *instance, const struct mu_member *self, struct mu_e
         return mu_fail(err, -ECANCELED, "election in_memory: stopping");
     }
     if (e->stand != EIM_IDLE) {
-        return mu_fail(err, -EALREADY, "election in_memory: stands for election already");
+        return mu_fail(err, -EALREADY,
+                       "election in_memory: already standing for election");
     }
     plug_member_release(&e->self);
     plug_member_copy(&e->self, self);
@@ -235,7 +236,7 @@ MU_PLUGIN_DEFINE(election_in_memory) = {
     .kind = MU_KIND_ELECTION,
     .name = "in_memory",
     .version = MU_PLUGIN_VERSION,
-    .summary = "this process alone leads, at once; for one machine and for tests",
+    .summary = "elects this process at once; for one machine and for tests",
     .ops = &eim_ops,
     .create = eim_create,
     .start = eim_start,

@@ -197,7 +197,7 @@ void zke_settle_list(struct zke_machine *m, uint64_t now_ms)
          * Only a new session helps. */
         if (now_ms >= m->list_asked_ms + m->timeout_ms) {
             m->restart_why =
-                "a list of the masters was not answered for the session timeout";
+                "a request to list the masters got no answer within the session timeout";
         }
         return;
     }

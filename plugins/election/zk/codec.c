@@ -158,7 +158,7 @@ static int check_member(const struct mu_member *m, struct mu_error *err)
     }
     if (!is_host(m->hostname) || !is_host(m->ip)) {
         return mu_fail(err, MU_E_PROTOCOL,
-                       "MasterInfo whose 'hostname' or 'ip' is no valid address");
+                       "MasterInfo whose 'hostname' or 'ip' is not a valid address");
     }
     return 0;
 }

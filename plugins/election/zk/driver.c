@@ -448,7 +448,7 @@ static int zke_contend(void *instance, const struct mu_member *self, struct mu_e
         stands = c->type == ZKE_EV_CONTEND || (stands && c->type != ZKE_EV_WITHDRAW);
     }
     if (stands) {
-        return mu_fail(err, -EALREADY, "election zk: stands for election already");
+        return mu_fail(err, -EALREADY, "election zk: already standing for election");
     }
     struct call *c = call_create(ZKE_EV_CONTEND);
     zke_member_encode(&c->info, self);

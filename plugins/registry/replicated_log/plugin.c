@@ -80,7 +80,7 @@ static const struct mu_flag rlog_flags[] = {
      .type = MU_FLAG_DURATION,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "10secs",
-     .help = "ZooKeeper gives up a master that is silent for this time."},
+     .help = "Time after which ZooKeeper considers a silent master dead."},
     {0},
 };
 
@@ -357,8 +357,8 @@ check_peers(struct rlog *p, const struct mu_flags *values, struct mu_error *err)
         if (colon == NULL || colon == addresses[i] || colon[1] == '\0' ||
             strspn(colon + 1, "0123456789") != strlen(colon + 1) ||
             strlen(addresses[i]) >= PAXOS_ADDRESS_MAX) {
-            (void)mu_fail(err, MU_E_INVALID, "--log_peers: '%s' is no HOST:PORT",
-                          addresses[i]);
+            (void)mu_fail(err, MU_E_INVALID,
+                          "--log_peers: '%s' is not of the form HOST:PORT", addresses[i]);
             return false;
         }
         /* Refuse duplicates, because rlog_log_check_quorum() uses the number of addresses

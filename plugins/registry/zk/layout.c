@@ -140,7 +140,7 @@ int zkr_entry_parse(const char *data,
         return 0;
     }
     return mu_fail(err, MU_E_CORRUPT,
-                   "an entry does not begin as this registry writes it");
+                   "an entry does not begin with the header of this registry");
 }
 
 /* Read numbers that are separated by one blank. */

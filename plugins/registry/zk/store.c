@@ -27,7 +27,7 @@ static const struct {
 void zkr_store_enter(struct mu_registry_store *s, enum zkr_phase next)
 {
     if ((phases[s->phase].next & 1u << next) == 0) {
-        s->host->log(s->host, MU_ERROR, "a store changes its phase wrongly",
+        s->host->log(s->host, MU_ERROR, "invalid phase transition of a store",
                      "store=%s from=%s to=%s", s->name, phases[s->phase].name,
                      phases[next].name);
         abort(); /* a bug in this plugin */

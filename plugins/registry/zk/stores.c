@@ -81,7 +81,7 @@ static int open_store(void *instance,
     }
     /* The name becomes one part of a path in ZooKeeper. */
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL) {
-        return mu_fail(err, MU_E_INVALID, "registry zk: '%s' is no name of a store",
+        return mu_fail(err, MU_E_INVALID, "registry zk: '%s' is not a valid store name",
                        name);
     }
     struct mu_registry_store *s = zkr_store_create(r, r->host, r->session, r->root, name);
@@ -154,11 +154,11 @@ static void on_turn(void *arg)
     s->epoch = s->wanted_epoch;
     s->wanted_cb = NULL;
     zkr_store_new_round(s); /* ignore the answers that an earlier leadership waits for */
-    zkr_recovery_end(s, -ECANCELED, "it is being recovered anew");
+    zkr_recovery_end(s, -ECANCELED, "it is being recovered again");
     zkr_writer_fail_all(s, MU_E_UNKNOWN_OUTCOME,
                         "the leadership that asked for it is over");
     if (s->turn != NULL) { /* one of these callbacks has called recover or close */
-        cb(cb_arg, -ECANCELED, "it is being recovered anew or closed");
+        cb(cb_arg, -ECANCELED, "it is being recovered again or closed");
         return;
     }
     zkr_recovery_begin(s, on_entry, cb, cb_arg);

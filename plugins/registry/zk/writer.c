@@ -80,8 +80,8 @@ static void answer_over(struct mu_registry_store *s)
             batch_end(s, MU_E_UNKNOWN_OUTCOME, s->broken);
         } else if (b->was_lost) {
             batch_end(s, MU_E_UNKNOWN_OUTCOME,
-                      "a newer leader writes this registry now; whether this change came "
-                      "before it cannot be told");
+                      "a newer leader writes this registry now; it is not known whether "
+                      "this change was stored before that");
         } else {
             batch_end(s, MU_E_FENCED, "a newer leader writes this registry now");
         }
@@ -466,7 +466,7 @@ static int may_commit(const struct mu_registry_store *s, struct mu_error *err)
     if (s->batch_count >= BATCHES_MAX || s->bytes > BYTES_MAX) {
         return mu_fail(err, MU_E_LIMIT,
                        "registry zk: %zu changes with %zu bytes wait for ZooKeeper "
-                       "already; at most %u changes or %u bytes may",
+                       "already; the limit is %u changes or %u bytes",
                        s->batch_count, s->bytes, BATCHES_MAX, BYTES_MAX);
     }
     return 0;

@@ -46,9 +46,9 @@ static void errors_name_the_line_and_no_secret(void **state)
     static const struct {
         const char *text, *error;
     } cases[] = {
-        {"", "no credentials in it"},
-        {"\n \n", "no credentials in it"},
-        {"{\"credentials\": []}", "no credentials in it"},
+        {"", "it contains no credentials"},
+        {"\n \n", "it contains no credentials"},
+        {"{\"credentials\": []}", "it contains no credentials"},
         {"ann one\nbob", "line 2: a principal without a secret"},
         {"ann one\n\nbob hidden hidden", "line 3: more than a principal and a secret"},
         {"ann one\nann hidden", "line 2: this principal has a secret already"},

@@ -385,8 +385,8 @@ static void too_many_requests_wait_and_members_never_do(void **state)
     }
     assert_true(world.refused == 3);
     assert_string_equal(world.log.data,
-                        "too many requests: --rate_limits refuses some: principal=ops "
-                        "from=10.0.0.1:4711 qps=0.5\n");
+                        "too many requests: some are refused because of --rate_limits: "
+                        "principal=ops from=10.0.0.1:4711 qps=0.5\n");
     assert_int_equal(as(&f, MU_ACTION_READ, "reader", "abcd").status, 0);
     assert_int_equal(as(&f, MU_ACTION_READ, "reader", "abcd").status, 429);
     for (int i = 0; i < 3; i++) {

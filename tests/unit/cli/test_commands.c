@@ -188,7 +188,7 @@ static void an_app_shows_where_its_volumes_are(void **state)
     assert_int_equal(run(answers, "app show", (const char *const[]){"db", NULL}, out),
                      CLI_DONE);
     assert_non_null(strstr(out, "h1    used by db.1"));
-    assert_non_null(strstr(out, "its instance does not run"));
+    assert_non_null(strstr(out, "its instance is not running"));
     assert_non_null(strstr(out, "kept, because the app was scaled down"));
 }
 

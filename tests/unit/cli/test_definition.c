@@ -100,7 +100,7 @@ static void run_refuses_what_it_cannot_mean(void **state)
         const char *text;
     } cases[] = {
         {{"-p80", "sleep", "1"}, "for images"},
-        {{"--native", "--image=nginx"}, "exclude each other"},
+        {{"--native", "--image=nginx"}, "cannot be used together"},
         {{"-pweb", "nginx"}, "'web' is not a port"},
         {{"-p1:70000", "nginx"}, "is not a port"},
         {{"-v/a", "nginx"}, "'/a' must be"},

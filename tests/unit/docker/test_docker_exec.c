@@ -388,7 +388,8 @@ static void there_is_a_bound_on_programs_at_once(void **state)
         assert_true(count < 1024);
     }
     assert_int_equal(count, 1024);
-    assert_string_equal(err.text, "1024 programs run in docker containers already");
+    assert_string_equal(err.text,
+                        "1024 programs are already running in docker containers");
     while ((call = fake_find(&f->host, "POST *")) != NULL) {
         fake_answer(call, 409, "{\"message\":\"it is paused\"}");
         assert_string_equal(f->text, "did not start: it is paused");

@@ -316,8 +316,8 @@ static void an_agent_that_stops_does_not_wait_long(void **state)
     assert_int_equal(l.fx.wake_ms, l.now_ms + 2000);
     later(&l, 2000);
     assert_told(&l,
-                "killed because the agent stops, but it may still run: the docker engine "
-                "does not answer",
+                "killed because the agent is stopping, but it may still run: the docker "
+                "engine does not answer",
                 true);
 }
 

@@ -303,9 +303,8 @@ static void endpoint_settings_go_to_the_network_of_the_container(void **state)
     };
     static const struct param_case refused[] = {
         {"ip", "10.1.0.5",
-         "error: docker parameter 'ip': it needs a network made by a user, the network "
-         "here is "
-         "'bridge'"},
+         "error: docker parameter 'ip': it needs a user-defined network, but the network "
+         "is 'bridge'"},
         {"link", "db:db", "{\"HostConfig\":{\"Links\":[\"db:db\"]}}"},
     };
     (void)state;

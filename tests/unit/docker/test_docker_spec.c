@@ -320,7 +320,7 @@ static void the_sandbox_variable_is_the_containers_view(void **state)
     mu_pairs_add(&t->env, "EMPTY", "");
     assert_member(t, "Env", "[\"EMPTY=\"," ENV "]");
     mu_pairs_add(&t->env, "BAD=NAME", "x");
-    assert_body(t, "error: 'BAD=NAME' is no name of an environment variable");
+    assert_body(t, "error: 'BAD=NAME' is not a valid name for an environment variable");
 }
 
 static void texts_that_are_not_utf8_are_refused(void **state)

@@ -79,7 +79,7 @@ static void parse_errors_name_the_entry_and_leave_out_alone(void **state)
         {"cpus:0x10", "'0x10' is not a number"},
         {"cpus:0.0001", "'0.0001' is too small"},
         {"cpus:1e30", "'1e30' is too big"},
-        {"cpus:9223372036854775;cpus:9223372036854775", "'cpus' grows too big"},
+        {"cpus:9223372036854775;cpus:9223372036854775", "'cpus' would become too large"},
         {"cpus:1;cpus(web):[1-2]", "'cpus' has values of two types"},
         {"cpus:1;cpus:{a}", "'cpus' has values of two types"},
         {"ports:[1-", "is not closed"},
@@ -87,11 +87,11 @@ static void parse_errors_name_the_entry_and_leave_out_alone(void **state)
         {"ports:[", "is not closed"},
         {"ports:[1]", "'1' is not of the form begin-end"},
         {"ports:[1-2,]", "'' is not of the form begin-end"},
-        {"ports:[2-1]", "range 2-1 is upside down"},
+        {"ports:[2-1]", "range 2-1 ends before it begins"},
         {"ports:[1--2]", "'-2' is not a whole number"},
         {"ports:[-1-2]", "'' is not a whole number"},
         {"ports:[1-18446744073709551616]", "'18446744073709551616' is too big"},
-        {"zone:{a,a}", "item 'a' comes twice"},
+        {"zone:{a,a}", "item 'a' appears twice"},
         {"zone:{a,}", "item ''"},
         {"cpus():1", "is not of the form name(role):value"},
         {"cpus(web:1", "is not of the form name(role):value"},
@@ -131,7 +131,7 @@ static void refused_add_changes_nothing(void **state)
     struct mu_resources other_type = parsed("cpus:1;mem(web):[1-2]");
     struct mu_error err = {0};
     assert_int_equal(mu_resources_add(&a, &too_big, &err), MU_E_INVALID);
-    assert_non_null(strstr(err.text, "'mem' grows too big"));
+    assert_non_null(strstr(err.text, "'mem' would become too large"));
     assert_int_equal(mu_resources_add(&a, &other_type, &err), MU_E_INVALID);
     assert_non_null(strstr(err.text, "'mem' has values of two types"));
     assert_text(&a, "cpus:1;mem:9223372036854775");

@@ -50,7 +50,7 @@ static void health_is_answered_when_clients_hold_all_connections(void **state)
     }
     assert_int_equal(fx_status_of(f, ASK("/hello")), 503);
     assert_int_equal(fx_status_of(f, ASK("/health")), 200);
-    assert_non_null(strstr(mu_buf_str(&f->log), "connections run short"));
+    assert_non_null(strstr(mu_buf_str(&f->log), "running out of connections"));
     assert_non_null(strstr(mu_buf_str(&f->log), "max=16"));
     fx_close(f);
 }

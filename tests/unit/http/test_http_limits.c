@@ -312,7 +312,7 @@ static void a_client_that_takes_nothing_is_cut(void **state)
         fx_turn(f, -1, 100);
         fx_stats(f, &stats);
     } while (stats.timeouts == 0);
-    assert_non_null(strstr(mu_buf_str(&f->log), "takes no more bytes"));
+    assert_non_null(strstr(mu_buf_str(&f->log), "has stopped reading"));
     fx_close(f);
 }
 

@@ -95,10 +95,10 @@ static void others_find_a_connection(void **state)
     assert_int_equal(refused(f, HTTP_RESOURCE_CONNECTIONS), 2);
     /* Two refusals cause only one log line, because the server logs this at most once a
      * minute. */
-    const char *line = strstr(mu_buf_str(&f->log), "one client holds too much");
+    const char *line = strstr(mu_buf_str(&f->log), "one client uses more than its share");
     assert_non_null(line);
     assert_non_null(strstr(line, "client=127.0.0.1 what=connections holds=29"));
-    assert_null(strstr(line + 1, "one client holds too much"));
+    assert_null(strstr(line + 1, "one client uses more than its share"));
     fx_close(f);
 }
 

@@ -54,9 +54,9 @@ static void a_plain_request_is_told_to_use_https(void **state)
     fx_send(fd, "GET /hello HTTP/1.1\r\n" HOST "\r\n");
     fx_expect(s.f, fd, &a);
     assert_int_equal(a.status, 400);
-    assert_non_null(strstr(a.body, "this port speaks TLS: use https://"));
+    assert_non_null(strstr(a.body, "this port requires TLS: use https://"));
     assert_int_equal(s.f->calls, 0);
-    assert_non_null(strstr(s.f->log.data, "a plain request on a port that speaks TLS"));
+    assert_non_null(strstr(s.f->log.data, "a plain request on a port that requires TLS"));
     fx_answer_release(&a);
     fx_expect_closed(s.f, fd);
     close_secure(&s);

@@ -401,11 +401,10 @@ static void clients_do_not_wait_for_ever(void **state)
     fake_advance(f, 5999);
     assert_int_equal(x->status, 0);
     fake_advance(f, 1);
-    fake_expect_answer(
-        x, 503,
-        "{\"message\":\"The change has not been stored within 10 s: 1 of 3 "
-        "answer. Nobody knows yet whether it will be stored. Check the result before you "
-        "send the change again.\"}");
+    fake_expect_answer(x, 503,
+                       "{\"message\":\"The change has not been stored within 10 s: 1 of "
+                       "3 answer. It may still be stored later. Check the result before "
+                       "you send the change again.\"}");
     assert_string_equal(fake_header(x, "Retry-After"), "1");
     assert_int_equal(y->status, 0);
     f->registry_why = NULL;

@@ -335,7 +335,7 @@ static void too_many_missing_agents_are_not_removed(void **state)
     assert_int_equal(metric(&k, "recovery_slave_removals_held"), 3);
     assert_int_equal(metric(&k, "slaves_unreachable"), 0);
     assert_string_equal(kit_waiting_for(&k),
-                        "3 of 4 agents to re-register, too many to give them up");
+                        "3 of 4 agents to re-register, too many to mark as unreachable");
     ask(&k, framework, "t1", S(2));
     assert_null(kit_status(&k, framework, "t1")); /* still no answer */
     /* Half of the agents are back, so the others may be removed. */

@@ -236,7 +236,7 @@ static void program_that_cannot_be_killed_is_not_waited_for_long(void **state)
     assert_true(signal_helpers(SIGSTOP) > 0);
     k->ops->exec_kill(p.x);
     kit_wait(k, &p.ended);
-    assert_non_null(strstr(p.text, "does not end"));
+    assert_non_null(strstr(p.text, "does not exit"));
     assert_false(p.how.has_status);
     signal_helpers(SIGCONT);
     while (signal_helpers(0) > 0) {

@@ -69,13 +69,16 @@ static void end_is_told_with_the_reason_that_explains_it(void **state)
          "the container has ended",
          false,
          false},
-        {{.word = &killed, .has_agent_stopped = true}, "the agent stops", true, false},
+        {{.word = &killed, .has_agent_stopped = true},
+         "the agent is stopping",
+         true,
+         false},
         {{.has_timed_out = true, .timeout_ms = 20000, .is_stuck = true},
-         "timed out after 20 s, and a process of it does not end",
+         "timed out after 20 s, and one of its processes does not exit",
          false,
          true},
         {{.word = &bad, .is_stuck = true},
-         "exited with status 3, and a process of it does not end",
+         "exited with status 3, and one of its processes does not exit",
          true,
          false},
         {{0}, "killed from outside, or with its container", false, false},
@@ -120,7 +123,7 @@ static void container_whose_pid_belongs_to_somebody_else_is_not_entered(void **s
     assert_int_equal(nat_proc_read(getpid(), &own), 0);
     assert_int_equal(find(dir, own.start, &fault), 0);
     assert_int_equal(find(dir, own.start + 1, &fault), -ESRCH);
-    assert_string_equal(fault.what, "the container does not run");
+    assert_string_equal(fault.what, "the container is not running");
     test_remove_tree(dir);
 }
 

@@ -421,12 +421,10 @@ static void several_logs_of_one_do_not_lead(void **state)
     kit_connect_all(&k);
     kit_pass(&k, 20000);
     assert_int_equal(k.nodes[0].led, KIT_PENDING);
-    assert_string_equal(
-        kit_explain(&k, 0),
-        "10.0.0.1:5050 has another log than this master: both were alone, with "
-        "--quorum=1. "
-        "Stop the one whose log is not needed, empty its directory replicated_log, and "
-        "start it again");
+    assert_string_equal(kit_explain(&k, 0),
+                        "10.0.0.1:5050 has a different log from this master: both were "
+                        "alone, with --quorum=1. Stop the one whose log is not needed, "
+                        "empty its directory replicated_log, and start it again");
     kit_crash(&k, 1);
     kit_wipe(&k, 1);
     kit_start(&k, 1);

@@ -28,7 +28,7 @@ static int run(void *instance,
 {
     assert_ptr_equal(instance, &program);
     if (strcmp(spec->argv[2], "gone") == 0) {
-        return mu_fail(err, -ESRCH, "the container does not run");
+        return mu_fail(err, -ESRCH, "the container is not running");
     }
     if (strcmp(spec->argv[2], "away") == 0) {
         return mu_fail(err, MU_E_UNAVAILABLE, "the engine is away");
@@ -182,7 +182,7 @@ static void a_containerizer_that_cannot_says_so(void **state)
                    "containerizer native cannot run commands in its containers");
     expect_refusal("true", &is_old,
                    "containerizer theirs cannot run commands in its containers");
-    expect_refusal("gone", &by, "the container does not run");
+    expect_refusal("gone", &by, "the container is not running");
     expect_refusal("true", NULL,
                    "the task's containerizer is not among --containerizers");
 }

@@ -133,7 +133,7 @@ static void each_answer_has_its_meaning(void **state)
          "the program has not answered with a JSON object"},
         {":", MU_E_PROTOCOL, MU_E_PROTOCOL, true,
          "the program has not answered with a JSON object"},
-        {"head -c 100000 /dev/zero", -E2BIG, -E2BIG, true, "has answered too much"},
+        {"head -c 100000 /dev/zero", -E2BIG, -E2BIG, true, "printed too much output"},
     };
     (void)state;
     open_attacher(LONG_MS);

@@ -268,7 +268,7 @@ static void the_owner_hears_of_a_stop_once_and_at_once(void **state)
     exec_calls_stop(&calls);
     assert_int_equal(plugin.killed, 1);
     assert_int_equal(owner.ended, 1);
-    assert_string_equal(owner.message, "the agent stops");
+    assert_string_equal(owner.message, "the agent is stopping");
     assert_int_equal(begin(&calls, &spec, &x), MU_E_UNAVAILABLE);
 
     plugin.events->output(plugin.arg, 1, "late", 4);

@@ -373,7 +373,7 @@ static void bad_tables_are_refused(void **state)
         {{{"port", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, NULL, "h"}, {0}},
          "declared by 'Core flags' already"},
         {{{"help", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, NULL, NULL, "h"}, {0}},
-         "muster's own"},
+         "reserved by muster"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         struct fixture x = open_fixture();

@@ -189,7 +189,7 @@ static void a_command_may_tell_the_address(void **state)
     end(&x);
     x = RESOLVE(OPTIONS_MASTER, "--ip_discovery_command=echo 127.0.0.9",
                 "--ip=127.0.0.1");
-    assert_non_null(strstr(mu_buf_str(&x.errors), "exclude each other"));
+    assert_non_null(strstr(mu_buf_str(&x.errors), "cannot be used together"));
     end(&x);
 }
 
@@ -421,10 +421,11 @@ static void log_is_asked_one_of_three_questions(void **state)
     static const struct {
         const char *args[3], *text;
     } cases[] = {
-        {{NULL}, "what? status, dump or verify"},
-        {{"--work_dir=/tmp", "status"}, "what? status, dump or verify"},
+        {{NULL}, "give an action before the flags: status, dump or verify"},
+        {{"--work_dir=/tmp", "status"},
+         "give an action before the flags: status, dump or verify"},
         {{"verfy", "--work_dir=/tmp"}, "did you mean 'verify'?"},
-        {{"x", "--work_dir=/tmp"}, "there are status, dump and verify"},
+        {{"x", "--work_dir=/tmp"}, "the actions are status, dump and verify"},
         {{"verify"}, "--work_dir is needed"},
         {{"verify", "--work_dir=/nonexistent"}, "'/nonexistent': No such file"},
         {{"verify", "--work_dir=/dev/null"}, "'/dev/null' is not a directory"},

@@ -329,7 +329,7 @@ static void a_download_that_stalls_fails_and_is_named(void **state)
     x->stall_ms = STALL_MS;
     fetch(x, "http://user:open@127.0.0.1", "/stuck");
     assert_refused(x, "http://***@127.0.0.1");
-    assert_refused(x, "/stuck': no data came for");
+    assert_refused(x, "/stuck': no data received for");
     assert_refused(x, "after 1 bytes");
 }
 

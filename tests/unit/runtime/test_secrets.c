@@ -111,13 +111,13 @@ static void only_files_below_the_directory_count(void **state)
     assert_string_equal(direct, "yes");
     assert_string_equal(linked, "yes");
     assert_fault("out", "leads out of");
-    assert_fault("../outside", "no path below");
-    assert_fault("sub/../../outside", "no path below");
-    assert_fault(target, "no path below");
-    assert_fault("sub//f", "no path below");
+    assert_fault("../outside", "not a path below");
+    assert_fault("sub/../../outside", "not a path below");
+    assert_fault(target, "not a path below");
+    assert_fault("sub//f", "not a path below");
     assert_fault("none", "No such file");
-    assert_fault("sub", "no regular file");
-    assert_fault("pipe", "no regular file");
+    assert_fault("sub", "not a regular file");
+    assert_fault("pipe", "not a regular file");
 }
 
 static void values_have_a_limit_and_are_texts(void **state)
@@ -131,7 +131,7 @@ static void values_have_a_limit_and_are_texts(void **state)
     put("dir/f", big, SECRETS_VALUE_MAX + 1);
     assert_fault("f", "longer than 64 KiB");
     put("dir/f", "hidden\0x", 8);
-    assert_fault("f", "byte 0");
+    assert_fault("f", "zero byte");
     struct mu_error err;
     assert_null(value_of("f", &err));
     assert_null(strstr(err.text, "hidden"));

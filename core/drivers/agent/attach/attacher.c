@@ -246,8 +246,8 @@ int attacher_check_program(const char *path, struct mu_error *err)
      * directory. */
     return path[0] == '/' && access(path, X_OK) == 0
                ? 0
-               : mu_fail(err, MU_E_INVALID, "'%s' is no absolute path of an executable",
-                         path);
+               : mu_fail(err, MU_E_INVALID,
+                         "'%s' is not the absolute path of an executable", path);
 }
 
 struct attacher *attacher_create(const struct attacher_config *cfg)

@@ -83,7 +83,8 @@ void earlier_runs_begin(const struct earlier_runs *e, int pid)
     int len = snprintf(text, sizeof(text), "%" PRIu64, start_of(pid));
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0 || write(fd, text, (size_t)len) != len) {
-        e->host->log(e->host, MU_WARN, "a run of the volume program is not noted",
+        e->host->log(e->host, MU_WARN,
+                     "a run of the volume program could not be recorded",
                      "file=%s error=%s", path, mu_strerror(-errno));
     }
     if (fd >= 0) {
@@ -138,8 +139,8 @@ earlier_runs_open(const struct mu_host *host, const char *work_dir, uint64_t lim
     e->dir = mu_xasprintf("%s/meta/volume-program", work_dir);
     struct mu_error err;
     if (directories_make(e->dir, 0700, &err) < 0) {
-        host->log(host, MU_WARN, "runs of the volume program are not noted", "error=%s",
-                  err.text);
+        host->log(host, MU_WARN, "runs of the volume program cannot be recorded",
+                  "error=%s", err.text);
     }
     DIR *dir = opendir(e->dir);
     const struct dirent *entry;

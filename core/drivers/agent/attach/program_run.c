@@ -84,8 +84,8 @@ static void on_exit_status(uv_process_t *process, int64_t status, int signal_num
     r->is_running = false;
     read_rest(r);
     if (r->is_late) {
-        r->result.status = mu_fail(err, -ETIMEDOUT,
-                                   "'%s' has not ended in time and was killed", r->name);
+        r->result.status =
+            mu_fail(err, -ETIMEDOUT, "'%s' timed out and was killed", r->name);
     } else if (signal_number != 0) {
         r->result.status = mu_fail(err, -ECANCELED, "'%s' was ended by signal %d",
                                    r->name, signal_number);
@@ -94,7 +94,7 @@ static void on_exit_status(uv_process_t *process, int64_t status, int signal_num
             mu_fail(err, -EIO, "'%s' ended with status %d", r->name, (int)status);
     } else if (!mu_buf_ok(&r->answer)) {
         r->result.status =
-            mu_fail(err, -E2BIG, "'%s' has answered too much: the limit is %zu bytes",
+            mu_fail(err, -E2BIG, "'%s' printed too much output: the limit is %zu bytes",
                     r->name, r->answer.max);
     }
     close_all(r);

@@ -194,7 +194,8 @@ int remove_tree(const char *path,
     /* Refuse a path directly below "/", where no sandbox can be. A wrong path must not
      * empty the host's disk. */
     if (slash == NULL || slash == above || slash[1] == '\0') {
-        return mu_fail(err, MU_E_INVALID, "'%s' is no directory to remove", path);
+        return mu_fail(err, MU_E_INVALID, "'%s' is not a directory that can be removed",
+                       path);
     }
     *slash = '\0';
     /* From here on, each name is relative to an open directory. So a task that replaces a

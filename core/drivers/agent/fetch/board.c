@@ -76,7 +76,7 @@ int fetch_board_create(struct fetch_map *m,
         close(fd);
     }
     mu_buf_release(&texts);
-    return rc < 0 ? mu_fail(err, rc, "make memory for a fetcher: %s", mu_strerror(rc))
+    return rc < 0 ? mu_fail(err, rc, "allocate memory for a fetcher: %s", mu_strerror(rc))
                   : 0;
 }
 

@@ -40,7 +40,7 @@ static void on_look(uv_timer_t *timer)
     d->status = d->status < 0
                     ? d->status
                     : mu_fail(d->err, -ETIMEDOUT,
-                              "no data came for %" PRIu64 " s, after %llu bytes",
+                              "no data received for %" PRIu64 " s, after %llu bytes",
                               d->board->stall_ms / 1000, atomic_load(&d->board->bytes));
     http_client_cancel(d->call);
 }

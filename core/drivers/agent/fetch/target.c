@@ -81,7 +81,8 @@ int target_choose(const struct mu_uri *u, char **out, struct mu_error *err)
     if (name[0] == '\0' || name[0] == '/' || strcmp(name, "..") == 0 ||
         strncmp(name, "../", 3) == 0 || strstr(name, "/../") != NULL ||
         ends_with(name, "/..")) {
-        return mu_fail(err, MU_E_INVALID, "'%s' is no file name below the sandbox", name);
+        return mu_fail(err, MU_E_INVALID, "'%s' is not a file name inside the sandbox",
+                       name);
     }
     int rc = check_links(name, err);
     char *last = strrchr(name, '/');

@@ -62,7 +62,7 @@ decode_seccomp(const struct mrt_at *at, const json_t *linux_info, struct mu_app 
     (void)mrt_read_word(&in, o, "profileName", &profile);
     (void)mrt_read_bool(&in, o, "unconfined", &is_unconfined);
     if (profile != NULL && is_unconfined) {
-        mrt_refuse(at, "seccomp", "profileName and unconfined exclude each other");
+        mrt_refuse(at, "seccomp", "profileName and unconfined cannot be used together");
     } else if (profile != NULL && (profile[0] == '\0' || strchr(profile, '/') != NULL)) {
         mrt_refuse(&in, "profileName", "must be the name of a file, without a directory");
     } else if (profile != NULL) {

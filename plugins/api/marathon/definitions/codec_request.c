@@ -24,7 +24,7 @@
 static const char *words_of(const json_error_t *je)
 {
     enum json_error_code code = json_error_code(je);
-    return code == json_error_stack_overflow     ? "too many brackets inside each other"
+    return code == json_error_stack_overflow     ? "brackets are nested too deeply"
            : code == json_error_numeric_overflow ? "a number is too large"
            : code == json_error_invalid_syntax   ? "a string has an unpaired surrogate: "
                                                    "\\ud800 to \\udfff must come in pairs"

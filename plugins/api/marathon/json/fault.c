@@ -88,17 +88,17 @@ static int take_string(struct reader *r)
         if (c == '\n' || c == '\r') {
             status = fault(r, r->at,
                            "a line ends inside quotation marks; is one missing? A line "
-                           "end in a text is written \\n");
+                           "break in a string is written as \\n");
         } else if (c < ' ') {
             status = fault(r, r->at,
-                           c == '\t' ? "a tab in a text is written \\t"
-                                     : "a control character in a text");
+                           c == '\t' ? "a tab in a string is written as \\t"
+                                     : "a control character in a string");
         } else if (r->len - r->at >= 6 && memcmp(r->s + r->at, "\\u0000", 6) == 0) {
             /* jansson refuses this escape, because a C string ends at the first NUL. */
-            status = fault(r, r->at, "a text cannot hold the character \\u0000");
+            status = fault(r, r->at, "a string cannot contain the character \\u0000");
         } else if (c == '\\' && (r->at + 1 == r->len ||
                                  strchr("\"\\/bfnrtu", r->s[r->at + 1]) == NULL)) {
-            status = fault(r, r->at, "a backslash in a text is written \\\\");
+            status = fault(r, r->at, "a backslash in a string is written as \\\\");
         }
         /* Skip the character after a backslash. Otherwise an escaped quotation mark would
          * end the string. */
@@ -107,7 +107,7 @@ static int take_string(struct reader *r)
     if (status == 0 && r->at >= r->len) {
         /* Report the position where the string begins. The end of the file does not help
          * people to find the mistake. */
-        return fault(r, begin, "this quotation mark has no second one");
+        return fault(r, begin, "this quotation mark is never closed");
     }
     r->at++;
     return status;
@@ -152,7 +152,7 @@ static const char *strange_character(const char *s, size_t len)
         {"//", "a comment; JSON has none"},
         {"/*", "a comment; JSON has none"},
         {"#", "a comment; JSON has none"},
-        {"```", "a mark of Markdown; leave out the lines with ```"},
+        {"```", "a Markdown code fence; leave out the lines with ```"},
     };
     for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {
         size_t n = strlen(table[i].bytes);
@@ -207,8 +207,8 @@ static int take_word(struct reader *r)
             len > 0 && (strchr("+-.0123456789", word[0]) != NULL ||
                         is_word(word, len, "NaN") || is_word(word, len, "Infinity"));
         return fault(r, r->at,
-                     is_numeric ? "'%.*s' is no number as JSON has it"
-                                : "the text '%.*s' needs quotation marks (\")",
+                     is_numeric ? "'%.*s' is not a valid JSON number"
+                                : "the string '%.*s' needs quotation marks (\")",
                      shown, word);
     }
     r->at += len;
@@ -245,7 +245,7 @@ static int take_close(struct reader *r, char close)
     /* FIRST_NAME and FIRST_VALUE are not in this test, because "{}" and "[]" are
      * valid. */
     if (r->wants == A_NAME || (r->wants == A_VALUE && close == ']')) {
-        return fault(r, r->at, "there is a comma too many in front of '%c'", close);
+        return fault(r, r->at, "there is an extra comma in front of '%c'", close);
     }
     /* This is {"a"} or {"a":}. */
     if (r->wants == A_VALUE || r->wants == A_COLON) {
@@ -335,7 +335,7 @@ int mrt_json_fault(const char *text, size_t len, struct mu_error *err)
     if (status == 0 && r.wants != THE_END) {
         bool is_empty = r.depth == 0; /* a top-level value would have set THE_END */
         status = fault(&r, len,
-                       is_empty ? "there is no JSON, only an empty text"
+                       is_empty ? "there is no JSON; the text is empty"
                                 : "the text ends too early; is it complete?");
     }
     return status;

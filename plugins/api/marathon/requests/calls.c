@@ -48,11 +48,10 @@ static void answer_late(struct mrt_call *c, const char *why)
     struct mu_buf text;
     mu_buf_init(&text, 8192);
     if (c->submitted) {
-        mu_buf_printf(
-            &text,
-            "The change has not been stored within %d s: %s. Nobody knows yet whether it "
-            "will be stored. Check the result before you send the change again.",
-            MRT_CALL_WAIT_MS / 1000, why);
+        mu_buf_printf(&text,
+                      "The change has not been stored within %d s: %s. It may still be "
+                      "stored later. Check the result before you send the change again.",
+                      MRT_CALL_WAIT_MS / 1000, why);
         /* The core cannot take a command back, so the call must live until the result
          * arrives. */
         c->rq.x = NULL; /* on_result() then only frees the call */

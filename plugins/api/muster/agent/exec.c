@@ -341,7 +341,7 @@ void mst_on_exec(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     if (m->is_stopping || m->session_count >= SESSIONS_MAX) {
         mst_refuse(m, x, 503, "%s",
                    m->is_stopping ? "This process is stopping."
-                                  : "Too many programs run for clients at the moment.");
+                                  : "Too many exec sessions are running at the moment.");
         return;
     }
     if (read_request(m, x, &wanted) && may_run(m, x)) {

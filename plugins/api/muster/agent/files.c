@@ -164,10 +164,10 @@ static void refuse(const struct file *f, struct mst *m, struct mu_http_exchange 
                    f->path);
         break;
     case -ENOTDIR:
-        mst_refuse(m, x, 400, "'%.512s' is no directory.", f->path);
+        mst_refuse(m, x, 400, "'%.512s' is not a directory.", f->path);
         break;
     case -EINVAL:
-        mst_refuse(m, x, 400, "'%.512s' is no regular file.", f->path);
+        mst_refuse(m, x, 400, "'%.512s' is not a regular file.", f->path);
         break;
     case -EXDEV:
         mst_refuse(m, x, 403, "'%.512s' leads out of the sandbox.", f->path);

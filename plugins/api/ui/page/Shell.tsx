@@ -71,7 +71,7 @@ function Connection({ status }: { status?: ClusterStatus }) {
   if (lostSince > 0 && isLong) {
     return (
       <div className="banner" role="status">
-        No master has answered for <Age at={new Date(lostSince).toISOString()} />. Your apps keep running, and this page goes on by itself.
+        No master has answered for <Age at={new Date(lostSince).toISOString()} />. Your apps keep running, and this page will reconnect automatically.
       </div>
     );
   }

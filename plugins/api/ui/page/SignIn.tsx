@@ -96,7 +96,7 @@ function Form({ canCancel }: { canCancel: boolean }) {
       <form className="dialog" onSubmit={(event) => void submit(event)}>
         <Logo />
         <h2 id="sign-in">Sign in to Muster</h2>
-        {known !== null && <p>Your session has ended. The page goes on where you were.</p>}
+        {known !== null && <p>Your session has ended. After you sign in, you return to where you were.</p>}
         <label className="field">
           User
           <input name="username" type="text" autoComplete="username" autoCapitalize="none" spellCheck={false} required defaultValue={known ?? ""} />

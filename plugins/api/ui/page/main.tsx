@@ -32,8 +32,8 @@ class Guard extends Component<{ children: ReactNode }, { error: Error | null }> 
     return error === null ? (
       this.props.children
     ) : (
-      <Notice tone="bad" title="This page has a fault." action={<button type="button" onClick={() => location.reload()}>Reload</button>}>
-        <p>Your apps are not affected. The fault is: {error.message}</p>
+      <Notice tone="bad" title="This page ran into an error." action={<button type="button" onClick={() => location.reload()}>Reload</button>}>
+        <p>Your apps are not affected. The error is: {error.message}</p>
       </Notice>
     );
   }

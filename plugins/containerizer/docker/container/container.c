@@ -80,7 +80,7 @@ int dkr_container_find_running(struct dkr_instance *in,
 {
     struct dkr_container *c = dkr_container_find(in, container_id);
     if (c == NULL || dkr_container_running_id(c) == NULL) {
-        return mu_fail(err, -ESRCH, "container '%s' does not run", container_id);
+        return mu_fail(err, -ESRCH, "container '%s' is not running", container_id);
     }
     *out = c;
     return 0;

@@ -413,7 +413,7 @@ int dkr_container_expect_end(struct dkr_container *c, struct mu_error *err)
     struct dkr_effects none;
 
     if (!dkr_machine_can_be_signalled(&c->machine)) {
-        return mu_fail(err, -ESRCH, "container '%s' does not run: it is in state '%s'",
+        return mu_fail(err, -ESRCH, "container '%s' is not running: it is in state '%s'",
                        c->id.s, dkr_states[c->machine.state].name);
     }
     /* This event only sets a flag in the machine. It has no effects, so there is nothing

@@ -158,7 +158,8 @@ static void
 adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *out)
 {
     if (ev->outcome == DKR_OK && !ev->found->is_ours) {
-        dkr_exit_lost(m, "Container is gone: its name is used by a container of others");
+        dkr_exit_lost(
+            m, "Container is gone: its name is used by a container that is not ours");
         finish(m, out);
     } else if (ev->outcome == DKR_OK) {
         note_found(m, ev->found);

@@ -227,14 +227,14 @@ static void take_answer(struct dkr_attach *a, bool is_end)
         /* Wait for the rest of the head, unless no more can arrive or the head is
          * malformed. */
         if (is_end || body != NULL || !mu_buf_ok(&a->answer)) {
-            end(a, DKR_UNKNOWN, "the answer to the start is not understood");
+            end(a, DKR_UNKNOWN, "the answer to the start request is not valid");
         }
         return;
     }
     memcpy(number, head + STATUS_AT, 3);
     size_t head_len = (size_t)(body - head) + 4;
     if (dkr_parse_int(number, &status, NULL) < 0) {
-        end(a, DKR_UNKNOWN, "the answer to the start is not understood");
+        end(a, DKR_UNKNOWN, "the answer to the start request is not valid");
     } else if (status == 101 || status == 200) {
         /* 101 is the answer to "Connection: Upgrade". An engine that does not upgrade
          * answers with 200, and then sends the same stream. */

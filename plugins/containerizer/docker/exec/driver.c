@@ -228,9 +228,10 @@ static void on_data(void *arg, const char *data, size_t len)
     if (x->demux.is_broken) {
         /* The engine has sent something that is not a stream of frames, so nothing after
          * it can be understood. Only the program's status is still of use. */
-        x->in->host->log(x->in->host, MU_WARN,
-                         "output of a program beside a docker task cannot be decoded",
-                         "engine_id=%.12s", x->tree.engine_id);
+        x->in->host->log(
+            x->in->host, MU_WARN,
+            "output of a program executed in a docker container cannot be decoded",
+            "engine_id=%.12s", x->tree.engine_id);
         close_attach(x);
         step(x, (struct dkr_run_event){.type = DKR_RUN_EV_CLOSED});
     } else if (!x->has_output && !x->run.is_held && x->held.len > 0 &&
@@ -341,7 +342,7 @@ static void tell(struct mu_exec *x)
 {
     if (x->run.state == DKR_RUN_LEFT && !x->run.exit.has_status) {
         x->in->host->log(x->in->host, MU_WARN,
-                         "program beside a docker task may still run",
+                         "program executed in a docker container may still run",
                          "engine_id=%.12s pid=%lld reason=%s", x->tree.engine_id,
                          (long long)x->run.pid, x->run.exit.message);
     }
@@ -467,18 +468,17 @@ static int check(const struct dkr_instance *in,
         return mu_fail(err, MU_E_UNAVAILABLE, "%s", trouble);
     }
     if (in->is_stopping) {
-        return mu_fail(err, -ECANCELED, "the agent stops");
+        return mu_fail(err, -ECANCELED, "the agent is stopping");
     }
     if (in->exec_jobs.count >= EXECS_MAX) {
-        return mu_fail(err, -EAGAIN, "%d programs run in docker containers already",
-                       EXECS_MAX);
+        return mu_fail(err, -EAGAIN,
+                       "%d programs are already running in docker containers", EXECS_MAX);
     }
     if (spec->env != NULL && spec->env->count > 0 &&
         dkr_engine_api_version(in->engine) < API_WITH_ENV) {
-        return mu_fail(
-            err, MU_E_UNSUPPORTED,
-            "the docker engine is too old to give a program variables: API 1.25 "
-            "is needed");
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "the docker engine is too old to pass environment variables to a "
+                       "program: API 1.25 is needed");
     }
     return 0;
 }

@@ -75,7 +75,7 @@ static void why_it_ends(const struct dkr_run *r, char *out, size_t size)
             is_seconds ? "s" : "ms");
     } else {
         (void)snprintf(out, size, "%s", /* fits */
-                       r->is_stopping   ? "killed because the agent stops"
+                       r->is_stopping   ? "killed because the agent is stopping"
                        : r->is_unwanted ? "killed"
                        : r->is_lost && r->was_signalled
                            ? "killed because the docker engine does not answer"

@@ -207,7 +207,7 @@ DKR_SPECIAL(endpoint)
 {
     if (!dkr_network_is_user_defined(t->network)) {
         return mu_fail(err, MU_E_INVALID,
-                       "it needs a network made by a user, the network here is '%s'",
+                       "it needs a user-defined network, but the network is '%s'",
                        t->network);
     }
     dkr_fields_string(t->fields, path, t->network, value);

@@ -118,7 +118,8 @@ static int build_env(struct build *b, struct mu_error *err)
         size_t value_len = pair->value == NULL ? 0 : strlen(pair->value);
         if (*pair->key == '\0' || strchr(pair->key, '=') != NULL) {
             return mu_fail(err, MU_E_INVALID,
-                           "'%s' is no name of an environment variable", pair->key);
+                           "'%s' is not a valid name for an environment variable",
+                           pair->key);
         }
         if (strlen(pair->key) + value_len + 2 > TEXT_MAX) {
             return mu_fail(err, MU_E_INVALID,
@@ -432,7 +433,7 @@ int dkr_spec_build(const struct mu_container_spec *in,
         return mu_fail(err, MU_E_INVALID, "a docker container without an image");
     }
     if (in->sandbox == NULL || in->sandbox[0] != '/') {
-        return mu_fail(err, MU_E_INVALID, "the sandbox is no absolute path");
+        return mu_fail(err, MU_E_INVALID, "the sandbox is not an absolute path");
     }
     char *image = dkr_image_with_tag(container->image);
     b.image = image;

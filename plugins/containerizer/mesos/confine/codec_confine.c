@@ -27,7 +27,7 @@ int nat_codec_capabilities(const char *json, uint64_t *out, struct mu_error *err
     for (size_t i = 0; rc == 0 && i < json_array_size(list); i++) {
         const char *name = json_string_value(json_array_get(list, i));
         if (name == NULL || !nat_capability_add(name, &set)) {
-            rc = mu_fail(err, MU_E_INVALID, "'%s' is no capability",
+            rc = mu_fail(err, MU_E_INVALID, "'%s' is not a capability",
                          name != NULL ? name : "(not a text)");
         }
     }
@@ -68,7 +68,7 @@ read_texts(const json_t *o, const char *key, struct mu_strings *out, struct mu_e
 {
     const json_t *list = json_object_get(o, key);
     if (list != NULL && !json_is_array(list) && !json_is_null(list)) {
-        return mu_fail(err, MU_E_INVALID, "'%s' is no list", key);
+        return mu_fail(err, MU_E_INVALID, "'%s' is not a list", key);
     }
     for (size_t i = 0; i < json_array_size(list); i++) {
         const char *text = json_string_value(json_array_get(list, i));
@@ -143,7 +143,7 @@ static int keep_operators(struct nat_profile_rule *r, struct mu_error *err)
             r->args[i].op = strcmp(op, known[k]) == 0 ? known[k] : r->args[i].op;
         }
         if (r->args[i].op == NULL) {
-            return mu_fail(err, MU_E_INVALID, "'%s' is no comparison", op);
+            return mu_fail(err, MU_E_INVALID, "'%s' is not a comparison operator", op);
         }
     }
     return 0;

@@ -43,7 +43,7 @@ static int read_asked(const struct mu_container_info *c,
     for (const char *name = strtok_r(copy, ",", &save); name != NULL && rc > 0;
          name = strtok_r(NULL, ",", &save)) {
         if (!nat_capability_add(name, out)) {
-            rc = mu_fail(err, MU_E_INVALID, "'%s' is no capability", name);
+            rc = mu_fail(err, MU_E_INVALID, "'%s' is not a capability", name);
         }
     }
     free(copy);
@@ -142,7 +142,7 @@ int nat_confine_for_task(const struct nat_confine *flags,
     if (profile == NULL) {
         profile = flags->profile_name;
     } else if (strchr(profile, '/') != NULL) {
-        return mu_fail(err, MU_E_INVALID, "seccomp profile '%s' is no name of a file",
+        return mu_fail(err, MU_E_INVALID, "seccomp profile '%s' is not a file name",
                        profile);
     }
     /* Build the filter again, because it depends on the capabilities. */

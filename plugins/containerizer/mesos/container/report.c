@@ -52,7 +52,7 @@ void nat_report_destroyed(struct nat_container *c, int code, const char *text)
 
 void nat_report_stopped(struct nat_container *c)
 {
-    static const char text[] = "the agent stops";
+    static const char text[] = "the agent is stopping";
     nat_report_launched(c, -ECANCELED, text);
     nat_report_destroyed(c, -ECANCELED, text);
 }

@@ -38,7 +38,7 @@ static void describe_force(const struct nat_exec_end *end, char *text, size_t si
     } else if (end->has_container_ended) {
         snprintf(text, size, "the container has ended");
     } else if (end->has_agent_stopped) {
-        snprintf(text, size, "the agent stops");
+        snprintf(text, size, "the agent is stopping");
     } else {
         snprintf(text, size,
                  end->was_killed ? "killed"
@@ -62,7 +62,7 @@ void nat_exec_end(const struct nat_exec_end *end,
     }
     if (end->is_stuck) {
         size_t len = strlen(text);
-        snprintf(text + len, size - len, ", and a process of it does not end");
+        snprintf(text + len, size - len, ", and one of its processes does not exit");
     }
     /* A program that ended by itself at the last moment has not timed out. */
     *out = (struct mu_exec_exit){

@@ -36,7 +36,7 @@ static bool is_alive(const struct nat_spec *record)
 
 static int not_running(struct nat_fault *fault)
 {
-    return nat_fault_set(fault, ESRCH, "the container does not run");
+    return nat_fault_set(fault, ESRCH, "the container is not running");
 }
 
 int nat_enter_find(const char *state_dir,

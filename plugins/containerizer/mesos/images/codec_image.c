@@ -92,7 +92,7 @@ static int take_strings(const json_t *config,
     }
     json_array_foreach (list, index, item) {
         if (!json_is_string(item)) {
-            return mu_fail(err, MU_E_INVALID, "the image's %s[%zu] is not a text", name,
+            return mu_fail(err, MU_E_INVALID, "the image's %s[%zu] is not a string", name,
                            index);
         }
         mu_strings_add(out, json_string_value(item));

@@ -216,7 +216,7 @@ static void prune_next(void *arg)
     struct prune *p = arg;
     struct nat_store *s = p->c->s;
     if (s->n->is_stopping) {
-        prune_end(p, -ECANCELED, "the agent stops");
+        prune_end(p, -ECANCELED, "the agent is stopping");
         return;
     }
     if (!nat_store_is_open(s)) {

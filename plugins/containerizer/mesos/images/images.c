@@ -263,7 +263,7 @@ struct nat_image_wait *nat_images_get(struct nat_images *s,
                                  .cb = cb,
                                  .arg = arg};
     int rc = s->n->is_stopping
-                 ? mu_fail(&err, -ECANCELED, "the agent stops")
+                 ? mu_fail(&err, -ECANCELED, "the agent is stopping")
                  : nat_image_name_parse(ask->name, &s->registry, &w->name, &err);
     if (rc == 0) {
         rc = need_store(s, &err);

@@ -25,15 +25,16 @@ struct nat_instance;
 /* clang-format off */
 #define NAT_IMAGES_FLAGS \
     {"docker_registry", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "URL|DIR", \
-     "The registry for images of native containers whose names have none. By default, it is " \
+     "The registry for images of native containers, if the image name includes no " \
+     "registry. By default, it is " \
      "Docker Hub. DIR is a folder with files NAME:TAG.tar made by 'docker save'. Then all " \
      "images come from there."}, \
     {"docker_store_dir", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "DIR", \
      "Directory for the images of native containers. By default, it is 'images' in the " \
      "work_dir."}, \
     {"image_providers", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "DOCKER", \
-     "Accepted for Mesos' sake. Native containers always support images of Docker, and no " \
-     "others."}, \
+     "Accepted for compatibility with Mesos. Native containers always support Docker " \
+     "images, and no others."}, \
     PLUG_FLAG_DOCKER_CONFIG, \
     PLUG_FLAG_IMAGE_GC_CONFIG
 /* clang-format on */

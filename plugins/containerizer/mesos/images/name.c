@@ -157,8 +157,8 @@ static const char *cut(char *rest, struct parts *out)
         }
     }
     return is_path(rest) ? NULL
-                         : "a name has small letters, digits, and single '.', '_' or '-' "
-                           "between them";
+                         : "a name may contain only lower-case letters, digits, and "
+                           "single '.', '_' or '-' between them";
 }
 
 /* Put the complete name together. registry is "" if the name has none. */

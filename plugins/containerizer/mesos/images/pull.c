@@ -131,7 +131,7 @@ static void finish(struct nat_pull *p, int code, const char *text)
 static void go_on(struct nat_pull *p, int code, const char *text, enum step next)
 {
     if (p->cb == NULL || p->s->n->is_stopping) {
-        finish(p, -ECANCELED, "the agent stops");
+        finish(p, -ECANCELED, "the agent is stopping");
     } else if (code < 0) {
         finish(p, code, p->verdict[0] != '\0' ? p->verdict : text);
     } else {

@@ -97,7 +97,7 @@ static int add_plugins(const json_t *file,
     }
     int rc = json_array_size(list) > 0
                  ? 0
-                 : mu_fail(err, MU_E_INVALID, "'plugins' is no list, or it is empty");
+                 : mu_fail(err, MU_E_INVALID, "'plugins' is not a list, or it is empty");
     for (size_t i = 0; rc == 0 && i < json_array_size(list); i++) {
         const json_t *plugin = json_array_get(list, i);
         rc = check_plugin(plugin, err);

@@ -280,7 +280,7 @@ static void dispatch(struct paxos *p, const struct paxos_event *ev)
         break;
     case PAXOS_EV_RESIGN:
         coordinator_end(p, -ECANCELED, MU_E_UNKNOWN_OUTCOME,
-                        "this master has given the log up");
+                        "this master has given up the log");
         break;
     case PAXOS_EV_APPEND:
         coordinator_append(p, ev->data, ev->len, ev->token);
@@ -358,7 +358,7 @@ void paxos_destroy(struct paxos *p)
     struct paxos_effects fx = {0};
     p->fx = &fx;
     coordinator_end(p, -ECANCELED, MU_E_UNKNOWN_OUTCOME,
-                    "this master has given the log up");
+                    "this master has given up the log");
     paxos_effects_release(&fx);
     chosen_release(p);
     rlog_state_release(&p->in.state);

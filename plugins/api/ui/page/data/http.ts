@@ -44,7 +44,7 @@ function problemsOf(details: unknown): Problem[] {
 const CODES: Record<string, string> = {
   "error.path.missing": "is missing",
   "error.expected.jsnumber": "must be a number",
-  "error.expected.jsstring": "must be a text",
+  "error.expected.jsstring": "must be a string",
   "error.expected.jsboolean": "must be true or false",
   "error.expected.jsarray": "must be a list",
   "error.expected.jsobject": "must be an object",
@@ -53,7 +53,7 @@ const CODES: Record<string, string> = {
   "error.pattern": "has a character that is not allowed",
   "error.min": "is too small",
   "error.max": "is too large",
-  "error.unknown.enum.literal": "is none of the allowed words",
+  "error.unknown.enum.literal": "is not one of the allowed values",
 };
 
 /* Return a clearer text for a code or for one of two common mistakes. The server cannot
@@ -85,7 +85,7 @@ export async function askOnce(path: string, init: RequestInit = {}, timeoutMs = 
   try {
     answer = await (first?.answer ?? fetch(inRoot(path), { ...init, headers: { ...FROM_PAGE, ...init.headers }, signal: stop.signal }));
   } catch {
-    throw new Failed(0, "The master does not answer. Your apps keep running. The page tries again by itself.");
+    throw new Failed(0, "The master does not answer. Your apps keep running. The page retries automatically.");
   } finally {
     clearTimeout(timer);
   }

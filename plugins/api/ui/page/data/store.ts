@@ -81,7 +81,7 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     if (data !== e.answer.data || e.answer.error !== undefined) publish(e, { data });
     return isCalm(path, data) ? "calm" : "moving";
   } catch (error) {
-    const failed = error instanceof Failed ? error : new Failed(0, `The answer makes no sense: ${String(error)}`);
+    const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
     noteConnection(isAway(failed));
     /* While the leader changes, the page keeps showing the last answer. */
     if (!isAway(failed) || e.answer.data === undefined) {

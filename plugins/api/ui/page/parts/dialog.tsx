@@ -72,7 +72,7 @@ export function ChangeDialog(p: ChangeProps) {
         {p.children}
         {isLocked && (
           <p className="problem" role="alert">
-            Another deployment is changing this app. You can wait until it is done, or stop it and go on with this change.
+            Another deployment is changing this app. You can wait until it is done, or stop it and continue with this change.
           </p>
         )}
         {error !== null && !isLocked && (

@@ -39,7 +39,7 @@ function appendGap(old: Row[]): Row[] {
 }
 
 function Gap({ isFirst }: { isFirst: boolean }) {
-  return <div className="gap">{isFirst ? "Earlier output is not shown. Download has all output that the host still keeps." : "Output is missing here. The host deleted it before the page could read it."}</div>;
+  return <div className="gap">{isFirst ? "Earlier output is not shown. Use Download to get all output that the host still has." : "Output is missing here. The host deleted it before the page could read it."}</div>;
 }
 
 function useLines(task: string, stream: Stream): Lines {

@@ -39,7 +39,7 @@ export function Framework({ id }: { id: string }) {
         <span className="grow" />
         {page !== null && <a className="button" href={page} target="_blank" rel="noreferrer">Open its web page</a>}
       </div>
-      {f.status === "away" && <Notice title="The scheduler is not connected."><p>Its tasks keep running. It can come back until its time to fail over has passed.</p></Notice>}
+      {f.status === "away" && <Notice title="The scheduler is not connected."><p>Its tasks keep running. The scheduler can reconnect until its failover timeout expires.</p></Notice>}
       <div className="two">
         <div className="card">
           {f.task_list.length === 0 ? <Empty title="No tasks"><p>This framework has not started a task yet.</p></Empty> : <TaskTable tasks={f.task_list} shows="only host" />}

@@ -62,7 +62,7 @@ function Roles({ roles, nodes }: { roles: Role[]; nodes: Node[] }) {
       <h2>Roles</h2>
       <div className="card">
         <table>
-          <thead><tr><th scope="col">Role</th><th scope="col">Share</th><th scope="col" className="num">Weight</th><th scope="col" className="wide">Quota</th><th scope="col" className="wide">Kept for it</th><th scope="col" className="wide num">Frameworks</th></tr></thead>
+          <thead><tr><th scope="col">Role</th><th scope="col">Share</th><th scope="col" className="num">Weight</th><th scope="col" className="wide">Quota</th><th scope="col" className="wide">Set aside for the role</th><th scope="col" className="wide num">Frameworks</th></tr></thead>
           <tbody>
             {roles.map((role) => {
               const share = shareOf(role, total);

@@ -16,7 +16,7 @@ function Drain({ node, onClose }: { node: NodeRow; onClose: () => void }) {
   return (
     <ChangeDialog title={`Drain ${node.hostname}?`} verb="Drain" run={() => drainNode(node.id)} done={`${node.hostname} is being drained.`} onClose={onClose}>
       <p>{node.tasks === 0 ? "No task runs here, and none will start." : `${count(node.tasks, "task")} will leave this host, and none will start here.`}</p>
-      <p className="muted">New instances of your apps start on other hosts first. The old ones end when enough others are healthy.</p>
+      <p className="muted">New instances of your apps start on other hosts first. The old instances are stopped when enough others are healthy.</p>
     </ChangeDialog>
   );
 }

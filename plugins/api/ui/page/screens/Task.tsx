@@ -36,7 +36,7 @@ function Check({ check }: { check: CheckResult }) {
 function titleOf(task: TaskPage): string {
   if (hasEnded(task)) return "This task has ended.";
   if (task.healthy === false) return "This task is unhealthy.";
-  return task.state !== "running" || task.why?.startsWith("waits for ") ? "This task waits." : "This task is not healthy yet.";
+  return task.state !== "running" || task.why?.startsWith("waits for ") ? "This task is waiting." : "This task is not healthy yet.";
 }
 
 function Stop({ task, onClose }: { task: TaskPage; onClose: () => void }) {

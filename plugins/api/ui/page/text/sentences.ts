@@ -22,7 +22,7 @@ export function sumUpApps(apps: AppRow[]): string {
     return n === 0 ? [] : [{ n, verb: n === 1 ? one : many }];
   });
   const words = troubles.map(({ n, verb }, at) => `${inWords(n)}${at === 0 ? (n === 1 ? " app" : " apps") : ""} ${verb}`).join(", ");
-  const first = wanted === 0 ? `${count(apps.length, "app")}, none of them runs.` : `${count(apps.length, "app")}, ${run}.`;
+  const first = wanted === 0 ? `${count(apps.length, "app")}, none running.` : `${count(apps.length, "app")}, ${run}.`;
   return words === "" ? first : `${first} ${capital(words)}.`;
 }
 

@@ -173,9 +173,10 @@ bool members_resize(struct paxos *p, struct paxos_members *next)
     if (co->size.committed == 0 || !choose(p, next)) {
         return false;
     }
-    paxos_log(p, MU_INFO,
-              "the log gets other members: masters=%u quorum=%u masters_before=%u",
-              next->count, next->quorum, p->members.count);
+    paxos_log(
+        p, MU_INFO,
+        "the members of the log are changing: masters=%u quorum=%u masters_before=%u",
+        next->count, next->quorum, p->members.count);
     return true;
 }
 

@@ -75,12 +75,11 @@ void rival_logs_explain(const struct paxos *p, struct mu_buf *out)
 {
     const struct paxos_peer *other = with_other_log(p);
     if (other != NULL) {
-        mu_buf_printf(
-            out,
-            "%s has another log than this master: both were alone, with "
-            "--quorum=1. Stop the one whose log is not needed, empty its directory "
-            "replicated_log, and start it again",
-            other->address);
+        mu_buf_printf(out,
+                      "%s has a different log from this master: both were alone, with "
+                      "--quorum=1. Stop the one whose log is not needed, empty its "
+                      "directory replicated_log, and start it again",
+                      other->address);
     } else {
         mu_buf_puts(out, "this master was alone, with --quorum=1: it asks the others "
                          "whether they have a log, too");

@@ -38,7 +38,7 @@ static void follow_members(struct paxos *p)
         p->status = p->told_status = PAXOS_RECOVERING;
         if (p->fx != NULL) {
             paxos_log(p, MU_WARN,
-                      "this replica was replaced by another one and votes no more: "
+                      "this replica was replaced by another one and no longer votes: "
                       "position=%" PRIu64,
                       p->committed);
         }

@@ -19,7 +19,7 @@ import { Versions } from "./Versions";
 const FIRST_TASKS = 20;
 
 const TITLES: Record<string, string> = {
-  waiting: "Not all instances run.",
+  waiting: "Not all instances are running.",
   failing: "An instance failed.",
   unhealthy: "An instance is unhealthy.",
   deploying: "A deployment is running.",
@@ -58,7 +58,7 @@ function Why({ app }: { app: AppPage }) {
 
 const NEXT: Record<string, string> = {
   suspended: "Scale it up to start it again.",
-  failing: "The next one starts by itself after a delay. The failures below say what went wrong.",
+  failing: "The next instance starts automatically after a delay. The failures below say what went wrong.",
 };
 
 function Instances({ app }: { app: AppPage }) {
@@ -67,7 +67,7 @@ function Instances({ app }: { app: AppPage }) {
   if (app.tasks.length === 0) {
     return (
       <div className="card">
-        <Empty title={app.instances === 0 ? "This app is suspended" : "No instance runs"}>
+        <Empty title={app.instances === 0 ? "This app is suspended" : "No instance is running"}>
           <p>{NEXT[app.status] ?? "The first one appears here as soon as a host has room for it."}</p>
         </Empty>
       </div>

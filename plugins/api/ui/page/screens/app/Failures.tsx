@@ -32,7 +32,7 @@ function One({ failure, isFirst }: { failure: Failure; isFirst: boolean }) {
     <li>
       <button type="button" className="fold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <span className="arrow" aria-hidden="true" />
-        <span className="grow">{failure.message || "It ended without a reason."}</span>
+        <span className="grow">{failure.message || "It ended, and no reason was reported."}</span>
         <span className="muted"><Age at={failure.at} suffix=" ago" /></span>
       </button>
       {isOpen && (

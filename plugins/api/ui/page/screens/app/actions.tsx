@@ -24,7 +24,7 @@ function Scale({ app, onClose }: AskProps) {
         Instances
         <input type="number" min={0} value={text} autoFocus onFocus={(e) => e.target.select()} onChange={(e) => setText(e.target.value)} />
       </label>
-      <p className="muted">{count(app.instances, "instance")} wanted so far, {app.running} running.</p>
+      <p className="muted">{count(app.instances, "instance")} currently requested, {app.running} running.</p>
     </ChangeDialog>
   );
 }
@@ -36,7 +36,7 @@ function Delete({ app, onClose }: AskProps) {
     <ChangeDialog title={`Delete ${name}?`} verb="Delete" isGrave isReady={typed === name} run={(force) => deleteApp(app, force)} done={`${name} is being deleted.`} onDone={() => go("/apps")} onClose={onClose}>
       <p>This stops {app.running === 0 ? "nothing, because no instance runs," : count(app.running, "instance")} and removes the definition with its old versions. It cannot be undone.</p>
       <label className="field">
-        <span>Type <b>{name}</b> to go on</span>
+        <span>Type <b>{name}</b> to confirm</span>
         <input type="text" autoFocus autoComplete="off" spellCheck={false} value={typed} onChange={(e) => setTyped(e.target.value)} />
       </label>
     </ChangeDialog>
@@ -74,7 +74,7 @@ export function Actions({ app }: { app: AppPage }) {
     clone,
     ...(app.instances > 0 ? [{ text: "Suspend", act: () => setQuestion("suspend") }] : []),
     ...(app.status === "failing" || app.status === "waiting"
-      ? [{ text: "Try again now", act: () => void resetDelay(app.id).then(() => say("The next try starts now."), (e: Error) => say(e.message)) }]
+      ? [{ text: "Try again now", act: () => void resetDelay(app.id).then(() => say("The next attempt starts now."), (e: Error) => say(e.message)) }]
       : []),
     { text: "Delete", isGrave: true, act: () => setQuestion("delete") },
   ];

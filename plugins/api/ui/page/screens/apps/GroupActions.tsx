@@ -37,7 +37,7 @@ function Delete({ group, apps, onClose }: Props & { onClose: () => void }) {
     <ChangeDialog title={`Delete ${group}?`} verb="Delete" isGrave isReady={typed === group} run={(force) => deleteGroup(group, force)} done={`${group} is being deleted.`} onDone={() => go("/apps")} onClose={onClose}>
       <p>This stops and removes {count(apps.length, "app")} in this group and its subgroups. It cannot be undone.</p>
       <label className="field">
-        <span>Type <b>{group}</b> to go on</span>
+        <span>Type <b>{group}</b> to confirm</span>
         <input type="text" autoFocus autoComplete="off" spellCheck={false} value={typed} onChange={(e) => setTyped(e.target.value)} />
       </label>
     </ChangeDialog>

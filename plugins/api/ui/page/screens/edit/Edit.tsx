@@ -55,7 +55,7 @@ function Editor({ start, id }: EditorProps) {
       if (id === null) await createApp(definition);
       else await saveApp(id, start, definition, isLocked);
       const to = id ?? `/${String(definition.id ?? "").replace(/^\/+/, "")}`;
-      say(id === null ? `${nameOf(to)} is being created.` : `${nameOf(to)} changes now.`);
+      say(id === null ? `${nameOf(to)} is being created.` : `${nameOf(to)} is being updated.`);
       go(toApp(to));
     } catch (e) {
       setError(e instanceof Failed ? e : new Failed(0, String(e)));

@@ -80,7 +80,7 @@ export function Checks(p: FormProps) {
                 </select>
               </label>
               {protocol.endsWith("COMMAND") ? <TextField {...item} path="command.value" label="Command" /> : protocol.includes("HTTP") ? <TextField {...item} path="path" label="Path" /> : null}
-              {protocol.endsWith("COMMAND") ? <NumberField {...item} path="delaySeconds" label="First one after" unit="s" standard={15} /> : <NumberField {...item} path="portIndex" label="Port number in the list" standard={0} />}
+              {protocol.endsWith("COMMAND") ? <NumberField {...item} path="delaySeconds" label="Initial delay" unit="s" standard={15} /> : <NumberField {...item} path="portIndex" label="Port index" standard={0} />}
             </div>
             <div className="row">
               <NumberField {...item} path="intervalSeconds" label="Every" unit="s" standard={60} />
