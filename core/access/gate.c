@@ -299,7 +299,8 @@ static const char *make_challenge(struct access_gate *g, const struct http_visit
 }
 
 /* Return the path of an endpoint as the rules of `get_endpoints` name it. The server also
- * accepts escapes, a slash at the end, and the name of the process in front. */
+ * accepts a path with percent escapes, a slash at the end, or the prefix "/master" or
+ * "/slave(1)", so remove these differences. */
 static const char *endpoint_of(const char *path, char text[ENDPOINT_MAX])
 {
     static const char *const processes[] = {"/master", "/slave(1)"};

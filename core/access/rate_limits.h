@@ -8,9 +8,9 @@
  * default, these senders have no limit.
  *
  * Each limit has a bucket that holds up to `capacity` requests and leaks `qps` per
- * second. If the bucket is full, the sender must repeat the request later. The parsed
- * text determines the number of buckets. No I/O: the time comes from the caller. Loop
- * thread only. */
+ * second. If the bucket is full, the sender must repeat the request later. All buckets
+ * are created when the limits are parsed, so requests never add a bucket. No I/O: the
+ * time comes from the caller. Loop thread only. */
 #ifndef MU_ACCESS_RATE_LIMITS_H
 #define MU_ACCESS_RATE_LIMITS_H
 

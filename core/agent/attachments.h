@@ -63,8 +63,8 @@ void attachments_on_answer(struct agent *a, const struct agent_event *ev);
  * after each event. */
 void attachments_settle(struct agent *a);
 uint64_t attachments_deadline_ms(const struct agent *a);
-/* Return true if a volume is attached, or is being attached or detached. A retiring agent
- * waits for such volumes before it exits. */
+/* Return true if a volume is in a state other than BUSY or STUCK. A retiring agent waits
+ * for such volumes before it exits. */
 bool attachments_are_busy(const struct agent *a);
 int attachments_check(const struct agent *a, struct mu_error *err);
 

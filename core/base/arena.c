@@ -3,8 +3,8 @@
  *
  * If an allocation does not fit, it gets a new block. The new block is as large as
  * needed, but at least BLOCK_SIZE, and the rest of the old block stays unused. A reset
- * frees all blocks except the oldest, so the memory of one huge request is not kept.
- */
+ * frees all blocks except the oldest. So the memory of one huge request is not kept,
+ * unless the arena's very first allocation was huge. */
 #include "base/arena.h"
 
 #include <stdint.h>

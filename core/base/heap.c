@@ -1,8 +1,9 @@
 /* See heap.h. The heap is an array. Each node stores its position in the array, so
  * removing any node takes O(log n) steps.
  *
- * The order of nodes with equal keys does not depend on earlier operations, because their
- * tie-breakers differ (unless the caller chooses equal values). */
+ * Nodes with equal keys have different tie-breakers, unless the caller chooses equal
+ * values. So their order does not depend on where earlier operations have moved them in
+ * the array. */
 #include "base/heap.h"
 
 #include "base/check.h"

@@ -52,9 +52,10 @@
  *   ERROR          text. The stream ends after this message
  *   HEARTBEAT
  * agent -> master
- *   REGISTER       agent (with an empty id, and with its abilities)
+ *   REGISTER       agent (with an empty id, and with its abilities), uuid = the id of the
+ *                  agent's process, text = why the agent takes no tasks, or NULL
  *   REREGISTER     agent, records, frameworks, executors, operation_statuses (the operations
- *                  whose end is not acknowledged)
+ *                  whose end is not acknowledged), and uuid and text as in REGISTER
  *   STATUS_UPDATE  statuses[0], latest_state, results (of the task's checks), and executor_id
  *                  and data as in UPDATE. If the update reports the progress of a launch,
  *                  the next report follows within heartbeat_ms
@@ -67,8 +68,9 @@
  * master -> agent
  *   REGISTERED     agent_id, heartbeat_ms = ping time-out, epoch of the leadership, abilities
  *                  of the master
- *   REREGISTERED   the members of REGISTERED, and statuses = the tasks that the master has
- *                  recorded for this agent
+ *   REREGISTERED   the members of REGISTERED, statuses = the tasks that the master has
+ *                  recorded for this agent but the agent did not report, and frameworks =
+ *                  the frameworks of these tasks
  *   REFUSED        text
  *   RUN_TASK       frameworks[0], tasks[0]. A task with an executor needs MU_CAN_EXECUTE
  *   KILL_TASK      framework_id, task_id, grace

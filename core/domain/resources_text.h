@@ -1,5 +1,5 @@
-/* A function for the flag --resources that muster/resources.h does not export to plugins.
- * Any thread may call it. */
+/* A helper for the flag --resources. It is declared here and not in muster/resources.h,
+ * so plugins cannot use it. Any thread may call it. */
 #ifndef MU_DOMAIN_RESOURCES_TEXT_H
 #define MU_DOMAIN_RESOURCES_TEXT_H
 

@@ -220,8 +220,8 @@ static void on_no_answer(void *arg)
     rest(w, "no answer in time");
 }
 
-/* The leader has sent nothing for longer than a running process would take. Connect again
- * to find out more. */
+/* A running leader sends a newline every second, but the stream has been silent for much
+ * longer. Connect again to find out more. */
 static void on_silence(void *arg)
 {
     struct leader_watch *w = arg;

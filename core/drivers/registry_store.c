@@ -8,8 +8,8 @@
  * next recovery reopens the store.
  *
  * When a leadership ends, this module closes the store even if no write has failed. The
- * registry may still fail later, and an open store would then keep it from repairing
- * itself.
+ * reason is that the registry may still fail later, and it cannot repair itself while a
+ * store is open.
  *
  * A registry delivers all entries in one loop iteration. With 400,000 tasks, the owner
  * would need seconds for them, and the standbys depose a leader that is silent for 3 s.

@@ -288,8 +288,8 @@ static void arm(struct scheduler_driver *r)
 }
 
 /* Used instead of apply() when it is not certain any more that this process leads.
- * Nothing is sent or stored. Commands are answered with an error, because their changes
- * were not stored. */
+ * Nothing is sent or stored. Commands are answered with an error which says that their
+ * changes may or may not have been stored. */
 static void apply_lost(struct scheduler_driver *r, struct scheduler_effect *fx)
 {
     if (fx->type == SCHED_FX_REPLY) {

@@ -56,8 +56,8 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     struct watch *w = poll->data;
     struct curl_loop *l = w->owner;
     int flags = 0;
-    /* Only report a poll error to libcurl. libcurl knows which transfer uses the socket,
-     * and finds the cause itself. */
+    /* After a poll error, tell libcurl only that there was an error. libcurl knows which
+     * transfer uses the socket, and finds the cause itself. */
     if (status < 0) {
         flags = CURL_CSELECT_ERR;
     } else {

@@ -8,8 +8,9 @@
 #include "http/http_log.h"
 #include "http/http_share.h"
 
-#define RESERVE 8u        /* one of 8 connections is reserved */
-#define FILES_RESERVE 64u /* also for journals and child processes */
+#define RESERVE 8u /* an eighth of all connections is reserved */
+/* Most descriptors kept free; journals and child processes need them too. */
+#define FILES_RESERVE 64u
 #define LOOKED_AT_MAX 64u
 #define TOLD_MS 60000u
 

@@ -329,7 +329,8 @@ static int on_headers_complete(llhttp_t *p)
         check_coding(c) != 0) {
         return -1;
     }
-    /* Upgrades to other protocols are ignored: the request gets a normal answer. */
+    /* Make llhttp ignore an upgrade to another protocol. The request goes to its handler
+     * as usual, which may take over the connection. */
     p->upgrade = 0;
     const char *type = mu_http_header_get(c->headers, c->header_count, "content-type");
     c->is_streamed =

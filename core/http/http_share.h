@@ -2,11 +2,12 @@
  * answers each client holds. These counts are the client's "share". This is an internal
  * part of the HTTP server.
  *
- * A client is identified by its principal if it has signed in, and otherwise by its
- * address. While a resource is plentiful, no client has a limit of its own, because a
- * proxy may send the requests of a whole company from one address. The last eighth of
- * each resource is reserved for clients that hold at most a fifteenth of the resource. So
- * one client cannot lock out the other clients.
+ * Connections and request bodies are counted by the client's address. Streams and answers
+ * are counted by its principal if it has signed in, and otherwise by its address. While a
+ * resource is plentiful, no client has a limit of its own, because a proxy may send the
+ * requests of a whole company from one address. The last eighth of each resource is
+ * reserved for clients that hold at most a fifteenth of the resource. So one client
+ * cannot lock out the other clients.
  *
  * Health checks, agents and other masters belong to no client. The same is true for unix
  * sockets, and for connections that this process has opened itself. For these

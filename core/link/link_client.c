@@ -239,7 +239,8 @@ static int on_record(void *arg, const char *data, size_t len)
     }
     c->events->message(c->arg, link, &m);
     mu_msg_release(&m);
-    /* The agent's machine may have dropped the link while it handled the message. */
+    /* The agent's state machine may have dropped the link while it handled the
+     * message. */
     return c->link == link && c->state == LINK_OPEN ? 0 : -ECANCELED;
 }
 

@@ -1,5 +1,4 @@
-/* Converts labels, parameters and the attributes of agents. Any thread may call these
- * functions. */
+/* Converts labels and the attributes of agents. Any thread may call these functions. */
 #ifndef MU_MESOS_LABELS_H
 #define MU_MESOS_LABELS_H
 

@@ -396,7 +396,8 @@ Mesos__V1__TaskInfo *mesos_task_create(const struct mu_task_info *t, bool is_for
 {
     Mesos__V1__TaskInfo *m = create_shown(t);
     m->name = mu_xstrdup(t->name);
-    /* A framework with one role sees resources in the old form. */
+    /* Write the resources in Mesos' old form, without the list `reservations`. The app
+     * scheduler has one role, and such a framework gets its offers in that form. */
     const struct mesos_resources_form form = {0};
     mesos_resources_write(&t->resources, &form, &m->n_resources, &m->resources);
     m->command = create_command(&t->command);

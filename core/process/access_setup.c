@@ -252,9 +252,9 @@ static void find_realms(const struct access_setup *s, bool out[ACCESS_REALM_COUN
     out[ACCESS_READ] = has_pair(s) || mu_flags_bool(f, "authenticate_http_readonly");
     out[ACCESS_CHANGE] = has_pair(s) || mu_flags_bool(f, "authenticate_http_readwrite");
     out[ACCESS_MEMBERS] = is_master(s) && mu_flags_bool(f, "authenticate_agents");
-    /* A framework can run commands on all hosts. So if people must sign in to make
-     * changes, frameworks must sign in too, unless --authenticate_http_frameworks is
-     * given. */
+    /* A framework can run commands on all hosts. So by default, frameworks must sign in
+     * whenever people must sign in to make changes. An explicit value of
+     * --authenticate_http_frameworks overrides this default. */
     out[ACCESS_FRAMEWORKS] =
         is_master(s) && (mu_flags_is_set(f, "authenticate_http_frameworks")
                              ? mu_flags_bool(f, "authenticate_http_frameworks")

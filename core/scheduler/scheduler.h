@@ -36,8 +36,10 @@ struct scheduler_config {
     /* Most of the following members come from command-line flags.
      * core/flags/options_table.c explains them and holds their defaults. */
     uint64_t failover_timeout_ms;
-    uint64_t decline_ms;             /* how long declined resources are held back */
-    uint64_t min_revive_interval_ms; /* the longest pause before the next REVIVE */
+    uint64_t decline_ms; /* how long declined resources are held back */
+    /* The longest pause before the next REVIVE ("min" comes from the name of Marathon's
+     * flag). */
+    uint64_t min_revive_interval_ms;
     uint64_t reconcile_initial_ms, reconcile_interval_ms;
     uint64_t scale_apps_initial_ms, scale_apps_interval_ms;
     uint64_t launch_confirm_timeout_ms, launch_timeout_ms;

@@ -203,7 +203,7 @@ static size_t pass_status_line(struct plug_relay *r, const char *data, size_t le
     if (end_of_line != NULL) {
         take_client(r);
         copy(r, r->target, r->client, r->status_line.data, r->status_line.len);
-        if (!upgrades) { /* answer_head protects pages, and an upgrade has none */
+        if (!upgrades) { /* answer_head protects web pages; an upgrade is no page */
             const char *head = r->all->answer_head;
             copy(r, r->target, r->client, head, strlen(head));
         }

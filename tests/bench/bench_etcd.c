@@ -324,7 +324,7 @@ int main(int argc, char **argv)
     if (inet_pton(AF_INET, argv[1], &to.sin_addr) != 1) {
         rate_die(argv[1], "no address");
     }
-    double seconds = atof(argv[2]); // NOLINT: a wrong one is 0
+    double seconds = atof(argv[2]); // NOLINT: invalid text gives 0
     rate_limit(60 + (unsigned)(seconds * 5));
     struct bare *bare = bare_open(argv[3]);
     poller = epoll_create1(EPOLL_CLOEXEC);

@@ -93,7 +93,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: bench_log PLUGIN DIR SECONDS REPLICAS\n");
         return 2;
     }
-    double seconds = atof(argv[3]); // NOLINT: a wrong one is 0
+    double seconds = atof(argv[3]); // NOLINT: invalid text gives 0
     unsigned count = argv[4][0] == '3' ? 3 : 1;
     uint16_t ports[LOG_REPLICAS_MAX];
     pid_t children[LOG_REPLICAS_MAX];

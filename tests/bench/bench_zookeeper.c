@@ -123,7 +123,7 @@ int main(int argc, char **argv)
         return 2;
     }
     static struct writer w;
-    double seconds = atof(argv[2]); // NOLINT: a wrong one is 0
+    double seconds = atof(argv[2]); // NOLINT: invalid text gives 0
     rate_limit(60 + (unsigned)(seconds * 5));
     struct bare *bare = bare_open(argv[3]);
     begin(&w, argv[1]);

@@ -25,7 +25,7 @@ def app(name, instances=INSTANCES, **more):
 
 
 class World:
-    """A master and simulated agents: 10 agents and 10 apps with 10 tasks each for each unit of size. One more host has 5 tasks for each unit."""
+    """A master with 10 * size simulated agents and 10 * size apps. Each app has 10 tasks. One more host runs 5 * size tasks."""
 
     def __init__(self, size, directory):
         self.size, self.apps, self.agents = size, 10 * size, 10 * size
@@ -54,7 +54,8 @@ class World:
         return answer["instances"]["running"] if status == 200 else -1
 
     def wait_running(self, count):
-        """Ask rarely for all tasks, because that answer costs more than many of the steps."""
+        """Wait until `count` tasks run. Wait for the deployments first and poll running() rarely, because counting all tasks costs the master more than many of
+        the measured steps do."""
         cluster.wait(lambda: self.ask("GET", "/v2/deployments") == [], "all deployments are done", 900, 0.02)
         cluster.wait(lambda: self.running() == count, f"{count} tasks run", 900, 0.5)
 

@@ -193,7 +193,8 @@ def requests(table, c, path, what, goal, seconds):
 
 
 def requests_with_tls(table, rounds):
-    """Compare encrypted requests with plain requests. The two kinds alternate, because other programs use the processors, too. The handshakes are a small part of 3 s."""
+    """Compare encrypted requests with plain requests. The two kinds alternate, because other programs use the processors, too. Each measurement lasts 3 s, so
+    the TLS handshakes hardly affect the result."""
     with tempfile.TemporaryDirectory() as directory:
         ours = authority.Authority(directory + "/ca")
         with cluster.Cluster(docker="") as plain:

@@ -102,7 +102,8 @@ def ask_once(port, path, body):
 
 
 def measure(tasks=100_000, rounds=5, views=VIEWS):
-    """{view: {"seconds", "longest_wait", "processor", "bytes"}}: of the best round, with times in seconds. "longest_wait" is that of a client that
+    """Return {view: {"seconds", "longest_wait", "processor", "bytes"}}, with times in seconds. "seconds" and "longest_wait" are the lowest of all rounds, and
+    "processor" is the mean. "longest_wait" is that of a client that
     asks /health meanwhile. The view "nothing" shows how long that client waits on this machine anyway."""
     figures = {}
     with tasks_running(tasks) as (ports, pid):

@@ -254,8 +254,8 @@ static void memory_and_processor_count_for_the_container(void **state)
     assert_true(usage.mem_rss_bytes > 8000000);
     assert_true(usage.processes >= 2);
     uint64_t before_us = usage.cpu_user_us;
-    while (usage.cpu_user_us <
-           before_us + 200000) { /* meson's time limit ends the test */
+    while (usage.cpu_user_us < before_us + 200000) {
+        /* If the CPU time never grows, meson's time limit ends the test. */
         usage = run_usage(r);
     }
     r->w->ops->exec_kill(p.x);

@@ -93,7 +93,7 @@ static bool hear(struct zks *s, int question, const uint8_t *data, size_t len)
 {
     char *frame = malloc(len + 1);
     MU_ASSERT(frame != NULL);
-    char *end = frame + 1; /* the spare byte is in front, so both end at the same place */
+    char *end = frame + 1; /* skip the spare byte: the copy ends where the block ends */
     memcpy(end, data, len);
     if (question < 128 && len >= NUMBER_BYTES) {
         const char number[NUMBER_BYTES] = {0, 0, (char)(s->number >> 8), (char)s->number};

@@ -73,7 +73,7 @@ def routes(c):
     ports = {"master": c.port, "marathon": c.api, "agent": c.agent_port}
     text = "".join(p.log.read_text(errors="replace") for p in c.processes)
     found = re.findall(r"listener=(\w+) method=(\w+) pattern=(\S+) action=(\d+)", text)
-    # Fill the patterns with a name that does not exist, so that an allowed request changes nothing. Ids of tasks have no slash.
+    # Fill the patterns with a name that does not exist, so that an allowed request changes nothing. The name has no slash, so it also fits the patterns for task ids.
     return [(ports[listener], method, re.sub(r"\{[^}]*\}", "no-such-thing", pattern), int(action)) for listener, method, pattern, action in found]
 
 
@@ -103,7 +103,7 @@ def every_route_asks_who_you_are():
                 if (status == 401) != (realm != OPEN):
                     wrong.append((who, port, method, path, realm, status))
             status = status_of(port, method, path, basic("reader", "r-secret"))
-            # An agent has no masters' routes, and the rules above allow a reader to read.
+            # ACLS allows a reader only to read, so routes that need CHANGE or MEMBERS must answer 403. The routes that serve other masters exist only on the master.
             if (status == 403) != (realm in (CHANGE, MEMBERS)) or status == 401:
                 wrong.append(("reader", port, method, path, realm, status))
         check(not wrong, f"{len(wrong)} answers are not as the action of the route says", *wrong[:20])

@@ -118,7 +118,7 @@ def an_engine_that_hangs_ends_no_task():
 
 
 def a_restarted_agent_knows_the_health_of_its_tasks():
-    # A second attempt fails. An agent that has forgotten the first attempt makes a second attempt within 5 seconds.
+    # This health check passes only once, because a second mkdir fails. If the restarted agent has forgotten the first result, it runs the check again within 5 seconds.
     once = {"protocol": "COMMAND", "command": {"value": "mkdir tried"}, "intervalSeconds": 10_000_000, "gracePeriodSeconds": 0, "timeoutSeconds": 60}
     with Cluster(docker="", two_processes=True) as c:
         agent = c.processes[1]

@@ -293,7 +293,8 @@ def cgroups_of(c):
 
 
 def remove_cgroups(name):
-    """Remove the cgroups whose names begin with `name`. This needs retries: a killed process stays in its cgroup for a moment, and ending supervisors remove cgroups, too."""
+    """Remove the cgroups whose names begin with `name`. This needs retries: a killed process stays in its cgroup for a moment, and supervisors also remove
+    cgroups when they exit."""
     def are_gone():
         for root in cgroup_roots(f"{name}*"):
             for group, _, _ in os.walk(root, topdown=False):

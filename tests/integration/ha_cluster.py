@@ -76,7 +76,7 @@ class HaCluster:
 
     def _agent(self, i, port, host, flags):
         ip = host.ip if host else "127.0.0.1"
-        low = 25000 + 1000 * i  # below the ports of clients (cluster.free_ports)
+        low = 25000 + 1000 * i  # above the ports of cluster.free_ports(), and below 32768, where the kernel's ports for clients begin
         words = ["agent", f"--ip={ip}", f"--hostname={ip}", f"--port={port}", f"--master={self.url}", f"--work_dir={self.dir}/agent{i}",
                  f"--cgroups_root={self.dir.name}-{i}", f"--resources=cpus:8;mem:4096;disk:10000;ports:[{low}-{low + 999}]",
                  "--containerizers=" + ("docker,mesos" if self.docker else "mesos"), *flags]

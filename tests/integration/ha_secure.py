@@ -13,7 +13,7 @@ from cluster import check, free_ports, wait
 
 
 def old_client(c, method, path, body=None):
-    """A client like those of 2014: one master, basic authentication, JSON."""
+    """Send a request as a client of 2014 does, with basic authentication and JSON. The request goes to the first master that answers."""
     text = json.dumps(body) if body else None
     for port in c.ports:
         try:

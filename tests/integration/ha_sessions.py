@@ -65,7 +65,8 @@ def expire(c, node):
 
 
 def wait_handed_over(c, old, new):
-    """Wait for each master separately. If both were asked in a row, both could report that they lead, without ever having led at the same time."""
+    """Wait until `new` leads, and then until `old` stands by. c.leader() is called only after that: it asks one master after the other, so during the handover
+    both could report that they lead."""
     wait(lambda: c.state(new).get("elected_time"), f"{new.name} leads")
     wait(lambda: c.named_leader(old) == new.port, f"{old.name} stands by, in place")
     wait_candidates(c)
@@ -310,7 +311,7 @@ def a_name_server_that_falls_silent_takes_no_leader_away():
                 leads_on(c, leader, elected)
                 asked = names.asked
                 for _ in c.zk.numbers():
-                    # Without their leader, the ZooKeeper servers may take longer than the session timeout to elect a new leader.
+                    # Kill only a ZooKeeper follower. If ZooKeeper's leader died, the election of its successor could take longer than the session timeout.
                     server = wait(lambda: follower_of(c, leader), "the leader is at a follower", every=0.5)
                     c.zk.kill(server)
                     c.wait_write()

@@ -120,7 +120,7 @@ def a_former_leader_leaves_the_drivers_of_its_successor_alone():
             d.state("stays", "TASK_RUNNING")
             framework_id = d.info["id"]
 
-            # As with ZooKeeper, the driver subscribes at each new leader, without force.
+            # Act like a driver that finds the leader through ZooKeeper: subscribe at each new leader, without setting `force`.
             first.kill()
             d.master = f"master@127.0.0.1:{second.port}"
             d.seen.clear()
@@ -135,7 +135,7 @@ def a_former_leader_leaves_the_drivers_of_its_successor_alone():
             d.call("TEARDOWN")
             wait(lambda: not frameworks(second), "the framework is removed")
 
-            # The first master still has the driver in its file, and the process of the driver lives.
+            # The first master still lists the driver in its file drivers-PORT.journal, and the driver's process is still running.
             first.start()
             wait(lambda: c.named_leader(first) == second.port, "the first master stands by")
             second.stop()

@@ -320,7 +320,7 @@ def mesos_stops_and_comes_back(s):
     s.master.configure("etc/muster/master.conf", lambda text: re.sub(r"(?m)^(marathon_)?port=.*\n", "", text))
     s.master.restart()
     for agent in s.agents:
-        # The usual package names new containers as Mesos does.
+        # Use the prefix of the usual Debian package (built without --beside-mesos), which gives new containers the same names as Mesos does.
         agent.write("etc/muster/agent.conf", block("resources=cpus:4") + "docker_name_prefix=mesos-\n")
         agent.restart()
     s.old.wait_cpus(4, 4)

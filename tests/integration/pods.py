@@ -63,7 +63,7 @@ def a_pod_lives_through_failures_and_upgrades():
         c.wait_quiet()
         check(seen(c, third) == "good day" and instances(c) == [third], "the upgrade replaces the instance", instances(c))
 
-        # The program that has written the file may not have ended yet.
+        # The reader's `cat`, which wrote the file `seen`, may still be running. So wait until only two processes are left.
         before = wait(lambda: (lambda found: found if len(found) == 2 else None)(processes(third)), "both containers run, each with one process")
         agent.kill()
         agent.start()

@@ -59,7 +59,7 @@ def changes_are_refused_while_another_file_is_in_the_place_of_the_log():
         create(c, "before")
         other = c.dir / "other"
         other.write_text("another")
-        other.rename(log)  # the master makes a new log at once when there is none
+        other.rename(log)  # replace the log in one step: if the file were missing for a moment, the master would create a new log
         refusal = create(c, "refused", want=(503,))
         check("another file" in refusal["message"], "the answer names the cause", refusal)
         status, _, why = request(c.port, "GET", "/health")

@@ -152,7 +152,7 @@ CONVERSATIONS = {
         acknowledges("a", "custom", "TASK_FAILED"),
         *stops("a"),
     ],
-    # The agent would repeat the update after ten seconds, too. After a restart, it does that at once.
+    # The agent repeats an unacknowledged update after ten seconds, or at once after a restart. This conversation restarts the agent to avoid the wait.
     "an update is repeated until it is acknowledged": [
         *begins("a"), launches("a", CUSTOM),
         update("a", "custom", "TASK_STARTING"), ("a", "sees", "agent_restart"), *reaches("a", "custom", "TASK_STARTING", "TASK_RUNNING"),

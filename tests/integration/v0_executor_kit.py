@@ -90,7 +90,7 @@ class Stage:
         count = self.log().count("re-registered with the master")
         self.agent.start()
         wait(lambda: self.log().count("re-registered with the master") > count, "the agent is back")
-        # The master has rescinded its offers. The scheduler knows that when it has the answer to a later call.
+        # The master has rescinded its offers. Send one more call and wait for its answer: by then, the scheduler has received the RESCIND events.
         marker = f"marker-{count}"
         self.scheduler.call("RECONCILE", tasks=[{"task_id": {"value": marker}, "agent_id": self.agent_id}])
         self.scheduler.until(lambda: marker in self.scheduler.states, "the master answers")

@@ -64,7 +64,7 @@ def the_agent_connects_only_to_the_host_of_the_sender():
         s.logged("the executor announces the address of another host")
         with socket.create_server(("127.0.0.1", 0)) as listener:
             post(s, p.agent, "RegisterExecutorMessage", {**p.ids, "executor_id": {"value": "unknown"}}, f"executor(1)@127.0.0.1:{listener.getsockname()[1]}")
-            # Another address of the same host is fine.
+            # The agent must not have connected so far. But it does accept 127.0.1.1 below, which is another address of the sender's host.
             check(p.process.inbox.empty() and not p.process.accepted, "the agent has not connected")
             p.process.close()
             p.process = libprocess.Process("executor(1)", "127.0.1.1")
@@ -119,7 +119,7 @@ def each_executor_needs_its_own_key_if_the_agent_asks_for_passwords():
         for executor, task in ((p, "a"), (old, "old")):
             executor.come_back()
             is_untouched(s, executor, task)
-        # Mesos' library for the v1 API also begins its paths with that name. The key in that name does not replace the token there.
+        # The executor's name for the agent contains its key. Mesos' library for the v1 API begins its paths with this name too, but the v1 API still demands the token.
         name, port = p.agent.split("@")[0], s.cluster.agent_port
         call = {"type": "MESSAGE", **p.ids, "message": {"data": ""}}
         check(request(port, "POST", f"/{name}/api/v1/executor", call)[0] == 401, "the v1 API needs the token")
@@ -158,7 +158,7 @@ def malformed_messages_change_nothing():
             check(answer.status == 202, kind, answer.status)
         for kind, body in claims(p, "a"):
             data = encode(kind, body)
-            # A list may be empty, so the message is complete after its ids.
+            # Cut the message at every length, except right after the ids of ReregisterExecutorMessage: that is a valid message with empty lists.
             for size in set(range(len(data))) - {len(encode(kind, p.ids)) if "Reregister" in kind else -1}:
                 send(kind, data[:size])
             send(kind, b"\xff" * 100)

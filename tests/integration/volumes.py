@@ -146,7 +146,7 @@ def an_agent_that_dies_at_any_moment_keeps_its_word():
             s.call("ACCEPT", offer_ids=ids, operations=list(operations), filters={"refuse_seconds": 0})
 
         def clean():
-            """Another crash of the agent may end the offers, so repeat this until nothing is left."""
+            """Destroy the volume and remove the reservation. A crash of the agent may have invalidated the offers, so repeat this until neither is left."""
             while True:
                 _, disks = everything(s)
                 if any(is_volume(r) for r in disks):

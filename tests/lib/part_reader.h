@@ -1,5 +1,6 @@
-/* read_begin(), read_next() and read_end() for a fake struct mu_core. They divide each
- * view into parts of the asked size, whatever its type. */
+/* read_begin(), read_next() and read_end() for a fake struct mu_core. They return the
+ * rows of a query (a view) in parts of the requested size. Unlike the real core, they do
+ * so for every type of view. */
 #ifndef TEST_PART_READER_H
 #define TEST_PART_READER_H
 

@@ -1,6 +1,6 @@
 /* Valgrind makes a test thirty times slower. So scripts/test sets TEST_STRIDE under
- * valgrind, and a test with very many cases runs only every n-th of them. All other runs
- * have all cases, also those with sanitizers. */
+ * valgrind, and a test with very many cases runs only every n-th of them. Without
+ * valgrind, a test runs all its cases, even in a build with sanitizers. */
 #ifndef TEST_STRIDE_H
 #define TEST_STRIDE_H
 

@@ -19,7 +19,8 @@ const struct tls_context *test_tls(void)
     if (context != NULL || getenv("MUSTER_TEST_TLS") == NULL) {
         return context;
     }
-    /* As the executable does: libcurl may write to a connection that has ended. */
+    /* Ignore SIGPIPE, as the executable does, because libcurl may write to a connection
+     * that has ended. */
     (void)signal(SIGPIPE, SIG_IGN);
     char dir[64], cert[128], key[128], ca[128];
     certs_make_dir(dir);

@@ -10,8 +10,8 @@
 #define SESSION_MS 10000u
 #define ASK_MS (SESSION_MS / 8)
 #define LEASE_MS (SESSION_MS - SESSION_MS / 4)
-/* ZooKeeper's leading server learns only after a delay from its followers which sessions
- * are alive. So the last activity that it has recorded for a session may be up to LATE_MS
+/* ZooKeeper's followers tell its leading server which sessions are alive, but only after
+ * a delay. So the last activity that it has recorded for a session may be up to LATE_MS
  * older than the master's last request. */
 #define LATE_MS (SESSION_MS / 5)
 

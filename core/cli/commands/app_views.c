@@ -180,8 +180,9 @@ static void say_resources(struct cli_session *s, const json_t *row)
 {
     char cpus[CLI_AMOUNT_TEXT];
     char mem[CLI_AMOUNT_TEXT];
-    /* The definition has megabytes, as in Marathon's API. The row itself has bytes. Each
-     * container of a pod has its own numbers, so only the sum is printed. */
+    /* The definition has megabytes, as in Marathon's API. The row itself has bytes. A
+     * pod's definition has numbers only for each container. So for a pod, print the row's
+     * sum for all instances. */
     const json_t *definition = json_object_get(row, "definition");
     if (json_object_get(definition, "cpus") != NULL) {
         cli_say(s, "%-10s %s CPUs and %s for each instance", "Reserved",

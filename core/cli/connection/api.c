@@ -198,9 +198,9 @@ char *cli_encode(const char *text)
     return encode(text, "");
 }
 
-/* Answers name apps with the first slash, and people type them without it. All ids get
- * this one form, so that they can be compared. Hints that suggest a command to the user
- * skip the slash again (id + 1). */
+/* In the master's answers, an app id has a leading slash, but people type ids without it.
+ * All ids get this one form, so that they can be compared. Hints that suggest a command
+ * to the user skip the slash again (id + 1). */
 char *cli_app_id(const char *text)
 {
     size_t len = strlen(text);

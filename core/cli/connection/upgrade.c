@@ -27,8 +27,8 @@ enum {
     HEAD_MAX = 64 * 1024,
     OUT_MAX = 1024 * 1024,
     ANSWER_TIMEOUT_MS = 60000,
-    /* If a host is gone, TCP alone would keep the user's keys waiting for a quarter of an
-     * hour. */
+    /* Without this limit, TCP would retry the user's keystrokes for a quarter of an hour
+     * before it reported that the master's host is gone. */
     DEAD_AFTER_MS = 30000
 };
 

@@ -13,7 +13,8 @@
 
 /* The abilities of this driver. The agent reports them to the master. An agent with a
  * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume_program has
- * MU_CAN_ATTACH. MU_CAN_V0 makes the driver speak the v0 protocol. */
+ * MU_CAN_ATTACH. An agent with the API plugin mesos_v0 also has MU_CAN_V0, which makes
+ * the driver speak the v0 protocol. */
 #define AGENT_ABILITIES                                                                  \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
                 MU_CAN_USAGE | MU_CAN_EXECUTE | MU_CAN_GROUP | MU_CAN_RESERVE |          \

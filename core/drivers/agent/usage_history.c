@@ -11,7 +11,7 @@
 void usage_history_begin(struct usage_history *h, int64_t mono_ms)
 {
     h->read_ms = mono_ms;
-    h->has_reading = true; /* no CPU time was used yet */
+    h->has_reading = true; /* the start counts as a reading of 0 CPU time */
 }
 
 /* Make space for one more sample. The array grows gradually, because most tasks of a busy

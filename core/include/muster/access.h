@@ -28,8 +28,8 @@ enum mu_action {
     /* Allowed for every client, even without credentials. Use it for responses that
      * reveal nothing about the cluster, such as /health and the files of the web page. */
     MU_ACTION_OPEN = 1,
-    MU_ACTION_READ = 2,      /* read what no other action covers; no object */
-    MU_ACTION_CHANGE = 3,    /* change what no other action covers; no object */
+    MU_ACTION_READ = 2,      /* no object; reads that no other action covers */
+    MU_ACTION_CHANGE = 3,    /* no object; changes that no other action covers */
     MU_ACTION_VIEW_APPS = 4, /* the app's or group's id, such as "/shop/web" */
     /* The app's or group's id; also covers changes to the app's running tasks. */
     MU_ACTION_CHANGE_APPS = 5,
@@ -37,11 +37,11 @@ enum mu_action {
     MU_ACTION_VIEW_TASKS = 7,        /* the task's user */
     MU_ACTION_ACCESS_SANDBOXES = 8,  /* the task's user; files and output */
     MU_ACTION_RUN_IN_CONTAINERS = 9, /* the task's user; terminals and commands */
-    MU_ACTION_ACCESS_LOGS = 10,      /* logs of masters and agents; no object */
+    MU_ACTION_ACCESS_LOGS = 10,      /* no object; logs of masters and agents */
     MU_ACTION_VIEW_FLAGS = 11,       /* no object */
     MU_ACTION_GET_ENDPOINTS = 12,    /* the path */
-    MU_ACTION_REGISTER_AGENTS = 13,  /* agents' calls to the master; no object */
-    MU_ACTION_REGISTER_MASTERS = 14, /* calls between masters; no object */
+    MU_ACTION_REGISTER_AGENTS = 13,  /* no object; agents' calls to the master */
+    MU_ACTION_REGISTER_MASTERS = 14, /* no object; calls between masters */
     MU_ACTION_RUN_TASKS = 15,        /* the system user that the task runs as */
     /* since 0.5 */
     MU_ACTION_REGISTER_FRAMEWORKS = 16, /* the framework's role */
@@ -59,8 +59,8 @@ enum mu_action {
     MU_ACTION_VIEW_QUOTAS = 25,       /* the role */
     MU_ACTION_CHANGE_QUOTAS = 26,     /* the role */
     MU_ACTION_CHANGE_WEIGHTS = 27,    /* the role */
-    MU_ACTION_VIEW_MAINTENANCE = 28,  /* the schedule; no object */
-    MU_ACTION_VIEW_MACHINES = 29,     /* which machines are drained or down; no object */
+    MU_ACTION_VIEW_MAINTENANCE = 28,  /* no object; the schedule */
+    MU_ACTION_VIEW_MACHINES = 29,     /* no object; which machines are drained or down */
     MU_ACTION_PLAN_MAINTENANCE = 30,  /* no object */
     MU_ACTION_START_MAINTENANCE = 31, /* no object */
     MU_ACTION_STOP_MAINTENANCE = 32,  /* no object */

@@ -7,10 +7,9 @@
  * agent that has only lost its connection comes back within that time.
  *
  * But agents behind NAT, in containers or with a wrong --ip can advertise the same
- * address while both run. If the old agent still sends messages, both stay, and the
- * master ignores that they share the address from then on. If the old agent is only
- * silent, that proves nothing, because the network may be down.
- */
+ * address while both run. If the old agent still sends messages, both agents stay. From
+ * then on, the master ignores that they share the address. If the old agent is only
+ * silent, that proves nothing, because the network may be down. */
 #ifndef MU_MASTER_ADDRESSES_H
 #define MU_MASTER_ADDRESSES_H
 
@@ -24,8 +23,9 @@ void master_address_leave(struct master *m, struct master_agent *a);
 /* Find the newest agent with this host name, IP address and port. NULL: none. */
 struct master_agent *master_address_find(const struct master *m,
                                          const struct mu_agent_info *info);
-/* A new agent registers, and no agent with its host name has its address. If an agent
- * with another host name has the address, the new agent may have replaced it. */
+/* A new agent registers, and no known agent has both the same host name and the same
+ * address. If an agent with another host name has the address, the new agent may have
+ * replaced it. */
 void master_address_on_newcomer(struct master *m, const struct mu_agent_info *newcomer);
 /* A new process has registered with the address of the connected agent a. Ping agent a to
  * find out whether it still exists. */

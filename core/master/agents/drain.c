@@ -188,8 +188,9 @@ static void complete(struct master *m, struct master_agent *a)
     master_drain_store(m, a, &done, 0);
 }
 
-/* The maintenance of the agent's machine begins. The agent must shut down, because it
- * would not notice that frameworks replace its tasks. */
+/* The maintenance of the agent's machine begins. Frameworks will now replace the agent's
+ * tasks. The agent would not notice that and would keep the tasks running, so it must
+ * shut down. */
 static void take_down(struct master *m, struct master_agent *a)
 {
     if (!master_agent_is_registered(a) && a->state != AGENT_RECOVERED) {

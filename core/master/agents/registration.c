@@ -400,9 +400,9 @@ static void reconnect(struct master *m,
         master_agent_start_pings(m, a);
     }
     complete_return(m, a, msg, AGENT_ACTIVE);
-    /* A pending write may hold an older info, such as no resources while the agent's disk
-     * was full. That write will replace a->info, so compare the agent's new info with the
-     * info in the write. */
+    /* A pending write to the registry may hold outdated info. For example, the agent may
+     * have reported no resources while its disk was full. That write will replace
+     * a->info, so compare the agent's new info with the info in the write. */
     const struct mu_agent_info *next = master_commit_info(m, a);
     if (!same_info(next != NULL ? next : &a->info, msg->agent)) {
         master_commit(m, a, COMMIT_INFO, msg->agent);

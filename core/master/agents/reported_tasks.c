@@ -17,7 +17,8 @@
 #include "master/tasks/status.h"
 #include "master/tasks/tasks.h"
 
-/* A newer agent may report a state that this master does not know. Then use STAGING. */
+/* Use STAGING for a state that this master does not know. This is only a safeguard,
+ * because message_decode() refuses a message with such a state. */
 static uint32_t reported_state(const struct mu_task_record *r)
 {
     return r->state < MU_TASK_STATE_COUNT ? r->state : (uint32_t)MU_TASK_STAGING;

@@ -17,8 +17,8 @@
 /* The most operations in one RECONCILE_OPERATIONS. For each operation that names no
  * agent, the master searches all agents. */
 #define ASKED_MAX 10000u
-/* After a failover, a framework has this time to subscribe. Then the master itself
- * acknowledges the ends of its operations, as Mesos does. */
+/* If a framework is still unknown this long after a failover, the master itself
+ * acknowledges the ends of that framework's operations, as Mesos does. */
 #define ORPHAN_MS 600000u
 
 struct master_operation {
@@ -175,8 +175,8 @@ static void send_ack(struct master *m,
     master_send(m, a->peer.link, &msg);
 }
 
-/* True if this framework will never acknowledge its operations, because it was removed or
- * has not subscribed within ORPHAN_MS. */
+/* True if this framework will never acknowledge its operations, because it was removed,
+ * or because the master still does not know it ORPHAN_MS after the failover. */
 static bool is_over(const struct master *m, const struct mu_framework_id *framework)
 {
     const struct leadership *l = m->leadership;

@@ -117,10 +117,11 @@ static int check_unreserve(const struct subject *s)
                : refuse_as(s, -EACCES, "Not authorized to unreserve resources ", "");
 }
 
-/* Look for another volume with the same id and the same reservation. Both would have the
- * same directory. The role of the reservation can be a parent of the offer's role. There
- * can be many volumes, and each is compared with all others. So this function compares
- * the encoded ids and does not decode them. Equal ids have equal encodings. */
+/* Look for another volume that has the same id and is reserved for the same role, because
+ * both volumes would have the same directory. Compare the role of the reservation, which
+ * may be a parent of the offer's role. There can be many volumes, and each is compared
+ * with all others. So this function compares the encoded ids and does not decode them.
+ * Equal ids have equal encodings. */
 static bool has_same_id(const struct mu_resources *r, const struct subject *s)
 {
     static const char word[] = " volume=";

@@ -9,7 +9,8 @@
 
 #include "master/structs.h"
 
-/* Add the host's IP address to s if the container has no address of its own. */
+/* Add the host's IP address to s if s has no address and names a container that uses the
+ * host's network. */
 void master_status_locate(const struct master_task *t, struct mu_task_status *s);
 /* Add s to the history of t. It replaces the last note if that note has the same
  * state. */

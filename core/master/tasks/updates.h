@@ -24,10 +24,10 @@ void master_acknowledge_update(struct master *m,
                                const struct mu_uuid *uuid);
 /* The framework has subscribed. Repeat all updates that it has not acknowledged. */
 void master_resend_updates(struct master *m, struct master_framework *f);
-/* If an agent does not have a task, it reports the task's end only once
- * (agent_update_unkept()). The master keeps the task until the framework acknowledges
- * that update, and a drain waits for the task. So the master repeats these updates. Call
- * this regularly while agent a is active. */
+/* If an agent has refused a task or never knew it, the agent reports the task's end only
+ * once (agent_update_unkept()). The master keeps the task until the framework
+ * acknowledges that update, and a drain waits for the task. So the master repeats these
+ * updates. Call this regularly while agent a is active. */
 void master_repeat_unkept_updates(struct master *m, struct master_agent *a);
 
 #endif

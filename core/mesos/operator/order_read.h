@@ -9,8 +9,9 @@
 
 /* The call must have passed mesos_call_check(). The master validates the order later, so
  * this function refuses only calls that struct mu_order cannot represent. The error is
- * MU_E_UNSUPPORTED if Mesos would accept the call, and MU_E_INVALID or MU_E_LIMIT
- * otherwise. *out is only written on success, and the caller releases it. */
+ * MU_E_UNSUPPORTED if the call needs a feature of Mesos that Muster lacks, and
+ * MU_E_INVALID or MU_E_LIMIT if a value is missing, wrong or beyond a limit. *out is only
+ * written on success, and the caller releases it. */
 MU_NODISCARD int mesos_order_read(const Mesos__V1__Master__Call *call,
                                   struct mu_order *out,
                                   struct mu_error *err);

@@ -157,7 +157,7 @@ static bool read_form(struct operator_call *c, struct process_form *form)
 {
     struct mesos_refusal refusal;
     if (c->exchange == NULL) {
-        (void)operator_call_take(c); /* refuses a plugin's call */
+        (void)operator_call_take(c); /* a plugin cannot receive a stream: refuse */
         return false;
     }
     if (!process_form_read(c->host->http_request_of(c->exchange), form, &refusal)) {

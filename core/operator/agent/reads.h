@@ -10,8 +10,8 @@ void reads_tasks(void *arg, struct operator_call *c);
 void reads_executors(void *arg, struct operator_call *c);
 void reads_frameworks(void *arg, struct operator_call *c);
 void reads_agent(void *arg, struct operator_call *c);
-/* The next two calls answer with an empty list, because only the master keeps operations,
- * and Muster has no resource providers. */
+/* The next two calls answer with an empty list, because only the master's API shows
+ * operations, and Muster has no resource providers. */
 void reads_operations(void *arg, struct operator_call *c);
 void reads_providers(void *arg, struct operator_call *c);
 

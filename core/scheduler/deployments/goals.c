@@ -35,8 +35,9 @@ void goal_of(const struct sched_app *a, struct goal *out)
 }
 
 /* Count the instances that were launched before the deployment and that either have never
- * been up or are unreachable. A deployment cannot repair such instances. So it waits for
- * them only if it adds instances. */
+ * been up or are unreachable. A deployment cannot repair such instances, so it normally
+ * does not wait for them. The exception is a deployment that adds instances, which must
+ * wait until the full number runs. */
 static uint32_t count_earlier(const struct sched_app *a)
 {
     uint32_t n = 0;

@@ -34,8 +34,8 @@ void replacement_counts_add(struct sched_task *t)
     }
 }
 
-/* t has ended or is lost. If t counts in `under_way`, its replacement is not complete.
- * The next instance that is launched becomes the replacement. */
+/* t has ended or is lost. If t counts in `under_way`, it is part of a replacement that is
+ * not complete yet. The next instance that is launched becomes the replacement. */
 static void pass_on(struct sched_task *t)
 {
     if (t->is_replacement) {

@@ -33,8 +33,9 @@ void container_task_id(const char *instance, const char *name, struct mu_task_id
  * into id. Returns NULL if id contains no '.'. */
 const char *container_split_id(const struct mu_task_id *id, struct mu_task_id *instance);
 
-/* Return the member that holds the uuid of the update that the registry is storing for
- * the task `id`. `id` is the id of t or of one of its containers. */
+/* Return the member storing_uuid of the task `id`, which is t or one of its containers.
+ * While the registry stores an update of that task, this member holds the update's
+ * uuid. */
 struct mu_uuid *task_storing(struct sched_task *t, const struct mu_task_id *id);
 
 /* The state of the instance:

@@ -109,8 +109,9 @@ void reconcile_soon(struct scheduler *s)
 
 /* If an operator marks an agent as gone while no task of ours runs there, the master
  * sends no update. The scheduler would then wait for the volumes on that agent for ever.
- * So ask about an invented task on the agent of each home without a task. If the agent is
- * gone, the master answers TASK_GONE_BY_OPERATOR. */
+ * So for each home (homes/homes.h) that has no task, invent a task on the home's agent,
+ * and ask about that task. If the agent is gone, the master answers
+ * TASK_GONE_BY_OPERATOR. */
 static void ask_about_homes(struct scheduler *s)
 {
     struct mu_msg m;

@@ -55,7 +55,8 @@ struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char
     mu_list_init(&t->news);
     mu_list_append(&s->known, &t->known);
     t->id = mu_map_add(&s->tasks, id, t);
-    /* Queries go through this table, so it only has the apps that have tasks. */
+    /* with_tasks lists only the apps that have tasks, so that queries about tasks need
+     * not visit the other apps. */
     if (a->tasks.count == 0) {
         mu_omap_put(&s->with_tasks, a->id, a);
     }

@@ -276,8 +276,8 @@ static void push_text(
 }
 
 /* Write the fence, provided that its node still has this version. If there is an
- * unfinished series, the fence still contains ZKR_EPOCH_SERIES, and the node `series`
- * names our epoch. */
+ * unfinished series, keep ZKR_EPOCH_SERIES in the fence, and write our epoch into the
+ * node `series` instead. */
 static void take(struct mu_registry_store *s, int32_t version)
 {
     const struct zkr_ref *series = &s->recovery->series;

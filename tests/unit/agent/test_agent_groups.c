@@ -1,4 +1,5 @@
-/* Groups of tasks that the agent runs itself, and what Mesos' executors do for a task. */
+/* Groups of tasks that the agent runs itself. Also the jobs that the agent does in place
+ * of Mesos' executors, such as time limits and health checks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

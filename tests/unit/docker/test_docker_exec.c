@@ -480,7 +480,8 @@ static void a_kill_reaches_all_that_the_program_started(void **state)
     assert_int_equal(k.signalled, 0);
     assert_string_equal(k.text, "");
     assert_int_equal(waitpid(pid, &status, WNOHANG), 0);
-    /* The path of every control group contains "/". */
+    /* A process belongs to the container if the path of its control group contains the
+     * engine id. Every path contains "/", so now all processes match. */
     strcpy(tree.engine_id, "/");
     dkr_tree_kill(&f->in, &tree, on_killed, &k);
     fake_turn(&f->host);

@@ -255,7 +255,8 @@ static void its_progress_can_be_seen(void **state)
     uint64_t later = look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB");
     assert_int_not_equal(later, mark);
     assert_int_equal(look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB"), later);
-    say(call, "Pulling fs layer", 2); /* the registry may not answer */
+    /* Not unpacking: the registry may hang in this step. */
+    say(call, "Pulling fs layer", 2);
     later = look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB");
     assert_int_equal(look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB"), later);
     say(call, "Extracting", 1);

@@ -289,8 +289,9 @@ static void what_could_not_be_written_is_written_later(void **state)
     assert_file(x, "stdout", "one\ntwo\n");
 }
 
-/* One write job holds seven seconds of the log, and only the job's stdout reaches the
- * disk. */
+/* A write job has a stderr message, and a stdout message that is seven seconds newer.
+ * Only stdout reaches the disk. A new read goes back only two seconds, so it must start
+ * from the position before the job. */
 static void a_failed_stderr_is_read_again_although_stdout_was_written(void **state)
 {
     struct fixture *x = *state;

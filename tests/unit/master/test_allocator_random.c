@@ -431,8 +431,8 @@ static void run(struct sim *s)
 /* ---- the end of a simulation: no framework starves ---- */
 
 /* Activate all agents and frameworks. Remove all quotas and reservations, because they
- * can give a role more than its fair share. In that case, some frameworks of the role
- * would rightly get no offer. */
+ * can give a role more than its fair share. The allocator would then rightly prefer other
+ * roles, and some frameworks of that role might never get an offer. */
 static void calm_down(struct sim *s)
 {
     for (size_t i = 0; i < TOP_COUNT; i++) {

@@ -89,7 +89,7 @@ static void the_depth_is_limited(void **state)
     size_t begin = sizeof(data) - sizeof(inner);
     memcpy(data + begin, inner, sizeof(inner));
     for (int parents = 1; parents <= MESOS_DEPTH_MAX; parents++) {
-        /* Wrap the current id in a new id, as the parent of the new id. */
+        /* Build a new id whose field `parent` is the current id. */
         size_t len = sizeof(data) - begin;
         if (len >= 128) {
             data[--begin] = (uint8_t)(len >> 7);

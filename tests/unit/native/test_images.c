@@ -438,7 +438,7 @@ static void a_pull_that_goes_on_is_not_given_up(void **state)
     }
     mu_buf_release(&text);
     assert_int_equal(sscanf(read_text(x, "pid"), "%d", &pid), 1);
-    assert_int_equal(kill(pid, SIGKILL), 0); /* the step goes on */
+    assert_int_equal(kill(pid, SIGKILL), 0); /* ends the hang, so the script continues */
     kit_wait(x->k, &a.done);
     assert_string_equal(a.text, "");
 }

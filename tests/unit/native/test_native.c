@@ -186,7 +186,7 @@ static void output_of_a_short_flood_is_bounded_too(void **state)
     assert_int_equal(kit_destroy(k, "c1"), 0);
 }
 
-/* The task has PATH, but not HOME. */
+/* The launch specifies PATH but not HOME, so Muster sets HOME. */
 static void environment_is_what_was_given_and_home(void **state)
 {
     kit_close(*state);
@@ -378,7 +378,7 @@ static void signal_while_it_is_being_started_is_passed_on(void **state)
     struct kit *k = *state;
     struct kit_answer launched = {0};
     kit_launch_task(k, "c1", kit_task("exec sleep 1000"), &launched);
-    /* First, the plugin looks up the user. */
+    /* kit_kill() returns -ESRCH until the plugin has looked up the user. */
     while (kit_kill(k, "c1", SIGTERM) == -ESRCH) {
         test_host_turn(k->th, 1);
     }

@@ -288,7 +288,7 @@ static void channels_end_with_the_leadership(void **state)
     a->holds = true;
     connect_user(a, &awaited);
     kit_lose(a->k, "test");
-    assert_false(open.is_closed); /* no event inside the step */
+    assert_false(open.is_closed); /* on_closed() never runs inside kit_lose() */
     expect_end(a, &open, -ECONNRESET, "does not lead");
     expect_end(a, &awaited, -ECONNRESET, "does not lead");
     close_agent(a);

@@ -308,9 +308,9 @@ static void a_request_for_once_gets_a_new_connection(void **state)
     close_fixture(x);
 }
 
-/* An agent's first request can be long, and its answer lasts as long as the link. With
- * sanitizers, mallinfo2() does not see the allocations, so the check of the memory proves
- * nothing. */
+/* An agent's first request can be large, and the answer stays open until the link ends.
+ * So the client must free the request before the answer ends. With sanitizers,
+ * mallinfo2() does not see the allocations, so the check of the memory proves nothing. */
 static void an_open_answer_does_not_keep_the_request(void **state)
 {
     (void)state;

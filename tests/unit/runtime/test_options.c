@@ -497,7 +497,8 @@ static void on_shown(void *arg, const char *name, const char *value)
     }
 }
 
-/* The URL comes from the command line, and from a file with blanks around it. */
+/* The URL is given once on the command line, and once in a file. In the file, the URL has
+ * blanks around it. */
 static void an_agents_master_url_reaches_the_plugins_and_is_shown_to_nobody(void **state)
 {
     (void)state;

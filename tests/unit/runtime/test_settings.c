@@ -106,7 +106,8 @@ static const struct {
      {"LIBPROCESS_SSL_CERT_FILE=/c", "MUSTER_SSL_CERT_FILE=/d"},
      "ssl_cert_file",
      "/d"},
-    /* OpenSSL itself has a variable with this name, which means a list of CAs. */
+    /* OpenSSL itself reads SSL_CERT_FILE, as the path of a list of CAs. So this variable
+     * alone does not set the flag. */
     {OPTIONS_AGENT, {0}, {"SSL_CERT_FILE=/c"}, "ssl_cert_file", NULL},
     {OPTIONS_AGENT, {0}, {"SSL_CERT_FILE=/c", "SSL_ENABLED=true"}, "ssl_cert_file", "/c"},
     {OPTIONS_AGENT, {0}, {"MARATHON_HOSTNAME=a"}, "hostname", NULL},

@@ -28,7 +28,7 @@ static inline void put_ok(struct world *w, struct mu_app *a)
     world_settle(w);
 }
 
-/* The id of the volume that a task uses. */
+/* Return the text " volume=ID,..." that identifies the task's volume. */
 static inline const char *volume_of(struct world *w, const char *task_id)
 {
     const struct mu_resources *r = &fake_task(w, task_id)->info->resources;

@@ -178,8 +178,8 @@ static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void 
     world_close(&w);
 }
 
-/* The drain must not name the restart as its obstacle, because the restart itself waits
- * for the drained hosts. */
+/* The task on the drained host must not report that it waits for the restart, because the
+ * restart itself waits for the drained hosts. */
 static void a_drain_during_a_restart_names_the_minimum_health(void **state)
 {
     (void)state;

@@ -272,7 +272,8 @@ static void a_wiped_instance_leaves_a_dead_host(void **state)
     world_close(&w);
 }
 
-/* The scheduler has forgotten the task. Offers lack the volume until the task ends. */
+/* After the wipe, the scheduler forgets the task, but the task still runs. Offers do not
+ * contain its volume until it ends. */
 static void a_volume_that_a_wiped_task_holds_keeps_its_record(void **state)
 {
     (void)state;
@@ -375,7 +376,8 @@ static void a_lost_request_for_volumes_is_repeated(void **state)
     world_close(&w);
 }
 
-/* The agent loses its link, and with it the request for the volume and the first task. */
+/* The agent loses its connection. So it receives neither the request to create the volume
+ * nor the first task. */
 static void a_volume_that_was_never_made_is_not_awaited(void **state)
 {
     (void)state;

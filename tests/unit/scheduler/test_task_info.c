@@ -227,8 +227,8 @@ static void container_port_stands_for_a_missing_host_port(void **state)
     assert_string_equal(b.info->container.network_name, "net1");
     assert_int_equal(b.info->container.ports.count, 0);
     assert_string_equal(env(&b, "PORT0"), "80");
-    /* The task has no such port, so the scheduler chooses one above the privileged
-     * ports. */
+    /* The second mapping has neither a container port nor a host port. So the scheduler
+     * chooses a number above the privileged ports. */
     assert_string_equal(env(&b, "PORT1"), "1026");
     release(&b);
 }
@@ -343,8 +343,8 @@ static void delay_grows_and_is_forgotten(void **state)
     backoff_fail(&b, a, 1000);
     assert_int_equal(b.deadline_ms, 21000);
     assert_int_equal(backoff_left(&b, 20000), 1000);
-    /* Exactly max_launch_delay_ms has passed since the deadline, so the delay is still
-     * active. */
+    /* The backoff is forgotten when more than max_launch_delay_ms has passed since the
+     * deadline. At exactly that time, it is still active. */
     backoff_expire(&b, a, 81000);
     assert_true(b.active);
     backoff_expire(&b, a, 81001);

@@ -11,10 +11,10 @@
  * only agents that have changed. When a framework starts or resumes accepting offers, a
  * run checks all agents that have free resources.
  *
- * A framework is busy while it must answer its offers before it gets more. A busy
- * framework keeps its place in the order. The agents that it would get wait in a queue
- * until the framework is not busy any more, stops accepting offers, or has been busy for
- * too long (stalled). */
+ * A framework is busy if it has so many unanswered offers that it gets no more for now. A
+ * busy framework keeps its place in the order. The agents that it would get wait in a
+ * queue until the framework is not busy any more, stops accepting offers, or has been
+ * busy for too long (stalled). */
 #ifndef MU_MASTER_ALLOCATOR_H
 #define MU_MASTER_ALLOCATOR_H
 

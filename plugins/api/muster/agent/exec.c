@@ -21,7 +21,8 @@
 
 #define ARGS_MAX 1024
 #define SESSIONS_MAX 256
-/* The status of a program that could not run, as in shells and in Docker. */
+/* The status of a program that could not run. Docker uses the same status for its own
+ * errors. */
 #define STATUS_NOT_RUN 125
 /* The maximum number of input bytes that are buffered for the program. Further input
  * stays in the connection. */
@@ -337,7 +338,8 @@ void mst_on_exec(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     struct mst *m = arg;
     struct wanted wanted = {0};
     (void)req;
-    /* Each session is a process in a container of this host. */
+    /* Limit the number of sessions, because each one runs a process in a container of
+     * this host. */
     if (m->is_stopping || m->session_count >= SESSIONS_MAX) {
         mst_refuse(m, x, 503, "%s",
                    m->is_stopping ? "This process is stopping."

@@ -27,9 +27,9 @@ struct mst_node {
     uint64_t used_mem_bytes;
 };
 
-/* The details of a task that only the app scheduler knows. The start time is such a
- * detail, because the master keeps only the last status of each state. The result of a
- * health check replaces the master's status that had the start time. */
+/* The details of a task that only the app scheduler knows. One of them is the start time.
+ * The master keeps only the last status of each state, so it loses the first
+ * TASK_RUNNING, and with it the start time, when the result of a health check arrives. */
 struct mst_app_task {
     const char *id;
     int64_t staged_ms, started_ms, version_ms;

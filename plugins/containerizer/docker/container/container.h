@@ -36,8 +36,10 @@ struct dkr_container {
     /* Like create_body, but with a size limit for the engine's log. NULL if the task has
      * its own log settings. */
     char *bounded_body;
-    bool has_plain_log;                  /* it was created from create_body */
-    char created_id[DKR_ENGINE_ID_SIZE]; /* while engine_calls.c checks its log */
+    bool has_plain_log; /* it was created from create_body */
+    /* The engine's id of the new container, kept here while engine_calls.c checks whether
+     * the container's log has a size limit. */
+    char created_id[DKR_ENGINE_ID_SIZE];
     struct dkr_logs *logs;
 
     /* Events that the next loop iteration delivers. See driver.c. */

@@ -2,12 +2,13 @@
  * machine: events in, effects out.
  *
  * The engine creates an exec (its record of the program), starts it on a connection that
- * carries the streams, and reports its status only when asked. The engine never kills the
- * program. So the machine polls the status. Each such call is a "lookup", shortened to
- * `look` in identifiers. Lookups are rare while the connection is open, and frequent
- * after the connection has ended or when the program must end. A program that must end is
- * killed again after every lookup that still finds it. If the user of the program's
- * terminal has left, the program first gets SIGHUP and some time to save its work.
+ * carries the streams, and reports its status only when asked. So the machine polls the
+ * status. It also has to kill the program, because the engine never does. Each request
+ * for the status is a "lookup", shortened to `look` in identifiers. Lookups are rare
+ * while the connection is open, and frequent after the connection has ended or when the
+ * program must end. A program that must end is killed again after every lookup that still
+ * finds it. If the user of the program's terminal has left, the program first gets SIGHUP
+ * and some time to save its work.
  *
  * The "owner" is the code that asked for the program and gets its output and result. Each
  * event carries the time. The caller carries out the effects before the next step. */

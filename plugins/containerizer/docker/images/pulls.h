@@ -34,8 +34,8 @@ struct dkr_image_ask {
     const char *credentials_origin;
 };
 
-/* Make sure that the engine has the image. Pull it if it is missing, or always with
- * force. As with Mesos, every task may use an image that the engine has. cb runs exactly
+/* Make sure that the engine has the image. Pull it if it is missing or if ask->force is
+ * set. As with Mesos, every task may use an image that the engine has. cb runs exactly
  * once, never inside this call. */
 struct dkr_image_wait *dkr_images_ensure(struct dkr_images *images,
                                          const struct dkr_image_ask *ask,

@@ -34,8 +34,8 @@ static void start(void *arg)
     }
     st->spawn.fds = &listen_fd;
     st->spawn.fd_count = 1;
-    /* A later agent reads this file, so the file must be written before the container
-     * starts. */
+    /* After a restart, the agent reads the file "image". So this file must be written
+     * before the container starts. */
     int rc = st->image.len > 0 ? nat_state_write_image(st->state_dir, &st->image) : 0;
     st->code = rc < 0 ? mu_fail(&st->err, rc, "write '%s/image': %s", st->state_dir,
                                 mu_strerror(rc))

@@ -224,7 +224,7 @@ static int bind_fds(int source, int target, const struct nat_volume *v)
     if (!v->read_only) {
         return 0;
     }
-    /* The descriptor `to` still refers to the directory that the new mount covers. So
+    /* The descriptor `target` still refers to the directory that the new mount covers. So
      * remount by path, which leads to the mount itself. */
     path[len] = '\0';
     unsigned long flags = MS_REMOUNT | MS_BIND | MS_RDONLY | kept_flags(path);

@@ -145,8 +145,8 @@ static const struct paxos_peer *find_voter(const struct paxos *p)
 }
 
 /* Return a connected peer that is RECOVERING. Such a peer knows that a log exists. If no
- * replica votes now, the replica that voted in that log must have been lost before the
- * other replicas could read the log. */
+ * connected replica votes now, then the log had a voting replica earlier, and that
+ * replica was lost before the others could read the log from it. */
 static const struct paxos_peer *recovering(const struct paxos *p)
 {
     for (size_t i = 0; i < p->peer_count; i++) {

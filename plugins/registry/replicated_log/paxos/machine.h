@@ -139,8 +139,9 @@ struct paxos_coordinator {
     /* When the coordinator last logged that it cannot replace any member. */
     uint64_t refused_ms;
     struct { /* comparing the replicas before the quorum changes (members.c) */
-        uint64_t asked_ms, asked_committed; /* of the last question */
-        uint64_t committed; /* what was committed at the previous question */
+        /* The time and p->committed at the latest STATUS_ASK. */
+        uint64_t asked_ms, asked_committed;
+        uint64_t committed; /* p->committed at the STATUS_ASK before the latest one */
     } size;
 };
 

@@ -314,8 +314,9 @@ void paxos_step(struct paxos *p, const struct paxos_event *ev, struct paxos_effe
             tick(p);
             run_local(p);
         }
-        /* This call comes at the end of the step, because any WRITE in the step may
-         * already have sent the committed position to the other replicas. */
+        /* Send COMMITTED if the other replicas have not been told the committed position.
+         * This comes at the end of the step, because a WRITE in the step also carries
+         * that position and makes COMMITTED unnecessary. */
         coordinator_end_of_step(p);
         paxos_journal_tidy(p);
     }
