@@ -10,8 +10,8 @@
 
 #include <string.h>
 
-#define SHOWN_FOR_MS 60000u /* even a slow registry stores a task's health in this time  \
-                             */
+/* Even a slow registry stores a task's health within this time. */
+#define SHOWN_FOR_MS 60000u
 #define USER_ACTS_MS 60000u /* the longest time until a command takes effect */
 
 /* ---- a new leader ---- */
