@@ -85,7 +85,7 @@ const char *mu_strerror(int code)
 #undef MU_ERROR_TEXT
     }
     /* The error numbers of Linux are smaller than 4096. */
-    const char *text =
-        code < 0 && code > -4096 ? strerrordesc_np(-code) : NULL; /* thread safe */
+    /* strerrordesc_np() is thread safe, unlike strerror(). */
+    const char *text = code < 0 && code > -4096 ? strerrordesc_np(-code) : NULL;
     return text != NULL ? text : "unknown error";
 }

@@ -44,8 +44,8 @@ static size_t random_below(const struct zks_servers *s, size_t limit)
 /* Insert the address at a random place among those that were not tried yet. */
 static void add_to_round(struct zks_servers *s, const struct sockaddr_storage *address)
 {
-    struct sockaddr_storage *grown =
-        plug_alloc_array(s->round_count + 1, sizeof(*grown)); /* there are only a few */
+    /* There are only a few addresses, so the array grows by one at a time. */
+    struct sockaddr_storage *grown = plug_alloc_array(s->round_count + 1, sizeof(*grown));
     if (s->round_count > 0) {
         memcpy(grown, s->round, s->round_count * sizeof(*grown));
     }

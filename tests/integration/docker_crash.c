@@ -191,8 +191,8 @@ static void launch_missing(struct agent *a)
                 fprintf(stderr, "launch: %s\n", err.text);
                 abort();
             }
-        } else if (r->stage ==
-                   ENDED) { /* the agent died before the container was removed */
+        } else if (r->stage == ENDED) {
+            /* The agent died before the container was removed. */
             a->ops->destroy(kit.instance, &a->specs[i].id, on_destroyed, r);
         }
     }

@@ -42,8 +42,8 @@ static void start_registry(const char *program)
     }
     close(out[1]);
     FILE *f = fdopen(out[0], "r");
-    assert_non_null(
-        fgets(line, sizeof(line), f)); /* it prints its port when it is ready */
+    /* The server prints its port when it is ready. */
+    assert_non_null(fgets(line, sizeof(line), f));
     fclose(f);
     port = atoi(line);
     assert_true(port > 0);

@@ -334,8 +334,8 @@ void world_list(struct world *w, size_t k, bool is_listed)
 struct replay {
     struct world *w;
     size_t k, count;
-    struct rlog_survey
-        survey; /* the check of `muster log`, stricter than paxos_replay() */
+    /* The survey is the check of `muster log`, which is stricter than paxos_replay(). */
+    struct rlog_survey survey;
 };
 
 static void on_entry(void *arg, const void *data, size_t len)

@@ -109,8 +109,8 @@ struct world {
     uint32_t quorum;
     struct node nodes[NODES_MAX];
     uint64_t cut_until[NODES_MAX][NODES_MAX];
-    uint64_t known[NODES_MAX]
-                  [NODES_MAX];    /* ids of connected replicas; 0: not connected */
+    /* The ids of the connected replicas. 0: not connected. */
+    uint64_t known[NODES_MAX][NODES_MAX];
     MU_VEC(struct chosen) chosen; /* index: position - 1 */
     MU_VEC(struct token) tokens;  /* index: token - 1 */
     MU_VEC(struct reign) reigns;

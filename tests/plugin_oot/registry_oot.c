@@ -158,8 +158,8 @@ static int oot_commit(struct mu_registry_store *s,
     size_t i, size = 1;
     (void)err;
     for (i = 0; i < count; i++) {
-        size +=
-            strlen(ops[i].key) + ops[i].value_len + 32; /* room for the length as text */
+        /* The 32 bytes are for the length, written as text. */
+        size += strlen(ops[i].key) + ops[i].value_len + 32;
     }
     a->store = s;
     a->cb = cb;

@@ -85,8 +85,8 @@ static int make_sandbox(const struct sandbox_job *p,
     struct mu_strings volumes = {0};
     volumes_directories(p->work_dir, &p->resources, &volumes);
     for (size_t i = 0; rc == 0 && i < volumes.count; i++) {
-        rc =
-            make_directory(p, user, volumes.v[i], err); /* they exist: change the owner */
+        /* The directory exists already, so this call only changes its owner. */
+        rc = make_directory(p, user, volumes.v[i], err);
     }
     mu_strings_release(&volumes);
     if (rc == 0) {

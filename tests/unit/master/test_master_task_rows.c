@@ -2,8 +2,8 @@
 #include "master_kit.h"
 
 struct seen {
-    char
-        text[128]; /* the tasks in the order of their rows; completed ones end with '!' */
+    /* The tasks in the order of their rows. A completed task ends with '!'. */
+    char text[128];
 };
 
 static void on_task(void *arg, const void *data)

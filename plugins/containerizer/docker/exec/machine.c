@@ -70,7 +70,7 @@ static void why_it_ends(const struct dkr_run *r, char *out, size_t size)
     bool is_seconds = r->timeout_ms % 1000 == 0;
     if (r->is_timed_out) {
         (void)snprintf(
-            out, size, "timed out after %llu %s", /* fits */
+            out, size, "timed out after %llu %s",
             (unsigned long long)(is_seconds ? r->timeout_ms / 1000 : r->timeout_ms),
             is_seconds ? "s" : "ms");
     } else {

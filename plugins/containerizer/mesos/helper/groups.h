@@ -32,10 +32,10 @@ short nat_oom_poll_events(const struct nat_spec *spec);
 /* Call this function when poll() has reported an event on oom_fd. Returns true if there
  * was an OOM. */
 bool nat_oom_happened(const struct nat_spec *spec, int oom_fd);
-uint64_t nat_oom_kills(const struct nat_spec *spec);        /* by the kernel, so far */
+uint64_t nat_oom_kills(const struct nat_spec *spec);        /* by the OOM killer */
 uint64_t nat_memory_max_bytes(const struct nat_spec *spec); /* 0: not known */
-uint64_t
-nat_memory_limit_bytes(const struct nat_spec *spec); /* the present one; 0: none */
+/* Return the current memory limit, or 0 if there is none. */
+uint64_t nat_memory_limit_bytes(const struct nat_spec *spec);
 
 /* Send a signal to every process in the groups and in the groups below them. Returns the
  * number of processes found. */

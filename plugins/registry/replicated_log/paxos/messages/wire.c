@@ -197,8 +197,8 @@ static void add(struct paxos_message *m, const struct paxos_record *record)
      * two. */
     if ((m->count & (m->count - 1)) == 0) {
         size_t cap = m->count == 0 ? 1 : 2 * m->count;
-        struct paxos_record *grown =
-            plug_alloc(cap * sizeof(*grown)); /* zeroed, unlike realloc's */
+        /* Unlike realloc(), plug_alloc() returns zeroed memory. */
+        struct paxos_record *grown = plug_alloc(cap * sizeof(*grown));
         if (m->count > 0) {
             memcpy(grown, m->records, m->count * sizeof(*grown));
         }

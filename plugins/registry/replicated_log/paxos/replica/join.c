@@ -108,8 +108,8 @@ static void collect(struct paxos *p, struct paxos_members *set)
     (void)paxos_members_add(set, p->id, p->address); /* the set was empty */
     for (size_t i = 0; i < p->peer_count; i++) {
         const struct paxos_peer *peer = &p->peers[i];
-        if (peer_status_is_fresh(
-                p, peer)) { /* decide() has counted them, so they fit into the set */
+        /* decide() has counted these replicas, so they fit into the set. */
+        if (peer_status_is_fresh(p, peer)) {
             (void)paxos_members_add(set, peer->id, peer->address);
         }
     }
