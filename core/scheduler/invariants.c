@@ -170,6 +170,9 @@ static void note_stored(const struct scheduler *s, struct mu_map *out)
         }
     }
     note_items(&s->store.again, out);
+    if (s->store.batch_waits_for != NULL) {
+        note_items(&s->store.batch, out);
+    }
 }
 
 static int check_task(const struct scheduler *s,

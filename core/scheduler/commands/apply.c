@@ -15,7 +15,6 @@
 #include "scheduler/launch/queue.h"
 #include "scheduler/machine.h"
 #include "scheduler/states.h"
-#include "scheduler/store/batch.h"
 #include "scheduler/tasks/kills.h"
 #include "scheduler/tasks/tasks.h"
 
@@ -140,10 +139,6 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
         struct sched_task *t = task_get(s, p->kills.v[i].s);
         if (t != NULL) {
             task_kill(s, t, true);
-            /* The registry may have stored an update of the task since the command began.
-             * The record from that update does not mark the task as being killed, so
-             * write the record again. */
-            store_task(s, t, false);
         }
     }
     if (p->changes_tree) {

@@ -154,7 +154,7 @@ commit_or_apply(struct scheduler *s, struct proposal *p, struct record_list *rec
         s->commands.in_flight = true;
         mark_cancelled(s, p, true);
         mark_given_up(s, p, true);
-        store_commit(s, records)->proposal = p;
+        store_commit_proposal(s, p, records);
     } else {
         /* There is nothing to store, so do not wait. */
         proposal_apply(s, p);

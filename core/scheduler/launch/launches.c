@@ -92,7 +92,7 @@ void launch_begin(struct scheduler *s, struct launch *l)
     }
     record_new_homes(s, l, &records);
     l->revives = s->demand.revives;
-    store_commit(s, &records)->launch = l;
+    store_commit_launch(s, l, &records);
     s->launches.in_flight++;
 }
 

@@ -142,6 +142,7 @@ void answers_forget(struct scheduler *s)
         proposal_free(op->proposal);
         free(op);
     }
+    s->store.batch_waits_for = NULL;
     store_items_release(&s->store.batch);
     store_items_release(&s->store.again);
 }

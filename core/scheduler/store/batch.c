@@ -16,7 +16,7 @@ static struct store_item *add(struct store_items *items, uint32_t kind)
     return i;
 }
 
-/* The item of t in this batch. A task has one item per step, unless several updates must
+/* The item of t in this batch. A task has one item per batch, unless several updates must
  * be acknowledged. */
 static struct store_item *task_item(struct scheduler *s, struct sched_task *t, bool ack)
 {
@@ -33,7 +33,7 @@ static struct store_item *task_item(struct scheduler *s, struct sched_task *t, b
 void store_task(struct scheduler *s, struct sched_task *t, bool kill)
 {
     struct store_item *i = task_item(s, t, false);
-    /* The item may already ask for KILL, because of an earlier change in this step. */
+    /* The item may already ask for KILL, because of an earlier change in this batch. */
     i->kill = i->kill || kill;
 }
 

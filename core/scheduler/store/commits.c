@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/vec.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/deployments/deployments.h"
@@ -126,7 +127,7 @@ void store_record_ended_homes(const struct scheduler *s,
     record_ended_homes(s, &s->store.batch, app_id, out);
 }
 
-struct store_op *store_commit(struct scheduler *s, struct record_list *records)
+static struct store_op *commit(struct scheduler *s, struct record_list *records)
 {
     struct store_op *op = MU_NEW(struct store_op);
     op->token = s->store.next_token++;
@@ -145,9 +146,45 @@ struct store_op *store_commit(struct scheduler *s, struct record_list *records)
     return op;
 }
 
+void store_commit_launch(struct scheduler *s,
+                         struct launch *l,
+                         struct record_list *records)
+{
+    commit(s, records)->launch = l;
+}
+
+/* Could a batch overwrite one of these records? */
+static bool may_be_overwritten(const struct record_list *records)
+{
+    for (size_t i = 0; i < records->count; i++) {
+        uint32_t kind = records->v[i].kind;
+        if (kind == SCHED_REC_TASK || kind == SCHED_REC_HOME || kind == SCHED_REC_DELAY) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void store_commit_proposal(struct scheduler *s,
+                           struct proposal *p,
+                           struct record_list *records)
+{
+    MU_PRE(s->store.batch_waits_for == NULL); /* commands run one after the other */
+    if (!may_be_overwritten(records)) {
+        commit(s, records)->proposal = p;
+        return;
+    }
+    /* The batch may have waited for the previous command. Send the batch first, or a long
+     * queue of commands would hold it back again and again. */
+    store_flush(s);
+    struct store_op *op = commit(s, records);
+    op->proposal = p;
+    s->store.batch_waits_for = op;
+}
+
 void store_flush(struct scheduler *s)
 {
-    if (s->store.batch.count == 0) {
+    if (s->store.batch.count == 0 || s->store.batch_waits_for != NULL) {
         return;
     }
     struct record_list records = {0};
@@ -161,7 +198,7 @@ void store_flush(struct scheduler *s)
             t->in_batch = 0;
         }
     }
-    store_commit(s, &records)->items = s->store.batch;
+    commit(s, &records)->items = s->store.batch;
     s->store.batch = (struct store_items){0};
 }
 
@@ -306,6 +343,9 @@ struct store_op *store_take_answered(struct scheduler *s, uint64_t token)
     if (op != NULL) {
         mu_list_remove(&op->link);
         end_slowness(s, op);
+    }
+    if (op == s->store.batch_waits_for) {
+        s->store.batch_waits_for = NULL;
     }
     return op;
 }

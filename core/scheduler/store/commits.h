@@ -1,7 +1,12 @@
 /* Commits to the registry. answers.h handles the registry's answers.
  *
  * The change of a command is one commit, and each launch is one commit. All other changes
- * of a step go into one more commit, which is repeated until it succeeds. */
+ * of a step go into one more commit, the batch, which is repeated until it succeeds.
+ *
+ * The batch builds its records from memory, and a command changes memory only when the
+ * registry has stored the command. A batch that is sent in between could overwrite a
+ * record of the command with the old state. So the batch waits for the answer to a
+ * command that writes the record of a task, a home or a launch delay. */
 #ifndef MU_SCHEDULER_STORE_COMMITS_H
 #define MU_SCHEDULER_STORE_COMMITS_H
 
@@ -32,23 +37,30 @@ struct store {
     struct mu_list ops;       /* struct store_op, in the order sent */
     struct store_items batch; /* to be committed at the end of this step */
     struct store_items again; /* failed; they wait for retry_timer */
+    /* The commit of a command. The batch is not sent until the registry has answered this
+     * commit. NULL: the batch does not wait. */
+    const struct store_op *batch_waits_for;
     struct sched_timer retry_timer;
     /* Fires when it is time to log that the registry is slow. */
     struct sched_timer slow_timer;
     uint64_t slow_pause_ms; /* pause before the next log line; 0: none logged yet */
 };
 
-/* Send records as one commit and empty the list. The caller sets the launch or the
- * proposal of the returned op. That launch or proposal then receives the registry's
- * answer. */
-struct store_op *store_commit(struct scheduler *s, struct record_list *records);
+/* These two functions send records as one commit and empty the list. The commit takes
+ * over l or p, which later receives the registry's answer. */
+void store_commit_launch(struct scheduler *s,
+                         struct launch *l,
+                         struct record_list *records);
+void store_commit_proposal(struct scheduler *s,
+                           struct proposal *p,
+                           struct record_list *records);
 /* Add to `out` a record for each of the app's homes (homes/homes.h) that was given up or
  * forgotten. Homes for which the registry has already confirmed this change are left
  * out. */
 void store_record_ended_homes(const struct scheduler *s,
                               const char *app_id,
                               struct record_list *out);
-/* Commit the batch. Called at the end of a step. */
+/* Commit the batch, unless it must wait for a command. Called at the end of a step. */
 void store_flush(struct scheduler *s);
 /* Does the scheduler wait for the answer to this commit? If not, the commit belongs to an
  * earlier leadership. */
