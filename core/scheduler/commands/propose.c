@@ -114,7 +114,9 @@ static void propose_kill(struct scheduler *s, struct proposal *p)
                 mu_strings_add(&p->given_up, h->key);
             }
         }
-        if (is_visible(t) && t->kill == KILL_NONE) {
+        /* KILL_DECIDED is not durable yet, and the next leader may decide differently. So
+         * the command stores the kill in that case too. */
+        if (is_visible(t) && t->kill != KILL_STORED) {
             MU_VEC_PUSH(&p->kills, task_id_of(t));
         }
     }

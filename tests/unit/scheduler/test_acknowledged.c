@@ -102,6 +102,24 @@ static void a_kill_survives_an_update_of_its_task(void **state)
     }
 }
 
+/* The scheduler kills a task that does not start in time. The next leader would not
+ * repeat that decision, because the task has started meanwhile. */
+static void a_kill_is_stored_even_if_the_scheduler_has_decided_the_same(void **state)
+{
+    (void)state;
+    struct scene sc;
+    open_scene(&sc);
+    world_advance(&sc.w, sc.w.cfg.launch_timeout_ms);
+    world_commit_one(&sc.w, -EIO);
+    uint64_t c = begin_kill(&sc.w, sc.task, false);
+    world_commit_one(&sc.w, 0);
+    assert_ok(&sc.w, c);
+    report(&sc, MU_TASK_RUNNING);
+    fail_over(&sc.w);
+    assert_null(fake_task(&sc.w, sc.task));
+    world_close(&sc.w);
+}
+
 static void a_wipe_survives_the_retry_of_an_earlier_commit(void **state)
 {
     (void)state;
@@ -180,6 +198,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wipe_survives_an_update_of_its_home),
         cmocka_unit_test(a_kill_survives_an_update_of_its_task),
+        cmocka_unit_test(a_kill_is_stored_even_if_the_scheduler_has_decided_the_same),
         cmocka_unit_test(a_wipe_survives_the_retry_of_an_earlier_commit),
         cmocka_unit_test(a_wipe_that_failed_is_not_stored_with_an_update),
         cmocka_unit_test(a_queue_of_kills_does_not_hold_back_an_update),
