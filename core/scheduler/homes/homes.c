@@ -135,14 +135,23 @@ void homes_connect(struct scheduler *s)
     for (size_t i = 0; i < s->homes.tenants.count; i++) {
         struct sched_task *t = mu_map_get(&s->tasks, s->homes.tenants.v[i].key);
         struct sched_home *h = home_get(s, s->homes.tenants.v[i].value);
-        if (t != NULL && h != NULL && h->task == NULL) {
-            t->home = h;
-            h->task = t;
-            /* An earlier leader has launched the task, so an offer must have contained
-             * the home. */
-            if (h->state == HOME_ASKED) {
-                home_move(s, h, HOME_MADE);
+        if (t == NULL || h == NULL) {
+            continue;
+        }
+        /* Two tasks name the same home if the registry has stored a launch before the end
+         * of the home's previous task. The home belongs to the later task. */
+        if (h->task != NULL) {
+            if (h->task->staged_ms >= t->staged_ms) {
+                continue;
             }
+            h->task->home = NULL;
+        }
+        t->home = h;
+        h->task = t;
+        /* An earlier leader has launched the task, so an offer must have contained the
+         * home. */
+        if (h->state == HOME_ASKED) {
+            home_move(s, h, HOME_MADE);
         }
     }
     mu_pairs_release(&s->homes.tenants);

@@ -178,6 +178,31 @@ static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void 
     world_close(&w);
 }
 
+/* If the task that has ended got the home, a wipe of the running task would keep the
+ * data. */
+static void a_new_leader_gives_a_home_to_the_later_of_two_tasks(void **state)
+{
+    (void)state;
+    struct world w;
+    char volume[300];
+    world_open(&w);
+    put_ok(&w, resident_app(1));
+    snprintf(volume, sizeof(volume), "%s", volume_of(&w, fake_nth(&w, "/db", 0)));
+    w.hold_commits = w.offer_nothing = true;
+    fake_update(&w, fake_nth(&w, "/db", 0), MU_TASK_KILLED);
+    world_run(&w);
+    world_commit_one(&w, -EIO); /* the end of the task */
+    offer_again(&w);
+    world_commit_one(&w, 0); /* the launch */
+    world_run(&w);
+    world_crash(&w);
+    w.hold_commits = false;
+    world_advance(&w, MINUTE_MS);
+    wipe(&w, fake_nth(&w, "/db", 0));
+    assert_volume_is_replaced(&w, volume);
+    world_close(&w);
+}
+
 /* The task on the drained host must not report that it waits for the restart, because the
  * restart itself waits for the drained hosts. */
 static void a_drain_during_a_restart_names_the_minimum_health(void **state)
@@ -259,6 +284,7 @@ int main(void)
         cmocka_unit_test(a_launch_does_not_undo_a_wipe),
         cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
         cmocka_unit_test(a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces),
+        cmocka_unit_test(a_new_leader_gives_a_home_to_the_later_of_two_tasks),
         cmocka_unit_test(a_drain_during_a_restart_names_the_minimum_health),
         cmocka_unit_test(homes_of_one_step_obey_the_constraints),
         cmocka_unit_test(a_task_in_a_home_counts_once_for_the_constraints),
