@@ -433,7 +433,7 @@ static void make_scheduler(struct roles *r)
         .principal = r->drivers.remote != NULL
                          ? text_flag(f, "mesos_authentication_principal")
                          : NULL,
-        .has_own_checks = r->drivers.remote != NULL,
+        .has_remote_master = r->drivers.remote != NULL,
         .seed = r->host->random(r->host),
         .failover_timeout_ms = ms_flag(f, "failover_timeout") * 1000,
         .decline_ms = ms_flag(f, "decline_offer_duration"),

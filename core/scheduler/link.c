@@ -44,7 +44,7 @@ static void send_info(struct scheduler *s, enum mu_msg_type type)
          * an agent is disconnected. MOVES: this scheduler itself moves its tasks off an
          * agent that is drained (moves/leaving.h). */
         .capabilities = MU_CAP_PARTITION_AWARE | MU_CAP_TASK_KILLING_STATE |
-                        MU_CAP_MOVES | (s->cfg.has_own_checks ? MU_CAP_MUSTER : 0u) |
+                        MU_CAP_MOVES | (s->cfg.has_remote_master ? MU_CAP_MUSTER : 0u) |
                         (has_many_roles ? MU_CAP_MULTI_ROLE : 0u),
     };
     if (has_many_roles) {

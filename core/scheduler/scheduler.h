@@ -29,9 +29,12 @@ struct scheduler_config {
     /* The network of native containers in the mode container/bridge. NULL: the agent's
      * default. */
     const char *bridge_name;
-    /* The driver runs the checks of tasks itself, instead of the agents. The machine
-     * requests the checks with the message SET_CHECKS. */
-    bool has_own_checks;
+    /* The master runs in another process, and may be a Mesos master. In that case:
+     * - The driver runs the checks of tasks itself, instead of the agents. The machine
+     *   requests the checks with the message SET_CHECKS.
+     * - The framework announces MU_CAP_MUSTER when it subscribes.
+     * - Apps with persistent volumes need a role other than "*". */
+    bool has_remote_master;
     uint64_t seed;
     /* Most of the following members come from command-line flags.
      * core/flags/options_table.c explains them and holds their defaults. */

@@ -68,12 +68,12 @@ static int check_constraints(const struct mu_app *app, struct outcome *o)
 
 /* Persistent volumes need reserved resources, and nothing can be reserved for the role
  * "*". A Muster master in the same process lets the framework add a second role (link.c).
- * A master in another process (indicated by cfg.has_own_checks) may be a Mesos master, so
- * the configured role must not be "*" in that case. */
+ * A master in another process may be a Mesos master, so the configured role must not be
+ * "*" in that case. */
 static int
 check_role(const struct scheduler *s, const struct mu_app *app, struct outcome *o)
 {
-    bool has_role = !s->cfg.has_own_checks || strcmp(s->cfg.role, "*") != 0;
+    bool has_role = !s->cfg.has_remote_master || strcmp(s->cfg.role, "*") != 0;
     if (app->disk_count == 0 || has_role) {
         return 0;
     }

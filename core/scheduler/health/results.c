@@ -100,7 +100,7 @@ static bool compare(struct scheduler *s,
     return stores;
 }
 
-/* With cfg.has_own_checks, the driver runs the checks instead of the agent. Keep the
+/* With a remote master, the driver runs the checks instead of the agent. Keep the
  * results that an earlier leader stored, so that the instance stays healthy until new
  * results arrive. Add an empty result for each other check, so that deployments wait for
  * that check. */
@@ -124,7 +124,7 @@ bool results_take(struct scheduler *s,
     if (t->state != MU_TASK_RUNNING || (is_known && !fits(t, results))) {
         return false;
     }
-    if (!is_known && s->cfg.has_own_checks && t->def->checks.count > 0 &&
+    if (!is_known && s->cfg.has_remote_master && t->def->checks.count > 0 &&
         t->def->version_ms == t->version_ms) {
         await_own_checks(t);
         return false;

@@ -332,7 +332,7 @@ static void without_results_a_deployment_waits_for_own_checks(void **state)
     (void)state;
     world_create(&w);
     scheduler_destroy(w.s);
-    w.cfg.has_own_checks = true;
+    w.cfg.has_remote_master = true;
     w.s = scheduler_create(&w.cfg);
     w.agents[0].is_old = w.agents[1].is_old = true; /* old agents report no results */
     world_start(&w);
