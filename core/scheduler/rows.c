@@ -35,7 +35,7 @@ const char *row_condition(const struct sched_task *t)
 static const char *health_waiting_for(const struct sched_task *t)
 {
     if (t->is_unchecked) {
-        return "an upgrade of its agent, whose version runs no checks";
+        return "an upgrade of its agent, which is too old to run checks";
     }
     /* replacements.c limits how many instances are replaced at a time. */
     if (t->is_failing) {
@@ -61,13 +61,13 @@ static const char *task_waiting_for(const struct sched_task *t)
 {
     /* Name only the first obstacle. Later obstacles do not matter yet. */
     if (t->kill == KILL_DECIDED) {
-        return "the registry to store that it is to end";
+        return "the registry to store the decision to kill it";
     }
     if (t->kill != KILL_NONE) {
-        return "its agent to report its end";
+        return "its agent to confirm that it has ended";
     }
     if (!t->confirmed) {
-        return "its agent, not heard of since the last failover";
+        return "its agent to report its state after the failover";
     }
     if (is_storing(t)) {
         return "the registry to store its last update";

@@ -361,7 +361,7 @@ self_waiting_for(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
     /* Name only the first obstacle. Later obstacles do not matter yet. */
     uint64_t slow_ms = store_slow_ms(s, now_ms);
     if (s->state == SCHED_STOPPED) {
-        (void)mu_buf_puts(out, "an election: this master stands by");
+        (void)mu_buf_puts(out, "leadership: this master is on standby");
     } else if (s->state == SCHED_LOADING) {
         (void)mu_buf_puts(out, "the registry to load the apps");
         store_explain(s, out);
@@ -372,7 +372,7 @@ self_waiting_for(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
     } else if (s->link != LINK_SUBSCRIBED) {
         (void)mu_buf_puts(out, "a connection to a master");
     } else if (s->unheard_count > 0) {
-        (void)mu_buf_printf(out, "news of %zu tasks since the last failover",
+        (void)mu_buf_printf(out, "the status of %zu tasks after the failover",
                             s->unheard_count);
     }
 }

@@ -68,13 +68,13 @@ static void put_starting(const struct sched_app *a, uint64_t now_ms, struct mu_b
         return;
     }
     (void)mu_buf_printf(
-        out, ", %" PRIu32 " starting, the first for %" PRIu64 " s: the agent on %s ",
+        out, ", %" PRIu32 " starting, the longest for %" PRIu64 " s: the agent on %s ",
         late.count, seconds_since(late.since_ms, now_ms), late.first->host->name);
     /* If the agent has not reported its progress, list the usual steps of a launch. */
     if (late.first->doing != NULL) {
         (void)mu_buf_printf(out, "is %s", late.first->doing);
     } else {
-        (void)mu_buf_puts(out, "loads its files or its image, or starts it");
+        (void)mu_buf_puts(out, "is fetching its files, pulling its image or starting it");
     }
 }
 
@@ -87,8 +87,8 @@ put_unreachable(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
     }
     (void)mu_buf_printf(
         out,
-        ", %" PRIu32 " unreachable, the first for %" PRIu64 " s: the agent "
-        "on %s is away",
+        ", %" PRIu32 " unreachable, the longest for %" PRIu64 " s: the agent "
+        "on %s cannot be reached",
         late.count, seconds_since(late.since_ms, now_ms), late.first->host->name);
     /* A deleted app has no definition, so use the definition that the task was launched
      * from. */
@@ -100,7 +100,7 @@ put_unreachable(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
     /* This is the time at which on_unreachable_timer() in timeouts.c lets the app replace
      * the task. */
     uint64_t at_ms = later_ms(late.since_ms, def->unreachable.inactive_after_ms);
-    (void)mu_buf_printf(out, ", and it is replaced in %" PRIu64 " s",
+    (void)mu_buf_printf(out, ", and the task will be replaced in %" PRIu64 " s",
                         seconds_since(now_ms, at_ms));
 }
 
@@ -211,8 +211,8 @@ void waiting_put_launch(const struct scheduler *s,
     } else if (without_offers_ms(s, now_ms) > 0) {
         (void)mu_buf_printf(out,
                             "no offer for %" PRIu64
-                            " s: the agents have nothing free, other frameworks keep "
-                            "their offers, or the agents take no tasks ('muster node "
+                            " s: the agents have no free resources, other frameworks "
+                            "hold the offers, or the agents take no tasks ('muster node "
                             "list' and GET /health on an agent say why)",
                             without_offers_ms(s, now_ms) / 1000);
     } else {
@@ -243,11 +243,11 @@ static void app_waiting_for(const struct scheduler *s,
         if (late.first != NULL) {
             bool is_away = late.first->state == MU_TASK_UNREACHABLE;
             (void)mu_buf_printf(out, " (the oldest on %s%s)", late.first->host->name,
-                                is_away ? ", whose agent is away" : "");
+                                is_away ? ", whose agent is unreachable" : "");
         }
     }
     if (unsure > 0) {
-        (void)mu_buf_printf(out, ", %" PRIu32 " not heard of since the last failover",
+        (void)mu_buf_printf(out, ", %" PRIu32 " with no status since the last failover",
                             unsure);
     }
     waiting_put_on_its_way(a, now_ms, out);

@@ -43,7 +43,7 @@ static int check_version(const struct sched_app *a,
     }
     if (version->version_ms >= a->def->version_ms) {
         return mu_fail(&o->err, MU_E_INVALID,
-                       "version %s is not older than the present version, %s", text,
+                       "version %s is not older than the current version, %s", text,
                        present);
     }
     if (before != NULL && before->version_ms == version->version_ms) {

@@ -33,12 +33,13 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     if (s->state != SCHED_READY) {
         bool stopped = s->state == SCHED_STOPPED;
         reply_error(s, token, stopped ? MU_E_NOT_LEADER : MU_E_UNAVAILABLE,
-                    stopped ? "this scheduler does not lead"
+                    stopped ? "this scheduler is not the leader"
                             : "the scheduler is still loading its apps");
         return;
     }
     if (s->commands.count >= COMMANDS_MAX) {
-        reply_error(s, token, MU_E_UNAVAILABLE, "too many changes are waiting");
+        reply_error(s, token, MU_E_UNAVAILABLE,
+                    "too many changes are queued; try again later");
         return;
     }
     /* The request is only valid during this call, and the command may have to wait. So

@@ -77,7 +77,8 @@ static void tell_limit(struct scheduler *s, struct sched_app *a)
     if (r->failing > 0 && is_full(r) && !r->is_told) {
         r->is_told = true;
         emit_log(s, MU_WARN,
-                 "unhealthy tasks wait until others are replaced: app=%s waiting=%u "
+                 "replacement of unhealthy tasks is delayed, because the limit is "
+                 "reached: app=%s waiting=%u "
                  "at_once=%u",
                  a->id, r->failing, at_once(r->instances));
     }

@@ -75,8 +75,8 @@ void home_give_up(struct scheduler *s, struct sched_home *h)
     if (h->state == HOME_GIVEN_UP) {
         return;
     }
-    emit_log(s, MU_INFO, "volumes are given up: app=%s host=%s home=%s", h->app_id,
-             h->host, h->id.s);
+    emit_log(s, MU_INFO, "persistent volumes will be destroyed: app=%s host=%s home=%s",
+             h->app_id, h->host, h->id.s);
     home_move(s, h, HOME_GIVEN_UP);
     h->is_wanted = false;
     h->asked_ms = s->now.mono_ms;
@@ -109,7 +109,9 @@ void homes_lose_agent(struct scheduler *s, const struct mu_agent_id *agent_id)
         if (h->task != NULL || strcmp(h->agent_id.s, gone.s) != 0) {
             continue;
         }
-        emit_log(s, MU_WARN, "volumes are lost with their agent: app=%s host=%s home=%s",
+        emit_log(s, MU_WARN,
+                 "persistent volumes are lost, because their agent is gone: app=%s "
+                 "host=%s home=%s",
                  h->app_id, h->host, h->id.s);
         struct sched_app *a = app_get(s, h->app_id);
         home_forget(s, h);
@@ -137,10 +139,10 @@ void homes_on_timer(struct scheduler *s)
              * timeout. */
             h->asked_ms = s->now.mono_ms;
         } else {
-            emit_log(
-                s, MU_WARN,
-                "volumes were not made in time, trying another offer: app=%s host=%s",
-                h->app_id, h->host);
+            emit_log(s, MU_WARN,
+                     "persistent volumes were not created in time, trying another offer: "
+                     "app=%s host=%s",
+                     h->app_id, h->host);
             home_give_up(s, h);
             if (a != NULL) {
                 app_mark_dirty(s, a);
@@ -289,7 +291,7 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
     }
     bool is_used = m.operation_count > 0;
     if (is_used) {
-        emit_log(s, MU_INFO, "destroying volumes: host=%s offer=%s",
+        emit_log(s, MU_INFO, "destroying persistent volumes: host=%s offer=%s",
                  o->hostname != NULL ? o->hostname : "", o->id.s);
         mu_msg_add_offer_id(&m, &o->id);
         emit_send(s, &m); /* refuse_ms is 0, so the master offers the rest again */

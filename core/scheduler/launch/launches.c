@@ -183,7 +183,7 @@ static void send_accept(struct scheduler *s, struct launch *l)
     /* If no task is left, ACCEPT has the same effect as DECLINE. */
     m.refuse_ms = wants_rest(s, l) ? 0 : s->cfg.decline_ms;
     if (l->homes.count > 0) {
-        emit_log(s, MU_INFO, "making volumes for instances: instances=%zu offer=%s",
+        emit_log(s, MU_INFO, "creating persistent volumes: instances=%zu offer=%s",
                  l->homes.count, l->offer_id.s);
     }
     if (l->items.count > 0) {

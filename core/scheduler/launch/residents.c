@@ -91,7 +91,7 @@ enum resident_answer resident_match(struct scheduler *s,
     if (wanted >= g.count) {
         out->reason = MATCH_RESERVATION;
         (void)snprintf(out->text, sizeof(out->text),
-                       "its volumes are on %.60s, and %.60s was offered",
+                       "its volumes are on %.60s, the offer is for %.60s",
                        waiting != NULL ? waiting->host : "another host", in->place.host);
         return RESIDENT_REFUSED;
     }

@@ -206,15 +206,15 @@ static bool match_abilities(const struct match_request *in, struct match_result 
         const char *what, *why;
     } needs[] = {
         {MU_CAN_SECRETS, has_secrets(in->app), "secrets", "has no --secrets_dir"},
-        {MU_CAN_LIMIT, has_limits(in->app), "resource limits", "does not know them"},
+        {MU_CAN_LIMIT, has_limits(in->app), "resource limits", "does not support them"},
         {MU_CAN_GROUP, in->app->pod != NULL, "pods", "cannot run them"},
         {MU_CAN_RESERVE, in->app->disk_count > 0, "persistent volumes",
-         "cannot keep them"},
+         "does not support them"},
         {MU_CAN_ATTACH, in->app->externals.count > 0, "external volumes",
          "has no --volume_program"},
         /* A Mesos agent reports no abilities at all, but it supports networks. */
         {MU_CAN_NETWORK, has_native_network(in->app) && in->abilities != 0,
-         "container networks", "does not know them"},
+         "container networks", "does not support them"},
     };
     for (size_t i = 0; i < sizeof(needs) / sizeof(needs[0]); i++) {
         if (needs[i].is_needed && (in->abilities & needs[i].ability) == 0) {
@@ -277,7 +277,8 @@ void match_offer(const struct match_request *in,
     roles_of(in, &roles);
     if (!has_role(in->free, &roles)) {
         char text[160];
-        (void)snprintf(text, sizeof(text), "role: %s offered nothing of an accepted role",
+        (void)snprintf(text, sizeof(text),
+                       "role: %s offered no resources with a role that the app accepts",
                        in->place.host);
         refuse(out, MATCH_ROLE, text);
     } else {

@@ -69,7 +69,7 @@ bool moves_explain(const struct scheduler *s,
          * because the new task would need the same host. */
         explain_resident(&p, out);
     } else if (g.mode == GOAL_RESTART) {
-        (void)mu_buf_puts(out, "the running deployment of its app, which replaces it");
+        (void)mu_buf_puts(out, "its app's running deployment to replace it");
     } else if (p.is_forbidden) {
         (void)mu_buf_puts(out, FORBIDDEN);
     } else if (is_coming) {
@@ -81,7 +81,8 @@ bool moves_explain(const struct scheduler *s,
                             p.up, p.up == 1 ? "instance" : "instances",
                             p.up == 1 ? "is" : "are", p.min_up);
     } else {
-        (void)mu_buf_puts(out, "its turn, because instances leave one after the other");
+        (void)mu_buf_puts(
+            out, "its turn, because the app's instances are moved one at a time");
     }
     return true;
 }

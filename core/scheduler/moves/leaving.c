@@ -94,8 +94,8 @@ static void set_due(struct scheduler *s, struct leaving_agent *l, bool due)
     l->is_due = due;
     size_t count = mark_tasks(s, &l->id, due);
     emit_log(s, MU_INFO,
-             due ? "tasks leave their agent: agent=%s tasks=%zu"
-                 : "tasks may stay on their agent: agent=%s tasks=%zu",
+             due ? "moving tasks off an agent: agent=%s tasks=%zu"
+                 : "stopped moving tasks off an agent: agent=%s tasks=%zu",
              l->id.s, count);
 }
 

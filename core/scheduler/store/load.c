@@ -311,7 +311,7 @@ static void resume_deployments(struct scheduler *s)
         see_version(s, d->version_ms);
         if (!is_sound(s, d)) {
             emit_log(s, MU_ERROR,
-                     "deployment dropped, because its records do not fit together: "
+                     "deployment dropped, because its stored records are inconsistent: "
                      "deployment=%s",
                      d->id.s);
             /* Remove the record too. Otherwise every new leader would find it again. */

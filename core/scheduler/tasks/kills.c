@@ -13,7 +13,7 @@
 
 void task_forget(struct scheduler *s, struct sched_task *t)
 {
-    emit_log(s, MU_INFO, "task given up, because its agent is unreachable: task=%s",
+    emit_log(s, MU_INFO, "forgetting a task, because its agent is unreachable: task=%s",
              t->id);
     task_end(s, t, t->state);
     store_task(s, t, false);

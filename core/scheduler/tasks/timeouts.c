@@ -23,13 +23,12 @@ static void give_up_launch(struct scheduler *s, struct sched_task *t)
     uint64_t waited_s = (s->now.mono_ms - launch_time_start(t)) / 1000;
     mu_auto_free char *why =
         t->doing != NULL
-            ? mu_xasprintf(
-                  "The task was given up, because its launch has made no progress "
-                  "for %" PRIu64 " s. Its agent was %s",
-                  waited_s, t->doing)
-            : mu_xasprintf(
-                  "The task was given up, because it did not start within %" PRIu64 " s",
-                  waited_s);
+            ? mu_xasprintf("The task was killed, because its launch has made no progress "
+                           "for %" PRIu64 " s. Its agent was %s",
+                           waited_s, t->doing)
+            : mu_xasprintf("The task was killed, because it did not start within %" PRIu64
+                           " s",
+                           waited_s);
     emit_log(s, MU_WARN,
              "replacing a task that did not start in time: task=%s state=%s reason=%s",
              t->id, mu_task_state_name(t->state), why);
@@ -44,10 +43,11 @@ static void give_up_unknown(struct scheduler *s, struct sched_task *t)
 {
     /* No update will ever report the end of this task. So act as if the master had
      * reported TASK_GONE. */
-    struct mu_task_status st = {.task_id = task_id_of(t),
-                                .agent_id = t->agent->id,
-                                .state = MU_TASK_GONE,
-                                .message = "no agent and no master knows the task"};
+    struct mu_task_status st = {
+        .task_id = task_id_of(t),
+        .agent_id = t->agent->id,
+        .state = MU_TASK_GONE,
+        .message = "the master does not know the task, and no agent has reported it"};
     task_on_update(s, &st, NULL);
 }
 

@@ -449,10 +449,9 @@ static void scale_up_waits_until_all_run(void **state)
     w.auto_run = false;
     world_put(&w, make_app("/a", 3));
     world_run(&w);
-    assert_string_equal(
-        view_deployment(&w).waiting_for,
-        "/a: 1 of 3 running, 2 starting, the first for 0 s: the agent on h0 loads "
-        "its files or its image, or starts it");
+    assert_string_equal(view_deployment(&w).waiting_for,
+                        "/a: 1 of 3 running, 2 starting, the longest for 0 s: the agent "
+                        "on h0 is fetching its files, pulling its image or starting it");
     assert_int_equal(view_app(&w, "/a").staged, 2);
     fake_update(&w, fake_nth(&w, "/a", 1), MU_TASK_RUNNING);
     world_run(&w);

@@ -501,7 +501,8 @@ static void kill_is_sent_again_as_soon_as_the_task_is_heard_of(void **state)
     world_crash(&w);
     world_advance(&w, 4999);
     assert_non_null(fake_task(&w, victim));
-    assert_string_equal(task_waits_for(&w, "/a"), "its agent to report its end");
+    assert_string_equal(task_waits_for(&w, "/a"),
+                        "its agent to confirm that it has ended");
     fake_reachable(&w, 0);
     fake_reachable(&w, 1);
     world_run(&w); /* KILL is repeated at once, not after kill_retry_ms */
@@ -546,9 +547,9 @@ static void waits_are_named_after_a_failover(void **state)
     world_crash(&w);
     world_advance(&w, 1000);
     assert_string_equal(view_self(&w).waiting_for,
-                        "news of 2 tasks since the last failover");
+                        "the status of 2 tasks after the failover");
     assert_string_equal(task_waits_for(&w, "/a"),
-                        "its agent, not heard of since the last failover");
+                        "its agent to report its state after the failover");
     world_advance(&w, 30000);
     assert_string_equal(view_self(&w).waiting_for, "");
     assert_string_equal(task_waits_for(&w, "/a"), "");

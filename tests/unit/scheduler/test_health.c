@@ -302,7 +302,7 @@ static void agent_that_runs_no_checks_gets_them_for_later(void **state)
     const char *task = fake_nth(&w, "/a", 0);
     assert_int_equal(w.set_checks, 2);
     assert_string_equal(view_task(&w, task).waiting_for,
-                        "an upgrade of its agent, whose version runs no checks");
+                        "an upgrade of its agent, which is too old to run checks");
     world_settle(&w); /* the deployment ends as if the app had no checks */
     assert_int_equal(view_count(&w, MU_Q_DEPLOYMENTS, NULL), 0);
     assert_int_equal(view_app(&w, "/a").healthy, 0);

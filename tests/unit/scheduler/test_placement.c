@@ -391,7 +391,7 @@ static void refusals_name_what_is_missing(void **state)
 {
     (void)state;
     assert_refused("cpus(dev):9", MATCH_ROLE,
-                   "role: n1 offered nothing of an accepted role");
+                   "role: n1 offered no resources with a role that the app accepts");
     assert_refused("cpus:0.05", MATCH_CPUS, "cpus: 0.1 wanted, 0.05 offered by n1");
     assert_refused("cpus:1;mem:16", MATCH_MEMORY,
                    "memory: 32 MB wanted, 16 MB offered by n1");
@@ -478,7 +478,7 @@ static void agents_must_know_secrets_limits_volumes_and_networks(void **state)
     a->limits.mem_milli = MU_UNLIMITED;
     assert_ability_needed(
         a, MU_CAN_LIMIT,
-        "resource limits: the agent on n1 does not know them (version 0.1.0)");
+        "resource limits: the agent on n1 does not support them (version 0.1.0)");
     mu_app_unref(a);
     a = make_app("/a", 1);
     mu_external_volumes_add(&a->externals)->name = mu_xstrdup("data");
@@ -491,7 +491,7 @@ static void agents_must_know_secrets_limits_volumes_and_networks(void **state)
     a->network_mode = MU_APP_NET_CONTAINER;
     assert_ability_needed(
         a, MU_CAN_NETWORK,
-        "container networks: the agent on n1 does not know them (version 0.1.0)");
+        "container networks: the agent on n1 does not support them (version 0.1.0)");
     mu_app_unref(a);
 }
 

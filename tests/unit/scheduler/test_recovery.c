@@ -314,9 +314,9 @@ static void deployment_waits_for_news_before_it_kills(void **state)
     world_crash(&w);
     world_advance(&w, 9000);
     assert_int_equal(w.kills, 0);
-    assert_string_equal(view_deployment(&w).waiting_for,
-                        "/a: 0 of 4 running, 4 old left, 4 not heard of since the last "
-                        "failover");
+    assert_string_equal(
+        view_deployment(&w).waiting_for,
+        "/a: 0 of 4 running, 4 old left, 4 with no status since the last failover");
     world_advance(&w, 20000);
     assert_int_equal(fake_count(&w, "/a", true, "v2"), 4);
     assert_int_equal(fake_count(&w, "/a", false, NULL), 4);

@@ -81,7 +81,8 @@ static void an_instance_that_is_away_has_no_successor(void **state)
     put_ok(&w, app_with_volume("two"));
     world_advance(&w, HOUR_MS);
     assert_int_equal(w.launched, 1);
-    assert_non_null(strstr(view_deployment(&w).waiting_for, ", whose agent is away)"));
+    assert_non_null(
+        strstr(view_deployment(&w).waiting_for, ", whose agent is unreachable)"));
     fake_reachable(&w, old);
     world_advance(&w, 60000);
     assert_int_equal(fake_count(&w, "/a", true, "two"), 1);

@@ -23,9 +23,8 @@ static void assert_says(const char *text, const char *part)
 
 static void slow_start_is_told_with_its_host(void **state)
 {
-    static const char text[] =
-        "2 starting, the first for 42 s: the agent on h0 loads its "
-        "files or its image, or starts it";
+    static const char text[] = "2 starting, the longest for 42 s: the agent on h0 is "
+                               "fetching its files, pulling its image or starting it";
     WORLD(w);
     w.auto_run = false;
     world_put(&w, make_app("/a", 2));
@@ -58,9 +57,8 @@ static void agent_that_is_away_is_told(void **state)
     world_put(&w, a);
     world_run(&w);
     world_advance(&w, 20000);
-    static const char text[] =
-        "2 unreachable, the first for 20 s: the agent on h1 is away, "
-        "and it is replaced in 40 s";
+    static const char text[] = "2 unreachable, the longest for 20 s: the agent on h1 "
+                               "cannot be reached, and the task will be replaced in 40 s";
     assert_says(view_deployment(&w).waiting_for, text);
     assert_says(view_queue(&w, "/a").waiting_for, text);
     a = large_app(5);
