@@ -138,6 +138,33 @@ static void a_wipe_survives_the_retry_of_an_earlier_commit(void **state)
     }
 }
 
+/* The record that the wipe writes says that the home is given up, but not that the app
+ * wants no instance there. */
+static void a_new_leader_starts_no_task_in_a_wiped_home(void **state)
+{
+    (void)state;
+    struct scene sc;
+    struct world *w = &sc.w;
+    open_scene(&sc);
+    uint64_t c = begin_kill(w, sc.task, true);
+    world_commit_one(w, 0);
+    assert_ok(w, c);
+    world_crash(w);
+    w->hold_commits = w->ignore_kills = false;
+    /* DESTROY gets lost, so the master offers the volume again and again. */
+    w->ignore_accepts = true;
+    for (size_t second = 0; second < 60; second++) {
+        world_advance(w, 1000);
+        for (size_t i = 0; i < WORLD_AGENTS; i++) {
+            w->agents[i].is_offered = false;
+        }
+    }
+    w->ignore_accepts = false;
+    world_advance(w, 10 * MINUTE_MS);
+    assert_string_not_equal(present_volume(w), sc.volume);
+    world_close(w);
+}
+
 static void a_wipe_that_failed_is_not_stored_with_an_update(void **state)
 {
     (void)state;
@@ -200,6 +227,7 @@ int main(void)
         cmocka_unit_test(a_kill_survives_an_update_of_its_task),
         cmocka_unit_test(a_kill_is_stored_even_if_the_scheduler_has_decided_the_same),
         cmocka_unit_test(a_wipe_survives_the_retry_of_an_earlier_commit),
+        cmocka_unit_test(a_new_leader_starts_no_task_in_a_wiped_home),
         cmocka_unit_test(a_wipe_that_failed_is_not_stored_with_an_update),
         cmocka_unit_test(a_queue_of_kills_does_not_hold_back_an_update),
         cmocka_unit_test(a_reset_of_the_delay_survives_the_retry_of_an_earlier_commit),
