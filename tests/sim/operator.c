@@ -14,6 +14,7 @@
 
 struct view {
     char host[16];
+    const char *wanted_id; /* NULL: any agent of the host */
     bool found, deactivated;
     uint32_t drain;
     struct mu_agent_id id;
@@ -24,7 +25,8 @@ static void take_agent(void *arg, const void *data)
 {
     struct view *v = arg;
     const struct mu_agent_row *row = data;
-    if (strcmp(row->hostname, v->host) == 0) {
+    bool is_wanted = v->wanted_id == NULL || strcmp(row->id, v->wanted_id) == 0;
+    if (is_wanted && strcmp(row->hostname, v->host) == 0) {
         v->found = true;
         v->deactivated = row->deactivated;
         v->drain = row->drain;
@@ -34,12 +36,19 @@ static void take_agent(void *arg, const void *data)
     }
 }
 
-static struct view look(const struct sim *s, size_t k, size_t i)
+/* Return what master k knows of the agent with this id on host i. A host has several
+ * agents if a master admitted the agent, but died before the agent learned its id. */
+static struct view look_at_id(const struct sim *s, size_t k, size_t i, const char *id)
 {
-    struct view v = {0};
+    struct view v = {.wanted_id = id};
     (void)snprintf(v.host, sizeof(v.host), "agent%zu", i);
     (void)master_query(s->masters[k].master, MU_Q_AGENTS, NULL, take_agent, &v);
     return v;
+}
+
+static struct view look(const struct sim *s, size_t k, size_t i)
+{
+    return look_at_id(s, k, i, NULL);
 }
 
 static void
@@ -123,8 +132,13 @@ void sim_operator_look(struct sim *s, size_t k, size_t i, const struct mu_msg *m
     if (s->seed < SIM_OPERATOR_SEEDS) {
         return;
     }
-    const struct view v = look(s, k, i);
-    if (v.deactivated && (m->type == MU_MSG_RUN_TASK || m->type == MU_MSG_RUN_GROUP)) {
+    bool is_launch = m->type == MU_MSG_RUN_TASK || m->type == MU_MSG_RUN_GROUP;
+    const struct view v = look_at_id(s, k, i, is_launch ? m->agent_id.s : NULL);
+    if (is_launch && !v.found) {
+        sim_fail(s, "master %zu starts a task on agent %zu, which it does not list", k,
+                 i);
+    }
+    if (is_launch && v.deactivated) {
         sim_fail(s, "master %zu starts a task on agent %zu, which is deactivated", k, i);
     }
     /* The master itself kills the tasks of other frameworks during a drain. No scheduler
