@@ -52,6 +52,8 @@ struct sched_home {
     /* The scheduler has asked the master for all tasks, and the master has since reported
      * no unknown task on the home's agent. Such a task could hold the volumes. */
     bool seems_unused;
+    /* The master has answered that it knows no agent with the id agent_id. */
+    bool is_agent_unknown;
 };
 
 struct homes {

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "domain/texts.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/emit.h"
 #include "scheduler/homes/resources.h"
@@ -263,6 +264,36 @@ static void on_missing(struct scheduler *s, struct sched_home *h)
     s->demand.new_work = s->demand.new_work || s->demand.suppressed;
 }
 
+void homes_note_unknown_agent(struct scheduler *s, const struct mu_agent_id *agent_id)
+{
+    if (s->homes.given_up == 0) {
+        return;
+    }
+    mu_omap_foreach (e, &s->homes.all) {
+        struct sched_home *h = e->value;
+        if (strcmp(h->agent_id.s, agent_id->s) == 0) {
+            h->is_agent_unknown = true;
+        }
+    }
+}
+
+/* Only an offer from the agent of the given-up home h can show that h is gone. If that
+ * agent has registered anew with another id, no such offer arrives any more. So adopt the
+ * id of an agent on the same host. That agent may also be a second agent of the host, and
+ * h would be forgotten although it exists. So wait long, and leave homes with data
+ * alone. */
+static void
+follow_agent(const struct scheduler *s, struct sched_home *h, const struct mu_offer *o)
+{
+    bool is_replaced = h->is_agent_unknown && !h->has_data &&
+                       texts_equal(o->hostname, h->host) &&
+                       s->now.mono_ms - h->asked_ms >= CLEARING_TIMEOUT_MS;
+    if (is_replaced || strcmp(o->agent_id.s, h->agent_id.s) == 0) {
+        h->agent_id = o->agent_id;
+        h->is_agent_unknown = false;
+    }
+}
+
 bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
 {
     if (s->homes.given_up == 0) {
@@ -276,6 +307,7 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
         if (!h->may_clear || h->task != NULL) {
             continue;
         }
+        follow_agent(s, h, o);
         if (!home_is_in(&o->resources, h->id.s)) {
             if (homes_fit_role(s, o) && strcmp(o->agent_id.s, h->agent_id.s) == 0 &&
                 age_ms >= GONE_AFTER_MS) {

@@ -35,6 +35,8 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o);
  * that were given up, so the records of those homes must stay. If agent_id is NULL, this
  * applies to all agents. */
 void homes_suspect_tasks(struct scheduler *s, const struct mu_agent_id *agent_id);
+/* The master has answered that it knows no agent with this id. */
+void homes_note_unknown_agent(struct scheduler *s, const struct mu_agent_id *agent_id);
 /* Must the master make offers, so that the scheduler can destroy volumes? */
 bool homes_need_offers(const struct scheduler *s);
 

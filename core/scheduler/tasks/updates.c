@@ -84,6 +84,8 @@ static void on_foreign_task(struct scheduler *s, const struct mu_task_status *st
      * its volumes are lost. */
     if (state == MU_TASK_GONE_BY_OPERATOR) {
         homes_lose_agent(s, &st->agent_id);
+    } else if (state == MU_TASK_UNKNOWN) {
+        homes_note_unknown_agent(s, &st->agent_id);
     }
     if (mu_task_state_is_terminal(state)) {
         /* An update without a uuid is only the master's answer about a task that ended

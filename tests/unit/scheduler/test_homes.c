@@ -34,6 +34,43 @@ static void volumes_are_destroyed_when_their_host_returns_late(void **state)
     world_close(&w);
 }
 
+/* Ask for a home that is never made, and delete the app. The agent then stops, and
+ * another agent makes offers for the same host. Returns the number of home records that
+ * are left an hour later. */
+static size_t homes_left_after_a_change_of_agent(bool is_old_agent_unknown)
+{
+    struct world w;
+    world_open(&w);
+    w.agents[1].is_drained = true; /* no offers */
+    w.ignore_accepts = true;
+    put_ok(&w, resident_app(1));
+    uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/db", true, false);
+    world_run(&w);
+    assert_ok(&w, c);
+    assert_int_equal(world_records(&w, "homes/"), 1);
+    w.ignore_accepts = w.agents[0].is_up = w.agents[0].is_known = false;
+    w.agents[2].is_up = w.agents[2].is_known = true;
+    memcpy(w.agents[2].host, w.agents[0].host, sizeof(w.agents[2].host));
+    w.forgetful = is_old_agent_unknown;
+    world_advance(&w, 60 * MINUTE_MS);
+    size_t left = world_records(&w, "homes/");
+    world_close(&w);
+    return left;
+}
+
+static void an_unused_home_is_forgotten_when_its_agent_is_replaced(void **state)
+{
+    (void)state;
+    assert_int_equal(homes_left_after_a_change_of_agent(true), 0);
+}
+
+/* Several agents can have the same host name. */
+static void a_home_is_kept_while_its_agent_may_return(void **state)
+{
+    (void)state;
+    assert_int_equal(homes_left_after_a_change_of_agent(false), 1);
+}
+
 static void take_home_id(void *arg, const void *row)
 {
     snprintf(arg, MU_ID_MAX, "%s", ((const struct mu_home_row *)row)->id);
@@ -279,6 +316,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(volumes_are_destroyed_when_their_host_returns_late),
+        cmocka_unit_test(an_unused_home_is_forgotten_when_its_agent_is_replaced),
+        cmocka_unit_test(a_home_is_kept_while_its_agent_may_return),
         cmocka_unit_test(a_wipe_stops_a_task_whose_launch_is_being_stored),
         cmocka_unit_test(a_new_leader_kills_the_task_in_a_wiped_home),
         cmocka_unit_test(a_launch_does_not_undo_a_wipe),
