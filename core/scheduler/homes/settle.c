@@ -20,8 +20,12 @@
 #define MAKING_TIMEOUT_MS 20000u
 /* If a home is still missing from its agent's offers this long after the last request,
  * the home may be gone: see on_missing(). An offer can lack an existing home for a
- * moment, while the master waits for the agent. */
-#define GONE_AFTER_MS 60000u
+ * moment, while the master waits for the agent.
+ *
+ * The master also leaves a home out as soon as it has sent DESTROY, which the agent may
+ * never receive. So this time must be longer than the master needs to notice a silent
+ * agent. With the default flags, that is up to 90 s. */
+#define GONE_AFTER_MS 120000u
 /* Pause before the next attempt to destroy a home. */
 #define CLEARING_RETRY_MS 5000u
 /* After this time, the scheduler stops asking for offers that it needs only to destroy a

@@ -71,6 +71,36 @@ static void a_home_is_kept_while_its_agent_may_return(void **state)
     assert_int_equal(homes_left_after_a_change_of_agent(false), 1);
 }
 
+/* The master removes a destroyed volume from its offers without waiting for the agent. If
+ * the agent is cut off, the master needs up to 90 s to notice that. */
+static void a_volume_is_destroyed_if_its_agent_missed_the_first_request(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    w.cfg.decline_ms = 5000;
+    world_crash(&w);
+    world_run(&w);
+    put_ok(&w, resident_app(1));
+    struct fake_agent *a = &w.agents[fake_task(&w, fake_nth(&w, "/db", 0))->agent];
+    struct mu_resources on_agent = {0};
+    mu_resources_copy(&on_agent, &a->total);
+    uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/db", false, false);
+    world_run(&w);
+    assert_ok(&w, c);
+    for (size_t second = 0; has_reservations(&w); second++) {
+        assert_true(second < 60);
+        world_advance(&w, 1000);
+    }
+    world_advance(&w, 90000);
+    /* The agent is back, and reports the volume. */
+    mu_resources_release(&a->total);
+    a->total = on_agent;
+    world_advance(&w, 10 * MINUTE_MS);
+    assert_false(has_reservations(&w));
+    world_close(&w);
+}
+
 static void take_home_id(void *arg, const void *row)
 {
     snprintf(arg, MU_ID_MAX, "%s", ((const struct mu_home_row *)row)->id);
@@ -318,6 +348,7 @@ int main(void)
         cmocka_unit_test(volumes_are_destroyed_when_their_host_returns_late),
         cmocka_unit_test(an_unused_home_is_forgotten_when_its_agent_is_replaced),
         cmocka_unit_test(a_home_is_kept_while_its_agent_may_return),
+        cmocka_unit_test(a_volume_is_destroyed_if_its_agent_missed_the_first_request),
         cmocka_unit_test(a_wipe_stops_a_task_whose_launch_is_being_stored),
         cmocka_unit_test(a_new_leader_kills_the_task_in_a_wiped_home),
         cmocka_unit_test(a_launch_does_not_undo_a_wipe),
