@@ -161,7 +161,10 @@ void sim_permits_start(struct sim *s, size_t k)
 uint64_t sim_lease_until(const struct sim *s, size_t k)
 {
     const struct master_node *n = &s->masters[k];
-    /* The standbys do not ask any more when the faults are over. */
-    uint64_t permitted = s->faults_over ? UINT64_MAX : permits_lease_ms(n->permits);
+    /* The standbys do not ask any more when the faults are over, so the permits must not
+     * end the lease then. But they still apply to a master whose znode is gone, because a
+     * standby may have deposed it with one of the last permits. */
+    bool is_exempt = s->faults_over && n->znode == n->own_znode;
+    uint64_t permitted = is_exempt ? UINT64_MAX : permits_lease_ms(n->permits);
     return permitted < n->lease_until ? permitted : n->lease_until;
 }
