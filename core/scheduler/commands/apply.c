@@ -1,6 +1,7 @@
 /* See apply.h. */
 #include "scheduler/commands/apply.h"
 
+#include "base/check.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/apps/definition.h"
 #include "scheduler/commands/marks.h"
@@ -60,6 +61,7 @@ static void emit_requests(struct scheduler *s, const struct proposal *p)
 static void apply_tree(struct scheduler *s, struct proposal *p)
 {
     const struct deployment *d = p->deployment;
+    MU_PRE(d != NULL); /* propose() creates a deployment for each change of the tree */
     for (size_t i = 0; i < p->pruned.count; i++) {
         struct sched_app *a = app_get(s, p->pruned.v[i]->id);
         if (a != NULL) {
