@@ -148,7 +148,8 @@ int cli_definition_set(json_t *change,
                               : parse_value(text);
     if (value == NULL) {
         return mu_fail(err, MU_E_INVALID, "%s: '%.60s' is not valid%s", key, text,
-                       is_size ? "; write MB, or a size such as 2GB" : "");
+                       is_size ? "; write a number of megabytes, or a size such as 2GB"
+                               : "");
     }
     const char *last;
     json_t *object = walk(change, current, key, &last);

@@ -276,7 +276,9 @@ static void check_removals(struct check *c)
     if (rate != NULL && mu_parse_rate(rate, &count, &per_ms, &err) < 0) {
         complain(c, "--agent_removal_rate_limit: %s", err.text);
     } else if (per_ms > year_ms) {
-        complain(c, "--agent_removal_rate_limit: '%s' is less than one in a year", rate);
+        complain(c,
+                 "--agent_removal_rate_limit: the duration in '%s' is longer than a year",
+                 rate);
     }
     const char *limit = mu_flags_string(c->flags, "recovery_agent_removal_limit");
     if (mu_parse_percent(limit, &count, &err) < 0) {

@@ -173,8 +173,9 @@ static const struct option option_table[] = {
               "frameworks do."}},
     {MASTERS,
      .flag = {"require_peer_address_ip_match", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
-              "Connect to a scheduler that uses libmesos only at the IP address that it "
-              "comes from. Default: true if it must sign in."}},
+              "For schedulers that use libmesos: the master connects back only to the IP "
+              "address that the scheduler's request came from. Default: true if these "
+              "schedulers must sign in."}},
     {ALL,
      .flag = {"jwt_secret_key", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
               "File with the key of bearer tokens (JWT with HS256), which can be used "
@@ -253,8 +254,9 @@ static const struct option option_table[] = {
     {ALL, .flag = {"log_format", MU_FLAG_STRING, 0, "text", "text|json",
                    "Format of log lines."}},
     {ALL, .flag = {"log_dir", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "DIR",
-                   "Directory for a log file, muster-master.log, muster-agent.log or "
-                   "muster-local.log, beside the log on standard error. SIGHUP reopens "
+                   "Directory for a log file, which is written in addition to the log on "
+                   "standard error. The file is named after the command, for example "
+                   "muster-master.log. SIGHUP reopens "
                    "the file, for logrotate."}},
     {ALL, .flag = {"external_log_file", MU_FLAG_STRING, 0, NULL, "FILE",
                    "The log, if another program writes it. The HTTP API shows it as "
@@ -272,7 +274,7 @@ static const struct option option_table[] = {
          {"zk", MU_FLAG_STRING, 0, NULL, "URL",
           "Where the app schedulers elect their leader and keep their apps: "
           "zk://[USER:SECRET@]HOST:PORT,.../PATH, or file:///PATH of a file that holds "
-          "this. The masters have another path."}},
+          "this. The path in ZooKeeper must differ from the path that the masters use."}},
     {OPTIONS_MASTER | OPTIONS_AGENT | OPTIONS_LOCAL,
      .flag =
          {"zk", MU_FLAG_STRING, 0, NULL, "URL",
@@ -309,8 +311,8 @@ static const struct option option_table[] = {
      YEAR},
     {MASTERS,
      {"driver_reregister_timeout", MU_FLAG_DURATION, FLAGS_YIELDS, "30secs", NULL,
-      "Time for a scheduler that uses libmesos to register again when the master cannot "
-      "take it back by itself. Then it gets an error."},
+      "If the master cannot reconnect a libmesos scheduler by itself, the scheduler must "
+      "register again within this time. Otherwise the scheduler gets an error."},
      1,
      YEAR},
     {MASTERS, .flag = {"agent_removal_rate_limit", MU_FLAG_STRING, 0, NULL, "N/DURATION",
@@ -384,7 +386,7 @@ static const struct option option_table[] = {
                           "Role of the app scheduler."}},
     {SCHEDULERS,
      .flag = {"mesos_bridge_name", MU_FLAG_STRING, 0, "mesos-bridge", "NAME",
-              "Network of containers without the Docker engine whose app or pod has the "
+              "Network that native containers join if their app or pod has the "
               "network mode container/bridge."}},
     {SCHEDULERS, .flag = {"webui_url", MU_FLAG_STRING, 0, NULL, "URL",
                           "Address of the apps' web interface."}},
@@ -400,8 +402,8 @@ static const struct option option_table[] = {
      YEAR},
     {SCHEDULERS,
      {"min_revive_offers_interval", MU_FLAG_INT, 0, "500", "MS",
-      "Longest pause between two requests for all offers, in milliseconds. With few "
-      "agents there is no pause."},
+      "Longest pause between two requests for all offers, in milliseconds. The pause "
+      "grows with the number of declined offers, so with few agents there is no pause."},
      1,
      YEAR},
     {SCHEDULERS,
@@ -508,9 +510,10 @@ static const struct option option_table[] = {
      DAY},
     {AGENTS,
      {"executor_shutdown_grace_period", MU_FLAG_DURATION, FLAGS_YIELDS, "3secs", NULL,
-      "Time for executors and Docker tasks to stop, if neither the executor, the app nor "
-      "--docker_stop_timeout names one. Without the flag, executors get 5secs. Native "
-      "tasks get 3secs, as in Mesos."},
+      "Time for executors and Docker tasks to stop, unless the executor, the app or "
+      "--docker_stop_timeout sets that time. The default applies only to Docker tasks: "
+      "executors get 5secs by default. This flag does not affect native tasks, whose "
+      "default is 3secs, as in Mesos."},
      0,
      DAY},
     {AGENTS,

@@ -25,16 +25,15 @@ static const char general_flags[] =
     "  --list_plugins          Every plugin file, with what it is or why it is refused.\n"
     "  --version               Version and plugin ABI.\n"
     "\nValues: --name=value or --name value; for booleans --name and --no-name. A value\n"
-    "file:///PATH is read from that file. The environment variable MUSTER_NAME gives "
-    "what\n"
-    "the command line does not, then MESOS_NAME, then MARATHON_NAME.\n";
+    "file:///PATH is read from that file. If a flag NAME is not on the command line,\n"
+    "it is read from the environment: first from MUSTER_NAME, then from MESOS_NAME,\n"
+    "then from MARATHON_NAME.\n";
 
 static const char commands_text[] =
     "  local     master, app scheduler and agent in one process: try this first\n"
     "  master    a master with its app scheduler; several stand for election\n"
     "  agent     offers this host's resources and runs the tasks\n"
-    "  scheduler the app scheduler alone, for masters of Muster or Mesos, like "
-    "Marathon\n"
+    "  scheduler only the app scheduler; like Marathon, it uses Muster or Mesos masters\n"
     "  log       shows and checks what a stopped master has stored: muster log status,\n"
     "            muster log dump, muster log verify\n";
 
@@ -168,16 +167,17 @@ static const char man_head[] =
     ".TP\n.B scheduler\nThe app scheduler alone, for masters of Muster or Mesos. "
     "Several stand for election.\n"
     ".TP\n.B log status, log dump, log verify\n"
-    "Shows what each log in the work_dir of a stopped master holds; prints every record\n"
-    "of it; checks that it is intact, and says what to do if it is not. Changes "
-    "nothing.\n"
+    "These commands read the logs in the work_dir of a stopped master, and change\n"
+    "nothing. status shows what each log holds. dump prints every record. verify\n"
+    "checks each log for damage, and says what to do if it finds any.\n"
     ".SH FLAGS\n"
     "Values are given as \\-\\-name=value or \\-\\-name value, booleans as \\-\\-name "
     "and\n"
     "\\-\\-no\\-name. Hyphens and underscores in names are the same. A value\n"
     "file:///PATH is read from that file. A plugin\\(aqs flags begin with its name.\n"
     ".TP\n.B \\-\\-help, \\-\\-help=all, \\-\\-help=man\n"
-    "Flags of the chosen plugins, of all plugins, this page.\n"
+    "The first form lists the flags of the chosen plugins, and the second those of all "
+    "plugins. The third prints this page.\n"
     ".TP\n.B \\-\\-list_plugins\nEvery plugin file, with what it is or why it is "
     "refused.\n"
     ".TP\n.B \\-\\-version\nVersion and plugin ABI.\n";

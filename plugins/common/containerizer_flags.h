@@ -30,9 +30,9 @@
 #define PLUG_FLAG_IMAGE_GC_CONFIG \
     {.name = "image_gc_config", .type = MU_FLAG_STRING, .bits = MU_FLAG_GLOBAL_NAME, \
      .value_name = "JSON", \
-     .help = "When to remove images that Muster pulled and no container uses. Default: while " \
-             "less than a tenth of the disk with the images is free, which is " \
-             "{\"image_disk_headroom\": 0.1}. 0: never."}
+     .help = "When to remove images that Muster pulled and no container uses. The default, " \
+             "{\"image_disk_headroom\": 0.1}, removes them while less than a tenth of " \
+             "their disk is free. With a headroom of 0, they are never removed."}
 
 #define PLUG_FLAG_SANDBOX_DIRECTORY \
     {.name = "sandbox_directory", .type = MU_FLAG_STRING, .bits = MU_FLAG_GLOBAL_NAME, \

@@ -201,8 +201,8 @@ int zks_url_parse(const char *text, struct zks_url *out, struct mu_error *err)
             /* The invalid part may belong to the password, so the error must not
              * show it. */
             return mu_fail(err, rc,
-                           "ZooKeeper URL: '@' comes after the first '/', which cannot "
-                           "be in a password");
+                           "ZooKeeper URL: '@' comes after the first '/'. A password "
+                           "must not contain '/'");
         }
     }
     return rc;

@@ -109,7 +109,7 @@ static void fill(struct filler *f, unsigned width)
         (void)uv_run(&f->replica.loop, UV_RUN_ONCE);
     }
     if (f->batch > 1 && !f->is_rewritten) {
-        rate_die(f->file, "was not put down anew, whatever was overwritten");
+        rate_die(f->file, "was never rewritten, despite all the overwrites");
     }
     f->size_max = f->batch > 1 ? f->size_max : file_bytes(f->file);
     printf("%llu %llu\n", (unsigned long long)f->next, (unsigned long long)f->size_max);

@@ -52,7 +52,7 @@ class Runs:
                                f"{us / bare:.2f} x bare ({what})" + (f", {us / quorum:.2f} x a bare write to three ({quorum:.0f} us)" if trips else ""))
             else:
                 self.table.row(f"{name}, {width:.0f} in flight", f"{rate:.0f} /s", f"> {MANY_GOAL} /s" if goals and width == MANY else "",
-                               f"{rate * bare / 1e6:.1f} x bare alone ({1e6 / bare:.0f} /s)")
+                               f"{rate * bare / 1e6:.1f} x the rate of bare writes, one at a time ({1e6 / bare:.0f} /s)")
 
     def compare(self, ours, other):
         if other not in self.by_name:
@@ -94,13 +94,13 @@ def recovery(table, quick):
             ms, kb, size = program("bench_recovery", PLUGIN, directory, "open", count)[0]
             note = f"file {size / 1e6:.0f} MB, {size / count:.0f} bytes per entry"
             if step == "overwrite":
-                note += f"; was {longest / 1e6:.0f} MB, by {written:.0f} more writes, before"
+                note += f"; before the rewrite, {written:.0f} more writes had grown it to {longest / 1e6:.0f} MB"
             table.row(f"start with {count} entries, {what}", f"{ms / 1000:.2f} s, {kb / 1000:.0f} MB", "", note)
 
 
 def commits(table, seconds):
     with tempfile.TemporaryDirectory(prefix="muster-bench-") as directory:
-        table.row("all files of this section", file_system(directory), "", "a file system; values of 256 bytes")
+        table.row("file system that this section uses", file_system(directory), "", "all values have 256 bytes")
         runs = Runs(table, seconds)
         runs.add("replicated log, 1 replica", program("bench_log", PLUGIN, directory, seconds, 1), goals=True, trips=0)
         ours = "replicated log, 3 replicas"
@@ -119,8 +119,9 @@ def run(table, quick):
     commits(table, 1 if quick else 4)
     recovery(table, quick)
     load = os.getloadavg()[0]
-    table.row("load average behind this section", f"{load:.1f}", "",
-              "more than the processors: compare the three, not with what is bare" if load > os.cpu_count() else "")
+    table.row("load average after this section", f"{load:.1f}", "",
+              "the load exceeds the number of processors: compare Muster, etcd and ZooKeeper only with each other, not with the bare figures"
+              if load > os.cpu_count() else "")
 
 
 def inside(seconds):

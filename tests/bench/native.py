@@ -108,8 +108,8 @@ def agent_launches(table, where, name, quick):
     best, middle = done["rate"]
     count = int(arguments[0]) + int(arguments[1]) * int(arguments[2])
     table.row(f"native launches of one agent, 100 at once, {name}", f"{best} /s", "> 900 /s",
-              f"median {middle} /s, bare spawns {bare_spawns(100):.0f} /s; for each life, {used * 1000 / count:.2f} ms of the agent's processor time, "
-              f"and {inside * 1000 / count:.2f} ms of the container's")
+              f"median {middle} /s, bare spawns {bare_spawns(100):.0f} /s; for each task from start to end, "
+              f"{used * 1000 / count:.2f} ms of the agent's processor time, and {inside * 1000 / count:.2f} ms of the container's")
 
 
 def one_launch(table, c, events, runs):
@@ -170,7 +170,7 @@ def supervisor_memory(table, c, events):
     task = cluster.wait(lambda: [pid for pid in cluster.processes_with(f"sleep\0{seconds}") if supervisors_of(pid)],
                         "the task's process is there")[0]
     found = supervisors_of(task)
-    table.row("memory of one native task beside the task (PSS)", f"{sum(meter.memory(pid)['Pss'] for pid in found)} kB", "< 1024 kB",
+    table.row("memory of the processes that supervise one native task (PSS)", f"{sum(meter.memory(pid)['Pss'] for pid in found)} kB", "< 1024 kB",
               f"{len(found)} supervising process(es)")
     c.accepted("DELETE", "/v2/apps//pss")
     c.wait_gone("/pss")

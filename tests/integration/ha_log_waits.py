@@ -135,7 +135,7 @@ def one_master_alone_keeps_its_log_beside_zookeeper():
         node.start()
         c.wait_ready()
         check(c.app("a") is not None, "it goes on alone with a larger quorum")
-        wait(lambda: logged(node, "the log has 1 member, and --quorum=2 is for 3"), "and says that others are missing", 60)
+        wait(lambda: logged(node, "the log has 1 member, but --quorum=2 needs 3"), "and says that others are missing", 60)
 
 
 def a_second_master_with_a_log_of_its_own_is_told_of():

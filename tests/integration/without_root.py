@@ -107,7 +107,7 @@ def the_service_gives_up_root_if_the_user_can_read_all_files():
 
 if __name__ == "__main__":
     if subprocess.run([*AS_NOBODY, "test", "-x", os.path.abspath(cluster.MUSTER)], check=False).returncode != 0:
-        print(f"nobody may not execute {cluster.MUSTER}: skipped")
+        print(f"skipped: the user 'nobody' may not execute {cluster.MUSTER}")
         sys.exit(77)
     cluster.main(a_master_runs_apps_as_an_ordinary_user, a_master_that_was_root_goes_on_as_an_ordinary_user,
                  the_service_gives_up_root_if_the_user_can_read_all_files)

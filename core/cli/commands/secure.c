@@ -44,7 +44,8 @@ static int report(struct cli_session *s, int status, const struct mu_error *err)
         cli_hint(s, "Run this as root, or choose another folder with --dir.");
     }
     if (status == -EEXIST) {
-        cli_hint(s, "'muster agent token HOST' invites another host to it. To leave it, "
+        cli_hint(s, "'muster agent token HOST' invites another host to that cluster. To "
+                    "leave the cluster, "
                     "stop the services and delete this folder.");
     }
     return status == -EEXIST ? CLI_CONFLICT : CLI_FAILED;

@@ -26,7 +26,7 @@ MU_EXTERN_C_BEGIN
     X(MU_E_PLUGIN, -20008, "plugin refused")                                             \
     X(MU_E_UNSUPPORTED, -20009, "not supported here")                                    \
     X(MU_E_UNKNOWN_OUTCOME, -20010, "outcome unknown")                                   \
-    X(MU_E_IMAGE, -20011, "image cannot be had")                                         \
+    X(MU_E_IMAGE, -20011, "image is not available")                                      \
     X(MU_E_LIMIT, -20012, "limit exceeded")                                              \
     X(MU_E_PROTOCOL, -20013, "peer broke the protocol")                                  \
     X(MU_E_UNAVAILABLE, -20014, "not available now")

@@ -92,7 +92,8 @@ void master_offers_pace(struct master *m, struct master_framework *f)
 void master_offers_stall(struct master *m, struct master_framework *f)
 {
     master_log(m, MU_INFO,
-               "the app scheduler loses its turn until it answers its offers: offers=%zu",
+               "other frameworks no longer wait for the app scheduler, which has not "
+               "answered its offers: offers=%zu",
                f->offer_count);
     allocator_set_stalled(&m->leadership->allocator, &f->alloc, true);
 }

@@ -80,10 +80,11 @@ static void on_record(void *arg, const void *data, size_t len)
 
 static void warn(const struct v0_book *b, const char *why)
 {
-    b->host->log(b->host, MU_WARN,
-                 "the file with the addresses of drivers cannot be used: restart the "
-                 "schedulers that were given host:port whenever this master restarts",
-                 "path=%s error=%s", b->path, why);
+    b->host->log(
+        b->host, MU_WARN,
+        "the file with the addresses of drivers cannot be used: after each restart of "
+        "this master, restart the schedulers that name it by host:port",
+        "path=%s error=%s", b->path, why);
 }
 
 static void open_file(struct v0_book *b)

@@ -44,8 +44,8 @@ static const struct mu_flag flags[] = {
      .value_name = "mesos-|muster-",
      .help =
          "How the names of new Docker containers begin. Use muster- if an agent of Mesos "
-         "runs on the same host: when it starts, it removes the containers with "
-         "names like its own. Running containers stay when you change this flag."},
+         "runs on the same host: when that agent starts, it removes containers whose "
+         "names begin with mesos-. Running containers stay when you change this flag."},
     PLUG_FLAG_DOCKER_CONFIG,
     PLUG_FLAG_SANDBOX_DIRECTORY,
     PLUG_FLAG_ENABLE_CFS,

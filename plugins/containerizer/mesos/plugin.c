@@ -139,11 +139,12 @@ static void find_cgroups(struct nat_instance *n, const struct mu_flags *values)
     nat_cgroups_detect(&config, &n->layout, &missing);
     nat_cgroups_try(&n->layout, &missing);
     if (missing.len > 0 || !n->has_namespaces) {
-        n->host->log(n->host, MU_WARN, "native containers run with less isolation",
-                     "missing=%s%s%s",
-                     n->has_namespaces ? "" : "namespaces and other users (not root)",
-                     n->has_namespaces || missing.len == 0 ? "" : ", ",
-                     mu_buf_str(&missing));
+        n->host->log(
+            n->host, MU_WARN, "native containers run with less isolation",
+            "missing=%s%s%s",
+            n->has_namespaces ? ""
+                              : "namespaces and switching users (the agent is not root)",
+            n->has_namespaces || missing.len == 0 ? "" : ", ", mu_buf_str(&missing));
     }
     mu_buf_release(&missing);
 }

@@ -459,7 +459,9 @@ static int zke_contend(void *instance, const struct mu_member *self, struct mu_e
         zke_member_decode(ZKE_LABEL_JSON, mu_buf_str(&c->info), c->info.len, &seen, err);
     if (rc < 0) {
         call_free(c);
-        return mu_wrap(err, MU_E_INVALID, "election zk: this master cannot be named");
+        return mu_wrap(
+            err, MU_E_INVALID,
+            "election zk: other masters could not decode this master's id and address");
     }
     plug_member_release(&seen);
     plug_member_copy(&c->self, self);

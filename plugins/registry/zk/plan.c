@@ -47,8 +47,8 @@ static size_t frame_cost(size_t root_len) /* of the operations for fence and las
 static int too_many(size_t count, struct mu_error *err)
 {
     return mu_fail(err, -E2BIG,
-                   "registry zk: a change of %zu entries at once is more than one "
-                   "request to ZooKeeper holds (%u bytes)",
+                   "registry zk: a change of %zu entries at once does not fit into one "
+                   "request to ZooKeeper (%u bytes)",
                    count, ZKR_REQUEST_MAX);
 }
 

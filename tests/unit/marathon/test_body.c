@@ -223,8 +223,9 @@ static void what_is_no_json_is_named_with_place_and_cause(void **state)
         {"{\xc2\xa0}", "line 1, column 2: a no-break space; JSON needs a plain one"},
         {"```json\n{}\n```",
          "line 1, column 1: a Markdown code fence; leave out the lines with ```"},
-        {"{\"a\":\"x\ny\"}", "line 1, column 8: a line ends inside quotation marks; is "
-                             "one missing? A line break in a string is written as \\n"},
+        {"{\"a\":\"x\ny\"}",
+         "line 1, column 8: a line ends inside quotation marks; is the closing quotation "
+         "mark missing? A line break in a string is written as \\n"},
         {"{\"a\":\"x\ty\"}", "line 1, column 8: a tab in a string is written as \\t"},
         {"{\"a\":\"C:\\Users\"}",
          "line 1, column 9: a backslash in a string is written as \\\\"},

@@ -1,5 +1,5 @@
-/* The pure parts of the store of images: names, the image's configuration, error messages
- * of tools such as skopeo, and the choice of the image to remove. */
+/* Small parts of the store of images: names, the image's configuration, error messages
+ * of tools such as skopeo, the choice of the image to remove, and reading a file. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "images/codec_image.h"
 #include "images/name.h"
+#include "images/shelf.h"
 #include "images/stock.h"
 #include "tool_text.h"
 
@@ -259,6 +260,16 @@ static void the_oldest_image_that_nobody_uses_goes_first(void **state)
     nat_stock_release(&s);
 }
 
+static void a_directory_is_refused_as_not_a_regular_file(void **state)
+{
+    struct mu_error err = {0};
+    char *text = NULL;
+    size_t len = 0;
+    (void)state;
+    assert_int_equal(nat_shelf_read(".", &text, &len, &err), MU_E_INVALID);
+    assert_string_equal(err.text, "read '.': not a regular file");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -270,6 +281,7 @@ int main(void)
         cmocka_unit_test(damaged_json_is_refused),
         cmocka_unit_test(the_reason_is_the_last_line_without_decoration),
         cmocka_unit_test(the_oldest_image_that_nobody_uses_goes_first),
+        cmocka_unit_test(a_directory_is_refused_as_not_a_regular_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

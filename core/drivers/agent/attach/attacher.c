@@ -162,7 +162,8 @@ static int prepare_mount_point(struct order *o, struct mu_error *err)
     rc = rc < 0 ? rc : mount_point_is_used(o->path, &is_used, err);
     if (rc == 0 && is_used) {
         o->may_be_attached = true;
-        rc = mu_fail(err, -EEXIST, "it is still mounted at '%s' and is detached first",
+        rc = mu_fail(err, -EEXIST,
+                     "it is still mounted at '%s', so the agent will detach it first",
                      o->path);
     }
     return rc;

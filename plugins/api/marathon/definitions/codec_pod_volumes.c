@@ -37,7 +37,8 @@ static void decode_source(const struct mrt_at *in, const json_t *e, char **host)
     if (mrt_get(e, "persistent") != NULL) {
         mrt_refuse(in, "persistent",
                    "persistent volumes of pods are not supported by this version; use "
-                   "'host', or neither for a directory that lives as long as the "
+                   "'host', or omit both 'host' and 'persistent' to get a directory that "
+                   "lives as long as the "
                    "instance");
     }
     if (mrt_get(e, "secret") != NULL) {

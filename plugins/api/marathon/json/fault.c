@@ -87,7 +87,8 @@ static int take_string(struct reader *r)
         unsigned char c = (unsigned char)r->s[r->at];
         if (c == '\n' || c == '\r') {
             status = fault(r, r->at,
-                           "a line ends inside quotation marks; is one missing? A line "
+                           "a line ends inside quotation marks; is the closing quotation "
+                           "mark missing? A line "
                            "break in a string is written as \\n");
         } else if (c < ' ') {
             status = fault(r, r->at,

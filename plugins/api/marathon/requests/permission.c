@@ -101,8 +101,8 @@ static int check_user(const struct plug_viewer *v,
         return 0;
     }
     (void)mu_buf_printf(out,
-                        "You may not run tasks as the user '%s', as the %s '%s' would "
-                        "(its member 'user').",
+                        "You may not run tasks as the user '%s'. The %s '%s' would run "
+                        "as that user (its member 'user').",
                         user, app->pod != NULL ? "pod" : "app", app->id);
     return 403;
 }

@@ -58,7 +58,8 @@ enum {
     AGENT_GAUGES
 };
 static const struct gauge of_agents[AGENT_GAUGES] = {
-    [AGENT_ACTIVE] = {"muster_agent_active", "1 if the agent is connected."},
+    [AGENT_ACTIVE] = {"muster_agent_active",
+                      "1 if the agent is connected and not deactivated."},
     [AGENT_TASKS] = {"muster_agent_tasks", "Tasks on the agent that have not ended."},
     [AGENT_CPUS] = {"muster_agent_cpus_total", "Cores that the agent offers."},
     [AGENT_MEM] = {"muster_agent_mem_total_bytes", "Memory that the agent offers."},

@@ -145,7 +145,7 @@ static const char *cut(char *rest, struct parts *out)
         *at = '\0';
         out->digest = at + 1;
         if (!is_digest(out->digest)) {
-            return "the digest is not sha256: with 64 hexadecimal digits";
+            return "the digest must be 'sha256:' followed by 64 hexadecimal digits";
         }
     }
     char *colon = strrchr(rest, ':');
@@ -156,9 +156,10 @@ static const char *cut(char *rest, struct parts *out)
             return "the tag is not valid";
         }
     }
-    return is_path(rest) ? NULL
-                         : "a name may contain only lower-case letters, digits, and "
-                           "single '.', '_' or '-' between them";
+    return is_path(rest)
+               ? NULL
+               : "each part of a name may contain only lower-case letters, digits, '.', "
+                 "'_' and '-', and must begin and end with a letter or digit";
 }
 
 /* Put the complete name together. registry is "" if the name has none. */

@@ -424,7 +424,11 @@ int nat_shelf_read(const char *path, char **out, size_t *out_len, struct mu_erro
         }
         return rc;
     }
-    if (!S_ISREG(st.st_mode) || st.st_size > FILE_SIZE_MAX) {
+    if (!S_ISREG(st.st_mode)) {
+        close(fd);
+        return mu_fail(err, MU_E_INVALID, "read '%s': not a regular file", path);
+    }
+    if (st.st_size > FILE_SIZE_MAX) {
         close(fd);
         return mu_fail(err, MU_E_LIMIT, "read '%s': larger than %u bytes", path,
                        FILE_SIZE_MAX);

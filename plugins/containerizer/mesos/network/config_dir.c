@@ -96,11 +96,11 @@ static int search(const char *dir,
          * network. */
         damage_rc = rc < 0 ? rc : damage_rc;
     }
-    return damage_rc == 0
-               ? 0
-               : mu_fail(err, damage_rc,
-                         "no file in '%s' has this name, but one is damaged: %s", dir,
-                         damage.text);
+    return damage_rc == 0 ? 0
+                          : mu_fail(err, damage_rc,
+                                    "no file in '%s' describes this network, but one "
+                                    "file is damaged: %s",
+                                    dir, damage.text);
 }
 
 int nat_config_find(const char *dir,
@@ -122,8 +122,9 @@ int nat_config_find(const char *dir,
                  : search(dir, &files, name, ports, &found, err);
     mu_strings_release(&files);
     if (rc == 0) {
-        return mu_fail(err, MU_E_NOT_FOUND,
-                       "no file *.conflist, *.conf or *.json in '%s' has this name", dir);
+        return mu_fail(
+            err, MU_E_NOT_FOUND,
+            "no file *.conflist, *.conf or *.json in '%s' describes this network", dir);
     }
     rc = rc > 0 ? check_plugins(found, path, err) : rc;
     if (rc < 0) {

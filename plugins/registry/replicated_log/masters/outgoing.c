@@ -120,8 +120,8 @@ refuse_own_id(struct rlog_links *l, struct mu_http_exchange *x, const char *addr
     const char *own = l->host->master_address(l->host);
     if (own != NULL && strcmp(own, address) != 0) {
         l->host->log(l->host, MU_ERROR,
-                     "another master has a copy of this master's log. Empty its "
-                     "directory replicated_log and start it again",
+                     "another master has a copy of this master's log. Empty the other "
+                     "master's directory replicated_log and restart that master",
                      "log=%s address=%s", l->name, address);
     }
     refuse(l, x, "that is this replica itself\n");

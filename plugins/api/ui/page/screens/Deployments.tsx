@@ -111,7 +111,7 @@ export function Deployments() {
       </div>
       {question !== null && (
         <ChangeDialog title={question.isForced ? "Stop the deployment?" : "Roll back the deployment?"} verb={question.isForced ? "Stop" : "Roll back"} run={() => stopDeployment(question.id, question.isForced)} done={question.isForced ? "The deployment has stopped." : "The deployment is being rolled back."} onClose={() => setQuestion(null)}>
-          <p>{question.isForced ? "All apps stay as they are at this moment, perhaps half changed." : "A new deployment brings all apps of this one back to how they were before."}</p>
+          <p>{question.isForced ? "All apps stay as they are at this moment, perhaps half changed." : "A new deployment returns every app that this deployment changes to its previous version."}</p>
         </ChangeDialog>
       )}
     </>

@@ -193,7 +193,7 @@ void members_explain(const struct paxos *p, struct mu_buf *out)
     }
     mu_buf_printf(
         out,
-        "the log has %u member%s, and --quorum=%u is for %u. That changes when %u "
+        "the log has %u member%s, but --quorum=%u needs %u. The log is resized when %u "
         "masters with this flag are connected and have read the log, and the members to "
         "be removed have been stopped for ten seconds. Masters that are ready: %u",
         p->members.count, p->members.count == 1 ? "" : "s", p->quorum, 2 * p->quorum - 1,

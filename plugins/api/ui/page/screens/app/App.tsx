@@ -49,7 +49,7 @@ function Why({ app }: { app: AppPage }) {
       {details(app).map((text) => <p key={text}>{sentence(text)}</p>)}
       {isAsking && id !== undefined && (
         <ChangeDialog title="Roll back the deployment?" verb="Roll back" run={() => stopDeployment(id, false)} done="The deployment is being rolled back." onClose={() => setAsking(false)}>
-          <p>A new deployment brings all apps of this one back to how they were before.</p>
+          <p>A new deployment returns every app that this deployment changes to its previous version.</p>
         </ChangeDialog>
       )}
     </Notice>
