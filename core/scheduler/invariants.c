@@ -93,7 +93,7 @@ check_app(const struct scheduler *s, const struct sched_app *a, struct mu_error 
     }
     if (a->moving.broke_min_health) {
         return mu_fail(err, MU_E_INVALID,
-                       "app '%.64s': leaving an agent killed below the minimum health",
+                       "app '%.64s': a move off an agent left too few instances up",
                        a->id);
     }
     int rc = check_tallies(a, err);
@@ -125,7 +125,7 @@ static int check_deployments(const struct scheduler *s, struct mu_error *err)
         running += d->state == DEPLOYMENT_RUNNING;
         if (d->broke_min_health) {
             return mu_fail(err, MU_E_INVALID,
-                           "deployment %s killed below the minimum health", d->id.s);
+                           "deployment %s left too few healthy instances", d->id.s);
         }
         /* A deployment that is ending has released its apps already. */
         if (d->state != DEPLOYMENT_RUNNING) {

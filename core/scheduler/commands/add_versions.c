@@ -35,7 +35,7 @@ static int check_version(const struct sched_app *a,
     if ((version->pod != NULL) != (a->def->pod != NULL)) {
         return mu_fail(&o->err, MU_E_INVALID, "'%s' is %s, but version %s is %s", a->id,
                        a->def->pod != NULL ? "a pod" : "an app", text,
-                       a->def->pod != NULL ? "none" : "a pod");
+                       a->def->pod != NULL ? "not a pod" : "a pod");
     }
     /* A registry key contains the version as 20 digits, without a minus sign. */
     if (version->version_ms <= 0) {

@@ -410,7 +410,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         break;
     case MU_CMD_QUEUE_RESET:
     case MU_CMD_ABDICATE:
-        MU_NEVER("no proposal for a command that stores nothing");
+        MU_NEVER("this command stores nothing, so it needs no proposal");
     }
     if (o->status == 0 && p->changes_tree) {
         finish_tree_change(s, p, o);

@@ -110,8 +110,9 @@ static void a_pod_has_no_versions_of_an_app(void **state)
                                          .app_count = 1,
                                          .ids = &id,
                                          .id_count = 1};
-    assert_refused_with(&w, world_command(&w, &c), MU_E_INVALID,
-                        "'/p' is a pod, but version 1970-01-01T00:00:00.001Z is none");
+    assert_refused_with(
+        &w, world_command(&w, &c), MU_E_INVALID,
+        "'/p' is a pod, but version 1970-01-01T00:00:00.001Z is not a pod");
     mu_app_unref(app);
     world_close(&w);
 }
