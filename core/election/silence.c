@@ -3,7 +3,7 @@
 
 /* If silence_is_over() is called this long after the end of the wait, this standby itself
  * was probably frozen. An answer of the leader may still be unread. So the standby waits
- * for this time again before it deposes the leader. */
+ * another SECOND_LOOK_MS before it deposes the leader. */
 #define SECOND_LOOK_MS (2u * PERMIT_EVERY_MS)
 
 void silence_heard(struct silence *s, const struct permit *answer, uint64_t now_ms)

@@ -9,7 +9,7 @@
  * Masters also have:
  *
  *   credentials.json     the principals that may sign in, with their secrets
- *   acls.json            what each principal may do
+ *   acls.json            what each principal may do (agents have their own version)
  *   ca.key               the private key of the authority
  *   agent.json           the credential that new agents get
  *   tokens/              invitations, see join_tokens.h

@@ -35,9 +35,9 @@ static void on_scanned(void *arg, const void *data, size_t len)
 }
 
 /* Find the process that has locked a file. Returns 0 if /proc/locks does not show the
- * process. This happens if the process runs in another container, or if the file system
- * reports different device or inode numbers there. A line of /proc/locks looks like this:
- * "1: FLOCK ADVISORY WRITE 4711 fd:01:1234 0 EOF". */
+ * process. This happens if the process runs in another container, or if /proc/locks and
+ * stat() give different device or inode numbers for the file. A line of /proc/locks looks
+ * like this: "1: FLOCK ADVISORY WRITE 4711 fd:01:1234 0 EOF". */
 static uint64_t find_holder(const struct stat *st)
 {
     FILE *f = fopen("/proc/locks", "re");

@@ -23,10 +23,12 @@ struct connection {
     char *address;
     struct link_call *call; /* NULL: none */
     llhttp_t parser;
-    bool is_open;    /* the connection is established */
-    bool is_old;     /* it has served another call before */
-    bool may_stay;   /* the server accepts another request after this one */
-    bool is_parsing; /* the parser runs, so its caller must free the connection */
+    bool is_open;  /* the connection is established */
+    bool is_old;   /* it has served another call before */
+    bool may_stay; /* the server accepts another request after this one */
+    /* The parser is running. connection_close() then frees nothing, and the function that
+     * called the parser must free the connection. */
+    bool is_parsing;
 };
 
 struct link_http {

@@ -30,7 +30,8 @@ struct master_task_reader {
     bool is_over;
 };
 
-/* Where the rows go. `statuses` has space for the longest history so far. */
+/* Where the rows go. `statuses` is reused for each row, and grows to the largest number
+ * of statuses that a task has had so far. */
 struct rows {
     mu_row_cb cb;
     void *arg;
@@ -87,7 +88,8 @@ static void fetch_ahead(const struct mu_map_entry *e)
     if (e->next != NULL) {
         prefetch(e->next, 2 * CACHE_LINE); /* with the id */
     }
-    prefetch(next[2], sizeof(struct master_task) + 2 * CACHE_LINE); /* with the patch */
+    /* And the member `patch` at the end of the struct. */
+    prefetch(next[2], sizeof(struct master_task) + 2 * CACHE_LINE);
     prefetch(next[1]->model, sizeof(struct master_model));
     prefetch(next[1]->notes, next[1]->note_count * sizeof(struct master_note));
     prefetch(next[0]->model->info, sizeof(struct mu_task_info));

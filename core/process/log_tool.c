@@ -31,7 +31,8 @@ const char *log_tool_usage(void)
            "Exit status: 0, or 1 when a log is damaged or cannot be read.\n";
 }
 
-/* Returns the question for the plugin, or 0 if the action is missing or unknown. */
+/* Convert the action's name to the enum mu_registry_question that the plugin gets.
+ * Returns 0 if the action is missing or unknown. */
 static uint32_t parse_action(const char *action, struct mu_buf *errors)
 {
     for (uint32_t i = MU_REGISTRY_STATUS; action != NULL && i < MU_COUNT_OF(actions);

@@ -4,10 +4,11 @@
  *
  * At the start, process.c creates the loop and the host, calls `create` of each plugin,
  * opens the HTTP listeners and calls roles_start. Before the plugins start, roles_start
- * passes them their callbacks and the core's functions (`listen`, `attach`). roles_start
- * then starts everything in this order: containerizers, registries, elections, the roles,
- * the api plugins. roles_stop stops the api plugins and then the roles. process.c stops
- * the remaining plugins and destroys all of them. Loop thread. */
+ * calls their methods `listen` and `attach`, to pass them their callbacks and the core's
+ * functions. roles_start then starts everything in this order: containerizers,
+ * registries, elections, the roles, the api plugins. roles_stop stops the api plugins and
+ * then the roles. process.c stops the remaining plugins and destroys all of them. Loop
+ * thread. */
 #ifndef MU_PROCESS_ROLES_H
 #define MU_PROCESS_ROLES_H
 

@@ -96,7 +96,8 @@ int curl_library_start(struct mu_error *err)
 
 /* ---- functions with a fixed number of arguments ---- */
 
-/* The arguments have the names of libcurl's headers, because clang-tidy compares them. */
+/* The parameters have the same names as in libcurl's headers, because clang-tidy compares
+ * the names. */
 
 /* The type of the first parameter of curl_url_get(). Newer versions of libcurl declare it
  * const. */

@@ -134,7 +134,7 @@
     X(d2i_PKCS12)
 /* clang-format on */
 
-/* NOLINTNEXTLINE(bugprone-macro-parentheses): the name of a member has none */
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): a member's name needs no parentheses */
 #define OPENSSL_POINTER(name) __typeof__(&name) name;
 struct openssl_library {
     OPENSSL_SSL(OPENSSL_POINTER)

@@ -146,7 +146,7 @@ bool zks_receive(struct zks *s, char *frame, size_t len)
 {
     struct zkp_reader r = {.at = frame, .left = len};
     int32_t number = zkp_get_int(&r);
-    /* The link has read the number of the change. */
+    /* Skip the change number (zxid), because link.c has already handled it. */
     (void)zkp_get_long(&r);
     struct zks_answer a = {.rc = zkp_get_int(&r), .data = ""};
     if (number == ZKP_NUMBER_EVENT) {

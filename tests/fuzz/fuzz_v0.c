@@ -15,7 +15,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* The types after v0_call_types. */
+/* More message types. The first byte chooses from v0_call_types followed by this list. */
 static const ProtobufCMessageDescriptor *const others[] = {
     &mesos__internal__authenticate_message__descriptor,
     &mesos__internal__authentication_start_message__descriptor,

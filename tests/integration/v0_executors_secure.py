@@ -59,7 +59,8 @@ def only_the_registered_address_speaks_for_an_executor():
 def the_agent_connects_only_to_the_host_of_the_sender():
     with stage() as s:
         p = s.puppet("a")
-        # No interface has this address. If the agent did connect to it, it would reach the executor's own port.
+        # No interface has the address 0.0.0.0, so the agent must refuse it. But Linux sends a connection to 0.0.0.0 to this host, so a wrong connection would
+        # reach the executor's own port, where the test notices it.
         post(s, p.agent, "RegisterExecutorMessage", p.ids, f"executor(1)@0.0.0.0:{p.process.port}")
         s.logged("the executor announces the address of another host")
         with socket.create_server(("127.0.0.1", 0)) as listener:
@@ -119,7 +120,8 @@ def each_executor_needs_its_own_key_if_the_agent_asks_for_passwords():
         for executor, task in ((p, "a"), (old, "old")):
             executor.come_back()
             is_untouched(s, executor, task)
-        # The executor's name for the agent contains its key. Mesos' library for the v1 API begins its paths with this name too, but the v1 API still demands the token.
+        # The executor addresses the agent by a name that contains the executor's key. Mesos' library for the v1 API also puts this name at the start of its
+        # paths. But the key is not enough for the v1 API, which still demands the token.
         name, port = p.agent.split("@")[0], s.cluster.agent_port
         call = {"type": "MESSAGE", **p.ids, "message": {"data": ""}}
         check(request(port, "POST", f"/{name}/api/v1/executor", call)[0] == 401, "the v1 API needs the token")

@@ -19,7 +19,9 @@ static const char *setting(const char *name)
 {
     const char *value = getenv(name);
     if (value == NULL) {
-        fail_msg("%s is not set: run this below with-zookeeper", name);
+        fail_msg("%s is not set: run this test through the script "
+                 "tests/integration/with-zookeeper",
+                 name);
     }
     return value;
 }

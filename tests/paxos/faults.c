@@ -261,8 +261,9 @@ void faults_exchanging(struct world *w, size_t k)
     }
 }
 
-/* The new members have read the new list of members. Now the leader is cut off, before it
- * can ask the new members for their promises. The late result of an earlier election
+/* The leader has just begun to ask the new members for their promises, and the new
+ * members have probably read the new list of members. Now most links of the leader are
+ * cut, so the leader may not get these promises. The late result of an earlier election
  * reaches another node, which tries to lead. */
 static void on_resized(struct world *w, struct event *e)
 {

@@ -263,10 +263,10 @@ static void check_row(void *arg, const void *data)
     if (mu_resources_contains(row->total_detailed, row->used_detailed)) {
         return;
     }
-    /* A reservation and the first task that uses it may get lost together. Until the
-     * agent has answered, the master then counts reserved resources as used that are
-     * missing from the agent's total. So compare the resources again without their
-     * reservations. */
+    /* A reservation and the first task that uses it may get lost together. The master
+     * then counts the reserved resources as used, although the agent's total does not
+     * contain them. This lasts until the agent has answered. So compare the resources
+     * again without their reservations. */
     struct mu_resources total = {0}, used = {0};
     resources_base(&total, row->total_detailed);
     resources_base(&used, row->used_detailed);

@@ -246,7 +246,7 @@ static void on_faults(struct sim *s, struct event *e)
     }
     if (sim_chance(s, s->faults.outage)) {
         s->outage_until = s->now.mono_ms + sim_rand(s, 30000, 180000);
-        sim_story(s, "what all tasks need is down for a while");
+        sim_story(s, "an outage makes the checks of all tasks fail for a while");
     }
     if (sim_rand(s, 0, 99) == 0) {
         /* The wall clock jumps by up to an hour in either direction. */
@@ -254,8 +254,8 @@ static void on_faults(struct sim *s, struct event *e)
     }
 }
 
-/* One seed in four has no faults, because some checks must tolerate what a fault causes.
- * Without faults, these checks are strict. */
+/* Some checks must tolerate what a fault causes, so they are strict only in a run without
+ * faults. For this reason, one seed in four has no faults. */
 static void choose_faults(struct sim *s)
 {
     if (sim_rand(s, 0, 3) == 0) {

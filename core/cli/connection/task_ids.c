@@ -34,7 +34,7 @@ static int refuse(struct cli_session *s, const char *text, const json_t *tasks)
     if (nearest != NULL) {
         cli_error(s, "There is no task '%s'. Did you mean '%s'?", text, nearest);
     } else {
-        cli_error(s, "There is no task '%s', and no app with this id has one.", text);
+        cli_error(s, "There is no task '%s', and no app with this id has a task.", text);
         cli_hint(s, "'muster task list' shows all tasks.");
     }
     free(ids);

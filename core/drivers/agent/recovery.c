@@ -109,7 +109,8 @@ static void on_unstarted(void *arg)
     (void)agent_known(r->cfg.machine, on_known, &list);
     struct part none = {.recovery = r};
     for (size_t i = 0; i < list.taken.count; i++) {
-        /* A copy, because the step may free what the list borrows. */
+        /* Copy the id. on_container() runs a step of the agent's state machine, and that
+         * step may free the data that the list borrows from the machine. */
         struct mu_container_id id = list.taken.v[i].spec.id;
         on_container(&none, &id, false, NULL, NULL);
     }

@@ -1,5 +1,6 @@
-/* Converts times, durations and sizes from and to text. Decisions use monotonic
- * milliseconds that the caller passes in. Wall-clock times are only stored and shown. */
+/* Converts times, durations and sizes from and to text. Code that decides by time, such
+ * as whether a timeout is over, uses monotonic milliseconds that its caller passes in.
+ * Wall-clock times are only stored and shown. */
 #ifndef MU_TIME_H
 #define MU_TIME_H
 

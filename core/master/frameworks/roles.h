@@ -21,8 +21,8 @@ void master_roles_changed(struct master *m, struct master_framework *f);
 void master_roles_suppress(struct master *m,
                            struct master_framework *f,
                            const struct mu_strings *suppressed);
-/* Store the offer constraints in msg, which is SUBSCRIBE or UPDATE_FRAMEWORK. They
- * restrict which agents f is offered. */
+/* Take the offer constraints from msg, which is SUBSCRIBE or UPDATE_FRAMEWORK, and store
+ * them in f. They restrict which agents are offered to f. */
 void master_constraints_changed(struct master *m,
                                 struct master_framework *f,
                                 const struct mu_msg *msg);

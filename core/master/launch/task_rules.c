@@ -75,8 +75,8 @@ static int check_one(const char *what, const struct mu_resource *r, struct mu_er
     if (r->type != MU_VALUE_SCALAR) {
         return 0;
     }
-    /* A negative amount would be contained in every offer, and then add to what is
-     * free. */
+    /* A negative amount would fit into every offer, and subtracting it would increase the
+     * free resources. */
     if (r->scalar_milli < 0) {
         return mu_fail(err, MU_E_INVALID, "%s uses invalid resources: %s is negative",
                        what, r->name);

@@ -161,8 +161,9 @@ static void drop(struct master *m,
     }
 }
 
-/* As in Mesos, the rest of the offers counts as declined. But the framework needs a new
- * offer of all resources that an operation has changed, so remove them from `rest`. */
+/* As in Mesos, offered resources that the ACCEPT has left unused (`rest`) count as
+ * declined. But resources that an operation has changed must be offered to the framework
+ * again, so remove those resources from `rest`. */
 static void keep_unchanged(struct mu_resources *rest, const struct mu_resources *offered)
 {
     struct mu_resources kept = {0};

@@ -12,7 +12,7 @@
 #include "master/master.h"
 #include "master/structs.h"
 
-/* The most unacknowledged operations on one agent. Mesos has no limit. */
+/* The maximum number of unacknowledged operations on one agent. Mesos has no limit. */
 #define OPERATIONS_MAX 1000u
 /* The most operations in one RECONCILE_OPERATIONS. For each operation that names no
  * agent, the master searches all agents. */

@@ -23,8 +23,8 @@
 
 #define ANSWER_MAX ((size_t)1024 * 1024 * 1024)
 #define TASKS_AT_ONCE 32u
-/* The pieces are small, because writing a protobuf message takes ten times as long as
- * writing the same text in other answers. */
+/* This answer builds a protobuf message for each task, even for JSON. That takes ten
+ * times as long per byte as in other answers, so the pieces are small. */
 #define PIECE_BYTES (32u * 1024)
 
 /* The kinds of tasks, in the order of their lists in the frame. */

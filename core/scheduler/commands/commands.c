@@ -105,8 +105,9 @@ static void mark_cancelled(struct scheduler *s, const struct proposal *p, bool i
     }
 }
 
-/* Set is_being_given_up on the homes that p gives up. is_storing is true when the commit
- * of p begins, and false when the registry has answered. */
+/* A home is the reservation and the volumes that one instance has on one agent. Set
+ * is_being_given_up on the homes that p gives up. is_storing is true when the commit of p
+ * begins, and false when the registry has answered. */
 static void mark_given_up(struct scheduler *s, const struct proposal *p, bool is_storing)
 {
     for (size_t i = 0; i < p->given_up.count; i++) {

@@ -114,8 +114,8 @@ static void propose_kill(struct scheduler *s, struct proposal *p)
                 mu_strings_add(&p->given_up, h->key);
             }
         }
-        /* KILL_DECIDED is not durable yet, and the next leader may decide differently. So
-         * the command stores the kill in that case too. */
+        /* Store the kill even if the task is in KILL_DECIDED already. That decision is
+         * not durable yet, so the next leader may decide differently. */
         if (is_visible(t) && t->kill != KILL_STORED) {
             MU_VEC_PUSH(&p->kills, task_id_of(t));
         }

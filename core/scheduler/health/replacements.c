@@ -84,8 +84,8 @@ static void tell_limit(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* More replacements are owed than the app has missing instances, so `count` of the owed
- * replacements will never be launched. This happens in a restart, which launches new
+/* The number of owed replacements exceeds the number of missing instances by `count`, and
+ * this surplus will never be launched. This happens in a restart, which launches new
  * instances before the unhealthy instances are killed. So count the new instances that
  * are not healthy yet as the replacements. */
 static void hand_over(struct sched_app *a, uint32_t count)

@@ -100,10 +100,10 @@ static bool compare(struct scheduler *s,
     return stores;
 }
 
-/* With a remote master, the driver runs the checks instead of the agent. Keep the
- * results that an earlier leader stored, so that the instance stays healthy until new
- * results arrive. Add an empty result for each other check, so that deployments wait for
- * that check. */
+/* With a remote master, the agent does not run the checks. The scheduler's own process
+ * runs them (core/drivers/remote_checks.h). Keep the results that an earlier leader
+ * stored, so that the instance stays healthy until new results arrive. Add an empty
+ * result for each other check, so that deployments wait for that check. */
 static void await_own_checks(struct sched_task *t)
 {
     while (t->results.count < t->def->checks.count) {

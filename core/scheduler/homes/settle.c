@@ -283,9 +283,9 @@ void homes_note_unknown_agent(struct scheduler *s, const struct mu_agent_id *age
 
 /* Only an offer from the agent of the given-up home h can show that h is gone. If that
  * agent has registered anew with another id, no such offer arrives any more. So adopt the
- * id of an agent on the same host. That agent may also be a second agent of the host, and
- * h would be forgotten although it exists. So wait long, and leave homes with data
- * alone. */
+ * id of an agent on the same host. But a host can run two agents. If h adopted the id of
+ * the wrong one, h would be forgotten although it exists. So wait long, and leave homes
+ * with data alone. */
 static void
 follow_agent(const struct scheduler *s, struct sched_home *h, const struct mu_offer *o)
 {

@@ -107,8 +107,9 @@ void queue_want(struct scheduler *s,
     }
     set_def(e, want > 0 ? def : NULL);
     if (want == e->want) {
-        /* The entry left its need above, because the new version may need something
-         * else. */
+        /* A need is a group of apps that require the same from an offer
+         * (matching/needs.h). The code above took the entry out of its group, because the
+         * new version may belong in another one. So join a group again. */
         if (e->is_ready && e->need == NULL) {
             needs_join(s, e);
         }

@@ -41,8 +41,9 @@ static int64_t end_ms(const struct mu_unavailability *u)
     return is_endless ? INT64_MAX : start_ms + (int64_t)length_ms;
 }
 
-/* Must tasks leave the agent at this moment? A request without a time is for a drained
- * agent, so it applies at once. */
+/* Must tasks leave the agent at this moment? A request without a time applies at once. So
+ * does the request for a drained agent, because its time is the beginning of the
+ * drain. */
 static bool is_due(const struct scheduler *s, const struct mu_unavailability *u)
 {
     return !u->is_set || (begin_ms(s, u) <= s->now.wall_ms && s->now.wall_ms < end_ms(u));

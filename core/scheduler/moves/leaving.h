@@ -5,8 +5,9 @@
  * tasks on such an agent are marked with sched_task.is_leaving, and the code in moves.c
  * replaces them.
  *
- * The registry has no record of these requests. The master stores the request, and
- * repeats it to each new subscription. So the next leader receives the request too. */
+ * The scheduler does not store these requests in its registry. The master keeps them, and
+ * repeats them whenever the scheduler subscribes. So the next leader receives them
+ * too. */
 #ifndef MU_SCHEDULER_MOVES_LEAVING_H
 #define MU_SCHEDULER_MOVES_LEAVING_H
 

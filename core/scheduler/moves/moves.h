@@ -13,8 +13,8 @@ struct scheduler;
 struct moving {
     /* An offer was found that would fit a replacement: see asks_for_room in plan.h. */
     bool has_room;
-    /* A kill left fewer instances up than the app demands. This must never happen, so
-     * scheduler_check() fails if the flag is set. */
+    /* After a kill, fewer instances were up than the app demands. This must never happen,
+     * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;
 };
 

@@ -141,8 +141,8 @@ static void move(struct driver *d, enum state to)
     d->links->orphans += to == ORPHAN ? 1 : 0;
 }
 
-/* The address book lists the drivers that would keep waiting after a restart of the
- * master. */
+/* The address book lists the drivers that a restarted master must reconnect to, because
+ * they might not notice the restart and would then wait for ever. */
 static bool is_in_book(const struct driver *d)
 {
     return framework_of(d) != NULL && !MU_ID_EMPTY(framework_of(d)->id) &&

@@ -1,10 +1,10 @@
 /* The state of one plugin instance (struct mrt), and of one HTTP request (struct
  * mrt_request).
  *
- * All of this runs on the loop thread. A handler that only reads answers at once, or in
- * pieces if the answer is long (requests/pages.h). Handlers that change something run one
- * at a time, in the order of arrival (requests/calls.h). So each change is checked
- * against the result of all changes before it. */
+ * All of this runs on the loop thread. A read-only handler answers at once, or in pieces
+ * if the answer is long (requests/pages.h). Handlers that change something run one at a
+ * time, in the order of arrival (requests/calls.h). So each change is checked against the
+ * result of all changes before it. */
 #ifndef MRT_MARATHON_H
 #define MRT_MARATHON_H
 

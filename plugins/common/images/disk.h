@@ -1,4 +1,5 @@
-/* Measures the free space of a disk. Measuring blocks, so do it on a worker thread. */
+/* Measures the free space of a disk. The call can block, so make it on a worker
+ * thread. */
 #ifndef PLUG_IMAGES_DISK_H
 #define PLUG_IMAGES_DISK_H
 

@@ -11,8 +11,8 @@
 #include "masters/links.h"
 #include "paxos/paxos.h"
 
-/* The driver may call finished, fenced and failed while the owner is inside a call to the
- * driver. So these three callbacks must only record what has happened. */
+/* The callbacks finished(), fenced() and failed() may run while the owner is inside a
+ * call to the driver. So these three callbacks must only record what has happened. */
 struct rlog_driver_events {
     /* The result of rlog_driver_lead() or rlog_driver_append(). text may be NULL. */
     void (*finished)(void *arg, uint64_t token, int status, const char *text);

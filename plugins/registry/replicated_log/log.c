@@ -239,8 +239,8 @@ static void give_up_writing(struct rlog_log *log)
     }
 }
 
-/* Answer the requests that are ready. Requests that the callbacks make wait for a later
- * iteration of the loop. */
+/* Answer the requests that are ready. If a callback makes a new request, that request is
+ * answered in a later iteration of the loop. */
 static void drain(struct rlog_log *log)
 {
     if (log->is_answering) {

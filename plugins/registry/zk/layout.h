@@ -3,8 +3,8 @@
  * All paths begin with <path>/registry/<store>.
  *
  * - /fence names the writer, as "EPOCH TAKEOVER_ID". It changes when a master takes the
- *   store over, and when a series begins or ends. Each batch checks its version, and
- *   each writer watches it.
+ *   store over, and when a series begins or ends. Each batch checks the version of
+ *   /fence, and each writer watches the node.
  * - /last is the number of the last batch. Each batch sets it, and expects the version
  *   that the previous batch has left.
  * - /b00 to /b3f are 64 buckets, so that each list of children fits into one answer of

@@ -81,9 +81,10 @@ static void a_full_disk_loses_its_oldest_sandboxes_and_no_more_than_it_must(void
     assert_int_equal(w.removed.count, 0);
     w.room.free_bytes = 1 * MB;
     wait_connected(61000);
-    /* Each removal frees 10 MB. The sandboxes are about 60 s old. After one removal, 11
-     * MB are free and the age limit is 10 s. After two, 21 MB are free and the limit is
-     * 110 s, so the removals stop. */
+    /* Each removal frees 10 MB. The sandboxes are about 60 s old. A sandbox is removed
+     * when it is older than the age limit, which is (free share of the disk - 0.1) * 1000
+     * s. After one removal, 11 of 100 MB are free and the limit is 10 s. After two, 21 MB
+     * are free and the limit is 110 s, so the removals stop. */
     assert_int_equal(w.removed.count, 2);
     assert_non_null(strstr(w.removed.v[0], "/executors/t0/"));
     assert_null(unwell());

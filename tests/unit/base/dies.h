@@ -1,5 +1,5 @@
-/* dies() tests asserts. It runs a function in a child process and returns true if SIGABRT
- * ended that process. */
+/* Use dies() to test that an assertion fails. It runs a function in a child process and
+ * returns true if SIGABRT ended that process. */
 #ifndef MU_TEST_DIES_H
 #define MU_TEST_DIES_H
 

@@ -284,7 +284,7 @@ static void a_hidden_task_cannot_be_used(void **state)
         bool may;
     } cases[] = {
         {"team-a_web.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11", "scheduler", true},
-        /* The user of this task is Ann's, but its app is not. */
+        /* This task runs as the user "ann", but its app belongs to the other team. */
         {"team-b_web.2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11", "scheduler", false},
         {"driver", "ann", true},
         {"driver", "ben", false},

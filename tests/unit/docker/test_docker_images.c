@@ -255,7 +255,8 @@ static void its_progress_can_be_seen(void **state)
     uint64_t later = look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB");
     assert_int_not_equal(later, mark);
     assert_int_equal(look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB"), later);
-    /* Not unpacking: the registry may hang in this step. */
+    /* In this step the engine waits for the registry, which may hang. So silence is not
+     * progress here, and the mark must stay the same. */
     say(call, "Pulling fs layer", 2);
     later = look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB");
     assert_int_equal(look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB"), later);

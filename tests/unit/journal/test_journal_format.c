@@ -167,8 +167,8 @@ static void cut_anywhere_gives_exactly_the_records_that_are_whole(void **state)
 }
 
 /* If another group follows, a flipped bit is reported as damage, with the offset of its
- * record. In the last group it looks like a torn write, so the reader cuts that group
- * off. */
+ * record. In the last group it looks like a torn write, so the reader cuts off the
+ * damaged record and the rest of that group. */
 static void flipped_bit_is_damage_unless_it_is_in_the_last_group(void **state)
 {
     (void)state;

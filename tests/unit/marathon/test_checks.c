@@ -152,8 +152,8 @@ static void statistics_count_health(void **state)
     fake_close(f);
 }
 
-/* Emit the event. The data of the newest frame must have these members, the event's name
- * and the time. */
+/* Emit the event. The data of the newest frame must have the members in `fields`, plus
+ * the event's name and the time. */
 static void assert_event(struct fake *f,
                          struct mu_http_exchange *x,
                          struct mu_event ev,

@@ -113,8 +113,8 @@ static void exchange_that_comes_too_late_is_decided_anew(void **state)
     kit_release(&k);
 }
 
-/* The leader has just started. A replica that it has not met yet may just be connecting a
- * second late. */
+/* The leader has just started. If it has not met a replica yet, that replica need not be
+ * away: it may connect a second later. */
 static void one_that_was_never_met_is_not_away_at_once(void **state)
 {
     (void)state;
@@ -493,8 +493,9 @@ static void nothing_is_written_behind_new_members_before_they_are_chosen(void **
     kit_release(&k);
 }
 
-/* Start the replica with a journal that ends at the accepted entry for replica 3. So the
- * replica does not know that the entry was chosen. */
+/* Restart replica i, with its journal cut off after the record in which it accepted the
+ * *members* entry that adds replica 3. So replica i does not know that the entry was
+ * chosen. */
 static void forget_committed(struct kit *k, int i)
 {
     struct kit_node *n = &k->nodes[i];

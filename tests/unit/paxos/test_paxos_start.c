@@ -3,8 +3,9 @@
 
 #include <muster/error.h>
 
-/* Replicas 0, 1 and 2 are STARTING with the same members and know this of each other.
- * Replica 0 votes already, but the other replicas do not know that. */
+/* Replicas 0, 1 and 2 have all reached STARTING with the same members. Replica 0 has
+ * learned this of the others and has moved on to VOTING. Replicas 1 and 2 are still
+ * STARTING, and do not know that replica 0 votes. */
 static void first_one_votes(struct kit *k)
 {
     kit_init(k, 3, 2);

@@ -14,8 +14,8 @@
 #include "unit/zk_registry/zkr_kit.h"
 
 /* With sanitizers, a seed takes ten times as long. So a build with sanitizers runs fewer
- * seeds. That build looks for other errors, and the build without sanitizers runs all
- * seeds. */
+ * seeds. That build looks for memory errors and undefined behaviour. The build without
+ * sanitizers runs all seeds. */
 #if defined(ZKR_SANITIZING)
 #define SEEDS 50u
 #else
@@ -128,7 +128,9 @@ static void nothing_acknowledged_is_lost_whatever_happens(void **state)
     }
     for (uint64_t seed = from; seed <= to; seed++) {
         fprintf(stderr, "%s%" PRIu64 "%s",
-                seed == from ? "seeds, the last one failed if this ends early: " : "",
+                seed == from
+                    ? "seeds (if this list ends early, its last seed has failed): "
+                    : "",
                 seed, seed == to ? "\n" : " ");
         series += run_seed(seed);
     }

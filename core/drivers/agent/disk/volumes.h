@@ -2,8 +2,8 @@
  * agent. Only a DESTROY operation removes the data.
  *
  * The paths are the same as in Mesos: <work_dir>/volumes/roles/ROLE/ID, with a space
- * instead of each '/' in ROLE. A volume on a PATH or MOUNT disk is in the root directory
- * of that disk instead.
+ * instead of each '/' in ROLE. On a PATH disk, the disk's root takes the place of
+ * <work_dir>. On a MOUNT disk, the volume is the disk's root itself.
  *
  * CREATE creates the directory, or keeps it if it already exists. DESTROY first moves the
  * directory away, before volumes_apply() returns. So a later CREATE with the same id gets

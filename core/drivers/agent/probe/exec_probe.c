@@ -28,7 +28,8 @@ static void end_line(struct exec_probe *p)
         len--;
     }
     p->line[len] = '\0';
-    /* Many programs end with an empty line, which must not replace the reason. */
+    /* Skip empty lines. Many programs print one after the line that says why they have
+     * failed. */
     if (len > 0) {
         memcpy(p->last, p->line, len + 1);
     }

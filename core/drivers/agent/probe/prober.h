@@ -34,8 +34,8 @@ void prober_cancel(struct prober *p, uint64_t token);
 size_t prober_waiting(const struct prober *p);
 /* Cancel all attempts. cfg.done is not called any more. */
 void prober_stop(struct prober *p, mu_cb cb, void *arg);
-/* Call this after the stop, and after the containerizers have stopped. Until then, their
- * programs may still end. */
+/* Call this after prober_stop() has finished and the containerizers have stopped. Until
+ * they have stopped, they may still report the end of a check's program to the prober. */
 void prober_destroy(struct prober *p);
 
 #endif

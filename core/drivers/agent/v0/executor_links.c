@@ -443,8 +443,9 @@ void executor_links_on_lost(struct executor_links *all, uint64_t peer_id)
     l->is_heard = false;
     /* After its connection has ended, Mesos' library accepts no tasks until it gets
      * ReconnectExecutor. So a link that is up must send that message. A link that is not
-     * up needs no further ReconnectExecutor: that message makes the library replace its
-     * connection, so the end of the old connection is expected. */
+     * up has already sent ReconnectExecutor or is about to, and needs no second one. The
+     * library replaces its connection when it gets that message, so the end of the old
+     * connection is expected. */
     if (l->state == LINK_UP) {
         pause_link(l);
     } else if (l->state == LINK_EXITED) {

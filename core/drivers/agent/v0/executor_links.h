@@ -2,10 +2,10 @@
  * executors use Mesos' driver library, which the comments here call the "driver".
  *
  * For a v0 executor, a link has the role that the stream of events has in the v1 API. A
- * link needs two connections, one in each direction. The agent's machine gets SUBSCRIBED
- * when messages can flow in both directions, and UNSUBSCRIBED when one of the two
- * connections breaks. The executor does not reconnect by itself, so the link sends it
- * ReconnectExecutor until it answers or its container ends.
+ * link needs two connections, one in each direction. The agent's state machine (below:
+ * "the machine") gets the event SUBSCRIBED when messages can flow in both directions, and
+ * UNSUBSCRIBED when one of the two connections breaks. The executor does not reconnect by
+ * itself, so the link sends it ReconnectExecutor until it answers or its container ends.
  *
  * The caller has checked the sender of each message. Use this module only on the event
  * loop's thread. */
@@ -44,7 +44,8 @@ bool executor_links_is_taken(const struct executor_links *all,
 void executor_links_confirm_return(struct executor_links *all,
                                    const struct mu_container_id *id);
 
-/* The next three functions give events to the machine, so do not call them during a step.
+/* The next three functions give events to the machine, so do not call them while the
+ * machine is handling another event.
  *
  * The executor has sent RegisterExecutor from this address. */
 void executor_links_on_register(struct executor_links *all,

@@ -293,8 +293,8 @@ void allocator_unsuppress(struct allocator *al,
 void allocator_revive(struct allocator *al, struct alloc_framework *f, const char *role)
 {
     /* Unsuppress before dropping the filters, because both calls queue agents for the
-     * next run. In this order, the agents that the framework has refused do not move
-     * ahead of the agents that it has not been offered. */
+     * next run. With this order, agents that were not offered to the framework keep their
+     * place in the queue, ahead of the agents that it has refused. */
     allocator_unsuppress(al, f, role);
     for (size_t i = 0; i < f->seats.count; i++) {
         if (is_meant(f->seats.v[i], role)) {

@@ -201,7 +201,9 @@ void mrt_group_create(struct mrt_call *c)
     if (read_group(c, true, &g)) {
         /* Scaling and rollback change existing apps, and a new group has none. */
         if (g.scale_by || g.roll_back) {
-            mrt_call_refuse(c, 422, "A new group needs its apps or groups.");
+            mrt_call_refuse(c, 422,
+                            "A new group cannot have 'scaleBy' or 'version'. List its "
+                            "apps or groups instead.");
         } else {
             create(c, &g);
         }

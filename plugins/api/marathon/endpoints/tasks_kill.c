@@ -105,9 +105,9 @@ static void submit_kill(struct kill *k)
     mrt_call_submit(c, &cmd, scale ? mrt_call_answer_result : answer_tasks);
 }
 
-/* A home is an instance with persistent volumes, which is tied to one host. With `wipe`,
- * the request also removes the homes that have no task, for example because their host is
- * down. */
+/* A home is the place of an instance with persistent volumes: one host, and the
+ * instance's volumes on that host. With `wipe`, the request also removes the homes that
+ * have no task, for example because their host is down. */
 static void on_home(void *arg, const void *row)
 {
     struct kill *k = arg;

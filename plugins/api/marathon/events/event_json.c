@@ -242,7 +242,8 @@ static void fields(struct mu_jw *w, const struct mu_event *ev, bool light)
         break;
     case MU_EV_SCHEDULER_REGISTERED:
         mu_jw_kv_string(w, "frameworkId", or_empty(ev->text));
-        /* The scheduler runs inside the master, so there is no address to name. */
+        /* The core's event has no address of the master, because the scheduler usually
+         * runs inside the master. */
         mu_jw_kv_string(w, "master", "");
         break;
     case MU_EV_HEALTH_CHANGED:

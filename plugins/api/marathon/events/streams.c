@@ -12,7 +12,8 @@
  * deliver() only marks a slow stream as ended, because deliver() is iterating over the
  * list of streams. sweep() removes these streams afterwards.
  *
- * The line ends must be CR LF, because some clients split the stream at them. */
+ * Each line must end with CR LF, because some clients split the stream at these two
+ * bytes. */
 #include "events/streams.h"
 
 #include <stdio.h>

@@ -20,8 +20,8 @@ enum {
     /* Each program needs a connection, and engines start only a few dozen programs per
      * second. */
     EXECS_MAX = 1024,
-    /* The first output is held back up to this size, because it may be an error text of
-     * the engine. Longer output is treated as the program's own. */
+    /* At most this many bytes of the first output are held back, because they may be an
+     * error text of the engine. Longer output is treated as the program's own. */
     HELD_MAX = 4096,
     CREATE_TIMEOUT_MS = 60000,
     LOOK_TIMEOUT_MS = 10000,

@@ -281,8 +281,9 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
     if (reply->outcome == DKR_OK &&
         dkr_decode_image(reply->body, reply->len, &seen, &err) == 0) {
         if (seen.tag_count <= 1) {
-            /* An image with more than one name was on the engine before the pull. Muster
-             * did not download it, so Muster does not remove it. */
+            /* Record the image only if it has at most one name. If it has more names, it
+             * was already on the engine before the pull. Muster did not download such an
+             * image, so Muster does not remove it. */
             dkr_pulled_add(&gc->file.list, seen.id, a->ref, seen.tag,
                            host->wall_ms(host));
             dkr_pulled_file_save(&gc->file);

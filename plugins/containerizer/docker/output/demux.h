@@ -77,8 +77,8 @@ void dkr_demux_feed(struct dkr_demux *d, const char *data, size_t len);
 
 /* Write the value of the engine's `since` parameter that continues both streams. The
  * value is two seconds before the later of the two positions. Messages of the two streams
- * are out of order by at most this time, so all older messages of both streams have been
- * read. "" means the beginning of the log. */
+ * are out of order by at most two seconds, so all messages that are older than the value
+ * have been read. "" means the beginning of the log. */
 enum { DKR_SINCE_SIZE = 40 };
 void dkr_since(const struct dkr_position *pos, char out[DKR_SINCE_SIZE]);
 

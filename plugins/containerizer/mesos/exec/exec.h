@@ -1,12 +1,13 @@
 /* Runs other programs in a running container: health checks and shells.
  *
- * The container's supervisor is not involved, because an older version of Muster may have
- * started it. Instead, a separate helper process watches each program (`muster-container
- * exec`, helper/exec.c). A worker thread starts the helper, and then the loop thread
- * sends it the command. The program's streams are pipes to the agent, or a terminal
- * (pipes.c). When the connection to the agent ends, the helper kills the program and its
- * descendants. So the program also ends when the agent dies. The helper exits only when
- * no process of the program is left. Call these functions on the loop thread only. */
+ * The container's supervisor is not involved, so the programs also run in containers
+ * whose supervisor comes from an older version of Muster. Instead, a separate helper
+ * process watches each program (`muster-container exec`, helper/exec.c). A worker thread
+ * starts the helper, and then the loop thread sends it the command. The program's streams
+ * are pipes to the agent, or a terminal (pipes.c). When the connection to the agent ends,
+ * the helper kills the program and its descendants. So the program also ends when the
+ * agent dies. The helper exits only when no process of the program is left. Call these
+ * functions on the loop thread only. */
 #ifndef NAT_EXEC_H
 #define NAT_EXEC_H
 

@@ -1,4 +1,4 @@
-/* This program consists of up to three processes:
+/* `muster-container exec` runs as up to three processes:
  *
  *   outer    waits for inner. It stays outside of the container's PID namespace, so it is
  *            a child of the agent, which can reap it.

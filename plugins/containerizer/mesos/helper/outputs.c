@@ -40,7 +40,8 @@ static uint64_t check(struct nat_outputs *o, int i)
         return 0;
     }
     if (st.st_size < o->v[i].cut) {
-        /* The command has truncated the file, so the hole is gone. */
+        /* The command has truncated the file, so the hole that an earlier cut left at the
+         * start of the file is gone. */
         o->v[i].cut = 0;
     }
     if ((uint64_t)(st.st_size - o->v[i].cut) > o->max) {

@@ -1,8 +1,9 @@
 /* Removes unused images when the disk with the store is almost full, starting with the
  * least recently used image. The rules are the same as for Docker's images
- * (docker/images/image_gc.h). The agent should remove the sandboxes of ended tasks first.
- * So the collector removes an image only if the disk was short of space at two
- * measurements in a row. Call these functions on the loop thread only. */
+ * (docker/images/image_gc.h). The collector removes an image only if the disk was short
+ * of space at two measurements in a row. This gives the agent time to remove the
+ * sandboxes of ended tasks first, which may free enough space. Call these functions on
+ * the loop thread only. */
 #ifndef NAT_IMAGES_COLLECTOR_H
 #define NAT_IMAGES_COLLECTOR_H
 

@@ -35,7 +35,8 @@ struct rlog_incoming {
     bool is_gone;
     /* It was logged that the address cannot be reached. */
     bool is_unreachable_logged;
-    /* It was logged that the address is not needed. */
+    /* It was logged that the address leads to this master itself, or to a replica that is
+     * connected through another address. */
     bool is_alias_logged;
 };
 

@@ -28,7 +28,8 @@ struct paxos_effect *paxos_emit(struct paxos *p, enum paxos_effect_type type)
     return e;
 }
 
-/* Return how many bytes the format prints before `end`. ap remains unused. */
+/* Return how many bytes the format prints before `end`. The function reads a copy of ap,
+ * so the caller can still use ap. */
 static size_t printed_before(const char *fmt, const char *end, va_list ap)
 {
     char *start = plug_copy(fmt, (size_t)(end - fmt));

@@ -16,9 +16,10 @@
 /* The most bytes of values that a coordinator writes at the same time. One value may
  * exceed the limit. */
 #define PAXOS_IN_FLIGHT_BYTES (16u * 1024 * 1024)
-/* The most bytes of accepted values that a replica does not know to be chosen. This must
- * be more than a coordinator writes at the same time. A PROMISED message contains all
- * these values, so they must also fit into the queue of a link (masters/outgoing.c). */
+/* The limit for the total size of the values that a replica has accepted, but not yet
+ * committed. This must be more than a coordinator writes at the same time. A PROMISED
+ * message contains all these values, so they must also fit into the queue of a link
+ * (masters/outgoing.c). */
 #define PAXOS_WINDOW_BYTES (40u * 1024 * 1024)
 #endif
 /* If the values that wait for a position exceed this size, an append fails with

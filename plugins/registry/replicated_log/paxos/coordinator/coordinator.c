@@ -258,8 +258,9 @@ void coordinator_on_promised(struct paxos *p,
     if (co->has_led && co->is_doubled) {
         /* This leader asks for promises again because it has written a members entry. The
          * answer shows that another coordinator of the same epoch has written after that
-         * entry. The map would accept its batches, because they have the same epoch. But
-         * our client has not seen these batches, so our client must stop writing. */
+         * entry. The map would accept the other coordinator's batches, because they have
+         * the same epoch as ours. But our client has not seen these batches, so our
+         * client must stop writing. */
         fenced(p, &p->promised);
     } else if (m->committed > p->committed) {
         fetch_to(p, m->committed, from);
@@ -310,10 +311,10 @@ void coordinator_on_ignored(struct paxos *p, uint64_t from, const struct paxos_m
  * A members entry is written alone. The new members must vote on all later values, so
  * these values wait until the entry is chosen. The entry itself waits until all earlier
  * values are chosen. This puts the entry at the first position that the next leader
- * writes to, so that leader decides about the entry at once. If the entry were at a later
- * position and only a minority had accepted it, the next leader might neither see it nor
- * overwrite it during its whole epoch. Such an entry could be chosen much later, when the
- * members that it names are gone. */
+ * writes to. The next leader therefore decides about the entry at once. If the entry were
+ * at a later position and only a minority had accepted it, the next leader might neither
+ * see it nor overwrite it during its whole epoch. Such an entry could be chosen much
+ * later, when the members that it names are gone. */
 static void write_waiting(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;

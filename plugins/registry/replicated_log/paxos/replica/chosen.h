@@ -1,6 +1,6 @@
-/* The chosen values. They are applied to the map and the members in the order of their
- * positions, and the latest values are kept for replicas that are behind. The code does
- * no I/O. */
+/* The chosen values. They are applied in the order of their positions in the log. A value
+ * changes either the map (the registry's keys and values) or the list of members. The
+ * latest values are kept for replicas that are behind. The code does no I/O. */
 #ifndef PAXOS_CHOSEN_H
 #define PAXOS_CHOSEN_H
 

@@ -5,7 +5,7 @@
 #include "../messages/send.h"
 #include "../random.h"
 
-#define PART_WAIT_MS 5000u /* a link that is silent for this time is closed */
+#define PART_WAIT_MS 5000u /* how long to wait for the next part of a snapshot */
 
 static void ask(struct paxos *p)
 {

@@ -28,8 +28,8 @@ export function isSet(value: Json): boolean {
   return value !== undefined && value !== null && value !== false;
 }
 
-/* Adjust the container after its image has changed. The field is often empty only while
- * the user replaces the image, so this function never removes a setting. But the server
+/* Adjust the container after its image has changed. The image field is often empty for a moment, while the user replaces the image. So this function never
+ * removes a setting. But the server
  * refuses `docker` and `container` without an image, so this function removes these
  * objects if they hold no settings. */
 export function afterImageChange(definition: Definition): Definition {
