@@ -237,6 +237,9 @@ static int parse_realtime_signal(const char *name)
     if (name[5] != '\0' && dkr_parse_int(name + 5, &offset, NULL) < 0) {
         return 0;
     }
+    if (offset < -LAST || offset > LAST) {
+        return 0; /* the sum below could overflow */
+    }
     int64_t number = (strncasecmp(name, "RTMIN", 5) == 0 ? FIRST : LAST) + offset;
     return number >= FIRST && number <= LAST ? (int)number : 0;
 }
