@@ -60,6 +60,7 @@ export const texts: [string, () => void][] = [
   }],
   ["escape sequences become styles or disappear", () => {
     assert.deepEqual(spansOf("\x1b[1;31mred\x1b[0m plain\x1b[K"), [{ text: "red", style: "b c1" }, { text: " plain", style: "" }]);
+    assert.deepEqual(spansOf("\x1b[38;5;1ma\x1b[1;48;2;0;31;0;32mb"), [{ text: "a", style: "" }, { text: "b", style: "b c2" }]);
     assert.deepEqual(spansOf("10 %\r90 %\r"), [{ text: "90 %", style: "" }]);
   }],
   ["two versions differ in words", () => {

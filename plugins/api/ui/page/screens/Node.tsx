@@ -91,7 +91,7 @@ export function Node({ id }: { id: string }) {
       <State node={node} tone={tone} />
       <div className="two">
         <div className="card">
-          {tasks.length === 0 ? <Empty title="No tasks"><p>{node.deactivated ? "This host is free." : "This host is free. New instances can start here."}</p></Empty> : <TaskTable tasks={tasks} shows="app" />}
+          {tasks.length === 0 ? <Empty title="No tasks"><p>{node.status === "active" ? "This host is free. New instances can start here." : "Nothing runs on this host."}</p></Empty> : <TaskTable tasks={tasks} shows="app" />}
           {node.tasks > tasks.length && <p className="muted pad">{count(node.tasks - tasks.length, "more task")} not shown.</p>}
         </div>
         <section className="card pad">

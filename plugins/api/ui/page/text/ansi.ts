@@ -18,6 +18,16 @@ function applyCode(style: Set<string>, code: number): void {
   if (isColour) style.add(`c${code % 10}`);
 }
 
+/* The codes 38, 48 and 58 choose a colour with further numbers: "5;INDEX" or "2;RED;GREEN;BLUE". The page has no such
+ * colours. So these numbers are skipped, and the text gets the default colour after 38. */
+function applyCodes(style: Set<string>, codes: number[]): void {
+  for (let i = 0; i < codes.length; i++) {
+    const code = codes[i] ?? 0;
+    applyCode(style, code === 38 ? 39 : code);
+    if (code === 38 || code === 48 || code === 58) i += codes[i + 1] === 2 ? 4 : 2;
+  }
+}
+
 /* Split a line into styled spans. Progress bars use a carriage return to overwrite the
  * line, so only the last version of the line is kept. */
 export function spansOf(line: string): Span[] {
@@ -30,7 +40,7 @@ export function spansOf(line: string): Span[] {
   for (const found of text.matchAll(SEQUENCE)) {
     push(found.index ?? 0);
     from = (found.index ?? 0) + found[0].length;
-    if (found[2] === "m") (found[1] || "0").split(";").forEach((code) => applyCode(style, Number(code)));
+    if (found[2] === "m") applyCodes(style, (found[1] || "0").split(";").map(Number));
   }
   push(text.length);
   return spans;
