@@ -106,7 +106,7 @@ static void replay_update(struct agent *a, struct task *t, const struct agent_re
 static void replay_ack(struct task *t, const struct mu_uuid *uuid)
 {
     if (t->updates.count == 0 || strcmp(t->updates.v[0].status.uuid.s, uuid->s) != 0) {
-        return; /* a snapshot before this record does not contain the update any more */
+        return; /* an earlier snapshot may include this ACK's effect already */
     }
     if (mu_task_state_is_terminal((enum mu_task_state)t->updates.v[0].status.state)) {
         t->terminal_acknowledged = true;

@@ -2,9 +2,9 @@
  *
  * The functions return no errors. If the buffer is full, its overflow flag is set and
  * stays set, so the caller checks it once at the end. Wrong nesting is a bug in the
- * caller, and an assert reports it. Bit depth-1 of has_member is set if the open object
- * or array at this depth has a member already.
- */
+ * caller, and an assert reports it. has_member has one bit for each depth, at the
+ * position (depth - 1). The bit is set if the open object or array at that depth already
+ * has a member. */
 #include <muster/json_writer.h>
 
 #include <math.h>

@@ -94,7 +94,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                    "The longest time between a task's stop signal and its kill, such as "
                    "30s. A task with a shorter grace period keeps that period."},
     [CLI_GONE] = {"gone", 0, NULL, CLI_NOTHING,
-                  "The host will never come back. Forget its agent when it is free."},
+                  "The host will never come back. Forget its agent when the host has no "
+                  "tasks left."},
 };
 
 const struct cli_option_row *cli_option_row(enum cli_option option)

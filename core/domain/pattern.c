@@ -407,8 +407,8 @@ static void parse_alternatives(struct parser *p)
         p->out->program.v[begin].b = here(p);
         MU_VEC_PUSH(&jumps, p->out->program.count - 1);
     }
-    /* Point the jump at the end of each alternative to the instruction that follows the
-     * last alternative. */
+    /* Each alternative except the last ends with a jump. Set the target of these jumps to
+     * the instruction that follows the last alternative. */
     for (size_t i = 0; i < jumps.count && !p->failed; i++) {
         p->out->program.v[jumps.v[i]].a = here(p);
     }

@@ -10,9 +10,9 @@
 
 #include <muster/kind/registry.h>
 
-/* The size limit of a buffer for one value. Even the largest request leads to a smaller
- * value. So the registry gets each value whole, and can refuse a value that is too large.
- * With a smaller buffer, the registry would store a truncated value. */
+/* The size limit of a buffer for one value. No request can produce a value that reaches
+ * this limit. So the registry gets each value whole, and can refuse a value that is too
+ * large. With a smaller buffer, the registry would store a truncated value. */
 #define REGISTRY_STORE_ROOM ((size_t)1024 * 1024 * 1024)
 
 /* The owner gets at most this many entries in one loop iteration. */

@@ -246,11 +246,13 @@ static const struct option option_table[] = {
      .flag = {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
               "Directory for data that must survive a restart. Created if it does not "
               "exist."}},
-    {AGENTS, .flag = {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
-                      "Directory for data that must survive a restart, and for the "
-                      "sandboxes of tasks. Created if it does not exist. Default: "
-                      "/var/lib/muster/agent for root, ~/.local/state/muster for others; "
-                      "apps are kept only when this flag is given."}},
+    {AGENTS,
+     .flag =
+         {"work_dir", MU_FLAG_STRING, 0, NULL, "DIR",
+          "Directory for data that must survive a restart, and for the "
+          "sandboxes of tasks. Created if it does not exist. Default: "
+          "/var/lib/muster/agent for root, ~/.local/state/muster for others; "
+          "'muster local' keeps its apps across restarts only when this flag is given."}},
     {ALL, .flag = {"log_format", MU_FLAG_STRING, 0, "text", "text|json",
                    "Format of log lines."}},
     {ALL, .flag = {"log_dir", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "DIR",
@@ -402,7 +404,8 @@ static const struct option option_table[] = {
      YEAR},
     {SCHEDULERS,
      {"min_revive_offers_interval", MU_FLAG_INT, 0, "500", "MS",
-      "Longest pause between two requests for all offers, in milliseconds. The pause "
+      "Longest pause, in milliseconds, before the scheduler again asks for declined "
+      "offers. The pause "
       "grows with the number of declined offers, so with few agents there is no pause."},
      1,
      YEAR},

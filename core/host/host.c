@@ -318,9 +318,9 @@ static int request_as_member(struct rt_host *host,
     }
     headers[ask->header_count] =
         (struct mu_http_header){"Authorization", host->access.authorization};
-    /* Copying the whole struct is safe: the caller has set `bits`, so its struct has at
-     * least all members up to `bits`. The struct of a newer plugin may be larger than the
-     * copy, so set struct_size to the size of the copy. */
+    /* Copying the whole struct is safe: `bits` is the last member and the caller has set
+     * it, so the caller's struct is at least as large as ours. The struct of a newer
+     * plugin may be larger than the copy, so set struct_size to the size of the copy. */
     struct mu_http_ask as_member = *ask;
     as_member.struct_size = sizeof(as_member);
     as_member.headers = headers;

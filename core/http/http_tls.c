@@ -39,8 +39,9 @@ static void tell(struct http_conn *c, const char *reason)
     }
 }
 
-/* The client does not speak TLS, so drop the session. If an answer waits in the session,
- * the client gets that answer unencrypted. */
+/* The client does not speak TLS, so drop the session. If the server has answered before
+ * the client's first byte (a 503, for example), that answer still waits in the session
+ * and is now sent unencrypted. */
 static enum http_tls_news become_plain(struct http_conn *c, bool is_allowed)
 {
     struct http_server *s = c->server;

@@ -44,7 +44,7 @@ void journal_on_missing(struct mu_journal *j, journal_missing_cb cb, void *arg);
  * whether the record is in the file.
  * Errors: -E2BIG (longer than MU_JOURNAL_RECORD_MAX), -ENOBUFS (more than
  * JOURNAL_QUEUE_MAX bytes would wait), -ECANCELED (closed), or the code with which the
- * journal has failed. cb never runs after an error. */
+ * journal has failed. If this call returns an error, cb never runs. */
 MU_NODISCARD int journal_append(
     struct mu_journal *j, const void *data, size_t len, mu_journal_done_cb cb, void *arg);
 /* Replace all records of the journal with `records`. Records of earlier appends are

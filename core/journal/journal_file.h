@@ -18,7 +18,7 @@ struct journal_file {
     int fd;
     struct journal_id id;
     uint64_t end;        /* size of the durable content */
-    uint64_t reserved;   /* if above `end`: the end of the zeros that follow `end` */
+    uint64_t reserved;   /* if > `end`: zeros fill the file from `end` to here */
     uint64_t next_seq;   /* of the next frame */
     uint64_t torn_bytes; /* cut off at open */
     bool is_sealed;      /* the last frame marks a clean close */

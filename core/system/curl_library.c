@@ -63,7 +63,8 @@ static int load(struct mu_error *err)
         size_t offset;
     } rows[] = {FUNCTIONS(ROW)};
 #undef ROW
-    /* A failure ends the process soon, so nothing closes the library. */
+    /* The library is never closed, not even after a failure. The next call then tries to
+     * load it again. */
     void *handle = dlopen(file_name, RTLD_NOW | RTLD_LOCAL);
     for (size_t i = 0; handle != NULL && i < sizeof(rows) / sizeof(rows[0]); i++) {
         void *function = dlsym(handle, rows[i].name);

@@ -1,9 +1,10 @@
 /* Fuzzes the replay of a journal (core/journal/journal_format.h).
  *
- * If the first byte is even, the other bytes are the frames of a file. If it is odd, they
- * say which records to write, and then how to damage the file: flip bits, cut the end
- * off, write zeros, or copy old bytes to the front. The replay must then give the first
- * records that were written, or all of them, and nothing else.
+ * The first byte chooses the mode, and the second byte sets the size of the pieces for
+ * the second replay. If the first byte is even, the remaining bytes are the frames of a
+ * file. If it is odd, they say which records to write, and then how to damage the file:
+ * flip bits, cut the end off, write zeros, or copy old bytes to the front. The replay
+ * must then give the first records that were written, or all of them, and nothing else.
  *
  * Each replay runs twice, the second time with the bytes in pieces. Both must give the
  * same.

@@ -96,8 +96,8 @@ static void check_snapshot(const struct paxos *p)
     }
     bool is_member = paxos_members_find(&p->members, p->id) >= 0;
     MU_ASSERT(again->id == p->id);
-    /* The status may differ if the entries contradicted each other, so that the replica
-     * voted without being a member or the reverse. */
+    /* Contradictory entries can leave a replica that votes but is not a member, or that
+     * is a member but does not vote. Only then may the status differ. */
     MU_ASSERT(again->status == p->status || is_member != (p->status == PAXOS_VOTING));
     MU_ASSERT(paxos_ballot_cmp(&again->promised, &p->promised) >= 0);
     if (p->status == PAXOS_VOTING || p->status == PAXOS_RECOVERING) {

@@ -272,12 +272,13 @@ def kill(pids):
 
 
 def paths(directory, pattern):
-    """The paths that match the pattern, in a directory that other processes may be changing. Path.glob() fails when a directory disappears, and glob.glob() goes on."""
+    """The paths that match the pattern, in a directory that other processes may be changing. Unlike Path.glob(), glob.glob() does not fail when a directory
+    disappears."""
     return [pathlib.Path(p) for p in glob.glob(f"{glob.escape(str(directory))}/{pattern}")]
 
 
 def files_below(directory, name="*"):
-    """The files that match `name`, below a directory that other processes may be changing. rglob() fails when a directory disappears, and os.walk() goes on."""
+    """The files that match `name`, below a directory that other processes may be changing. Unlike Path.rglob(), os.walk() does not fail when a directory disappears."""
     return [pathlib.Path(root, n) for root, _, names in os.walk(directory) for n in fnmatch.filter(names, name)]
 
 
@@ -288,7 +289,7 @@ def cgroup_roots(name):
 
 def cgroups_of(c):
     """The containers' cgroups below the root that this cluster alone uses. The cgroup of the supervisors is left out, because it always stays."""
-    # os.walk() goes on when a directory disappears, and glob() does not.
+    # Unlike Path.glob(), os.walk() does not fail when a directory disappears.
     return sorted(f"{root}/{name}" for root in cgroup_roots(c.dir.name) for name in next(os.walk(root), (root, [], []))[1] if name != "supervisors")
 
 

@@ -49,7 +49,7 @@ def idle_processes_do_without_large_libraries():
 
 
 def tasks_with(marker):
-    """The ids of the tasks that run a command with this marker. A shell that forks has two processes for a moment."""
+    """The ids of the tasks that run a command with this marker. Counting processes would be wrong, because a shell that forks has two processes for a moment."""
     found = set()
     for pid in cluster.processes_with(marker):
         try:

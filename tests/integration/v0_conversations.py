@@ -5,7 +5,7 @@ A step is a tuple: the name of a scheduler, one of these actions, and the action
     starts   the process of this scheduler begins
     sends    a message to the master
     tells    data for an executor, to the agent
-    gets     the next message of its lane, which must contain the pattern. A lane is the updates of one task, or the messages of one other type
+    gets     the next message in the pattern's lane must contain the pattern. The updates of each task form one lane, and every other message type has a lane of its own
     has_no   no message of this type is left, after the master has handled all calls
     dies     its process ends
     finds_running  the scheduler acknowledges repeated updates, and reconciles until these tasks are running

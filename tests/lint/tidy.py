@@ -8,7 +8,7 @@ Usage: tidy.py BUILD_DIR              all files of core/ and plugins/, as CI doe
 The static analyser takes 95 % of the time, so it runs only on files that are named or changed.
 
 A file without findings is skipped until one of these changes: the file, a file that it includes, its compiler options, or the checks.
-The folder ~/.cache/muster-tidy ($XDG_CACHE_HOME) remembers that for a month, as ccache remembers what was compiled.
+As with ccache, the results are cached: they stay for a month in ~/.cache/muster-tidy, or in $XDG_CACHE_HOME/muster-tidy if that variable is set.
 """
 import concurrent.futures
 import functools
@@ -28,7 +28,7 @@ WITHOUT_ANALYSER = ["--checks=-clang-analyzer-*"]
 
 
 def commands(build_dir):
-    """Each source file with one command that compiles it. Some are compiled twice, and clang-tidy would read them twice."""
+    """Map each source file to a single compile command. The build compiles some files twice, and with both commands clang-tidy would check them twice."""
     found = {}
     for command in json.loads((build_dir / "compile_commands.json").read_text()):
         path = (pathlib.Path(command["directory"]) / command["file"]).resolve()

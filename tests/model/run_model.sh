@@ -44,7 +44,7 @@ sed '/^unreached in/,/^$/d' pan.log
 errors=$(sed -n 's/^State-vector .* errors: \([0-9]*\)$/\1/p' pan.log)
 [ -n "$errors" ] || die "the search has no result"
 if [ "$expected" = fails ]; then
-    [ "$errors" -gt 0 ] || die "no error was found, and there is one"
+    [ "$errors" -gt 0 ] || die "no error was found, but one was expected"
     grep -q 'assertion violated' pan.log || die "an error was found, but no violated assertion"
     exit 0
 fi

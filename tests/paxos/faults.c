@@ -234,9 +234,9 @@ static void elect(struct world *w)
     make_lead(w, k, epoch);
 }
 
-/* While the leader replaces a member, its broken links are restored, and some of its
- * working links are cut. So the replaced member may come back. Then the late result of an
- * earlier election reaches another node, which tries to lead. */
+/* While the leader replaces a member, the leader's broken links are restored, and some of
+ * the leader's working links are cut. So the replaced member may come back. Then the late
+ * result of an earlier election reaches another node, which tries to lead. */
 static void on_exchanging(struct world *w, struct event *e)
 {
     for (size_t i = 0; i < w->count && w->nodes[e->to].up && !w->faults_over; i++) {

@@ -1,7 +1,8 @@
 /* See usage_sampler.h.
  *
  * Time is divided into rounds. Each round takes the list of running tasks from the
- * machine and asks the containerizer of each task once for the task's usage. */
+ * agent's state machine and asks the containerizer of each task once for the task's
+ * usage. */
 #include "drivers/agent/usage_sampler.h"
 
 #include <stdio.h>
@@ -148,8 +149,9 @@ static void ask(struct usage_sampler *s, struct tracked *t)
     }
 }
 
-/* The time since a new task began to run, for its first sample. The start is recorded
- * only as a wall-clock time, and that clock can jump. */
+/* The time since a new task began to run, for its first sample. The result is only an
+ * estimate, because the start is recorded only as a wall-clock time, and that clock can
+ * jump. */
 static int64_t age_ms(const struct mu_local_task_row *row, int64_t wall_ms)
 {
     for (size_t i = 0; i < row->status_count; i++) {

@@ -17,8 +17,9 @@
  *   0.6  what operators may do: access.h, operate() of the api kind, prune_images() of
  *        containerizers; pods
  *   0.7  volumes that outlive the tasks of an app
- *   0.8  marks of an election, with which a standby may depose a silent leader; views
- *        that are read in parts; the number of tasks of agents and frameworks
+ *   0.8  marks in elections (numbers that a standby must present to depose a silent
+ *        leader); views that are read in parts; the number of tasks of agents and
+ *        frameworks
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H

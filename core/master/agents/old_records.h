@@ -2,9 +2,8 @@
  * are too many such agents, the oldest records are deleted even before that time.
  *
  * An agent that comes back during the deletion is kept. The registry writes in order, so
- * its admission is written after the deletion. When the deletion is done, the master
- * checks the agent's state again before it frees the agent.
- */
+ * it stores the agent's new admission after the deletion. When the deletion is done, the
+ * master checks the agent's state again before it frees the agent. */
 #ifndef MU_MASTER_OLD_RECORDS_H
 #define MU_MASTER_OLD_RECORDS_H
 

@@ -1,10 +1,10 @@
 /* Reports the status of operations, such as RESERVE or CREATE, to frameworks. Mesos calls
  * this operation feedback.
  *
- * The master tracks each operation that has an id. It starts when it sends APPLY to the
- * agent, and stops when the framework acknowledges the operation's end. The agent repeats
- * the report of the end, so a lost message does no harm. After a failover, the master
- * learns of operations from these reports. */
+ * The master tracks each operation that has an id. The tracking starts when the master
+ * sends APPLY to the agent, and stops when the framework acknowledges the operation's
+ * end. The agent repeats the report of the end, so a lost message does no harm. After a
+ * failover, the master learns of operations from these reports. */
 #ifndef MU_MASTER_FEEDBACK_H
 #define MU_MASTER_FEEDBACK_H
 

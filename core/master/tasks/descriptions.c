@@ -1,7 +1,8 @@
 /* See descriptions.h.
  *
- * The instances of an app have the same name, so the framework finds its models by name.
- * The models of one name form a ring, because several versions of an app may run. */
+ * The tasks of an app all have the same name, so the master looks up a framework's models
+ * by task name. The models of one name form a ring, because several versions of an app
+ * may run. */
 #include "master/tasks/descriptions.h"
 
 #include <stdlib.h>

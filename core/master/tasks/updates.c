@@ -105,8 +105,10 @@ static void settle_update(struct master *m,
     }
 }
 
-/* The agent has refused the task or does not know it. The agent does not store this
- * update, so nothing is acknowledged, and the task is complete. A lost update does no
+/* Handle a terminal update without a uuid: the agent has refused the task or does not
+ * know it. The agent does not store this update, so nothing is acknowledged, and the task
+ * is complete at once. (If such an update has a uuid, the master waits for its
+ * acknowledgement instead: see master_repeat_unkept_updates().) A lost update does no
  * harm: when the agent re-registers, the master asks for the task, and the agent reports
  * the end again. */
 static void end_without_acknowledgement(struct master *m,

@@ -90,8 +90,8 @@ static bool is_visible(const struct sched_task *t)
     return t != NULL && t->phase == TASK_LAUNCHED;
 }
 
-/* Find the home that a user has named. The part of id after the last '.' is the uuid of
- * the home. */
+/* Find the home (the reserved resources and volumes of one instance, see homes/homes.h)
+ * that a user has named. The part of id after the last '.' is the uuid of the home. */
 static const struct sched_home *find_home(const struct scheduler *s, const char *id)
 {
     const struct sched_home *found = NULL;

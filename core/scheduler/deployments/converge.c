@@ -245,7 +245,8 @@ static void converge_scale(struct scheduler *s, struct sched_app *a, const struc
  * check is wrong. So the minimum health capacity also limits the kills of such instances,
  * although a restart kills them before healthy ones. Marathon counts only healthy
  * instances here. With Marathon's rule, a deployment that is meant to repair unhealthy
- * instances has no capacity left for new instances. */
+ * instances could get stuck here: the count would be too low to allow any kill, and the
+ * old instances would leave no capacity for new ones. */
 static uint32_t serving(const struct sched_app *a)
 {
     return tally_both(&a->tally, CLASS_UP) + running(a, 1, false);

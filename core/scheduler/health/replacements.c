@@ -35,8 +35,9 @@ static bool is_full(const struct replacements *r)
 void replacements_failed(struct scheduler *s, struct sched_task *t)
 {
     struct replacements *r = &t->app->replacements;
-    /* If the limit is reached and t is itself a replacement, other failing instances are
-     * replaced first. t is replaced at once only if no other instance is failing. */
+    /* At the limit, t must wait. If t is itself a replacement, its failure frees a place
+     * under the limit. Other failing instances get that place first, so t is replaced at
+     * once only if no other instance is failing. */
     bool has_turn = !is_full(r) || (t->is_replacement && r->failing == 0);
     if (t->verdict.is_failing && has_turn && !mu_list_linked(&t->news)) {
         mu_list_append(&r->news, &t->news);

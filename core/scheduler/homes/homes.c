@@ -139,8 +139,9 @@ void homes_connect(struct scheduler *s)
         if (t == NULL || h == NULL) {
             continue;
         }
-        /* Two tasks name the same home if the registry has stored a launch before the end
-         * of the home's previous task. The home belongs to the later task. */
+        /* Two task records name the same home if the registry has stored the launch of a
+         * new task, but not yet the end of the home's previous task. The home belongs to
+         * the later task. */
         if (h->task != NULL) {
             if (h->task->staged_ms >= t->staged_ms) {
                 continue;

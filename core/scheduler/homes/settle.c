@@ -263,8 +263,9 @@ static void on_missing(struct scheduler *s, struct sched_home *h)
     h->seems_unused = true;
     h->asked_ms = s->now.mono_ms;
     reconcile_soon(s);
-    /* The master may have sent this offer before it received SUPPRESS. The decision needs
-     * a later offer, so ask for offers again. */
+    /* The decision needs a later offer. The scheduler may have sent SUPPRESS while this
+     * offer was on its way, and then no later offer would come. In that case, ask for
+     * offers again. */
     s->demand.new_work = s->demand.new_work || s->demand.suppressed;
 }
 

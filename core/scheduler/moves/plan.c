@@ -94,9 +94,10 @@ void moves_plan(const struct tally *t,
     struct rolling_limits l;
     /* Pass 0 as the number of healthy instances. This turns off the exception in
      * rolling_limits() that allows one instance more than the strategy. That exception is
-     * only for restarts, which the app's owner has asked for. The exception for tied apps
-     * (deployments/rolling.h) still applies, because their instances could not move
-     * otherwise. */
+     * only for restarts, which the app's owner has asked for. A second exception still
+     * applies: an app whose volumes only one instance may use (a "tied" app, see
+     * deployments/rolling.h) may have one healthy instance fewer than the strategy
+     * demands. Its instances could not move otherwise. */
     rolling_limits(count, &def->upgrade, app_is_tied(def), 0, &l);
     out->min_up = l.min_healthy;
     out->extra = least(leaving, missing(l.max_capacity, count));

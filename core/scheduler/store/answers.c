@@ -100,8 +100,8 @@ static void items_committed(struct scheduler *s,
 /* If another leader may have written to the registry, or the outcome of a commit is
  * unknown, the scheduler gives up leadership. In both cases the scheduler's memory may
  * differ from the registry. The scheduler checks commands against its memory, so it could
- * confirm a change that the next leader does not find. core/master/registry_answers.c
- * does the same. */
+ * confirm a change that the next leader does not find. The master gives up leadership in
+ * the same cases (core/master/registry_answers.c). */
 static bool another_may_write(int status)
 {
     return status == MU_E_FENCED || status == MU_E_UNKNOWN_OUTCOME ||

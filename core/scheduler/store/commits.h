@@ -1,7 +1,8 @@
 /* Commits to the registry. answers.h handles the registry's answers.
  *
- * The change of a command is one commit, and each launch is one commit. All other changes
- * of a step go into one more commit, the batch, which is repeated until it succeeds.
+ * Each command stores its change in one commit, and each launch is one commit. All other
+ * changes of a step go into one more commit, the batch, which is repeated until it
+ * succeeds.
  *
  * The batch builds its records from memory, and a command changes memory only when the
  * registry has stored the command. A batch that is sent in between could overwrite a

@@ -8,9 +8,11 @@
 #include "common/alloc.h"
 #include "map/codec.h"
 
-/* The leader gives up if it cannot reach a quorum in this many consecutive checks.
- * Together the checks take long enough for the ZooKeeper session of a dead master to end.
- * So a dead master is no longer in the list of masters at the last check. */
+/* The leader gives up if, in this many consecutive checks, the list of masters is long
+ * enough for a quorum but the leader cannot reach a quorum. Together the checks take long
+ * enough for the ZooKeeper session of a dead master to end. So by the last check, a dead
+ * master has left the list, and the leader does not mistake that master's death for a
+ * broken connection. */
 #define CUT_OFF_ROUNDS 4u
 
 struct mu_registry_store {

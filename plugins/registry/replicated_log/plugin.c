@@ -237,7 +237,7 @@ static bool is_of_the_core(const char *name)
     return strcmp(name, "master") == 0 || strcmp(name, "apps") == 0;
 }
 
-/* Return true if this master may create the log because another master requests it. A
+/* Another master has requested this log. Return true if this master may create it. A
  * standby master gets its replicas in this way. The number of logs with unknown names is
  * limited, because any client that can reach the port could fill the disk with such
  * logs. */

@@ -126,7 +126,8 @@ static void break_because(struct mu_registry_store *s, const char *why)
 
 /* ---- sending ---- */
 
-/* It is not known which batches were applied. Find out when all answers have arrived. */
+/* It is not known which batches were applied. Wait until all answers have arrived, and
+ * then ask ZooKeeper. */
 static void unsure(struct mu_registry_store *s)
 {
     if (s->phase == ZKR_OPEN && s->batch_count > 0) {

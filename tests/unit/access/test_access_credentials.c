@@ -110,7 +110,8 @@ static void a_new_secret_changes_only_its_own_session_key(void **state)
 {
     (void)state;
     struct credentials *old = parse("ann one\nbob two");
-    /* Another master has the same credentials in another order. */
+    /* The new credentials have another order, as they may have on another master. Only
+     * ann's secret has changed. */
     struct credentials *new = parse("bob two\nann changed");
     struct digest a;
     struct digest b;

@@ -458,7 +458,8 @@ static void a_kill_of_an_unknown_task_is_answered(void **state)
     world_kill(&w, "nobody", false, 0);
     world_settle(&w);
     assert_int_equal(world_last_status(&w, "nobody")->state, MU_TASK_GONE);
-    /* A master accepts no final update without a uuid. */
+    /* Like every final update of the agent, this one has a uuid, so that the framework
+     * can acknowledge it. */
     assert_int_equal(strlen(world_last_status(&w, "nobody")->uuid.s), 36);
 }
 

@@ -39,7 +39,8 @@ static void retire_and_dial(void)
     world_retire(&w);
     world_settle(&w);
     assert_int_equal(w.reconnects, reconnects + 1);
-    /* The agent ends its tasks only when the master cannot launch them here again. */
+    /* The task still runs. The agent first registers without resources and only then ends
+     * its tasks, so that the master cannot launch their replacements on this agent. */
     assert_true(world_container(&w, "t")->running);
     world_dial(&w);
     world_pass(&w, 200);

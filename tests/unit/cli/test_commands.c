@@ -128,7 +128,8 @@ static void events_cannot_control_the_terminal(void **state)
                                              false},
                                             {NULL, 0, NULL, false}};
     char out[4096];
-    /* The master refuses the second connection, so the command ends. */
+    /* The command connects again when the stream ends. The master answers that second
+     * request with 404, so the command ends. */
     assert_int_equal(run(answers, "events", (const char *const[]){"--json", NULL}, out),
                      CLI_FAILED);
     assert_string_equal(out, "{\"a\":\"\\u007f\\u009b2J\",\"b\":0.1}\n");

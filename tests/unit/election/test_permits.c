@@ -16,7 +16,8 @@
 #define WAIT 3000u
 #define LEASE 2700u
 
-/* A leader whose election has stored the first mark, 1. */
+/* Return the permits of a new leader. The election has already stored the leader's first
+ * mark, which is 1. */
 static struct permits *leading(void)
 {
     struct permits *p = permits_create();

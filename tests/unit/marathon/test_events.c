@@ -255,8 +255,8 @@ static void filters_choose_by_name(void **state)
     fake_emit(f, &ev);
     ev = (struct mu_event){.type = MU_EV_SCHEDULER_REGISTERED, .text = "fw"};
     fake_emit(f, &ev);
-    /* Strict clients do not know the last event, so they get it only if they ask for it
-     * by name. */
+    /* Strict clients do not know scheduler_registered_event, so a client gets that event
+     * only if it asks for it by name. */
     assert_string_equal(names(all), "app_terminated_event group_change_success ");
     assert_string_equal(names(some), "app_terminated_event scheduler_registered_event ");
     fake_close(f);

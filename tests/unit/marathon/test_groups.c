@@ -1,5 +1,5 @@
-/* The endpoints of groups: the tree, and the commands that a change of the tree
- * becomes. */
+/* The endpoints of groups: reading the tree of groups, and the commands that the core
+ * gets when a request changes the tree. */
 #include "fake.h"
 
 #include <stdio.h>

@@ -180,8 +180,8 @@ static void request_through_a_foreign_proxy_is_passed_on(void **state)
     fake_close(f);
 }
 
-/* Perhaps only clients can resolve the leader's host name, so the standby connects to the
- * leader's IP address. */
+/* The standby may be unable to resolve the leader's host name, even if clients can. So it
+ * connects to the leader's IP address. */
 static void the_leader_is_connected_to_by_address(void **state)
 {
     (void)state;

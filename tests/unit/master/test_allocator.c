@@ -258,7 +258,8 @@ static void reserved_resources_go_to_the_role_and_below(void **state)
     }
 }
 
-/* When only reserved resources are left, the run must not ask all other roles. */
+/* When an agent has only reserved resources left, the allocator must offer them to their
+ * role without trying all other roles. */
 static void rest_of_an_agent_goes_to_its_reservation(void **state)
 {
     (void)state;

@@ -137,7 +137,8 @@ static void suppressed_roles_get_nothing_until_they_are_revived(void **state)
     kit_destroy(&k);
 }
 
-/* Each entry of the list costs time, and a framework has at most 1000 roles. */
+/* The master drops a REVIVE that lists more than 1000 roles. Each entry costs the master
+ * time, and no framework has more than 1000 roles. */
 static void a_list_that_repeats_roles_without_end_is_dropped(void **state)
 {
     (void)state;

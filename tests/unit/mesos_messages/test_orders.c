@@ -90,7 +90,8 @@ static void a_drain_has_the_grace_period_in_each_form(void **state)
         struct mu_order o = read_good(json);
         assert_int_equal(o.type, MU_ORDER_DRAIN);
         assert_true(o.has_grace && o.mark_gone);
-        /* The longest period loses some seconds, so that it cannot overflow. */
+        /* The reader caps a huge period a few seconds below the maximum, so that its
+         * nanoseconds cannot overflow. */
         assert_in_range(o.grace_ms,
                         cases[i].ms > 3000000 ? cases[i].ms - 3000 : cases[i].ms,
                         cases[i].ms);

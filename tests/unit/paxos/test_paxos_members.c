@@ -113,8 +113,8 @@ static void exchange_that_comes_too_late_is_decided_anew(void **state)
     kit_release(&k);
 }
 
-/* The leader has just started. If it has not met a replica yet, that replica need not be
- * away: it may connect a second later. */
+/* The leader has just started. A replica that it has not met yet is not necessarily away:
+ * that replica may connect a second later. */
 static void one_that_was_never_met_is_not_away_at_once(void **state)
 {
     (void)state;
@@ -210,7 +210,7 @@ static void two_disks_of_three_are_lost_and_the_third_stays_alone(void **state)
     assert_string_equal(kit_explain(&k, 1),
                         "1 of 3 replicas have the log, and 2 are needed to continue: "
                         "start the others with "
-                        "their own directories replicated_log (a copy of another "
+                        "their own replicated_log directories (a copy of another "
                         "master's directory does not count)");
     assert_string_equal(kit_get(&k, 0, "x"), "1");
     kit_release(&k);

@@ -228,8 +228,8 @@ static void promises_and_votes_come_back_after_a_restart(void **state)
     kit_release(&k);
 }
 
-/* Writes that were not durable can get lost, because the replica has not reported them to
- * any other replica. */
+/* It does no harm to lose writes that were not durable, because the replica has not
+ * reported them to any other replica. */
 static void lost_writes_were_told_to_nobody(void **state)
 {
     (void)state;

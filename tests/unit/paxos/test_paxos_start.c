@@ -137,7 +137,8 @@ static void another_quorum_on_one_of_them_begins_nothing(void **state)
     kit_release(&k);
 }
 
-/* A replica reports its status only when that status is durable, in both steps. */
+/* A new log begins in two steps: STARTING, then VOTING. In both steps, a replica reports
+ * its status only when that status is durable. */
 static void status_is_told_when_it_is_durable(void **state)
 {
     (void)state;

@@ -285,8 +285,8 @@ static void masters_that_name_each_other_are_not_run_between(void **state)
         x->happened = false;
         assert_true(test_host_run_until(x->th, &x->happened, TEST_LIMIT_MS));
     }
-    /* The pauses before the third and the fourth try are at least half of 40 ms and of 80
-     * ms. */
+    /* The pause before the third try is at least 20 ms (half of 40 ms). The pause before
+     * the fourth try is at least 40 ms (half of 80 ms). */
     assert_true(x->th->host->now_ms(x->th->host) - before_ms >= 60);
     close_fixture(x);
 }

@@ -441,7 +441,7 @@ bool world_connect(struct zks *s, bool is_behind)
     }
     struct zk_world *w = s->world;
     bool is_fresh = s->state == AWAY;
-    /* A server that has seen fewer changes than the session refuses the session. */
+    /* A server refuses a session that has seen more changes than the server itself. */
     uint64_t least = is_fresh ? 0 : s->seen;
     if (is_fresh) {
         s->id++;

@@ -115,8 +115,9 @@ static int read_answer(struct order *o, const struct program_result *r)
     } else if (r->status < 0) {
         o->status = mu_fail(&o->err, r->status, "%s", r->err.text);
         /* With -ENOEXEC, the program never started. With -EIO, the program has noticed
-         * its own failure, so the volume is at most half attached, and no task uses it.
-         * After any other error, the volume may be attached. */
+         * its own failure. It may have attached the volume partly, but no task uses the
+         * volume, so it does not count as attached. After any other error, the volume may
+         * be attached. */
         o->may_be_attached = r->status != -EIO && r->status != -ENOEXEC;
     } else if (rc < 0) {
         o->status =

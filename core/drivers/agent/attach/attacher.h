@@ -18,7 +18,7 @@ struct attacher;
 
 struct attacher_config {
     const struct mu_host *host;
-    const char *work_dir; /* borrowed, like the program */
+    const char *work_dir; /* borrowed; `program` is borrowed, too */
     const char *hostname;
     const char *program; /* NULL: none, and each order fails */
     uint64_t limit_ms;   /* for each run */

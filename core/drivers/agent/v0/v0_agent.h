@@ -5,9 +5,10 @@
  * send framework messages. This module checks each sender, and gives the agent's machine
  * the same events as executor_api.h does.
  *
- * If executors must authenticate, each executor gets its own name for the agent, which
- * contains a secret key. The agent accepts the executor's messages only if they are
- * addressed to that name. Use this module only on the event loop's thread. */
+ * If executors must authenticate, each executor addresses the agent by a different name.
+ * That name contains the executor's secret key. The agent accepts the executor's messages
+ * only if they are addressed to that name. Use this module only on the event loop's
+ * thread. */
 #ifndef MU_DRIVERS_V0_AGENT_H
 #define MU_DRIVERS_V0_AGENT_H
 

@@ -211,7 +211,8 @@ struct mu_home_row {
     const char *uuid; /* the end of the id */
     const char *app_id, *agent_id, *host;
     const char *task_id; /* NULL: no task runs there */
-    /* false: the app was scaled down. The volumes are kept until the app is scaled up. */
+    /* false: the app was scaled down. The volumes are kept, and are used again when the
+     * app is scaled up. */
     bool is_wanted;
     bool is_made; /* false: the volumes are being created */
     const struct mu_local_volume *volumes;

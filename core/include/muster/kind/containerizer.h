@@ -59,7 +59,7 @@ struct mu_container_exit {
 
 struct mu_container_status { /* of a launched container */
     uint32_t struct_size;
-    const char *ip; /* "": unknown, or the host's address */
+    const char *ip; /* "" if unknown, or if the container uses the host's address */
     int64_t pid;    /* on the host; 0: unknown */
     /* the plugin's name for the container, such as a Docker container id; "": none */
     const char *detail;

@@ -12,9 +12,9 @@
  * run checks all agents that have free resources.
  *
  * A framework is busy if it has so many unanswered offers that it gets no more for now. A
- * busy framework keeps its place in the order. The agents that it would get wait in a
- * queue until the framework is not busy any more, stops accepting offers, or has been
- * busy for too long (stalled). */
+ * busy framework keeps its place in the order. If an agent would go to a busy framework,
+ * the agent waits in a queue. It waits until the framework is not busy any more, stops
+ * accepting offers, or has been busy for too long (stalled). */
 #ifndef MU_MASTER_ALLOCATOR_H
 #define MU_MASTER_ALLOCATOR_H
 

@@ -1,7 +1,8 @@
 /* See codec_env.h.
  *
- * A variable that contains a secret names a key in `secrets`. The entry for that key
- * names a file on the agents, so the definition never contains the secret itself. */
+ * If a variable's value is a secret, the variable refers to a key in `secrets`. The entry
+ * for that key names a file on the agents, so the definition never contains the secret
+ * itself. */
 #include "definitions/codec_env.h"
 
 #include <stdio.h>

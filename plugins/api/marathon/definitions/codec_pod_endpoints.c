@@ -158,7 +158,8 @@ void mrt_endpoints_decode(const struct mrt_at *at,
         out->endpoint_count++;
     }
     /* In the host's network, a hostPort other than 0 asks for exactly that port of the
-     * host. Without require_ports, the number would only be a service port. */
+     * host. An app expresses this with require_ports, so set that member for the pod
+     * too. */
     pod->require_ports = pod->network_mode == MU_APP_NET_HOST;
 }
 

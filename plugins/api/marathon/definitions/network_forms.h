@@ -15,7 +15,8 @@ struct mrt_net {
     struct mu_app *app;
     /* Network mode from the old member docker.network. 0: not given. */
     uint32_t legacy;
-    /* True if docker.network was given. The container form of 2014 also sets legacy. */
+    /* True if docker.network was given. The member `legacy` does not show this, because
+     * the container form of 2014 also sets `legacy`. */
     bool has_docker_network;
     /* True if the body has a container. It replaces the whole stored container. */
     bool has_container;

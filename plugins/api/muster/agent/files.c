@@ -160,7 +160,8 @@ static void refuse(const struct file *f, struct mst *m, struct mu_http_exchange 
 {
     switch (f->status) {
     case -EISDIR:
-        mst_refuse(m, x, 400, "'%.512s' is a directory. List it with /files?path=.",
+        mst_refuse(m, x, 400,
+                   "'%.512s' is a directory. Use /files?path=DIRECTORY to list it.",
                    f->path);
         break;
     case -ENOTDIR:

@@ -3,10 +3,11 @@
  * never became known. The engine is asked only for containers with our label, so other
  * containers are safe.
  *
- * A sweep lists the containers and removes the orphans. It runs when the agent has named
- * its containers in the recovery, whenever the engine becomes available again, and then
- * at growing intervals of up to a minute. The sweep's list also reveals containers that
- * should be running but are not. */
+ * A sweep lists the containers and removes the orphans. The first sweep runs when the
+ * recovering agent has told the plugin which containers it knows. A sweep also runs
+ * whenever the engine becomes available again. Further sweeps follow at growing intervals
+ * of up to a minute. The sweep's list also reveals containers that should be running but
+ * are not. */
 #ifndef DKR_CONTAINER_ORPHANS_H
 #define DKR_CONTAINER_ORPHANS_H
 

@@ -12,10 +12,10 @@
  * continues with exactly the next byte. The note is outside the sandbox, where the task
  * cannot change it.
  *
- * A worker thread opens, writes and closes the files. The loop thread never does. Each
- * container has at most one such job at a time. If the disk is slower than the
- * container's output, the agent closes the stream and resumes reading later. This limits
- * the memory that it uses. */
+ * A worker thread opens, writes and closes the files. The loop thread does this only if
+ * the host cannot start a thread. Each container has at most one such job at a time. If
+ * the disk is slower than the container's output, the agent closes the stream and resumes
+ * reading later. This limits the memory that it uses. */
 #ifndef DKR_OUTPUT_LOGS_H
 #define DKR_OUTPUT_LOGS_H
 

@@ -49,7 +49,8 @@
 #define GRACE_S 1
 
 struct exec {
-    /* The NAT_EXEC frame, with the cgroups of the record. */
+    /* The program to run, decoded from the NAT_EXEC frame. Its cgroups are copied from
+     * `record` below. */
     struct nat_spec spec;
     struct nat_spec record; /* the container's */
     struct nat_fault fault;

@@ -224,7 +224,8 @@ int nat_record_take(struct nat_record *r, const char *output, struct mu_error *e
     json_t *result = json_loads(output, 0, NULL);
     if (!json_is_object(result)) {
         json_decref(result);
-        /* CNI allows no other output, so show how it begins. */
+        /* CNI allows only a JSON object as output. Show the beginning of the invalid
+         * output. */
         size_t len = strcspn(output, "\r\n");
         return mu_fail(err, MU_E_INVALID, "answered '%.*s' instead of a result",
                        (int)(len < 60 ? len : 60), output);

@@ -23,8 +23,9 @@ int nat_net_dir_finish(const char *dir,
                        const struct nat_record *r,
                        const char *hostname,
                        struct mu_error *err);
-/* Load the record. Returns NULL if the record is missing or damaged. In that case no
- * plugin has run, because the record is written first. */
+/* Load the record. Returns NULL if the record is missing or damaged. The caller then
+ * assumes that no plugin has run, because the record is written atomically before the
+ * first plugin runs. */
 struct nat_record *nat_net_dir_load(const char *dir);
 /* It is no error if there is no such directory. */
 int nat_net_dir_remove(const char *dir, struct mu_error *err);

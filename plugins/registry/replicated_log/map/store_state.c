@@ -42,7 +42,7 @@ int rlog_state_replay(struct rlog_state *s,
     if (rc < 0) {
         return rc;
     }
-    /* A coordinator writes its epoch entry before its first batch. */
+    /* The writer of an epoch always writes the epoch record before its first batch. */
     if (r.kind == RLOG_BATCH && r.epoch > s->epoch) {
         return mu_fail(err, MU_E_CORRUPT,
                        "a batch of epoch %" PRIu64 " follows epoch %" PRIu64, r.epoch,

@@ -191,7 +191,7 @@ static void explain_start(const struct paxos *p, struct mu_buf *out)
         mu_buf_printf(
             out,
             "%u of %u replicas have the log, and %u are needed to continue: start "
-            "the others with their own directories replicated_log (a copy of another "
+            "the others with their own replicated_log directories (a copy of another "
             "master's directory does not count)",
             voting, voter->set.count, voter->set.quorum);
     } else if (missing(p) != NULL) {

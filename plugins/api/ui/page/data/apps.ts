@@ -28,6 +28,6 @@ export function withChanges(before: AppList | undefined, { version, complete, ap
   return { version, apps: [...kept, ...apps.filter((app) => !known.has(app.id))] };
 }
 
-/* Return true if every app is running or suspended. With any other status, the app's
- * reason can change without an event, such as "the next one starts in 5 s". */
+/* Return true if every app is running or suspended. An app with any other status shows a reason, such as "the next one starts in 5 s", and that reason can
+ * change without an event. */
 export const areCalm = ({ apps }: AppList) => apps.every((app) => app.status === "running" || app.status === "suspended");
