@@ -165,14 +165,16 @@ int cli_events(struct cli_session *s)
     mu_buf_init(&e.line, EVENT_MAX);
     cli_interrupt_open(&s->interrupt, signals);
     struct cli_streams *streams = cli_streams_create(s->client);
+    bool has_tried = false;
     while (e.status == CLI_DONE && !s->is_output_lost) {
         if (e.is_over) {
             /* Pause only between two attempts. */
-            if (e.was_open && cli_interrupt_wait(&s->interrupt, RETRY_MS)) {
+            if (has_tried && cli_interrupt_wait(&s->interrupt, RETRY_MS)) {
                 e.status = CLI_INTERRUPTED;
                 break;
             }
             e.is_over = false;
+            has_tried = true;
             /* With plan-format=light, a deployment event leaves out the definitions of
              * all apps before and after the deployment. */
             cli_streams_open(streams, "/v2/events?plan-format=light", "text/event-stream",
