@@ -307,6 +307,7 @@ static void on_http_done(void *arg, const struct mu_http_answer *answer)
          * so that an engine that refuses every version cannot keep this call busy for
          * ever. */
         call->was_renegotiated = true;
+        mu_buf_clear(&call->error_body);
         e->state = ENGINE_UNASKED;
         start_probe(e);
         return;
