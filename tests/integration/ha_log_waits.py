@@ -54,8 +54,8 @@ def health_is_seen_on_every_master():
         for node in c.masters:
             role = "leading" if node is leader else "following"
             for store in ("master", "apps"):
-                wait(lambda: registry(node)[store]["role"] == role, f"{node.name} is {role}")
-                r = registry(node)[store]
+                # Two masters are a quorum, so the third may still be catching up.
+                r = wait(lambda: (now := registry(node)[store])["role"] == role and now["behind"] == 0 and now, f"{node.name} is {role} and not behind")
                 check(r["plugin"] == "replicated_log" and r["votes"] and r["quorum"] == 2 and "waiting_for" not in r, "its log is well", r)
                 check([m["up"] and m["member"] for m in r["members"]] == [True] * 3, "all members are up", r)
                 check([m["address"] for m in r["members"] if m["self"]] == [f"127.0.0.1:{node.port}"], "one of them is it", r)
