@@ -22,7 +22,8 @@ struct http_server_config {
     size_t max_header_bytes; /* 64 KiB: names and values, also of trailers; 431 */
     size_t max_headers;      /* 128; 431 */
     size_t max_url;          /* 16 KiB; 414 */
-    size_t max_body;         /* MU_HTTP_BODY_MAX, also when decompressed; 413 */
+    /* MU_HTTP_BODY_MAX in muster/http.h, also when decompressed; 413 */
+    size_t max_body;
     /* 64 MiB: the body of a request from an agent. It can be large, because an agent
      * reports all its tasks to a new leader; 413. */
     size_t max_agent_body;

@@ -1,3 +1,4 @@
+/* See exit_status.h. core/agent/task_end.c chooses the task's state from the result. */
 #include "exit_status.h"
 
 #include <stdio.h>
