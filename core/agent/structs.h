@@ -143,9 +143,9 @@ enum executor_state {
     EXECUTOR_STATE_COUNT
 };
 
-/* An executor, changed by the files in executors/. It is either a custom executor (a
- * program of the framework), or only the data that the groups of tasks with this executor
- * id have in common. */
+/* An executor, changed by the files in executors/. There are two kinds. A custom executor
+ * is a program of the framework. An executor of groups is not a program: it only holds
+ * the shared data of all task groups that name its executor id. */
 struct executor {
     const struct mu_executor_info *info;
     struct mu_framework_info framework;

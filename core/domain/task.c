@@ -5,9 +5,8 @@
  * allows a move to any terminal state. UNREACHABLE allows a move to any state, because
  * the agent may come back and report what has happened to the task. A terminal state
  * allows no move, so a late or repeated update cannot revive a task. A state that is not
- * terminal may follow itself, because an update may only report a change of the health or
- * the address.
- */
+ * terminal may follow itself, because some updates report only a change of the health or
+ * the address. */
 #include "domain/task.h"
 
 #include <muster/task.h>

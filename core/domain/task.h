@@ -25,9 +25,9 @@ bool task_command_equal(const struct mu_command *a, const struct mu_command *b);
  * executor, unless a task has its own network. */
 const struct mu_container_info *task_network(const struct mu_task_info *t);
 
-/* Return the IP address of the container in the status s. If s has no address and the
- * task t uses the host's network, the result is host_ip. Returns "" if no address is
- * known. host_ip may be NULL. */
+/* Return the IP address of the container in the status s. If s has a container id but no
+ * address, and the task t uses the host's network, the result is host_ip. Returns "" if
+ * no address is known. host_ip may be NULL. */
 const char *task_status_address(const struct mu_task_status *s,
                                 const struct mu_task_info *t,
                                 const char *host_ip);

@@ -382,8 +382,8 @@ static const struct option option_table[] = {
                           "Name of the app scheduler's framework."}},
     {SCHEDULERS,
      .flag = {"mesos_user", MU_FLAG_STRING, 0, NULL, "USER",
-              "User that apps run as unless they name one. Default: the one "
-              "the agent runs as, or the one that 'muster scheduler' runs as."}},
+              "User that apps run as unless they name one. Default on a master: the "
+              "agent's user. Default for 'muster scheduler': the scheduler's own user."}},
     {SCHEDULERS, .flag = {"mesos_role", MU_FLAG_STRING, 0, "*", "ROLE",
                           "Role of the app scheduler."}},
     {SCHEDULERS,

@@ -9,7 +9,8 @@
 #include "http/http_share.h"
 
 #define RESERVE 8u /* an eighth of all connections is reserved */
-/* Most descriptors kept free; journals and child processes need them too. */
+/* At most this many descriptors are kept free, because journals and child processes need
+ * descriptors too. */
 #define FILES_RESERVE 64u
 #define LOOKED_AT_MAX 64u
 #define TOLD_MS 60000u

@@ -141,8 +141,8 @@ static int check(void *arg,
     bool is_forged;
     if (!has_token || token_read(authorization + sizeof(scheme) - 1, &t, err) < 0) {
         (void)mu_fail(err, MU_E_INVALID,
-                      "Send the token in MESOS_EXECUTOR_AUTHENTICATION_TOKEN as "
-                      "'Authorization: Bearer TOKEN'");
+                      "Send the header 'Authorization: Bearer TOKEN', where TOKEN is the "
+                      "value of MESOS_EXECUTOR_AUTHENTICATION_TOKEN");
         return 401;
     }
     int rc = token_check(&t, m->key, sizeof(m->key), m->host->wall_ms(m->host) / 1000,

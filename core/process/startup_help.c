@@ -184,12 +184,12 @@ static const char man_head[] =
 
 static const char man_environment[] =
     ".SH ENVIRONMENT\n"
-    "A flag that the command line does not give is taken from the variable MUSTER_NAME,\n"
-    "then from MESOS_NAME; for the app scheduler of a master also from MARATHON_NAME, "
-    "if\n"
-    "Marathon has the flag. MARATHON_ZK is read by scheduler only: it names the store of "
-    "its\napps.\n"
-    "Empty variables and those that name no flag are ignored.\n"
+    "A flag that is not on the command line is read from the variable MUSTER_NAME, and\n"
+    "then from MESOS_NAME. If Marathon has the flag, masters and muster scheduler also\n"
+    "read MARATHON_NAME. muster scheduler reads no MESOS_ variables. Only muster\n"
+    "scheduler reads MARATHON_ZK, which names the path in ZooKeeper where the apps are\n"
+    "stored. For a boolean flag, an empty variable means true. Other empty variables,\n"
+    "and variables that name no flag, are ignored.\n"
     ".SH FLAGS OF MESOS AND MARATHON WITHOUT EFFECT\n"
     "Muster starts with these flags, so that existing configurations work. Unless their\n"
     "value asks for what Muster does anyway, the log has a warning.\n.PP\n";
@@ -202,12 +202,12 @@ static const char man_refused[] = ".SH FLAGS OF MESOS AND MARATHON THAT ARE REFU
 static const char man_tail[] =
     ".SH EXIT STATUS\n"
     "0 after an orderly stop (SIGTERM or SIGINT), 1 after any error: a wrong flag, a\n"
-    "plugin that is refused, a port that is taken, a failure while running; of log: a\n"
-    "log that is damaged.\n"
+    "plugin that is refused, a port that is taken, a failure while running.\n"
+    "muster log also exits with 1 if a log is damaged.\n"
     ".SH SIGNALS\n"
-    "SIGTERM and SIGINT stop muster cleanly, within 10 seconds; containers keep running. "
-    "A\n"
-    "second one ends the wait. SIGHUP reopens the file in \\-\\-log_dir.\n"
+    "SIGTERM and SIGINT stop muster cleanly, within 10 seconds. Containers keep\n"
+    "running. A second SIGTERM or SIGINT ends the process at once.\n"
+    "SIGHUP reopens the file in \\-\\-log_dir.\n"
     "SIGUSR1 retires an agent: its tasks stop and start again on other agents, the "
     "master\n"
     "forgets it, and the process ends.\n";

@@ -7,7 +7,8 @@
 
 #include <curl/curl.h>
 
-/* In the header, these are macros that check the types of the arguments. */
+/* <curl/curl.h> defines these three names as macros that check the types of the
+ * arguments. */
 #undef curl_easy_setopt
 #undef curl_easy_getinfo
 #undef curl_multi_setopt

@@ -177,8 +177,9 @@ static void take_client(struct plug_relay *r)
 }
 
 /* Return true if the status line belongs to a final answer. Interim answers, such as 103,
- * are refused: answer_head would be inserted into the interim answer, and would not
- * protect the final answer that follows. */
+ * are refused, because the relay inserts its protective headers (answer_head) only after
+ * the first status line. The final answer would reach the client without these
+ * headers. */
 static bool is_last_answer(const struct plug_relay *r, bool *out_upgrades)
 {
     const char *line = mu_buf_str(&r->status_line);

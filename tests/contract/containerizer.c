@@ -308,8 +308,8 @@ static void output_over_restarts_is_neither_lost_nor_doubled(void **state)
 {
     struct world *w = *state;
     /* The test restarts the plugin when it has seen line 100, 400, 700 and so on. The
-     * command keeps writing during each restart. 250 lines after each of those lines, it
-     * waits for a file that the test creates after the restart. */
+     * command keeps writing during each restart. At line 350, 650, 950 and so on, the
+     * command waits for a file that the test creates after the restart. */
     struct run *r =
         run_launch(w, "i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo $i; echo $i >&2; "
                       "case $i in 350|650|950|1250|1550) "

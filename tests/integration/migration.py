@@ -267,7 +267,7 @@ def neither_agent_removes_what_the_other_has(s):
     ours = [c for c in cluster.docker_containers() if c["Labels"]["muster.agent"].endswith("/agent")]
     check(len(ours) == 2 and not any(map(mesos_would_remove, ours)), "Mesos would leave Muster's containers alone", ours)
 
-    # Create what a real agent of Mesos would have: a container without labels, and an empty cgroup and directories in the middle of a launch.
+    # Create what a real agent of Mesos would have in the middle of a launch: a container without labels, an empty cgroup, and empty directories.
     name = str(uuid.uuid4())
     status, made = cluster.docker("POST", f"/containers/create?name=mesos-{name}", {"Image": "busybox", "Cmd": ["true"]})
     check(status == 201, "the engine makes a container", made)

@@ -1,7 +1,8 @@
 /* ThreadSanitizer reports a race if one thread uses a file descriptor and another thread
- * closes the same number without a lock. It forgets the first use when it sees the
- * descriptor being closed. libuv closes with a raw system call, which the sanitizer
- * cannot see. So a file that later gets the same number in a worker looks like a race.
+ * closes the same number without a lock. Numbers of descriptors are reused, so the
+ * sanitizer forgets all uses of a number when it sees close() for that number. libuv
+ * closes with a raw system call, which the sanitizer cannot see. So a file that later
+ * gets the same number in a worker looks like a race.
  *
  * This function takes the place of the C library's syscall() in tests with that
  * sanitizer. It turns libuv's raw system call into a call of close(), which the sanitizer

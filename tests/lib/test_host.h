@@ -20,8 +20,9 @@
 struct http_server;
 struct rt_host;
 
-/* The time limit of waits. It only ends tests that fail, so it is long enough for a busy
- * machine, with sanitizers and the lowest priority. */
+/* The time limit of waits. Only a failing test should reach this limit. So the limit is
+ * long enough for a test that runs on a busy machine, with sanitizers and at the lowest
+ * priority. */
 #define TEST_LIMIT_MS 120000u
 
 struct test_host {

@@ -6,8 +6,7 @@ Usage: lint.py ROOT            all rules
 
 The rules: a folder includes only certain other folders, and a .c file includes its own header
 first. Some functions are banned, and files and functions have a maximum size. There are no
-sleeps, disabled asserts, notes about unfinished work, or paths of one machine. Files that
-documents name must exist.
+sleeps, disabled asserts, notes about unfinished work, or paths of one machine. If a document names a file, that file must exist.
 
 A comment `NOLINT(rule): reason` on a line, or on the line above, exempts that line. For the size
 of a function, this is the line where the function begins.

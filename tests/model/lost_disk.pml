@@ -75,7 +75,7 @@ mtype = { IDLE, PROMISING, SETTLING, LEADING };
 mtype state[2] = IDLE;
 byte ballot[2];
 byte must[2];   /* number of positions that were chosen when it began */
-byte from[2];   /* it has the log up to here, and asks the members of the next position */
+byte from[2];   /* it has the log up to this position, and asks the replicas that are members after it */
 byte heard[2];  /* bits: the replicas whose PROMISED it has received */
 byte upto[2];   /* the last chosen position that these answers report */
 byte found[6];  /* by coordinator and position: the record after `upto` to write again */
@@ -346,8 +346,7 @@ inline lose() {
     }
 }
 
-/* Only with NAIVE: LAST catches up with all other replicas except r, which does not answer. If
- * all of them answer, r is LAST. */
+/* Only with NAIVE: LAST catches up with all other replicas except r, which does not answer. The case r == LAST means that all of them answer. */
 #define HAS_UP_TO(k, r)                                                                          \
     ((r) == (k) || (k) >= LAST || (have[k] <= have[LAST] &&                                      \
      (have[LAST] >= 1 || RECORD(k, 1) == 0) && (have[LAST] >= 2 || RECORD(k, 2) == 0) &&         \

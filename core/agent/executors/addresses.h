@@ -12,7 +12,8 @@
 
 /* e has subscribed from this address. The address is NULL if e uses the v1 API. */
 void agent_address_set(struct agent *a, struct executor *e, const char *address);
-/* e has ended. Tell the driver that the address of e is not valid any more. */
+/* e has ended. Tell the agent's driver (core/drivers/agent) that the address of e is not
+ * valid any more. */
 void agent_address_dismiss(struct agent *a, const struct executor *e);
 /* The agent was restarted, and the container of e still runs. Ask e to subscribe
  * again. */

@@ -264,7 +264,7 @@ int cli_app_create(struct cli_session *s)
         return CLI_FAILED;
     }
     /* Send the file even if it cannot be parsed here. The master accepts more than strict
-     * JSON, and otherwise explains the mistake. */
+     * JSON. If it cannot parse the file either, it explains the mistake. */
     json_t *json = json_loads(text, 0, NULL);
     bool is_group =
         json_object_get(json, "apps") != NULL || json_object_get(json, "groups") != NULL;

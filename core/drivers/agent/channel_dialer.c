@@ -105,8 +105,9 @@ static void on_data(void *arg, const char *data, size_t len)
         return;
     }
     /* The master's first request may follow the head directly, and may not fit into
-     * l->answer. So the server gets the bytes behind the head from `data`. In the copy of
-     * the head, keep the line end that check_answer() looks for. */
+     * l->answer. So take the bytes after the head from `data`, and pass them to the
+     * agent's HTTP server. In the copy of the head, keep the line end that check_answer()
+     * looks for. */
     size_t head_len = (size_t)(end + 4 - l->answer.data);
     size_t used = head_len - before;
     char *head = mu_xstrndup(l->answer.data, head_len - 2);

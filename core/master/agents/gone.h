@@ -8,8 +8,8 @@
 
 /* Mark agent a as gone, now or when the registry has answered earlier writes. `order` is
  * the token of the operator's request that waits for the result, or 0. `order` must be 0
- * while the registry stores another state change of the agent. orders/orders.c refuses an
- * operator's request during that time. */
+ * while another state change of the agent is being written to the registry.
+ * orders/orders.c refuses an operator's request during that time. */
 void master_agent_mark_gone(struct master *m, struct master_agent *a, uint64_t order);
 /* The registry has stored that agent a is gone. */
 void master_on_gone_committed(struct master *m, struct master_agent *a);

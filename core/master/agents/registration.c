@@ -390,8 +390,9 @@ static void reconnect(struct master *m,
     bool has_changed = a->info.abilities != msg->agent->abilities;
     a->info.abilities = msg->agent->abilities; /* the registry does not keep them */
     if (has_changed && a->in_allocator) {
-        /* Drop the filters: frameworks may have refused the agent because it lacked these
-         * abilities. */
+        /* Frameworks may have declined the agent's offers because it lacked these
+         * abilities. This call makes the allocator forget those refusals (the
+         * filters). */
         allocator_set_total(&m->leadership->allocator, &a->alloc, &a->info.resources);
     }
     if (a->state == AGENT_DISCONNECTED) {

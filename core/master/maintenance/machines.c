@@ -82,8 +82,8 @@ static void warn_of_strangers(struct master *m)
     }
     if (count > 0) {
         master_log(m, MU_WARN,
-                   "no agent has the host name and the address of some machines in the "
-                   "maintenance schedule: machines=%zu first=\"%.300s\"",
+                   "some machines in the maintenance schedule match no agent (host name "
+                   "and address must both match): machines=%zu first=\"%.300s\"",
                    count, first);
     }
     mu_map_release(&known);

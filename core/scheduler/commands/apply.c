@@ -100,10 +100,10 @@ static void begin_deployment(struct scheduler *s, struct proposal *p)
     p->deployment = NULL;
 }
 
-/* Deployment d, which killed tasks with scale=true, is being undone, so its apps return
- * to their earlier number of instances. If a user kills one of the tasks with scale=true
- * once more, the app must lose an instance again. The flag is_scaled would prevent this
- * second scale-down, so clear the flag. */
+/* Deployment d began with a request to kill tasks with scale=true. Now d is being undone,
+ * so its apps return to their earlier number of instances. Some of these tasks may still
+ * exist. If a user repeats the request for such a task, the app must lose an instance
+ * again. The flag is_scaled would prevent this second scale-down, so clear the flag. */
 static void forget_victims(struct scheduler *s, const struct deployment *d)
 {
     for (size_t i = 0; i < d->victims.count; i++) {

@@ -241,12 +241,13 @@ static void converge_scale(struct scheduler *s, struct sched_app *a, const struc
 /* Count the instances that may be serving users: all instances that are up, and all old
  * instances that run.
  *
- * An old instance may serve users although its health is not known yet, or although its
- * check is wrong. So the minimum health capacity also limits the kills of such instances,
- * although a restart kills them before healthy ones. Marathon counts only healthy
- * instances here. With Marathon's rule, a deployment that is meant to repair unhealthy
- * instances could get stuck here: the count would be too low to allow any kill, and the
- * old instances would leave no capacity for new ones. */
+ * An old instance that is not up may still serve users: its health may not be known yet,
+ * or its check may be wrong. So such instances count towards the minimum health capacity,
+ * which limits how many of them may be killed. A restart still kills them before the
+ * healthy instances. Marathon counts only healthy instances here. With Marathon's rule, a
+ * deployment that is meant to repair unhealthy instances could get stuck here: the count
+ * would be too low to allow any kill, and the old instances would leave no capacity for
+ * new ones. */
 static uint32_t serving(const struct sched_app *a)
 {
     return tally_both(&a->tally, CLASS_UP) + running(a, 1, false);

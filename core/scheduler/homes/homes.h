@@ -44,8 +44,9 @@ struct sched_home {
     /* Monotonic time of the last request to the master about this home. The request was
      * to make the home, to clear it, or to list the tasks that may use it. */
     uint64_t asked_ms;
-    /* The registry is storing a command that gives up the home. No task may start here
-     * meanwhile, because the launch would overwrite the command's record of the home. */
+    /* A user's command gives up the home, and the registry is still writing that change.
+     * No task may start here meanwhile, because the launch would write the home's record
+     * again and undo the change. */
     bool is_being_given_up;
     bool may_clear;   /* the registry has stored that the home is given up */
     bool is_clearing; /* the master was asked to destroy it at least once */

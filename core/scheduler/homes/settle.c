@@ -101,7 +101,7 @@ void homes_give_up_all(struct scheduler *s, const char *app_id)
 
 void home_forget(struct scheduler *s, struct sched_home *h)
 {
-    store_home(s, h); /* the flush finds no such home, so it removes the record */
+    store_home(s, h); /* store_flush() will not find h, and removes its record */
     home_free(s, h);
 }
 

@@ -30,8 +30,9 @@ void backoff_fail(struct backoff *b, const struct mu_app *app, uint64_t now_ms)
     b->delay_ms = at_most(next, app->max_launch_delay_ms);
     b->deadline_ms =
         b->delay_ms > UINT64_MAX - now_ms ? UINT64_MAX : now_ms + b->delay_ms;
-    /* Nothing can fail during the delay. If the delay counted as quiet time, a delay of
-     * the maximum length would always reset itself. */
+    /* The quiet time (the period without failures) begins only after the delay, because
+     * nothing is launched during the delay, so nothing can fail. Otherwise, merely
+     * waiting out a delay of the maximum length would always reset the backoff. */
     b->reference_ms = b->deadline_ms;
 }
 

@@ -182,10 +182,10 @@ void queue_places_changed(struct scheduler *s, struct sched_app *a)
         (e->is_ready && (e->def->constraint_count > 0 || e->def->disk_count > 0));
 }
 
-/* The clocks of the two leaders may differ, so a failure may seem to be in the future.
- * Treat such a failure as if it had just happened, so that the app never waits longer
- * than the full delay. Forget the delay if it ended so long ago that the quiet time
- * (backoff.h) has passed too. */
+/* The previous leader stored the time of the failure. Its clock may differ from ours, so
+ * the failure may seem to be in the future. Treat such a failure as if it had just
+ * happened, so that the app never waits longer than the full delay. Forget the delay if
+ * it ended so long ago that the quiet time (backoff.h) has passed too. */
 void queue_restore(struct scheduler *s, struct sched_app *a)
 {
     struct launch_entry *e = &a->launch;

@@ -64,7 +64,8 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
     agents_add_task(s, t, &r->agent_id, r->host != NULL ? r->host : "", NULL,
                     &r->attributes);
     /* The record does not say whether r->ip is the address of the host or of the
-     * container. So keep it as the task's own address. */
+     * container. Store it in t->ip, which is correct in both cases: task_ip() returns
+     * t->ip if it is set. */
     t->ip = r->ip[0] != '\0' ? mu_xstrdup(r->ip) : NULL;
     t->state = r->state < MU_TASK_STATE_COUNT ? r->state : MU_TASK_STAGING;
     /* The record does not say whether ACCEPT was sent. Assume that it was sent. If the

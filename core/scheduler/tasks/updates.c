@@ -316,8 +316,9 @@ static struct mu_task_status name_cause(const struct scheduler_container *c,
 }
 
 /* One container has failed or was killed, so the other containers of the instance must
- * end too. The agent kills them if it has noticed the failure. The scheduler kills them
- * in any case, because the scheduler repeats KILL until the whole instance has ended. */
+ * end too. The agent kills them if it has noticed the failure. The scheduler does not
+ * rely on that: it sends its own KILL, and repeats it until the whole instance has
+ * ended. */
 static void end_rest(struct scheduler *s,
                      struct sched_task *t,
                      uint32_t state,

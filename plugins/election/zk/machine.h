@@ -35,9 +35,10 @@
  * The last quarter is a margin, because the servers may learn late that this master is
  * alive. A follower reports its clients to the leading ZooKeeper server every half tick
  * (ZooKeeper's tickTime). With a sensible configuration, half a tick is at most a tenth
- * of the timeout. In addition, this master asks only eight times per timeout, so its last
- * request may be an eighth of the timeout old when the follower reports. A tenth and an
- * eighth together are less than the quarter. */
+ * of the timeout. In addition, this master asks only eight times per timeout, so the
+ * newest request that such a report covers may already be an eighth of the timeout old.
+ * So the leading server's information about this master is out of date by at most a tenth
+ * plus an eighth of the timeout, which is less than the quarter. */
 #ifndef ZKE_MACHINE_H
 #define ZKE_MACHINE_H
 

@@ -242,7 +242,7 @@ static void give_up_writing(struct rlog_log *log)
 }
 
 /* Answer the requests that are ready. If a callback makes a new request, that request is
- * answered in a later iteration of the loop. */
+ * not answered in this call, but in a later iteration of the event loop. */
 static void drain(struct rlog_log *log)
 {
     if (log->is_answering) {

@@ -413,8 +413,8 @@ static void agent_records_read_back_the_same(void **state)
 }
 
 /* The encoder replaces each byte that is not valid UTF-8 by U+FFFD, which has three
- * bytes. So the encoded text of `status.message` is too long for that array when it is
- * decoded. */
+ * bytes. So the text grows, and the decoder must shorten it to fit into the array
+ * `status.message`. */
 static void a_message_that_was_cut_within_a_character_can_be_read(void **state)
 {
     (void)state;

@@ -99,8 +99,8 @@ static void reading_on_after_any_byte_loses_and_repeats_nothing(void **state)
     mu_buf_release(&in);
 }
 
-/* The files may contain more than the saved position covers. `extra` counts these
- * additional bytes, which may span several messages. */
+/* The task's stdout and stderr files may already contain output from after the saved
+ * position. `extra` counts these additional bytes, which may span several messages. */
 static void reading_on_from_an_old_position_skips_what_the_files_have(void **state)
 {
     struct mu_buf in;

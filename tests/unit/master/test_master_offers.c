@@ -506,8 +506,9 @@ static void accept_without_tasks_is_a_decline(void **state)
     kit_destroy(&k);
 }
 
-/* The master offers the rest at once only after a launch. Otherwise a framework that
- * takes nothing would get the same offer in a loop. */
+/* The master offers the unused resources again at once, but only if the ACCEPT has
+ * launched a task. Otherwise a framework that takes nothing would get the same offer in a
+ * loop. */
 static void rest_of_a_launch_comes_back_at_once_if_nothing_is_refused(void **state)
 {
     (void)state;

@@ -149,8 +149,8 @@ static void repeated_update_after_its_acknowledgement_is_acknowledged_again(void
     kit_destroy(&k);
 }
 
-/* An agent reports the end of a task that it does not have only once, so the master must
- * repeat the update. */
+/* If an agent does not have a task, it reports the task's end only once. So the master
+ * must repeat the update. */
 static void
 end_of_a_task_that_the_agent_lacks_is_repeated_until_acknowledged(void **state)
 {

@@ -681,7 +681,8 @@ static void an_app_that_is_too_long_gives_an_error_and_no_half_json(void **state
     close_world(w);
 }
 
-/* Like core_query(), but with registries whose problems have 18 MB together. */
+/* Like core_query(), but with many registries that each report a problem. The texts of
+ * these problems total 18 MB. */
 static int query_with_many_problems(
     const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {

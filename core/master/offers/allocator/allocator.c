@@ -442,9 +442,10 @@ run_waiting(struct allocator *al, const struct allocator_calls *calls, void *arg
             mu_list_append(&unwanted, node);
         }
     }
-    /* The agents in `unwanted` have waited but were not offered, so put them at the front
-     * of `open`. Otherwise the framework would always get the same few agents, and fill
-     * them up. */
+    /* The agents in `unwanted` have waited for their turn, but no framework wants them
+     * now. Put them at the front of `open`, so that they are checked first when a
+     * framework wants offers again. Otherwise that framework would always get the same
+     * few agents, and fill them up. */
     mu_list_splice(&unwanted, &al->open);
     mu_list_splice(&al->open, &unwanted);
 }

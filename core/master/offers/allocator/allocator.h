@@ -150,8 +150,9 @@ void allocator_unsuppress(struct allocator *al,
 void allocator_revive(struct allocator *al, struct alloc_framework *f, const char *role);
 
 /* Return the seat of f in this role. If role is NULL, use the only role of f. The seat is
- * created if f has left the role, or was never in it. The pointer is valid until the next
- * allocator_run(), and as long as something is charged to the seat. */
+ * created if f has left the role, or was never in it. The pointer is valid at least until
+ * the next allocator_run(). After that, it stays valid as long as something is charged to
+ * the seat. */
 struct alloc_seat *
 allocator_seat(struct allocator *al, struct alloc_framework *f, const char *role);
 const char *allocator_seat_role(const struct alloc_seat *s);

@@ -59,8 +59,9 @@ struct tree {
     struct node *nodes; /* sorted by compare_ids */
     size_t count;
     uint32_t show;
-    /* If true, write the definitions that `nodes` holds. If false, look up the newest
-     * definition of each app when the long answer reaches that app (requests/pages.h). */
+    /* If true, write the definitions that `nodes` holds. If false, the answer is written
+     * in pieces (requests/pages.h), and each app's newest definition is looked up just
+     * before it is written. */
     bool use_node_definitions;
 };
 

@@ -33,8 +33,8 @@ static int64_t skip_hole(const struct mst_output_file *f, int64_t offset)
 }
 
 /* Return the offset of the oldest output. If old output was removed, the first block of
- * the file holds only a notice about the removal. This block is skipped, because the same
- * notice is written again after the hole. */
+ * the file holds only a notice about the removal. This block is skipped, because a second
+ * notice about the removal follows the hole. */
 static int64_t oldest(const struct mst_output_file *f)
 {
     if (size_of(f) <= PLUG_OUTPUT_BLOCK) {

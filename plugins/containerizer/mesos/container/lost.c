@@ -15,7 +15,8 @@
 
 #include "helper/procs.h"
 
-/* The name of the helper's process. The kernel cuts such names at 15 bytes. */
+/* The process name of a supervisor, whose program is muster-container. The kernel cuts
+ * such names at 15 bytes. */
 #define SUPERVISOR_NAME "muster-containe\n"
 #define DELETED " (deleted)"
 

@@ -27,8 +27,10 @@
 #define WAIT_MS 5
 #define DEFAULT_TIMEOUT_MS 10000u
 #define SURE_PASSES 2u /* a single pass may miss processes that are forked meanwhile */
-/* On a host where processes start and end all the time, every pass may set is_unsure. So
- * the clean-up also succeeds if the passes have found nothing for this long. */
+/* The clean-up searches for the container's processes in repeated passes. On a host where
+ * processes start and end all the time, every pass may meet a process whose owner it
+ * cannot tell (is_unsure in struct clean). So the clean-up also succeeds if the passes
+ * have found nothing for this long. */
 #define UNSURE_MS 500u
 #define ENDING_MS 2000u
 #define KTHREADD 2 /* the parent of all threads of the kernel */

@@ -120,8 +120,9 @@ static void on_looked(void *arg)
     struct nat_collector *c = arg;
     bool is_short =
         c->disk_status == 0 && plug_disk_free_share(&c->disk) < c->config.headroom;
-    /* The agent removes old sandboxes first. If that helps, the disk has enough free
-     * space at the next measurement. */
+    /* Remove an image only if the disk was short of space at two measurements in a row.
+     * This gives the agent time to remove old sandboxes first, which may free enough
+     * space. */
     bool may_remove = is_short && c->was_short && !c->s->n->is_stopping;
     c->was_short = is_short;
     c->has_warned = c->has_warned && is_short;

@@ -79,7 +79,7 @@ static int find_names(const char *work_dir, struct names *out, struct mu_error *
     if (rc == -ENOENT || rc == -ENOTDIR) {
         return mu_fail(err, rc,
                        "no directory 'replicated_log' in '%s': it is not the --work_dir "
-                       "of a master with --registry=replicated_log (an agent has none)",
+                       "of a master with --registry=replicated_log (agents have no log)",
                        work_dir);
     }
     if (rc < 0) {

@@ -1,6 +1,6 @@
-/* See survey.h. paxos_replay() accepts everything that a master can start with. This file
- * also reports records that are out of place, which means that no master would write them
- * in this order. */
+/* See survey.h. paxos_replay() refuses only records that would prevent a master from
+ * starting. This file also reports records that are out of place, which means that no
+ * master would write them in this order. */
 #include "survey.h"
 
 #include <inttypes.h>

@@ -286,7 +286,8 @@ void rlog_incoming_end(struct rlog_incoming *d)
     struct rlog_links *l = d->links;
     uint64_t id = d->id;
     d->is_gone = true;
-    /* The id 0 tells rlog_outgoing_check() that the replica is down. */
+    /* Clear d->id first. rlog_outgoing_check() then finds no incoming stream from this
+     * replica, and reports the replica as down. */
     d->id = 0;
     if (id != 0) {
         rlog_outgoing_check(l, id);

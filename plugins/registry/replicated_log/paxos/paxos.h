@@ -48,8 +48,8 @@ enum paxos_event_type {
     PAXOS_EV_LEAD,
     /* Stop leading. All pending requests are answered. */
     PAXOS_EV_RESIGN,
-    /* data, token: write a batch of map/codec.h. The effect DONE answers it. The driver
-     * sends this event only after LED. */
+    /* data, token: write `data`, a batch in the format of map/codec.h. The effect DONE
+     * answers it. The driver sends this event only after LED. */
     PAXOS_EV_APPEND,
 };
 

@@ -19,7 +19,7 @@ function applyCode(style: Set<string>, code: number): void {
 }
 
 /* The codes 38, 48 and 58 choose a colour with further numbers: "5;INDEX" or "2;RED;GREEN;BLUE". The page has no such
- * colours. So these numbers are skipped, and the text gets the default colour after 38. */
+ * colours. So these numbers are skipped. Code 38 would set the colour of the text, so the page treats it like code 39, which selects the default colour. */
 function applyCodes(style: Set<string>, codes: number[]): void {
   for (let i = 0; i < codes.length; i++) {
     const code = codes[i] ?? 0;

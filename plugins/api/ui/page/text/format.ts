@@ -78,8 +78,8 @@ export const exactMoment = (iso: string): string => exact(new Date(iso));
 export const nameOf = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 export const groupOf = (id: string): string => id.slice(0, id.lastIndexOf("/")) || "/";
 
-/* The end of a task's random part is enough to tell instances apart: "cart.8f2c1a". The
- * beginning of that part encodes a time, so instances that start together have the same
+/* A task id contains a UUID. The end of the UUID is enough to tell instances apart: "cart.8f2c1a". The beginning of the UUID encodes a time, so instances that
+ * start together have the same
  * beginning. */
 export function shortTask(id: string): string {
   /* "shop_pod.instance-2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11.web": a container of a pod */

@@ -310,11 +310,12 @@ void coordinator_on_ignored(struct paxos *p, uint64_t from, const struct paxos_m
  *
  * A members entry is written alone. The new members must vote on all later values, so
  * these values wait until the entry is chosen. The entry itself waits until all earlier
- * values are chosen. This puts the entry at the first position that the next leader
- * writes to. The next leader therefore decides about the entry at once. If the entry were
- * at a later position and only a minority had accepted it, the next leader might neither
- * see it nor overwrite it during its whole epoch. Such an entry could be chosen much
- * later, when the members that it names are gone. */
+ * values are chosen. So the entry is at the first position that is not chosen yet, and
+ * the next leader would begin to write at exactly that position. The next leader
+ * therefore decides about the entry at once. If the entry were at a later position and
+ * only a minority had accepted it, the next leader might neither see it nor overwrite it
+ * during its whole epoch. Such an entry could be chosen much later, when the members that
+ * it names are gone. */
 static void write_waiting(struct paxos *p)
 {
     struct paxos_coordinator *co = &p->co;
@@ -374,9 +375,9 @@ static void maybe_leading(struct paxos *p)
  * still apply this batch, because its epoch is not over. A later leader could find the
  * batch and choose it, so that the old batch takes effect after values that were written
  * since the second recovery. To prevent this, also fill all positions up to last_batch,
- * the last batch that this coordinator has written. (After a failed write, the log is
- * opened again and last_batch is lost. For this reason log.c fences the writer in that
- * case.)
+ * the last batch that this coordinator has written. (This protection does not survive a
+ * failed write, because the log is then opened again and last_batch is lost. So after a
+ * failed write, log.c fences the writer instead.)
  *
  * Stop after a members entry. The new members decide about later positions, so they must
  * first promise and report what they have accepted (members_changed). */

@@ -116,8 +116,9 @@ static void collect(struct paxos *p, struct paxos_members *set)
     set->log = set->v[0].id;
 }
 
-/* This replica's set lists the first members of its new log. Return true if all of these
- * members are STARTING with the same set. */
+/* While this replica is STARTING, p->members is its "set": the replicas with which it
+ * wants to begin a new log. Return true if all of these members are STARTING with the
+ * same set. */
 static bool all_agree(struct paxos *p)
 {
     for (uint32_t i = 0; i < p->members.count; i++) {
