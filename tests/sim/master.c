@@ -389,7 +389,7 @@ void sim_master_start(struct sim *s, size_t k)
         .seed = sim_rand(s, 1, UINT64_MAX - 1),
         .agent_ping_timeout_ms = 15000,
         .max_agent_ping_timeouts = 5,
-        .agent_reregister_timeout_ms = 600000,
+        .agent_reregister_timeout_ms = SIM_REREGISTER_MS,
         .allocation_interval_ms = 1000,
         .framework_heartbeat_ms = 15000,
         /* The frameworks of rivals.c keep offers for up to a minute. */

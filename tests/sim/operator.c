@@ -83,6 +83,24 @@ static void act(struct sim *s, size_t k, size_t i)
     }
 }
 
+static void take_own_id(void *arg, const void *data)
+{
+    struct mu_agent_id *id = arg;
+    const struct mu_agent_row *row = data;
+    (void)snprintf(id->s, sizeof(id->s), "%s", row->id != NULL ? row->id : "");
+}
+
+/* Return true if the agent on host i has another id than the agent in v. Then the agent
+ * in v never comes back. */
+static bool is_abandoned(const struct sim *s, size_t i, const struct view *v)
+{
+    struct mu_agent_id own = {0};
+    if (s->agents[i].up) {
+        (void)agent_query(s->agents[i].a, MU_Q_LOCAL_AGENT, NULL, take_own_id, &own);
+    }
+    return !MU_ID_EMPTY(own) && strcmp(own.s, v->id.s) != 0;
+}
+
 /* The faults are over. All agents must be in use again at the end. */
 static void finish(struct sim *s, size_t k, size_t i)
 {
@@ -94,6 +112,12 @@ static void finish(struct sim *s, size_t k, size_t i)
      * and longer before it repeats an update. */
     if (v.drain == MU_DRAINING && sim_rivals_may_owe_acknowledgement(s) &&
         strstr(v.waits_for, "framework rival to be acknowledged") != NULL) {
+        return;
+    }
+    /* A new leader cannot know that an id is abandoned, or that no task runs under that
+     * id. So the drain lasts until the leader marks the agent unreachable. */
+    if (v.drain == MU_DRAINING && after_ms <= SIM_REREGISTER_MS + LEFT_MS &&
+        strstr(v.waits_for, "to re-register") != NULL && is_abandoned(s, i, &v)) {
         return;
     }
     if (v.deactivated && v.drain != MU_DRAINING) {

@@ -62,6 +62,8 @@
 /* The app scheduler gets only one or two offers at a time if the run's seed modulo
  * 500,000 is at least this number. */
 #define SIM_PACED_SEEDS 250000u
+/* The masters' --agent_reregister_timeout. */
+#define SIM_REREGISTER_MS 600000u
 /* Faults and the user's commands end at this time. */
 #define FAULT_TIME_MS (10u * 60 * 1000)
 /* At this time the cluster must be in the state that the user asked for. */
