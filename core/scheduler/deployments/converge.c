@@ -124,14 +124,7 @@ static void kill_class(struct scheduler *s, struct sched_app *a, int old, uint32
     }
 }
 
-static void kill_all(struct scheduler *s, struct sched_app *a)
-{
-    mu_omap_foreach (e, &a->tasks) {
-        task_kill(s, e->value, false);
-    }
-}
-
-/* Return true if a restart may scan all tasks of the app now. A restart chooses tasks to
+/* Return true if the caller may scan all tasks of the app now. A restart chooses tasks to
  * kill whenever a new instance is up, which would take quadratic time for a large app. So
  * if the last scan of a large app was very recent, set a timer and return false. The
  * delayed scan then chooses several tasks at once. */
@@ -144,6 +137,19 @@ static bool begin_walk(struct scheduler *s, struct sched_app *a)
     }
     a->walked_ms = s->now.mono_ms;
     return true;
+}
+
+/* This function runs after each change of a task, so a scan each time would take
+ * quadratic time. Scans are still needed when all tasks are in CLASS_KILLING, because
+ * that class includes tasks for which this scheduler has not sent KILL. */
+static void kill_all(struct scheduler *s, struct sched_app *a)
+{
+    if (tally_alive(&a->tally) == 0 && !begin_walk(s, a)) {
+        return;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        task_kill(s, e->value, false);
+    }
 }
 
 /* Count the running instances that are up, or, if `up` is false, the running instances
