@@ -170,7 +170,7 @@ static void note_stored(const struct scheduler *s, struct mu_map *out)
         }
     }
     note_items(&s->store.again, out);
-    if (s->store.batch_waits_for != NULL) {
+    if (store_batch_waits(s)) {
         note_items(&s->store.batch, out);
     }
 }

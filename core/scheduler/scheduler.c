@@ -92,6 +92,7 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
                          : 0;
     s->ports.uses = mu_xcalloc(s->ports.range, sizeof(*s->ports.uses));
     s->store.next_token = 1;
+    s->store.part_max = SCHED_STORE_PART_MAX;
     return s;
 }
 

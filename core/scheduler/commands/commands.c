@@ -133,8 +133,11 @@ void proposal_committed(struct scheduler *s,
          * again, because the scheduler may have declined offers that contain these homes
          * during the commit. */
         s->demand.new_work = s->demand.new_work || p->given_up.count > 0;
+        /* A command is one commit, so that it is applied completely or not at all. */
+        bool has_too_many_kills = status == -E2BIG && p->kills.count > 1;
         mu_auto_free char *why =
-            mu_xasprintf("the registry could not store the change: %s", text);
+            mu_xasprintf("the registry could not store the change: %s%s", text,
+                         has_too_many_kills ? "; kill fewer tasks with one request" : "");
         reply_error(s, p->command->token,
                     status == -E2BIG ? MU_E_LIMIT : MU_E_UNAVAILABLE, why);
         /* A change that is too big is the user's mistake, not the registry's. */

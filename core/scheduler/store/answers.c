@@ -81,15 +81,14 @@ static void item_done(struct scheduler *s, const struct store_item *i)
     }
 }
 
-static void items_committed(struct scheduler *s,
-                            struct store_items *items,
-                            int status,
-                            const char *text)
+static void
+items_committed(struct scheduler *s, struct store_op *op, int status, const char *text)
 {
+    const struct store_items *items = &op->items;
     if (status < 0 && items->count > 0) {
         emit_log(s, MU_WARN,
                  "the registry could not store changes, trying again: reason=%s", text);
-        store_again(s, items);
+        store_again(s, op, status);
         return;
     }
     for (size_t i = 0; i < items->count; i++) {
@@ -120,7 +119,7 @@ bool answers_take(struct scheduler *s, uint64_t token, int status, const char *t
         return false;
     }
     struct store_op *op = store_take_answered(s, token);
-    items_committed(s, &op->items, status, text);
+    items_committed(s, op, status, text);
     if (op->launch != NULL) {
         launch_committed(s, op->launch, status, text);
     }
@@ -143,6 +142,9 @@ void answers_forget(struct scheduler *s)
         free(op);
     }
     s->store.batch_waits_for = NULL;
+    s->store.sent_part = NULL;
+    s->store.batch_taken = 0;
+    s->store.part_max = SCHED_STORE_PART_MAX;
     store_items_release(&s->store.batch);
     store_items_release(&s->store.again);
 }

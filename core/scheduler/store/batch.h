@@ -1,6 +1,7 @@
 /* The batch lists the records that have changed and must be stored. store_flush() sends
  * the batch at the end of the step, unless the batch must wait for a command (commits.h).
- * If the commit fails, it is repeated until the registry has stored it.
+ * A large batch is sent in parts. If a commit fails, it is repeated until the registry
+ * has stored it.
  *
  * An item only names a record. The record is built from the current state of its task,
  * app or home when the commit is sent. If that object does not exist any more, the commit

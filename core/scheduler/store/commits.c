@@ -22,6 +22,9 @@
 #include "scheduler/timers.h"
 
 #define STORE_WHY_MAX 4096u
+/* A commit of this many records fits into the replicated log, even if each record has the
+ * largest allowed size (MU_REGISTRY_VALUE_MAX). */
+#define PART_MIN 8u
 /* The scheduler logs a line when the registry has not answered for SLOW_MS. It repeats
  * the line with growing pauses of at most TELL_MS. */
 #define SLOW_MS 5000u
@@ -182,24 +185,54 @@ void store_commit_proposal(struct scheduler *s,
     s->store.batch_waits_for = op;
 }
 
-void store_flush(struct scheduler *s)
+bool store_batch_waits(const struct scheduler *s)
 {
-    if (s->store.batch.count == 0 || s->store.batch_waits_for != NULL) {
-        return;
-    }
-    struct record_list records = {0};
-    for (size_t i = 0; i < s->store.batch.count; i++) {
-        struct store_item *item = &s->store.batch.v[i];
-        record_item(s, item, &records);
+    return s->store.batch_waits_for != NULL || s->store.sent_part != NULL;
+}
+
+/* Move the first `count` unsent items of the batch to the end of `out`. */
+static void take_from_batch(struct scheduler *s, size_t count, struct store_items *out)
+{
+    for (size_t k = 0; k < count; k++) {
+        struct store_item *item = &s->store.batch.v[s->store.batch_taken++];
         struct sched_task *t =
             item->kind == STORE_TASK ? task_get(s, item->task_id.s) : NULL;
-        /* The next change of the task belongs to the next batch. */
+        /* The next change of the task needs a new item. */
         if (t != NULL) {
             t->in_batch = 0;
         }
+        MU_VEC_PUSH(out, *item);
+        *item = (struct store_item){0};
     }
-    commit(s, &records)->items = s->store.batch;
-    s->store.batch = (struct store_items){0};
+    if (s->store.batch_taken == s->store.batch.count) {
+        MU_VEC_RELEASE(&s->store.batch);
+        s->store.batch_taken = 0;
+    }
+}
+
+static size_t count_unsent(const struct scheduler *s)
+{
+    return s->store.batch.count - s->store.batch_taken;
+}
+
+void store_flush(struct scheduler *s)
+{
+    size_t unsent = count_unsent(s);
+    if (unsent == 0 || store_batch_waits(s)) {
+        return;
+    }
+    struct store_items part = {0};
+    take_from_batch(s, unsent < s->store.part_max ? unsent : s->store.part_max, &part);
+    struct record_list records = {0};
+    for (size_t i = 0; i < part.count; i++) {
+        record_item(s, &part.v[i], &records);
+    }
+    struct store_op *op = commit(s, &records);
+    op->items = part;
+    if (part.count < unsent) {
+        op->has_rest = true;
+        s->store.sent_part = op;
+    }
 }
 
 void store_items_release(struct store_items *items)
@@ -210,12 +243,22 @@ void store_items_release(struct store_items *items)
     MU_VEC_RELEASE(items);
 }
 
-void store_again(struct scheduler *s, struct store_items *items)
+void store_again(struct scheduler *s, struct store_op *op, int status)
 {
+    struct store_items *items = &op->items;
+    /* Records can be much larger than usual, for example if agents have many attributes.
+     * The registry would refuse a commit of the same size again. */
+    if (status == -E2BIG && items->count / 2 < s->store.part_max) {
+        s->store.part_max = items->count / 2 > PART_MIN ? items->count / 2 : PART_MIN;
+    }
     for (size_t i = 0; i < items->count; i++) {
         MU_VEC_PUSH(&s->store.again, items->v[i]);
         /* The copy in store.again owns the string, and the caller releases items. */
         items->v[i].app_id = NULL;
+    }
+    /* The rest of the batch must not be stored before the part that has failed. */
+    if (op->has_rest) {
+        take_from_batch(s, count_unsent(s), &s->store.again);
     }
     timer_set(s, &s->store.retry_timer, later_ms(s->now.mono_ms, SCHED_STORE_RETRY_MS));
 }
@@ -346,6 +389,9 @@ struct store_op *store_take_answered(struct scheduler *s, uint64_t token)
     }
     if (op == s->store.batch_waits_for) {
         s->store.batch_waits_for = NULL;
+    }
+    if (op == s->store.sent_part) {
+        s->store.sent_part = NULL;
     }
     return op;
 }

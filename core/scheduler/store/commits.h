@@ -7,7 +7,12 @@
  * The batch builds its records from memory, and a command changes memory only when the
  * registry has stored the command. A batch that is sent in between could overwrite a
  * record of the command with the old state. So the batch waits for the answer to a
- * command that writes the record of a task, a home or a launch delay. */
+ * command that writes the record of a task, a home or a launch delay.
+ *
+ * A registry limits the size of a commit, so a large batch is sent in parts. Each part is
+ * sent only when the previous part is durable, because an item may depend on earlier
+ * items. For example, the end of a deployment must not be stored before the homes that
+ * the deployment has given up. */
 #ifndef MU_SCHEDULER_STORE_COMMITS_H
 #define MU_SCHEDULER_STORE_COMMITS_H
 
@@ -18,6 +23,9 @@
 
 /* Pause before a failed commit is tried again. */
 #define SCHED_STORE_RETRY_MS 1000u
+/* The most items in one commit of the batch. The record of a task has about 330 bytes, so
+ * such a commit usually fits into one request to ZooKeeper. */
+#define SCHED_STORE_PART_MAX 2000u
 
 struct launch;
 struct proposal;
@@ -29,6 +37,7 @@ struct store_op {
     uint64_t token;
     uint64_t sent_ms;         /* mono */
     struct store_items items; /* stored again until they succeed */
+    bool has_rest;            /* more items of the batch wait for this commit */
     struct launch *launch;
     struct proposal *proposal;
 };
@@ -41,6 +50,15 @@ struct store {
     /* The commit of a command. The batch is not sent until the registry has answered this
      * commit. NULL: the batch does not wait. */
     const struct store_op *batch_waits_for;
+    /* The commit of a part of the batch. The rest of the batch is not sent until the
+     * registry has answered this commit. NULL: the batch does not wait for a part. */
+    const struct store_op *sent_part;
+    /* The number of items at the start of the batch that were sent in earlier parts. They
+     * stay as zeroed items, because tasks hold the positions of later items. */
+    size_t batch_taken;
+    /* The most items in one part. It starts at SCHED_STORE_PART_MAX, and shrinks when the
+     * registry refuses a part as too large. */
+    size_t part_max;
     struct sched_timer retry_timer;
     /* Fires when it is time to log that the registry is slow. */
     struct sched_timer slow_timer;
@@ -61,15 +79,19 @@ void store_commit_proposal(struct scheduler *s,
 void store_record_ended_homes(const struct scheduler *s,
                               const char *app_id,
                               struct record_list *out);
-/* Commit the batch, unless it must wait for a command. Called at the end of a step. */
+/* Does the batch wait for the commit of a command, or of its own previous part? */
+bool store_batch_waits(const struct scheduler *s);
+/* Commit the batch or its next part, unless the batch waits. Called at the end of a
+ * step. */
 void store_flush(struct scheduler *s);
 /* Does the scheduler wait for the answer to this commit? If not, the commit belongs to an
  * earlier leadership. */
 bool store_has_sent(const struct scheduler *s, uint64_t token);
 /* The registry has answered. Returns the commit, which now belongs to the caller. */
 struct store_op *store_take_answered(struct scheduler *s, uint64_t token);
-/* The registry could not store these items. Store them again after a pause. */
-void store_again(struct scheduler *s, struct store_items *items);
+/* The registry could not store the items of op, and has answered with this status. Store
+ * the items again after a pause. */
+void store_again(struct scheduler *s, struct store_op *op, int status);
 /* The pause is over: put the failed items back into the batch. */
 void store_on_retry_timer(struct scheduler *s);
 void store_items_release(struct store_items *items);

@@ -382,8 +382,8 @@ void task_on_update(struct scheduler *s,
     }
     if (t->phase == TASK_ENDED) {
         /* The registry is removing the record. Acknowledge the update when the removal is
-         * durable. */
-        if (!MU_ID_EMPTY(st->uuid)) {
+         * durable. A repeated update is already waiting for that. */
+        if (!MU_ID_EMPTY(st->uuid) && !is_being_stored(t, st)) {
             store_task_update(s, t, st);
         }
         return;

@@ -1,6 +1,7 @@
 /* The registry, time, crashes and commands in the test's world. */
 #include "world.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 #include "codec/scheduler_json.h"
@@ -67,6 +68,9 @@ void world_commit_one(struct world *w, int status)
     assert_true(w->commits.count > 0);
     struct world_commit c = w->commits.v[0];
     MU_VEC_REMOVE(&w->commits, 0);
+    if (w->commit_records_max != 0 && c.count > w->commit_records_max) {
+        status = -E2BIG;
+    }
     if (status < 0 && status != MU_E_UNKNOWN_OUTCOME) {
         drop_commit(&c);
     } else {

@@ -89,7 +89,9 @@ struct world {
     size_t largest_value; /* bytes */
     int unreadable;       /* number of loads that will fail */
     int fail_commits;     /* number of commits that will fail */
-    uint64_t durable;     /* number of durable commits so far */
+    /* The registry refuses a commit of more records with -E2BIG. 0: no limit. */
+    size_t commit_records_max;
+    uint64_t durable; /* number of durable commits so far */
     /* The scheduler crashes when `durable` reaches this number. 0: never. */
     uint64_t crash_at;
     /* If true, the crash happens after the scheduler has processed the registry's answer.
