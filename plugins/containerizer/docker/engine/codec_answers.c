@@ -242,10 +242,9 @@ int dkr_decode_wait(const char *body, size_t len, int64_t *out_code, struct mu_e
     /* An error means that the engine could not wait. Then the status code is
      * meaningless. */
     if (!json_is_number(code) || json_is_object(error)) {
+        const char *message = json_string_value(json_object_get(error, "Message"));
         return mu_fail(err, MU_E_PROTOCOL, "docker engine: wait without a status: %s",
-                       json_is_object(error)
-                           ? json_string_value(json_object_get(error, "Message"))
-                           : "");
+                       message != NULL ? message : "");
     }
     *out_code = integer(code);
     return 0;
