@@ -202,8 +202,9 @@ static void answer_close(struct rlog_log *log, struct rlog_request *r)
 static void start_recovery(struct rlog_log *log, struct rlog_request *r)
 {
     r->is_started = true;
-    if (log->driver.status < 0 ||
-        r->store->is_closing) { /* without a quorum, the close would wait for ever */
+    /* Cancel the recovery of a store that is closing. The recovery may never get a
+     * quorum, and the close would wait behind it for ever. */
+    if (log->driver.status < 0 || r->store->is_closing) {
         r->is_ready = true;
         r->status = log->driver.status < 0 ? log->driver.status : -ECANCELED;
         answer_later(log);
