@@ -156,7 +156,9 @@ static void damage_is_told_with_its_place(void **state)
     assert_false(r.is_sealed);
     records_release(&s.records);
 
-    patch(f, 20, 0xff); /* in the file's id */
+    /* Damage a byte of the header that is always zero. A byte of the random id might be
+     * 0xff already. */
+    patch(f, 40, 0xff);
     assert_int_equal(look(f, &s, &r, NULL), 0);
     assert_int_equal(s.records.count, 0);
     assert_int_equal(r.damage.code, MU_E_CORRUPT);
