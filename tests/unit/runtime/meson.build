@@ -66,7 +66,7 @@ endif
 if 'api_skeleton' in plugin_targets
     test('process', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),
-        depends: [plugin_targets['api_skeleton'], plugin_targets['election_in_memory'], plugin_targets['registry_in_memory']])
+        depends: [plugin_targets['api_skeleton'], plugin_targets['election_in_memory'], plugin_targets['election_zk'], plugin_targets['registry_in_memory']])
 endif
 
 # The start script of the Debian package.
