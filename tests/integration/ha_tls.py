@@ -200,6 +200,8 @@ def marathons_flags_replace_its_plain_port():
         with secure(ours.client()):
             for master in standby, leader:
                 wait(lambda master=master: c.try_ask("GET", "/v2/info", master=master)[0] == 200, f"{master.name} answers")
+            ports = c.ask("GET", "/v2/info", master=leader)[2]["http_config"]
+            check(ports["https_port"] == leader.api, "/v2/info names the port", ports)
             status, headers, value = c.ask("POST", "/v2/apps", {**NATIVE, "id": "one", "instances": 0}, master=standby)
             check(status == 201 and headers["Location"] == f"https://127.0.0.1:{standby.api}/v2/apps/one", "the standby asks the leader with TLS", status, headers, value)
         status, _, value = request(leader.api, "GET", "/v2/apps")

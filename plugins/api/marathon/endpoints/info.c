@@ -214,6 +214,16 @@ static void write_subscriber(struct mu_jw *w, const struct mu_strings *endpoints
     mu_jw_object_end(w);
 }
 
+/* Return --https_port, or "0" if that port is not open. It is open only with a keystore.
+ */
+static const char *https_port(const struct mu_pairs *flags)
+{
+    const char *keystore = mu_pairs_get(flags, "ssl_keystore_path");
+    const char *port = mu_pairs_get(flags, "https_port");
+    bool is_open = keystore != NULL && keystore[0] != '\0' && port != NULL;
+    return is_open ? port : "0";
+}
+
 void mrt_info(struct mrt_request *rq)
 {
     struct mrt *m = rq->m;
@@ -246,8 +256,8 @@ void mrt_info(struct mrt_request *rq)
     mu_jw_key(&w, "http_config");
     mu_jw_object_begin(&w);
     mu_jw_kv_int(&w, "http_port", self.port);
-    /* Clients expect this member. Zero means that there is no such port. */
-    mu_jw_kv_int(&w, "https_port", 0);
+    mu_jw_key(&w, "https_port");
+    write_number(&w, https_port(&flags), "0");
     mu_jw_object_end(&w);
     mu_jw_object_end(&w);
     mrt_answer(m, rq->x, 200, &body);
