@@ -63,7 +63,7 @@ if dep_cmocka.found()
 endif
 
 # Test the executable from outside. The test needs the template plugin api_skeleton, which a build with selected plugins may lack.
-if 'api_skeleton' in plugin_targets
+if 'api_skeleton' in plugin_targets and 'election_zk' in plugin_targets
     test('process', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),
         depends: [plugin_targets['api_skeleton'], plugin_targets['election_in_memory'], plugin_targets['election_zk'], plugin_targets['registry_in_memory']])
