@@ -111,7 +111,7 @@ void reconcile_soon(struct scheduler *s)
  * sends no update. The scheduler would then wait for the volumes on that agent for ever.
  * So for each home (homes/homes.h) that has no task, invent a task on the home's agent,
  * and ask about that task. If the agent is gone, the master answers
- * TASK_GONE_BY_OPERATOR. */
+ * TASK_GONE_BY_OPERATOR. Only the first SLICE such homes are asked about. */
 static void ask_about_homes(struct scheduler *s)
 {
     struct mu_msg m;
