@@ -125,10 +125,23 @@ static void signals_have_names_and_numbers(void **state)
     static const struct {
         const char *text;
         int number; /* 0: the text must be refused */
-    } cases[] = {{"SIGTERM", 15}, {"term", 15},   {"15", 15},         {"SIGQUIT", 3},
-                 {"WINCH", 28},   {"RTMIN", 34},  {"SIGRTMIN+3", 37}, {"SIGRTMAX-1", 63},
-                 {"", 0},         {"SIG", 0},     {"0", 0},           {"65", 0},
-                 {"SIGNAL", 0},   {"RTMAX+1", 0}, {"RTMIN-1", 0},     {"RTMIN+x", 0}, {"RTMIN+9223372036854775807", 0}};
+    } cases[] = {{"SIGTERM", 15},
+                 {"term", 15},
+                 {"15", 15},
+                 {"SIGQUIT", 3},
+                 {"WINCH", 28},
+                 {"RTMIN", 34},
+                 {"SIGRTMIN+3", 37},
+                 {"SIGRTMAX-1", 63},
+                 {"", 0},
+                 {"SIG", 0},
+                 {"0", 0},
+                 {"65", 0},
+                 {"SIGNAL", 0},
+                 {"RTMAX+1", 0},
+                 {"RTMIN-1", 0},
+                 {"RTMIN+x", 0},
+                 {"RTMIN+9223372036854775807", 0}};
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         assert_int_equal(dkr_parse_signal(cases[i].text), cases[i].number);
