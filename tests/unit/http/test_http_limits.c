@@ -316,10 +316,10 @@ static void a_client_that_takes_nothing_is_cut(void **state)
     fx_close(f);
 }
 
-/* Read a large answer slowly, and return the longest time between two reads. A busy
- * machine can pause this process until the send timeout expires. In that case the server
- * may cut the answer, and the caller tries again. */
-static uint64_t read_slowly(void)
+/* Read a large answer slowly. A busy machine can pause this process until the send
+ * timeout expires, and the server then rightly cuts the answer. Return false in that
+ * case, so that the caller tries again. */
+static bool read_slowly(void)
 {
     struct fx *f = fx_open(&(struct http_server_config){.send_timeout_ms = 1000});
     size_t logged = f->log.len;
@@ -340,18 +340,19 @@ static uint64_t read_slowly(void)
         pause = now - last > pause ? now - last : pause;
         last = now;
     } while (got < 20000000 && n != 0);
-    if (pause < 500 * 1000000ull) {
+    bool is_excused = got < 20000000 && pause >= 500 * 1000000ull;
+    if (!is_excused) {
         assert_string_equal(mu_buf_str(&f->log) + logged, "");
         assert_true(got >= 20000000);
     }
     fx_close(f);
-    return pause;
+    return !is_excused;
 }
 
 static void a_slow_but_steady_client_gets_everything(void **state)
 {
     (void)state;
-    while (read_slowly() >= 500 * 1000000ull) {
+    while (!read_slowly()) {
     }
 }
 
