@@ -37,9 +37,10 @@ static const struct cli_command table[] = {
     {.name = "run",
      .arguments = "IMAGE|COMMAND [ARGUMENT...]",
      .summary = "start an app from an image or a command",
-     .text = "An image is a single word, or has a tag or a path: redis, redis:7, "
-             "ghcr.io/acme/shop. Anything else is run as a command on the host. Use "
-             "--image or --native to override this rule.\n"
+     .text = "The first argument is an image if it is the only argument, or if it has a "
+             "tag or a path: redis, redis:7, acme/shop. Anything else is run as a "
+             "command on the host. An argument that has blanks or begins with /, . or ~ "
+             "is always a command. Use --image or --native to override these rules.\n"
              "\n"
              "  muster run redis:7\n"
              "  muster run --name web -n 3 -p 80 nginx\n"
@@ -75,7 +76,8 @@ static const struct cli_command table[] = {
     {.name = "app create",
      .arguments = "FILE|-",
      .summary = "create an app, a pod, a list of apps or a group from JSON",
-     .text = "Definitions have the form of Marathon's API. - reads standard input.\n"
+     .text = "Definitions have the form of Marathon's API. If FILE is -, the command "
+             "reads standard input.\n"
              "\n"
              "  muster app create web.json\n"
              "  echo '{\"id\": \"web\", \"cmd\": \"sleep 100\"}' | muster app create -",

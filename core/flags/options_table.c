@@ -514,8 +514,8 @@ static const struct option option_table[] = {
     {AGENTS,
      {"executor_shutdown_grace_period", MU_FLAG_DURATION, FLAGS_YIELDS, "3secs", NULL,
       "Time for executors and Docker tasks to stop, unless the executor, the app or "
-      "--docker_stop_timeout sets that time. The default applies only to Docker tasks: "
-      "executors get 5secs by default. This flag does not affect native tasks, whose "
+      "--docker_stop_timeout sets that time. If this flag is not given, Docker tasks get "
+      "3secs and executors get 5secs. This flag does not affect native tasks, whose "
       "default is 3secs, as in Mesos."},
      0,
      DAY},

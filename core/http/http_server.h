@@ -121,9 +121,10 @@ void http_server_set_error_body(struct http_server *s,
 void http_server_stats(const struct http_server *s, struct http_server_stats *out);
 /* Serve requests that arrive on a stream, as if its other side had connected to the
  * listener. Handlers see peer as the client's address, for example "channel 10.0.0.1".
- * data holds bytes that the caller has already read from the stream. The stream ends
- * without an event, even if this function fails. Errors: -ECANCELED (the server is
- * stopping), or the socket cannot be used. */
+ * data holds bytes that the caller has already read from the stream. This function
+ * consumes `stream`, even if it fails: the caller must not use the stream any more, and
+ * none of the stream's callbacks runs. Errors: -ECANCELED (the server is stopping), or
+ * the socket cannot be used. */
 MU_NODISCARD int http_server_adopt(struct http_server *s,
                                    const char *listener,
                                    struct mu_stream *stream,

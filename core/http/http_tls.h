@@ -15,7 +15,7 @@ void http_tls_begin(struct http_conn *c, const struct tls_context *tls);
 
 enum http_tls_news {
     HTTP_TLS_DATA,   /* server->decrypted has bytes for the parser, perhaps none */
-    HTTP_TLS_PLAIN,  /* plain HTTP, which is allowed or already has an answer */
+    HTTP_TLS_PLAIN,  /* plain HTTP: the port allows it, or an early answer is waiting */
     HTTP_TLS_WRONG,  /* plain HTTP, which this port refuses */
     HTTP_TLS_FAILED, /* TLS has failed; the reason is logged */
 };

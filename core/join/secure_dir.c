@@ -99,9 +99,9 @@ static int make_tokens_dir(const char *dir, struct mu_error *err)
 
 /* ---- the first master ---- */
 
-/* A secret has 24 characters. Each is one of 31 letters and digits ('2' fills the 32nd
- * place), which gives about 118 random bits. Characters that look alike are left out,
- * because people type the administrator's password. */
+/* A secret has 24 characters. Each is one of 31 letters and digits, which gives about 118
+ * random bits. The table lists '2' twice, so that it has 32 entries. Characters that look
+ * alike are left out, because people type the administrator's password. */
 static int make_secret(char out[SECRET_LEN + 1], struct mu_error *err)
 {
     static const char letters[] = "abcdefghjkmnpqrstuvwxyz234567892";

@@ -88,7 +88,7 @@ static void fetch_ahead(const struct mu_map_entry *e)
     if (e->next != NULL) {
         prefetch(e->next, 2 * CACHE_LINE); /* with the id */
     }
-    /* And the member `patch` at the end of the struct. */
+    /* The two extra cache lines cover the member `patch` at the end of the struct. */
     prefetch(next[2], sizeof(struct master_task) + 2 * CACHE_LINE);
     prefetch(next[1]->model, sizeof(struct master_model));
     prefetch(next[1]->notes, next[1]->note_count * sizeof(struct master_note));

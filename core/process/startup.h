@@ -29,8 +29,8 @@ enum startup_outcome {
     STARTUP_LOG,     /* call log_tool_run */
     STARTUP_PRINTED, /* print the buffer `out`; exit status 0 */
     STARTUP_REFUSED, /* print the buffer `errors`; exit status 1 */
-    /* No command, or an unknown one: print errors; exit status 2, as for mistakes in the
-     * commands for users. */
+    /* No command, or an unknown one: print the buffer `errors`; exit status 2. Commands
+     * such as `muster app` also exit with 2 if their command line is wrong. */
     STARTUP_NO_COMMAND,
 };
 

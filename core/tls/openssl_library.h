@@ -1,10 +1,10 @@
 /* Loads OpenSSL when a process first uses TLS. Loading the library takes longer than most
  * CLI commands run, and a process without TLS saves two megabytes of memory.
  *
- * Files in this folder and in core/access include this header instead of OpenSSL's
- * headers, and call OpenSSL's functions as usual. To use another function, add it to
- * OPENSSL_SSL or OPENSSL_CRYPTO, and add a #define for it at the end of this file. The
- * linker reports a function that is missing here. */
+ * Files in this folder, in core/access and in core/join include this header instead of
+ * OpenSSL's headers, and call OpenSSL's functions as usual. To use another function, add
+ * it to OPENSSL_SSL or OPENSSL_CRYPTO, and add a #define for it at the end of this file.
+ * The linker reports a function that is missing here. */
 #ifndef MU_TLS_OPENSSL_LIBRARY_H
 #define MU_TLS_OPENSSL_LIBRARY_H
 

@@ -2,8 +2,9 @@
  *
  *     bench_etcd HOST:PORT SECONDS DIR
  *
- * The output is that of rate_run_all(). DIR is for the bare measurements, and must be on
- * the disk of the etcd members.
+ * The output is that of rate_run_all(). The baseline measurements of bare.h (fdatasync
+ * and round trips) create their files in DIR, which must be on the disk of the etcd
+ * members.
  *
  * The client and the servers share one machine, so the client must use little processor
  * time. It therefore implements only the part of HTTP/2 that a simple gRPC call needs.

@@ -3,8 +3,8 @@
  *
  *     bench_zookeeper HOST:PORT SECONDS DIR
  *
- * The output is that of rate_run_all(). DIR is for the bare measurements, and must be on
- * the disk of the servers. The library's thread sends the next request when an answer
+ * The output is that of rate_run_all(). DIR is for the baseline measurements, and must be
+ * on the disk of the servers. The library's thread sends the next request when an answer
  * arrives.
  */
 #include <pthread.h>

@@ -1,6 +1,7 @@
 """A failover in a large cluster: three masters with the replicated log, ZooKeeper, and simulated agents with real connections.
 
-It runs under `tests/integration/with-zookeeper 3`. The leader is killed. The benchmark records how long clients wait meanwhile, and how many masters lead until all tasks are back."""
+It runs under `tests/integration/with-zookeeper 3`. The leader is killed. The benchmark records how long clients wait meanwhile, and how many elections take
+place before all tasks are back."""
 import contextlib
 import os
 import subprocess

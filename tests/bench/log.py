@@ -60,7 +60,7 @@ class Runs:
         a, b = self.by_name[ours], self.by_name[other]
         for width in a:
             what, ratio = ("one at a time", b[width][1] / a[width][1]) if width == 1 else (f"{width} in flight", a[width][0] / b[width][0])
-            self.table.row(f"3 replicas to {other.split(',')[0]}, {what}", f"{ratio:.2f} x as {'quick' if width == 1 else 'many'}", "> 1 x")
+            self.table.row(f"3 replicas compared with {other.split(',')[0]}, {what}", f"{ratio:.2f} x as {'quick' if width == 1 else 'many'}", "> 1 x")
 
 
 def measure_etcd(runs):

@@ -36,7 +36,7 @@ class Table:
 
 
 def middle(values):
-    """'median unit (best-worst)' of times in seconds, in milliseconds"""
+    """Take times in seconds, and format them in milliseconds as 'median ms (best-worst)'."""
     ms = sorted(v * 1000 for v in values)
     return f"{statistics.median(ms):.1f} ms ({ms[0]:.1f}-{ms[-1]:.1f})"
 

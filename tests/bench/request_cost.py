@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Count the master's instructions for a request with valgrind, while many unrelated apps exist.
 
-    tests/bench/request_cost.py BUILD_DIR [APPS...]        APPS: how many wait for resources that no agent has (default: 0 1000)
+    tests/bench/request_cost.py BUILD_DIR [APPS...]        APPS: the number of apps that wait for resources that no agent has (default: 0 1000)
 
 The numbers hardly depend on what else the machine does. If the answer to a request lists all apps, its instruction count grows with the number of apps."""
 import os

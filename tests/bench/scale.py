@@ -60,7 +60,7 @@ def sections(table, quick):
     yield "native launches", lambda: native.agent_launches(table, "/dev/shm", "work_dir in memory", quick)
     yield "bare spawns", lambda: table.row("bare spawns of a shell", f"{native.bare_spawns(100):.0f} /s", "", "beside the launches")
     yield "idle memory", lambda: native.idle_memory(table)
-    yield "replicated log", lambda: log.commits(Rows(table, "replicated log, 3", "etcd", "ZooKeeper", "3 replicas to"), 1 if quick else 4)
+    yield "replicated log", lambda: log.commits(Rows(table, "replicated log, 3", "etcd", "ZooKeeper", "3 replicas compared with"), 1 if quick else 4)
     yield "growth", lambda: growth.run(table, quick)
     yield "more agents", lambda: growth.more_agents(table, (10, 1000) if quick else (10, 100, 1000, 4000))
 

@@ -141,7 +141,7 @@ static void refused_to_create(const char *quorum, const char *why)
     assert_int_equal(mu_flags_assign(kit.flags, "quorum", "1", &err), 0);
 }
 
-static void a_quorum_without_other_masters_is_refused_with_the_way_out(void **state)
+static void a_quorum_without_other_masters_is_refused_with_a_hint(void **state)
 {
     (void)state;
     refused_to_create("2", "--quorum=2 is for 3 masters");
@@ -275,7 +275,7 @@ static void limit_file_size(rlim_t bytes)
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
 }
 
-static void full_disk_is_named_and_a_new_open_goes_on(void **state)
+static void full_disk_is_reported_and_the_reopened_store_works(void **state)
 {
     struct mu_registry_store *s = open_store("master");
     struct result r;
@@ -380,7 +380,7 @@ static void expect_in(const struct mu_buf *text, const char *part)
     }
 }
 
-static void it_says_how_it_is(void **state)
+static void describe_reports_the_state_of_the_store(void **state)
 {
     (void)state;
     struct mu_buf text;
@@ -552,7 +552,7 @@ int main(int argc, char **argv)
     }
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_quorum_without_other_masters_is_refused_with_the_way_out),
+        TEST(a_quorum_without_other_masters_is_refused_with_a_hint),
         TEST(missing_work_dir_is_named),
         TEST(directory_that_cannot_be_made_is_named),
         TEST(second_instance_on_one_work_dir_is_refused),
@@ -560,9 +560,9 @@ int main(int argc, char **argv)
         TEST(log_is_rewritten_when_most_of_it_is_dead),
         TEST(later_recovery_of_a_store_is_not_ended_by_its_earlier_one),
         TEST(batch_over_the_limit_of_a_record_is_refused),
-        TEST(full_disk_is_named_and_a_new_open_goes_on),
+        TEST(full_disk_is_reported_and_the_reopened_store_works),
         TEST(log_that_is_deleted_while_closed_is_not_begun_anew),
-        TEST(it_says_how_it_is),
+        TEST(describe_reports_the_state_of_the_store),
         TEST(master_that_is_named_twice_is_refused),
         TEST(records_that_are_not_understood_are_an_error_not_skipped),
         TEST(killed_registry_loses_no_commit_and_tears_no_batch),

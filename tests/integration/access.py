@@ -103,7 +103,8 @@ def every_route_asks_who_you_are():
                 if (status == 401) != (realm != OPEN):
                     wrong.append((who, port, method, path, realm, status))
             status = status_of(port, method, path, basic("reader", "r-secret"))
-            # ACLS allows a reader only to read, so routes that need CHANGE or MEMBERS must answer 403. The routes that serve other masters exist only on the master.
+            # ACLS allows a reader only to read, so routes that need CHANGE or MEMBERS must answer 403. The routes that serve other masters (MEMBERS) are tested
+            # on the master only, because an agent has none.
             if (status == 403) != (realm in (CHANGE, MEMBERS)) or status == 401:
                 wrong.append(("reader", port, method, path, realm, status))
         check(not wrong, f"{len(wrong)} answers are not as the action of the route says", *wrong[:20])
@@ -211,7 +212,7 @@ def a_session_survives_a_restart_of_the_master():
         check(attributes == "Path=/; Max-Age=43200; HttpOnly; SameSite=Strict", "the cookie is protected", attributes)
         check(post("r-secret", Origin="https://x")[0] == 403, "a page of another site cannot sign in")
         status, headers, _ = post("r-secret", Origin="https://x", Host="x")
-        check(status == 200 and headers["Set-Cookie"].endswith("; Secure"), "a page with TLS keeps the session to TLS", status, headers)
+        check(status == 200 and headers["Set-Cookie"].endswith("; Secure"), "a page served over TLS gets a cookie that is sent over TLS only", status, headers)
         c.processes[0].stop()
         c.processes[0].start()
         c.wait_ready()

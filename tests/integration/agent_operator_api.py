@@ -226,7 +226,7 @@ def a_session_streams_in_both_directions():
         keys = Input(a, a.child("s3"))
         keys.write("x" * 100000)
         keys.write("")
-        check(cat.read()["STDOUT"] == "x" * 100000, "a pipe with an end")
+        check(cat.read()["STDOUT"] == "x" * 100000, "cat gets all input, and ends when its input is closed")
         check(keys.status() == 200, "its input")
 
 

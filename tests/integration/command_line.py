@@ -129,7 +129,7 @@ def mistakes_get_a_hint_and_a_status():
         check("Did you mean '/shop/web'?" in user.error("app", "why", "web", code=4), "the group may be missing")
         check("'/shop' is a group with 1 app." in user.error("app", "show", "shop", code=4), "a group is no app")
         check("no node 'nowhere'" in user.error("task", "list", "--node=nowhere", code=4), "a wrong host is named")
-        check("Usage: muster help" not in user.out("help", "app"), "the help of a group is alone")
+        check(user.out("help", "app").count("Usage:") == 1, "the help for the app commands contains no other help")
         check("Did you mean 'muster app list'?" in user.error("app", "lits", code=2), "a similar command is named")
         check("did you mean 'app'" in user.error("ap", "list", code=2), "also for the first word")
         check("--replace" in user.error("app", "create", "-", code=5, stdin='{"id":"/shop/web","cmd":"x"}'), "an app that exists is not replaced")
@@ -154,7 +154,7 @@ def a_wrong_command_is_noticed_at_once():
         check("/bad does not run: exited with status 3" in text, "the reason is there", text)
         text = user.error("run", "--name=once", "exit 0", code=1)
         check("/once has finished" in text, "a command that ends is no app", text)
-        check("did you mean 'app logs'" in user.error("logs", "bad", code=2), "words of other programs are understood")
+        check("did you mean 'app logs'" in user.error("logs", "bad", code=2), "a command name from other tools gets a hint to Muster's command")
 
 
 def a_deployment_shows_what_it_waits_for():
@@ -255,7 +255,7 @@ def everything_can_be_moved_to_another_cluster():
         check([g["id"] for g in new.get("/v2/groups")["groups"]] == ["/empty", "/shop"], "so are the groups")
         text = other.out("import", "--yes", f"http://127.0.0.1:{old.api}")
         check("same     /db (1 instance, copy 1 older version)" in text, "apps that exist stay, and get the versions that they lack", text)
-        check("nothing to import" in other.out("import", "--yes", f"http://127.0.0.1:{old.api}"), "once")
+        check("nothing to import" in other.out("import", "--yes", f"http://127.0.0.1:{old.api}"), "a repeated import has nothing to copy")
 
 
 MARATHON = {"id": "/", "version": "2019-01-01T00:00:00.000Z", "dependencies": [], "pods": [{"id": "/pod"}], "groups": [], "apps": [
@@ -306,7 +306,7 @@ def apps_come_from_a_running_marathon():
                 check(part in done.stdout, f"the import says {part!r}", done.stdout)
             check("/good: version 2018-03-01T00:00:00.000Z is not copied: container/volumes(0)" in done.stderr, "and what is missing", done.stderr)
             check(c.app("good")["instances"] == 0, "it has no instances yet")
-            check(c.app("disk") is None, "the others come without what Muster cannot run")
+            check(c.app("disk") is None, "an app that Muster cannot run is left out of the import")
             versions = [line.split()[0] for line in user.out("app", "versions", "good").splitlines()]
             check(versions[1:] == ["2018-02-01T00:00:00.000Z", "2018-01-01T00:00:00.000Z"], "the older versions are there", versions)
             for release in (["good"], "2"), (["good", versions[2]], "1"):

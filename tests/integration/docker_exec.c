@@ -181,7 +181,7 @@ static void a_first_line_with_a_carriage_return_is_output(void **state)
     drop(&p);
 }
 
-static void one_in_a_paused_container_says_so(void **state)
+static void exec_in_a_paused_container_reports_the_pause(void **state)
 {
     struct program p;
     struct run *r = run_launch(*state, "sleep 1000");
@@ -226,7 +226,7 @@ static void an_engine_that_crashes_leaves_no_program(void **state)
     }
 }
 
-static void an_engine_that_hangs_does_not_save_a_program(void **state)
+static void a_program_is_killed_even_if_the_engine_hangs(void **state)
 {
     struct program p;
     struct program late;
@@ -257,9 +257,9 @@ int main(int argc, char **argv)
         TEST(it_runs_as_the_task_does),
         TEST(a_program_that_is_missing_is_named),
         TEST(a_first_line_with_a_carriage_return_is_output),
-        TEST(one_in_a_paused_container_says_so),
+        TEST(exec_in_a_paused_container_reports_the_pause),
         TEST(an_engine_that_crashes_leaves_no_program),
-        TEST(an_engine_that_hangs_does_not_save_a_program),
+        TEST(a_program_is_killed_even_if_the_engine_hangs),
     };
     world_load(argc, argv);
     int failed = cmocka_run_group_tests_name("docker_exec", tests, NULL, NULL);

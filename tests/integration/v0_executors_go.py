@@ -20,7 +20,8 @@ def converse(s, program):
     wait(lambda: "registered: for the executor, test, 127.0.0.1" in s.file("x", "stdout"), "the executor knows who it is")
     s.tell(b"finish a")
     check(s.heard() == b"finish a", "the message comes back")
-    # This driver gives up after two failed requests, so the request that carried the echo must not fail. Once the agent answers /health, it has also answered
+    # This driver gives up after two failed requests, and the test makes one fail on purpose below. So the request that carried the echo must not fail too. Once
+    # the agent answers /health, it has also answered
     # that request and may be killed.
     cluster.request(s.cluster.agent_port, "GET", "/health")
     s.agent.kill()

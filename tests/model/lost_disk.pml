@@ -75,7 +75,7 @@ mtype = { IDLE, PROMISING, SETTLING, LEADING };
 mtype state[2] = IDLE;
 byte ballot[2];
 byte must[2];   /* number of positions that were chosen when it began */
-byte from[2];   /* it has the log up to this position, and asks the replicas that are members after it */
+byte from[2];   /* the coordinator has the log up to this position, and asks the replicas that are members after this position */
 byte heard[2];  /* bits: the replicas whose PROMISED it has received */
 byte upto[2];   /* the last chosen position that these answers report */
 byte found[6];  /* by coordinator and position: the record after `upto` to write again */

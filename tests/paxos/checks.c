@@ -72,7 +72,7 @@ static void check_fenced(struct world *w, uint64_t position)
             world_fail(w,
                        "batch %" PRIu64 " of epoch %" PRIu64
                        " changes the map at %" PRIu64 ", and epoch %" PRIu64
-                       " has led with %" PRIu64,
+                       " had already begun to lead at position %" PRIu64,
                        token, epoch, position, r->epoch, r->committed);
         }
     }
@@ -157,8 +157,10 @@ void check_led(struct world *w, size_t k)
         }
     }
     if (n->p->committed < needed) {
-        world_fail(w, "%zu leads with %" PRIu64 ", and %" PRIu64 " was acknowledged", k,
-                   n->p->committed, needed);
+        world_fail(w,
+                   "node %zu leads with committed position %" PRIu64
+                   ", but position %" PRIu64 " was acknowledged",
+                   k, n->p->committed, needed);
     }
 }
 
@@ -183,7 +185,7 @@ void check_acked(struct world *w, uint64_t token)
         if (r->epoch > t->epoch && t->position > r->committed) {
             world_fail(w,
                        "epoch %" PRIu64 " wrote %" PRIu64 " after epoch %" PRIu64
-                       " led with %" PRIu64,
+                       " had begun to lead at position %" PRIu64,
                        t->epoch, t->position, r->epoch, r->committed);
         }
     }
@@ -237,7 +239,8 @@ void check_end(struct world *w)
         }
     }
     if (committed < w->highest_acked) {
-        world_fail(w, "%" PRIu64 " was acknowledged, and %" PRIu64 " is the last",
+        world_fail(w,
+                   "position %" PRIu64 " was acknowledged, but the log ends at %" PRIu64,
                    w->highest_acked, committed);
     }
 }

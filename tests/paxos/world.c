@@ -369,8 +369,8 @@ static bool replay(struct world *w, size_t k)
         world_note(w, "%zu starts as %" PRIu64 " with %zu entries", k, n->id, r.count);
     }
     if ((rc < 0) != n->is_damaged) {
-        world_fail(w, "the damage of %zu was %sfound", k,
-                   rc < 0 ? "made up and " : "not ");
+        world_fail(w, "the journal of node %zu is %s", k,
+                   rc < 0 ? "intact, but was refused" : "damaged, but was accepted");
     }
     return rc == 0;
 }

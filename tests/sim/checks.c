@@ -104,7 +104,9 @@ void sim_check_stop(struct sim *s, const struct container *c, const char *how)
         sim_fail(s, "the running container of %s gets %s and nobody asked for that",
                  c->task.s, how);
     } else if (!may_stop(s, c)) {
-        sim_fail(s, "the running container of %s gets %s and its record is in force",
+        sim_fail(s,
+                 "the running container of %s gets %s, but the registry has not stored a "
+                 "decision to stop it",
                  c->task.s, how);
     }
 }

@@ -161,7 +161,8 @@ static void on_join(struct sim *s, struct event *e)
     n->znode = n->own_znode = ++s->last_znode;
     n->mark = 0;
     n->lease_until = s->now.mono_ms + LEASE_MS;
-    sim_note(s, "master %zu stands as %llu", k, (unsigned long long)n->znode);
+    sim_note(s, "master %zu is a candidate with znode %llu", k,
+             (unsigned long long)n->znode);
     tell_all(s);
 }
 

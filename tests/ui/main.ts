@@ -120,7 +120,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("row", { name: /huge.*Waiting.*memory/ }).waitFor();
   }],
 
-  ["a change that another deployment locks can stop that deployment", async ({ cluster, page }) => {
+  ["if a deployment blocks a change, the user can stop that deployment", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/apps/huge`);
     await page.getByRole("button", { name: "Scale" }).click();
     await page.getByLabel("Instances").fill("0");
@@ -137,7 +137,7 @@ const tests: Tests<Cluster> = [
     assert.equal(await page.locator("main img").count(), 0);
   }],
 
-  ["the list needs one answer, and draws its rows wherever it scrolls", async ({ cluster, page }) => {
+  ["the list of apps loads with one request, and draws only the rows that are scrolled into view", async ({ cluster, page }) => {
     const all = Array.from({ length: 120 }, (_, n) => ({ id: `/many/app-${n}`, cmd: "true", instances: 0 }));
     await cluster.ask("PUT", "/v2/apps", all);
     const asked: string[] = [];
@@ -157,7 +157,7 @@ const tests: Tests<Cluster> = [
     await cluster.ask("DELETE", "/v2/groups/many?force=true");
   }],
 
-  ["the search finds an app, and its address survives a reload", async ({ cluster, page }) => {
+  ["the search finds an app, and the URL keeps the search text after a reload", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/`);
     await page.getByRole("link", { name: "clock" }).waitFor();
     await page.keyboard.press("/");
@@ -437,7 +437,7 @@ async function testFailover(): Promise<number> {
     await page.getByRole("link", { name: "Apps", exact: true }).click();
     await page.getByRole("link", { name: "clock" }).click();
     await page.getByRole("log").getByText("good morning").waitFor();
-    console.log("ok    the page shows all masters, and goes on with the new leader, which knows the person");
+    console.log("ok    the page shows all masters, and goes on with the new leader without a new sign-in");
     return 0;
   } finally {
     await browser.close();

@@ -120,7 +120,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     });
   }],
 
-  ["when the session ends, the screen stays, and the change goes on after the form", async ({ cluster, page }) => {
+  ["when the session ends, the screen stays, and the change is sent again after the sign-in", async ({ cluster, page }) => {
     await page.getByLabel("Name", { exact: true }).fill("late");
     await page.getByLabel("Command", { exact: true }).fill("sleep 1000");
     /* End the session exactly when the page sends this request. If the session ended
@@ -174,7 +174,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByRole("alert").getByText("You may not do this").waitFor();
   }],
 
-  ["the list of apps waits behind the form", async ({ cluster, page }) => {
+  ["the list of apps appears only after the sign-in", async ({ cluster, page }) => {
     await page.context().clearCookies();
     await page.goto(`${cluster.url}/ui/`);
     await page.getByRole("heading", { name: "Sign in" }).waitFor();

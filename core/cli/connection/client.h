@@ -59,8 +59,8 @@ void cli_client_set_patience(struct cli_client *c, long ms);
 
 /* The address that answered last, for messages. */
 const char *cli_client_shown_url(const struct cli_client *c);
-/* Set the URL of a request to the address that answered last, and all options that do not
- * depend on the request. Callers that read a stream use this function. */
+/* Point `easy` at `path` on the address that answered last. Also set all options that do
+ * not depend on the request. Callers that read a stream use this function. */
 void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path);
 
 #endif

@@ -41,7 +41,8 @@ static int refuse(struct cli_session *s, const char *text, const json_t *tasks)
     return CLI_NOT_FOUND;
 }
 
-/* With "pod:web", only the container of that name is meant. No id has a colon. */
+/* The text "POD:CONTAINER" matches only that container of the pod. This is unambiguous,
+ * because ids contain no colon. */
 static bool is_of_app(const json_t *task, const char *text)
 {
     size_t len = strcspn(text, ":");

@@ -139,9 +139,10 @@ static bool begin_walk(struct scheduler *s, struct sched_app *a)
     return true;
 }
 
-/* This function runs after each change of a task, so a scan each time would take
- * quadratic time. Scans are still needed when all tasks are in CLASS_KILLING, because
- * that class includes tasks for which this scheduler has not sent KILL. */
+/* Kill all tasks of the app. The scan is needed even when all tasks are in CLASS_KILLING,
+ * because that class includes tasks for which this scheduler has not sent KILL. But this
+ * function runs after each change of a task, and a scan each time would take quadratic
+ * time. So once no task counts as alive, begin_walk() limits how often the scan runs. */
 static void kill_all(struct scheduler *s, struct sched_app *a)
 {
     if (tally_alive(&a->tally) == 0 && !begin_walk(s, a)) {

@@ -60,8 +60,8 @@ static bool scale_is_done(const struct sched_app *a, const struct goal *g)
         return false;
     }
     /* An inactive instance is on an agent that has been unreachable for a long time. That
-     * agent may come back with the instance still running. So scaling to 0 is only done
-     * when the scheduler has given up these instances too. */
+     * agent may come back with the instance still running. So scaling to 0 is not
+     * finished until the scheduler has given up these instances too. */
     if (g->count == 0) {
         return tally_both(&a->tally, CLASS_INACTIVE) == 0;
     }

@@ -17,8 +17,10 @@ struct rolling_limits {
 };
 
 /* `tied` is true if an old instance must end before its replacement starts, because only
- * one instance may use a volume (see app_is_tied()). `healthy` is the number of healthy
- * instances of the old and the new version, excluding instances that are being killed. */
+ * one instance may use a volume (see app_is_tied()). `healthy` is the number of instances
+ * of the old and the new version that the caller counts as healthy, excluding instances
+ * that are being killed. A restart also counts old instances that run but are not up: see
+ * serving() in converge.c. */
 void rolling_limits(uint32_t n,
                     const struct mu_upgrade_strategy *upgrade,
                     bool tied,

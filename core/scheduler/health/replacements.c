@@ -85,10 +85,11 @@ static void tell_limit(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* The number of owed replacements exceeds the number of missing instances by `count`, and
- * this surplus will never be launched. This happens in a restart, which launches new
- * instances before the unhealthy instances are killed. So count the new instances that
- * are not healthy yet as the replacements. */
+/* `owed` counts the replacements that must still be launched. Here it is higher by
+ * `count` than the number of missing instances, so `count` of these replacements will
+ * never be launched. This happens in a restart, which launches new instances before the
+ * unhealthy instances are killed. So count the new instances that are not healthy yet as
+ * the replacements. */
 static void hand_over(struct sched_app *a, uint32_t count)
 {
     a->replacements.owed -= count;

@@ -50,8 +50,9 @@ struct sched_home {
     bool is_being_given_up;
     bool may_clear;   /* the registry has stored that the home is given up */
     bool is_clearing; /* the master was asked to destroy it at least once */
-    /* The scheduler has asked the master for all tasks, and the master has since reported
-     * no unknown task on the home's agent. Such a task could hold the volumes. */
+    /* A task that the scheduler does not know could hold the volumes. The flag is set if
+     * the scheduler has asked the master for all tasks, and no such task has been
+     * reported on the home's agent since then. */
     bool seems_unused;
     /* The master has answered that it knows no agent with the id agent_id. */
     bool is_agent_unknown;

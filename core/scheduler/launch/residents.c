@@ -97,9 +97,9 @@ enum resident_answer resident_match(struct scheduler *s,
     }
     if (!homes_fit_role(s, &o->offer)) {
         /* The framework has two roles, and this offer is not for the role that homes use
-         * (homes_role()). The master also offers this agent for the other role. Leave
-         * out->text empty, so that users still see why the offer for the other role was
-         * refused. A message about the wrong role would tell users nothing about the
+         * (homes_role()). The master also offers this agent for the other role. Write
+         * nothing to out->text, so that users still see why the offer for the other role
+         * was refused. A message about the wrong role would tell users nothing about the
          * agent. */
         out->reason = MATCH_ROLE;
         return RESIDENT_REFUSED;

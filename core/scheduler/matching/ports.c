@@ -180,8 +180,9 @@ int ports_pick(const struct mu_app *app,
         }
     }
     if (rc == 0 && any > pool_size(&pool)) {
-        rc = mu_fail(err, MU_E_NOT_FOUND, "%llu ports wanted, %llu offered",
-                     (unsigned long long)any, (unsigned long long)pool_size(&pool));
+        rc = mu_fail(err, MU_E_NOT_FOUND, "%llu port%s wanted, %llu offered",
+                     (unsigned long long)any, any == 1 ? "" : "s",
+                     (unsigned long long)pool_size(&pool));
     }
     if (rc == 0 && any > 0) {
         take_random(app, &pool, prng, &picked);

@@ -39,7 +39,8 @@ const char *container_split_id(const struct mu_task_id *id, struct mu_task_id *i
 struct mu_uuid *task_storing(struct sched_task *t, const struct mu_task_id *id);
 
 /* The state of the instance:
- * - It is staging until all containers have started.
+ * - It is staging while any container is staging, and then starting until all
+ *   containers have started.
  * - It runs while each container runs or has finished successfully.
  * - It is being killed when a container has failed, because the agent then kills the
  *   others.

@@ -18,8 +18,8 @@ enum task_class {
     CLASS_FRESH,
     /* The task runs, but it has not been healthy yet, or it is not ready. */
     CLASS_SETTLING,
-    /* The task runs, is healthy and is ready. Without health checks, it is ready and has
-     * run for SCHED_SETTLE_MS. */
+    /* The task runs, is healthy and is ready. A task without health checks is in this
+     * class if it is ready and has run for SCHED_SETTLE_MS. */
     CLASS_UP,
     /* The task runs and has been healthy, but it is not healthy at this moment. */
     CLASS_SICK,

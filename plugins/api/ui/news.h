@@ -1,9 +1,9 @@
 /* GET /ui/socket: a WebSocket that notifies open web pages of the apps that have changed.
  * These notifications are called news. A page then requests the changed data again.
  *
- * One watch of the core serves all pages. Changes are collected for a moment and sent
- * together. Otherwise a deployment of many instances would make every page send requests
- * all the time. */
+ * The plugin subscribes to the core's events only once (struct mu_watch), for all pages.
+ * Changes are collected for a moment and sent together. Otherwise a deployment of many
+ * instances would make every page send requests all the time. */
 #ifndef UI_NEWS_H
 #define UI_NEWS_H
 

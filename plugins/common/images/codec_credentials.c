@@ -338,7 +338,8 @@ decode(json_t *root, const char *registry, struct plug_login *out, struct mu_err
                        "which is not run here: give 'auth' for this registry in 'auths'",
                        registry, (int)strspn(helper, plain), helper);
     }
-    return mu_fail(err, MU_E_NOT_FOUND, "it has none for registry '%s'", registry);
+    return mu_fail(err, MU_E_NOT_FOUND, "it has no credentials for registry '%s'",
+                   registry);
 }
 
 int plug_decode_credentials(const char *text,

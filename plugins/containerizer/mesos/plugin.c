@@ -155,7 +155,9 @@ static int create(const struct mu_host *host,
                   struct mu_error *err)
 {
     if (host->loop(host) == NULL) {
-        return mu_fail(err, -ENOTSUP, "native containers need a real loop");
+        return mu_fail(err, -ENOTSUP,
+                       "native containers need a libuv event loop, which the simulator "
+                       "does not have");
     }
     struct nat_instance *n = plug_alloc(sizeof(*n));
     n->host = host;

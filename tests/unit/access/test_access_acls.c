@@ -63,7 +63,7 @@ static void the_first_rule_that_matches_decides(void **state)
     acls_destroy(a);
 }
 
-static void some_object_is_enough_for_a_list(void **state)
+static void one_allowed_object_is_enough_to_ask_for_a_list(void **state)
 {
     (void)state;
     struct acls *a = parse(rules);
@@ -133,7 +133,7 @@ static void mistakes_are_refused_with_their_place(void **state)
 
 /* The object NULL asks whether a principal may see everything. The APIs filter their
  * lists only if the answer is no. */
-static void hidden_object_is_not_everything(void **state)
+static void one_hidden_object_denies_the_right_to_see_all(void **state)
 {
     (void)state;
     struct acls *a =
@@ -154,10 +154,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_rule_that_matches_decides),
-        cmocka_unit_test(some_object_is_enough_for_a_list),
+        cmocka_unit_test(one_allowed_object_is_enough_to_ask_for_a_list),
         cmocka_unit_test(everything_is_allowed_by_default),
         cmocka_unit_test(mistakes_are_refused_with_their_place),
-        cmocka_unit_test(hidden_object_is_not_everything),
+        cmocka_unit_test(one_hidden_object_denies_the_right_to_see_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -399,7 +399,7 @@ static void too_many_requests_wait_and_members_never_do(void **state)
     close_gate(&f);
 }
 
-static void the_leader_on_a_channel_may_do_everything(void **state)
+static void requests_on_the_connection_to_the_leader_may_do_everything(void **state)
 {
     (void)state;
     struct fixture f = open_gate(rules);
@@ -512,7 +512,7 @@ int main(void)
         cmocka_unit_test(the_rules_of_acls_decide),
         cmocka_unit_test(a_rule_for_an_endpoint_holds_for_all_its_paths),
         cmocka_unit_test(too_many_requests_wait_and_members_never_do),
-        cmocka_unit_test(the_leader_on_a_channel_may_do_everything),
+        cmocka_unit_test(requests_on_the_connection_to_the_leader_may_do_everything),
         cmocka_unit_test(an_executor_may_only_call_its_agent),
         cmocka_unit_test(changes_and_refusals_leave_a_line),
         cmocka_unit_test(a_refusal_names_the_one_who_has_signed_in),

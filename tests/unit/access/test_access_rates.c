@@ -20,7 +20,7 @@ static uint64_t wait_of(struct rate_limits *r, const char *principal, uint64_t n
     return rate_limits_take(r, principal, now_ms).wait_ms;
 }
 
-static void a_principal_gets_its_rate_after_its_capacity(void **state)
+static void after_a_burst_a_principal_is_limited_to_its_rate(void **state)
 {
     (void)state;
     struct rate_limits *r =
@@ -87,7 +87,7 @@ static void without_a_default_only_listed_principals_have_a_limit(void **state)
     rate_limits_destroy(r);
 }
 
-static void a_refusal_is_news_once_a_minute(void **state)
+static void a_refusal_is_marked_for_the_log_once_a_minute(void **state)
 {
     (void)state;
     struct rate_limits *r =
@@ -133,10 +133,10 @@ static void mistakes_are_named(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_principal_gets_its_rate_after_its_capacity),
+        cmocka_unit_test(after_a_burst_a_principal_is_limited_to_its_rate),
         cmocka_unit_test(one_principal_takes_nothing_from_another),
         cmocka_unit_test(without_a_default_only_listed_principals_have_a_limit),
-        cmocka_unit_test(a_refusal_is_news_once_a_minute),
+        cmocka_unit_test(a_refusal_is_marked_for_the_log_once_a_minute),
         cmocka_unit_test(mistakes_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -265,7 +265,8 @@ static void what_no_containerizer_takes_fails_with_the_reason(void **state)
 
 /* The journal has the record of the task, but not the record of its end, as after a torn
  * write. */
-static void a_choice_whose_end_was_lost_is_made_again(void **state)
+static void
+the_containerizer_is_chosen_again_if_the_record_of_the_failure_was_lost(void **state)
 {
     (void)state;
     size_t before = w.journal.count;
@@ -609,7 +610,8 @@ static void drive_to_the_end(bool kill)
 
 /* Crash after every number of steps: with and without the loss of the records that were
  * being written, and with one crash or two in a row. */
-static void a_crash_at_any_point_starts_once_and_tells_the_end(void **state)
+static void
+after_any_crash_a_task_starts_at_most_once_and_its_end_is_reported(void **state)
 {
     (void)state;
     teardown(NULL);
@@ -746,7 +748,7 @@ int main(void)
         T(a_duplicate_run_starts_nothing_twice),
         T(what_does_not_fit_is_refused_with_the_reason),
         T(what_no_containerizer_takes_fails_with_the_reason),
-        T(a_choice_whose_end_was_lost_is_made_again),
+        T(the_containerizer_is_chosen_again_if_the_record_of_the_failure_was_lost),
         T(a_failed_launch_tells_why),
         T(a_failed_fetch_tells_why),
         T(a_slow_launch_is_told_as_starting),
@@ -766,7 +768,7 @@ int main(void)
         T(a_running_container_is_taken_over),
         T(an_end_while_the_agent_was_away_is_reported_as_it_was),
         T(a_kill_goes_on_after_a_restart),
-        T(a_crash_at_any_point_starts_once_and_tells_the_end),
+        T(after_any_crash_a_task_starts_at_most_once_and_its_end_is_reported),
         T(a_snapshot_replays_to_the_same_state),
         T(the_masters_shutdown_is_passed_on),
         T(a_message_of_an_old_link_changes_nothing),

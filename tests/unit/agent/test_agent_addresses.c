@@ -196,7 +196,8 @@ static void an_executor_can_change_over_to_the_v1_api(void **state)
 }
 
 /* Older versions refuse unknown types of records, and ignore unknown members. */
-static void older_versions_see_an_acknowledgement_of_nothing(void **state)
+static void
+the_address_is_stored_in_an_ack_record_that_older_versions_ignore(void **state)
 {
     (void)state;
     start_with_a_task();
@@ -287,7 +288,7 @@ int main(void)
         TEST(a_restarted_agent_calls_the_executor),
         TEST(an_ended_executor_is_not_called),
         TEST(an_executor_can_change_over_to_the_v1_api),
-        TEST(older_versions_see_an_acknowledgement_of_nothing),
+        TEST(the_address_is_stored_in_an_ack_record_that_older_versions_ignore),
         TEST(a_dropped_task_that_runs_after_all_is_killed),
         TEST(a_task_group_fails_with_a_reason),
         TEST(messages_follow_the_scheduler),

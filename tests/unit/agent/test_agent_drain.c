@@ -98,7 +98,7 @@ static void new_tasks_are_refused_until_draining_is_over(void **state)
 }
 
 /* An operator may have reactivated the agent while it was away. */
-static void after_a_registration_the_master_says_it_again(void **state)
+static void a_registration_ends_draining_until_the_master_orders_it_again(void **state)
 {
     (void)state;
     drain(MU_DRAINING, false);
@@ -115,8 +115,9 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(new_tasks_are_refused_until_draining_is_over,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(after_a_registration_the_master_says_it_again,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_registration_ends_draining_until_the_master_orders_it_again, setup,
+            teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -151,7 +151,7 @@ static uint64_t snapshot_asked_for(struct agent_event *ev)
 
 /* A snapshot contains the records that were refused before it was taken, but not those
  * that were refused later. */
-static void a_snapshot_heals_what_it_holds(void **state)
+static void a_snapshot_repairs_only_the_writes_that_failed_before_it(void **state)
 {
     (void)state;
     world_run(&w, "old", SMALL);
@@ -183,7 +183,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_full_disk_stops_new_tasks_and_leaves_running_ones),
         T(an_agent_whose_journal_fails_is_unwell_until_it_can_write_again),
-        T(a_snapshot_heals_what_it_holds),
+        T(a_snapshot_repairs_only_the_writes_that_failed_before_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

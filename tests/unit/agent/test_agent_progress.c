@@ -85,7 +85,7 @@ static void a_launch_that_stands_still_is_told_once(void **state)
     assert_int_equal(reports(&last), 1);
 }
 
-static void a_fast_launch_is_not_looked_at(void **state)
+static void the_progress_of_a_fast_launch_is_not_polled(void **state)
 {
     (void)state;
     w.is_slow_fetch = false;
@@ -110,7 +110,7 @@ static void older_masters_are_told_nothing_new(void **state)
 
 /* The scheduler of a new master starts its launch timeout from zero. This timeout may be
  * shorter than the agent's pause between two checks of the launch. */
-static void a_new_master_hears_of_it_soon(void **state)
+static void a_new_master_soon_gets_a_progress_report(void **state)
 {
     (void)state;
     const struct mu_msg *last = NULL;
@@ -121,7 +121,7 @@ static void a_new_master_hears_of_it_soon(void **state)
     assert_true(reports(&last) > before);
 }
 
-static void a_restarted_agent_begins_again_and_tells(void **state)
+static void a_restarted_agent_repeats_the_launch_and_reports_progress(void **state)
 {
     (void)state;
     const struct mu_msg *last = NULL;
@@ -154,10 +154,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(the_master_hears_of_progress_in_time),
         T(a_launch_that_stands_still_is_told_once),
-        T(a_fast_launch_is_not_looked_at),
+        T(the_progress_of_a_fast_launch_is_not_polled),
         T(older_masters_are_told_nothing_new),
-        T(a_new_master_hears_of_it_soon),
-        T(a_restarted_agent_begins_again_and_tells),
+        T(a_new_master_soon_gets_a_progress_report),
+        T(a_restarted_agent_repeats_the_launch_and_reports_progress),
         T(a_killed_task_does_not_go_on_downloading),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -111,7 +111,8 @@ static void what_counts_and_what_is_news(void **state)
         {"a success makes it healthy, once", "ggg", "H..", MU_CHECK_HEALTH, 0, 0, false,
          0},
         {"each failure counts", "bbb", "Hcc", MU_CHECK_HEALTH, 0, 0, false, 3},
-        {"a success ends the row", "gbbgb", "HHcHH", MU_CHECK_HEALTH, 0, 0, false, 1},
+        {"a success resets the count of failures", "gbbgb", "HHcHH", MU_CHECK_HEALTH, 0,
+         0, false, 1},
         {"nothing counts in the grace, but each new cause is told", "bbeeb", "c.c.c",
          MU_CHECK_HEALTH, 60000, 0, false, 0},
         {"the grace ends", "bbbbb", "c..Hc", MU_CHECK_HEALTH, 15000, 0, false, 2},
@@ -124,8 +125,8 @@ static void what_counts_and_what_is_news(void **state)
         {"or it is ignored", "gibi", "H.H.", MU_CHECK_HEALTH, 0, 0, true, 1},
         {"a deadline counts like a refusal", "gtt", "HHc", MU_CHECK_HEALTH, 0, 0, false,
          2},
-        {"what was not made says nothing", "ngnnbnb", ".H..H.c", MU_CHECK_HEALTH, 0, 0,
-         false, 2},
+        {"a probe that could not be started does not count", "ngnnbnb", ".H..H.c",
+         MU_CHECK_HEALTH, 0, 0, false, 2},
         {"ready once", "bbeeg", "c.c.R", MU_CHECK_READINESS, 0, 0, false, 0},
         {"a general check tells each change", "ggebbg", "c.cc.c", MU_CHECK_GENERAL, 0, 0,
          false, 0},
@@ -281,7 +282,7 @@ static void attempts_are_an_interval_apart(void **state)
     }
 }
 
-static void one_attempt_at_a_time_and_none_is_made_up_for(void **state)
+static void probes_never_overlap_and_missed_probes_are_skipped(void **state)
 {
     (void)state;
     struct mu_checks list = {0};
@@ -455,7 +456,7 @@ int main(void)
         TEST(only_the_listed_answers_are_good),
         TEST(all_health_checks_decide_together),
         TEST(attempts_are_an_interval_apart),
-        TEST(one_attempt_at_a_time_and_none_is_made_up_for),
+        TEST(probes_never_overlap_and_missed_probes_are_skipped),
         TEST(a_jump_of_the_wall_clock_changes_no_schedule_and_no_grace),
         TEST(only_checks_inside_the_task_wait_for_their_delay),
         TEST(checks_that_start_together_spread_over_the_interval),

@@ -43,7 +43,8 @@ struct world {
     MU_VEC(struct mu_msg) sent; /* messages from the agent, oldest first */
     MU_VEC(char *) removed;     /* paths of removed sandboxes */
     MU_VEC(struct world_volume) volumes;
-    /* Operations that have removed their volumes, until the agent forgets them. */
+    /* The ids of DESTROY operations that have removed their volumes. An id stays here
+     * until the agent forgets that operation. */
     MU_VEC(struct mu_uuid) marks;
     int volume_status;
     bool removes_slowly; /* the data of volumes takes very long to remove */

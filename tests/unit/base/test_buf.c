@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void text_is_never_null_and_terminated(void **state)
+static void text_is_always_terminated_and_never_a_null_pointer(void **state)
 {
     (void)state;
     struct mu_buf b;
@@ -119,7 +119,7 @@ static void take_hands_over_a_text(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(text_is_never_null_and_terminated),
+        cmocka_unit_test(text_is_always_terminated_and_never_a_null_pointer),
         cmocka_unit_test(append_past_max_changes_nothing_and_sticks),
         cmocka_unit_test(printf_of_any_length),
         cmocka_unit_test(reserve_gives_room_that_stays_terminated),

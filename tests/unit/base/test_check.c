@@ -37,7 +37,7 @@ static void never(void *arg)
     MU_NEVER("no such thing");
 }
 
-static void never_says_why(void **state)
+static void the_macro_mu_never_prints_its_reason(void **state)
 {
     (void)state;
     char text[256];
@@ -73,7 +73,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(failing_assert_prints_place_and_expression_and_aborts),
         cmocka_unit_test(holding_assert_does_nothing),
-        cmocka_unit_test(never_says_why),
+        cmocka_unit_test(the_macro_mu_never_prints_its_reason),
         cmocka_unit_test(hook_gets_the_text_once_even_if_it_fails_itself),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -50,7 +50,7 @@ static void every_encoding_gives_the_same_text(void **state)
     }
 }
 
-static void what_is_no_text_is_refused_at_its_place(void **state)
+static void invalid_text_is_refused_with_its_line_and_column(void **state)
 {
     (void)state;
     static const struct {
@@ -104,7 +104,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_encoding_gives_the_same_text),
-        cmocka_unit_test(what_is_no_text_is_refused_at_its_place),
+        cmocka_unit_test(invalid_text_is_refused_with_its_line_and_column),
         cmocka_unit_test(a_text_that_does_not_fit_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -126,7 +126,7 @@ static void help_needs_no_other_argument(void **state)
 }
 
 /* Two options of one command with the same letter would hide each other. */
-static void letters_and_names_are_unique_in_each_command(void **state)
+static void option_letters_are_unique_in_each_command(void **state)
 {
     (void)state;
     for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
@@ -209,7 +209,7 @@ int main(void)
         cmocka_unit_test(two_hyphens_pass_an_option_to_the_program),
         cmocka_unit_test(mistakes_are_refused_with_a_hint),
         cmocka_unit_test(help_needs_no_other_argument),
-        cmocka_unit_test(letters_and_names_are_unique_in_each_command),
+        cmocka_unit_test(option_letters_are_unique_in_each_command),
         cmocka_unit_test(addresses_get_what_they_lack),
         cmocka_unit_test(several_addresses_have_commas_between_them),
         cmocka_unit_test(wrong_addresses_are_refused_without_their_password),

@@ -140,7 +140,7 @@ static void only_confirmed_instances_are_up(void **state)
     }
 }
 
-static void an_answer_without_a_number_is_not_an_app_without_instances(void **state)
+static void a_missing_instance_count_is_not_read_as_zero(void **state)
 {
     (void)state;
     json_t *answer = parse("{'app': {'id': '/web'}}");
@@ -249,7 +249,7 @@ static void some_apps_stay(void **state)
     cli_collection_release(&target);
 }
 
-static void a_group_is_not_the_beginning_of_a_name(void **state)
+static void a_group_does_not_select_ids_that_only_begin_with_its_name(void **state)
 {
     (void)state;
     struct cli_collection c;
@@ -273,11 +273,11 @@ int main(void)
         cmocka_unit_test(each_state_has_its_step),
         cmocka_unit_test(no_step_costs_capacity_whichever_instances_are_killed),
         cmocka_unit_test(only_confirmed_instances_are_up),
-        cmocka_unit_test(an_answer_without_a_number_is_not_an_app_without_instances),
+        cmocka_unit_test(a_missing_instance_count_is_not_read_as_zero),
         cmocka_unit_test(an_instance_settles_while_it_stays_up),
         cmocka_unit_test(a_move_replaces_only_deployments_that_scale_its_apps),
         cmocka_unit_test(some_apps_stay),
-        cmocka_unit_test(a_group_is_not_the_beginning_of_a_name),
+        cmocka_unit_test(a_group_does_not_select_ids_that_only_begin_with_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -90,7 +90,7 @@ static const char *read_request(struct cli_upgraded *u)
     return mu_buf_str(&u->in);
 }
 
-static void a_program_may_leave_its_input_for_any_time(void **state)
+static void a_program_may_leave_its_input_unread_for_any_time(void **state)
 {
     (void)state;
     struct master m;
@@ -139,7 +139,7 @@ static void the_request_has_the_user_of_the_url(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_program_may_leave_its_input_for_any_time),
+        cmocka_unit_test(a_program_may_leave_its_input_unread_for_any_time),
         cmocka_unit_test(the_request_has_the_user_of_the_url),
     };
     return cmocka_run_group_tests_name("cli_upgrade", tests, NULL, NULL);

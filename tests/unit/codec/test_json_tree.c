@@ -212,7 +212,7 @@ static void check_and_release(struct mu_buf *b)
     mu_buf_release(b);
 }
 
-static void the_deepest_text_is_that_of_jansson(void **state)
+static void the_nesting_limit_is_the_same_as_in_jansson(void **state)
 {
     (void)state;
     for (int depth = 2040; depth < 2056; depth++) {
@@ -282,7 +282,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(strange_values_are_read_as_by_jansson),
         cmocka_unit_test(damaged_texts_are_read_as_by_jansson),
-        cmocka_unit_test(the_deepest_text_is_that_of_jansson),
+        cmocka_unit_test(the_nesting_limit_is_the_same_as_in_jansson),
         cmocka_unit_test(a_name_that_is_given_twice_is_refused_in_any_object),
         cmocka_unit_test(absent_values_have_no_content),
     };

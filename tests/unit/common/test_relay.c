@@ -77,7 +77,7 @@ static char *hear_all(struct mu_stream *s)
     return all;
 }
 
-static void the_request_is_passed_on_without_its_hops(void **state)
+static void the_request_is_passed_on_without_hop_by_hop_headers(void **state)
 {
     (void)state;
     static const struct mu_http_header headers[] = {
@@ -353,7 +353,7 @@ static void a_path_can_lose_its_first_segments(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_request_is_passed_on_without_its_hops),
+        cmocka_unit_test(the_request_is_passed_on_without_hop_by_hop_headers),
         cmocka_unit_test(an_upgraded_connection_passes_in_both_directions),
         cmocka_unit_test(without_an_answer_the_client_gets_an_error),
         cmocka_unit_test(a_client_that_leaves_early_ends_the_relay),

@@ -96,7 +96,7 @@ static void a_deployment_of_others_is_not_shown(void **state)
     deployment = before;
 }
 
-static void a_view_that_cannot_be_divided_is_refused(void **state)
+static void a_view_that_cannot_be_filtered_by_rows_is_refused(void **state)
 {
     (void)state;
     struct plug_viewer ann = viewer_of("ann");
@@ -353,7 +353,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deployment_is_shown_without_the_apps_of_others),
         cmocka_unit_test(a_deployment_of_others_is_not_shown),
-        cmocka_unit_test(a_view_that_cannot_be_divided_is_refused),
+        cmocka_unit_test(a_view_that_cannot_be_filtered_by_rows_is_refused),
         cmocka_unit_test(metrics_do_not_name_hidden_frameworks_and_roles),
         cmocka_unit_test(events_of_others_are_not_shown),
         cmocka_unit_test(reservations_of_others_are_not_shown),

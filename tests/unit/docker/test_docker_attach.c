@@ -182,7 +182,7 @@ static void a_refusal_is_read_to_its_end(void **state)
     assert_false(x->is_opened);
 }
 
-static void what_is_no_answer_is_unknown(void **state)
+static void an_invalid_http_answer_gives_an_unknown_outcome(void **state)
 {
     static const char *const answers[] = {"", "HTTP/1.1 1", "SSH-2.0-OpenSSH\r\n\r\n",
                                           "HTTP/1.1 x01 UPGRADED\r\n\r\n", "\r\n\r\n"};
@@ -275,7 +275,7 @@ int main(void)
         TEST(streams_may_begin_at_any_byte),
         TEST(an_engine_that_cannot_upgrade_streams_all_the_same),
         TEST(a_refusal_is_read_to_its_end),
-        TEST(what_is_no_answer_is_unknown),
+        TEST(an_invalid_http_answer_gives_an_unknown_outcome),
         TEST(without_an_engine_nothing_was_sent),
         TEST(input_waits_for_the_answer_and_is_bounded),
         TEST(a_pause_holds_the_engine_up),

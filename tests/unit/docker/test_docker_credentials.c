@@ -90,10 +90,11 @@ static void the_registry_of_an_image_is_found_as_docker_finds_it(void **state)
         {"{\"reg.example/v2/\":" ENTRY "}", "reg.example/a", LOGIN("reg.example")},
         {"{\"localhost\":" ENTRY "}", "localhost/a", LOGIN("localhost")},
         {"{\"reg:5000\":" ENTRY "}", "reg:5001/a",
-         "error: it has none for registry 'reg:5001'"},
+         "error: it has no credentials for registry 'reg:5001'"},
         {"{\"reg:5000\":" ENTRY "}", "reg.example/a",
-         "error: it has none for registry 'reg.example'"},
-        {"{\"team\":" ENTRY "}", "team/a", "error: it has none for registry 'docker.io'"},
+         "error: it has no credentials for registry 'reg.example'"},
+        {"{\"team\":" ENTRY "}", "team/a",
+         "error: it has no credentials for registry 'docker.io'"},
         {"{\"https://index.docker.io/v1/\":" ENTRY "}", "ubuntu:20.04", HUB},
         {"{\"https://index.docker.io/v1/\":" ENTRY "}", "team/a@sha256:00", HUB},
         {"{\"https://index.docker.io/v1/\":" ENTRY "}", "docker.io/team/a", HUB},
@@ -168,7 +169,7 @@ static void a_file_that_is_of_no_use_says_why_without_a_secret(void **state)
          "error: 'auth' of registry 'r:1' is not the base64 form of USER:PASSWORD"},
         {"{\"r:1\":{\"auth\":\"dTr/\"}}", "r:1/a",
          "error: the credentials for registry 'r:1' are not in UTF-8"},
-        {"{\"r:1\":[]}", "r:1/a", "error: it has none for registry 'r:1'"},
+        {"{\"r:1\":[]}", "r:1/a", "error: it has no credentials for registry 'r:1'"},
         {"{\"auths\":{\"r:1\":{}},\"credsStore\":\"desktop\"}", "r:1/a",
          "error: it leaves registry 'r:1' to the program "
          "'docker-credential-desktop'" NOT_RUN},
@@ -176,7 +177,7 @@ static void a_file_that_is_of_no_use_says_why_without_a_secret(void **state)
          "error: it leaves registry 'r:1' to the program "
          "'docker-credential-ecr-login'" NOT_RUN},
         {"{\"credHelpers\":{\"r:1\":\"ecr-login\"}}", "r:2/a",
-         "error: it has none for registry 'r:2'"},
+         "error: it has no credentials for registry 'r:2'"},
         /* credentials in the file itself, so no helper program is needed */
         {"{\"auths\":{\"r:1\":" ENTRY "},\"credsStore\":\"desktop\"}", "r:1/a",
          LOGIN("r:1")},

@@ -262,7 +262,7 @@ static void a_stream_gives_its_pieces(void **state)
     assert_int_equal(a.outcome, DKR_OK);
 }
 
-static void a_version_that_is_refused_is_agreed_on_anew_once(void **state)
+static void a_refused_api_version_is_renegotiated_only_once(void **state)
 {
     static const char refusal[] = "{\"message\":\"client version 1.41 is too new. "
                                   "Maximum supported API version is 1.40\"}";
@@ -341,7 +341,7 @@ int main(void)
         TEST(a_refusal_has_the_engines_words),
         TEST(a_stream_that_is_refused_has_the_engines_words_too),
         TEST(a_stream_gives_its_pieces),
-        TEST(a_version_that_is_refused_is_agreed_on_anew_once),
+        TEST(a_refused_api_version_is_renegotiated_only_once),
         TEST(a_cancelled_call_is_not_answered),
         TEST(a_stop_answers_what_is_left),
         cmocka_unit_test(values_in_urls_are_encoded),

@@ -125,7 +125,7 @@ static void it_is_told_whether_a_pull_brought_something_new(void **state)
     assert_int_equal(new_images, 1);
 }
 
-static void a_forced_pull_asks_no_questions(void **state)
+static void a_forced_pull_skips_the_lookup(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -341,7 +341,7 @@ int main(void)
         TEST(an_image_that_is_there_is_not_pulled),
         TEST(an_absent_image_is_pulled_once_for_all_who_wait),
         TEST(it_is_told_whether_a_pull_brought_something_new),
-        TEST(a_forced_pull_asks_no_questions),
+        TEST(a_forced_pull_skips_the_lookup),
         TEST(a_forced_pull_that_joins_a_look_is_still_done),
         TEST(an_error_inside_of_a_good_answer_is_an_error),
         TEST(an_error_before_the_stream_is_told_the_same_way),

@@ -1,6 +1,6 @@
 /* Tests how a container's output is copied into the sandbox: the plugin follows the log
- * stream, and the stream breaks, continues and ends. Other tests cover files that cannot
- * be written, and log drivers that cannot be read. */
+ * stream, and the stream breaks, continues and ends. This file also tests files that
+ * cannot be written, and log drivers that cannot be read. */
 #include "docker_kit.h"
 
 #include <errno.h>
@@ -176,7 +176,7 @@ static void an_engine_that_is_away_is_asked_again_less_and_less_often(void **sta
     assert_true(asked > 50 && asked < 100);
 }
 
-static void the_end_is_drained_before_it_is_told(void **state)
+static void draining_is_reported_only_after_the_last_output_is_written(void **state)
 {
     struct fixture *x = *state;
     follow(x);
@@ -373,7 +373,7 @@ static void garbage_is_read_again(void **state)
     assert_file(x, "stdout", "one\n");
 }
 
-static void a_later_agent_reads_on_from_the_note(void **state)
+static void a_restarted_agent_continues_at_the_saved_log_position(void **state)
 {
     struct fixture *x = *state;
     follow(x);
@@ -410,7 +410,7 @@ int main(void)
         TEST(output_is_written_as_it_comes),
         TEST(a_stream_that_breaks_is_read_on),
         TEST(an_engine_that_is_away_is_asked_again_less_and_less_often),
-        TEST(the_end_is_drained_before_it_is_told),
+        TEST(draining_is_reported_only_after_the_last_output_is_written),
         TEST(a_stream_that_does_not_end_is_not_waited_for_long),
         TEST(a_container_that_is_gone_has_nothing_to_drain),
         TEST(draining_gives_up_on_an_engine_without_answers),
@@ -420,7 +420,7 @@ int main(void)
         TEST(draining_gives_up_on_files_that_cannot_be_written),
         TEST(a_disk_that_is_slower_than_the_output_stops_the_stream),
         TEST(garbage_is_read_again),
-        TEST(a_later_agent_reads_on_from_the_note),
+        TEST(a_restarted_agent_continues_at_the_saved_log_position),
         TEST(the_note_is_forgotten_with_the_container),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

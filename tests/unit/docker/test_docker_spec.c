@@ -80,7 +80,7 @@ add_port(struct docker_task *t, uint16_t outside, uint16_t inside, const char *p
 
 /* ---- tests ---- */
 
-static void the_story_of_2014_becomes_this_body(void **state)
+static void the_example_app_of_2014_becomes_this_body(void **state)
 {
     struct docker_task *t = *state;
     set_text(&t->task->command.value, "while sleep 10; do date -u +%T; done");
@@ -395,7 +395,7 @@ static void a_tasks_own_limits_are_the_hard_ones(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_story_of_2014_becomes_this_body),
+        TEST(the_example_app_of_2014_becomes_this_body),
         TEST(a_service_with_everything_becomes_this_body),
         TEST(an_image_without_tag_or_digest_is_the_latest),
         TEST(commands_follow_the_rules_of_mesos),

@@ -309,7 +309,7 @@ static void every_member_counts_and_clones_share_nothing(void **state)
     mu_app_unref(untouched);
 }
 
-static void tasks_notice_all_but_what_the_scheduler_does(void **state)
+static void every_change_affects_tasks_except_scheduler_settings(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -386,7 +386,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults_are_marathons),
         cmocka_unit_test(every_member_counts_and_clones_share_nothing),
-        cmocka_unit_test(tasks_notice_all_but_what_the_scheduler_does),
+        cmocka_unit_test(every_change_affects_tasks_except_scheduler_settings),
         cmocka_unit_test(instances_and_times_are_no_config_but_are_cloned),
         cmocka_unit_test(env_order_is_no_difference),
         cmocka_unit_test(app_lives_until_the_last_unref),

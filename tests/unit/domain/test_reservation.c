@@ -194,7 +194,7 @@ static void operations_change_resources_and_back(void **state)
     mu_resources_release(&made);
 }
 
-static void a_refinement_goes_back_to_the_role_of_the_flags(void **state)
+static void unreserving_a_refinement_restores_the_static_reservation(void **state)
 {
     (void)state;
     struct mu_resources r = {0};
@@ -219,7 +219,7 @@ int main(void)
         cmocka_unit_test(a_volume_is_taken_whole),
         cmocka_unit_test(reservations_of_one_principal_are_added_up),
         cmocka_unit_test(operations_change_resources_and_back),
-        cmocka_unit_test(a_refinement_goes_back_to_the_role_of_the_flags),
+        cmocka_unit_test(unreserving_a_refinement_restores_the_static_reservation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -62,7 +62,7 @@ static void parse_brings_text_to_normal_form(void **state)
     }
 }
 
-static void parse_errors_name_the_entry_and_leave_out_alone(void **state)
+static void parse_errors_name_the_entry_and_do_not_change_the_output(void **state)
 {
     (void)state;
     const struct {
@@ -415,7 +415,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parse_brings_text_to_normal_form),
-        cmocka_unit_test(parse_errors_name_the_entry_and_leave_out_alone),
+        cmocka_unit_test(parse_errors_name_the_entry_and_do_not_change_the_output),
         cmocka_unit_test(default_role_is_for_entries_without_one),
         cmocka_unit_test(refused_add_changes_nothing),
         cmocka_unit_test(refused_subtract_changes_nothing_and_names_what_lacks),

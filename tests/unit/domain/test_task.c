@@ -99,7 +99,7 @@ static struct mu_pairs make_pairs(const char *keys)
     return p;
 }
 
-static void pairs_are_equal_in_any_order_as_often(void **state)
+static void equality_of_pairs_ignores_order_but_counts_duplicates(void **state)
 {
     (void)state;
     const struct {
@@ -300,7 +300,7 @@ static void a_long_message_is_cut_after_a_whole_character(void **state)
     assert_string_equal(s.message, "gr?n?");
 }
 
-static void a_container_without_an_address_is_at_that_of_its_host(void **state)
+static void a_container_in_the_host_network_has_the_host_address(void **state)
 {
     (void)state;
     static const struct {
@@ -384,7 +384,7 @@ int main(void)
         cmocka_unit_test(names_and_terminal_flags_match_the_header),
         cmocka_unit_test(living_tasks_may_end_or_vanish_and_dead_ones_stay),
         cmocka_unit_test(pairs_keep_order_and_last_wins),
-        cmocka_unit_test(pairs_are_equal_in_any_order_as_often),
+        cmocka_unit_test(equality_of_pairs_ignores_order_but_counts_duplicates),
         cmocka_unit_test(strings_are_equal_in_order_only),
         cmocka_unit_test(uris_compare_all_members),
         cmocka_unit_test(volumes_and_port_mappings),
@@ -392,7 +392,7 @@ int main(void)
         cmocka_unit_test(attributes_are_pairs_in_order),
         cmocka_unit_test(bad_attributes_are_named),
         cmocka_unit_test(a_long_message_is_cut_after_a_whole_character),
-        cmocka_unit_test(a_container_without_an_address_is_at_that_of_its_host),
+        cmocka_unit_test(a_container_in_the_host_network_has_the_host_address),
         cmocka_unit_test(an_executor_stays_the_same_when_its_agent_adds_the_user),
         cmocka_unit_test(a_group_stays_the_same_when_its_agent_adds_a_persistent_volume),
     };

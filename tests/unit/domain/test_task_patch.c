@@ -75,7 +75,7 @@ static void all_that_differs_between_instances_comes_back(void **state)
     mu_task_info_unref(want);
 }
 
-static void text_comes_back_however_it_overlaps_that_of_the_base(void **state)
+static void text_is_restored_for_any_overlap_with_the_base_text(void **state)
 {
     (void)state;
     char long_text[1000] = {0};
@@ -167,7 +167,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_that_differs_between_instances_comes_back),
-        cmocka_unit_test(text_comes_back_however_it_overlaps_that_of_the_base),
+        cmocka_unit_test(text_is_restored_for_any_overlap_with_the_base_text),
         cmocka_unit_test(any_other_difference_has_no_patch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -165,7 +165,7 @@ static void a_standby_waits_until_the_silence_is_over(void **state)
 }
 
 /* The standby was frozen, so it does not know whether the leader was silent. */
-static void a_standby_that_looks_late_looks_again(void **state)
+static void a_standby_that_was_frozen_checks_the_silence_again(void **state)
 {
     (void)state;
     struct silence s = {0};
@@ -187,7 +187,7 @@ int main(void)
         cmocka_unit_test(standbys_wait_longer_for_a_leader_that_runs_late),
         cmocka_unit_test(more_standbys_than_expected_get_no_permit),
         cmocka_unit_test(a_standby_waits_until_the_silence_is_over),
-        cmocka_unit_test(a_standby_that_looks_late_looks_again),
+        cmocka_unit_test(a_standby_that_was_frozen_checks_the_silence_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

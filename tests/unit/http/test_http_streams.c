@@ -435,7 +435,7 @@ static void a_finite_stream_notices_a_gone_client_when_it_writes(void **state)
     fx_close(f);
 }
 
-static void watching_late_tells_that_the_client_is_gone(void **state)
+static void on_close_runs_even_if_it_is_set_after_the_client_is_gone(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -620,7 +620,7 @@ int main(void)
         cmocka_unit_test(a_half_closed_client_still_gets_its_answer),
         cmocka_unit_test(a_half_closed_client_still_gets_a_finite_stream),
         cmocka_unit_test(a_finite_stream_notices_a_gone_client_when_it_writes),
-        cmocka_unit_test(watching_late_tells_that_the_client_is_gone),
+        cmocka_unit_test(on_close_runs_even_if_it_is_set_after_the_client_is_gone),
         cmocka_unit_test(an_answer_for_a_gone_client_is_dropped),
         cmocka_unit_test(calls_inside_of_on_close_are_harmless),
         cmocka_unit_test(stop_closes_idle_connections_and_ends_streams),

@@ -43,7 +43,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static void times_of_the_disk_are_told(void **state)
+static void the_stats_report_how_long_writes_take(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -200,7 +200,7 @@ static void append_two(void *arg, int status)
     assert_int_equal(journal_append(f->j, "more", 4, acks_add, &f->acks), 0);
 }
 
-static void appends_of_one_turns_callbacks_are_one_group(void **state)
+static void appends_from_callbacks_of_one_loop_iteration_form_one_group(void **state)
 {
     struct fixture *f = *state;
     struct follower follower = {.j = kit_open(f->th, f->path, NULL)};
@@ -523,15 +523,16 @@ static void what_is_not_a_journal_is_refused_and_left_alone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(times_of_the_disk_are_told, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_stats_report_how_long_writes_take, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(acknowledged_records_are_replayed_in_order, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(
             record_of_the_largest_size_is_kept_and_a_larger_one_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(appends_that_wait_together_are_one_group, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(appends_of_one_turns_callbacks_are_one_group,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            appends_from_callbacks_of_one_loop_iteration_form_one_group, setup, teardown),
         cmocka_unit_test_setup_teardown(
             callbacks_come_in_the_order_of_the_calls_and_close_last, setup, teardown),
         cmocka_unit_test_setup_teardown(callback_may_append_and_close, setup, teardown),

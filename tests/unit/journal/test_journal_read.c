@@ -170,7 +170,8 @@ static void damage_is_told_with_its_place(void **state)
     assert_int_equal(r.size_bytes, 10);
 }
 
-static void journal_that_is_open_is_refused_by_its_process(void **state)
+static void
+reading_an_open_journal_is_refused_and_the_error_names_the_holder(void **state)
 {
     struct fixture *f = *state;
     struct seen s;
@@ -204,7 +205,7 @@ static void open_while_looking(void *arg, uint64_t offset, const void *data, siz
     records_release(&s.records);
 }
 
-static void nobody_opens_it_while_it_is_looked_at_but_others_look(void **state)
+static void a_reader_locks_out_writers_but_not_other_readers(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal_report r;
@@ -235,10 +236,11 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(torn_tail_is_told_and_left, setup, teardown),
         cmocka_unit_test_setup_teardown(damage_is_told_with_its_place, setup, teardown),
-        cmocka_unit_test_setup_teardown(journal_that_is_open_is_refused_by_its_process,
-                                        setup, teardown),
         cmocka_unit_test_setup_teardown(
-            nobody_opens_it_while_it_is_looked_at_but_others_look, setup, teardown),
+            reading_an_open_journal_is_refused_and_the_error_names_the_holder, setup,
+            teardown),
+        cmocka_unit_test_setup_teardown(a_reader_locks_out_writers_but_not_other_readers,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(what_is_no_journal_is_refused_and_nothing_is_made,
                                         setup, teardown),
     };

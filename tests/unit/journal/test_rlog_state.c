@@ -134,7 +134,7 @@ static void what_is_of_an_earlier_epoch_changes_nothing(void **state)
     rlog_state_release(&s);
 }
 
-static void map_counts_what_its_content_takes(void **state)
+static void map_counts_the_bytes_of_its_entries(void **state)
 {
     (void)state;
     struct rlog_map m = {0};
@@ -204,7 +204,7 @@ int main(void)
         cmocka_unit_test(cut_or_lengthened_batch_is_refused),
         cmocka_unit_test(flipped_bytes_are_refused_or_read_within_bounds),
         cmocka_unit_test(what_is_of_an_earlier_epoch_changes_nothing),
-        cmocka_unit_test(map_counts_what_its_content_takes),
+        cmocka_unit_test(map_counts_the_bytes_of_its_entries),
         cmocka_unit_test(snapshot_replays_to_the_same_state),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

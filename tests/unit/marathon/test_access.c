@@ -191,7 +191,8 @@ static bool count_question(const struct mu_host *h,
     return team_may(h, principal, action, object);
 }
 
-static void a_person_who_sees_everything_costs_no_question_per_app(void **state)
+static void
+no_access_check_per_app_is_made_for_a_user_who_may_see_everything(void **state)
 {
     (void)state;
     struct cluster c;
@@ -269,7 +270,7 @@ static void a_hidden_app_looks_like_none(void **state)
     "\"cpus\":1,\"mem\":1}" user "}"
 
 /* Each container of a pod can have a user of its own. */
-static void a_container_cannot_have_every_user_of_the_host(void **state)
+static void a_container_cannot_run_as_a_forbidden_user(void **state)
 {
     (void)state;
     static const struct {
@@ -303,7 +304,7 @@ static void a_container_cannot_have_every_user_of_the_host(void **state)
     }
 }
 
-static void a_person_cannot_choose_every_user_of_the_host(void **state)
+static void an_app_cannot_run_as_a_forbidden_user(void **state)
 {
     (void)state;
     struct cluster c;
@@ -458,10 +459,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_route_is_in_the_table),
         cmocka_unit_test(no_endpoint_shows_a_trace_of_others),
-        cmocka_unit_test(a_person_who_sees_everything_costs_no_question_per_app),
+        cmocka_unit_test(
+            no_access_check_per_app_is_made_for_a_user_who_may_see_everything),
         cmocka_unit_test(a_hidden_app_looks_like_none),
-        cmocka_unit_test(a_person_cannot_choose_every_user_of_the_host),
-        cmocka_unit_test(a_container_cannot_have_every_user_of_the_host),
+        cmocka_unit_test(an_app_cannot_run_as_a_forbidden_user),
+        cmocka_unit_test(a_container_cannot_run_as_a_forbidden_user),
         cmocka_unit_test(a_person_who_may_only_look_changes_nothing),
         cmocka_unit_test(a_change_of_a_group_leaves_hidden_apps_alone),
         cmocka_unit_test(a_group_with_a_hidden_subgroup_cannot_be_deleted),

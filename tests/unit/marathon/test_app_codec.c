@@ -261,7 +261,7 @@ static void ids_to_kill_are_read(void **state)
     mu_strings_release(&ids);
 }
 
-static void problems_of_the_shape_replace_a_full_list(void **state)
+static void shape_problems_replace_a_full_list_of_model_problems(void **state)
 {
     (void)state;
     struct mrt_problems p = {0};
@@ -340,7 +340,7 @@ int main(void)
         cmocka_unit_test(a_version_alone_asks_to_go_back),
         cmocka_unit_test(lists_name_the_element_at_fault),
         cmocka_unit_test(ids_to_kill_are_read),
-        cmocka_unit_test(problems_of_the_shape_replace_a_full_list),
+        cmocka_unit_test(shape_problems_replace_a_full_list_of_model_problems),
         cmocka_unit_test(csi_options_that_resemble_json_come_back_as_strings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

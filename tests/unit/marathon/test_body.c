@@ -70,7 +70,7 @@ static void numbers_in_texts_keep_every_character(void **state)
     }
 }
 
-static void only_numbers_in_texts_get_quotation_marks(void **state)
+static void numbers_are_quoted_only_in_members_that_hold_strings(void **state)
 {
     (void)state;
     static const struct {
@@ -245,7 +245,7 @@ static void what_is_no_json_is_named_with_place_and_cause(void **state)
     }
 }
 
-static void json_has_no_fault(void **state)
+static void no_fault_is_reported_for_valid_json(void **state)
 {
     (void)state;
     static const char *const texts[] = {
@@ -265,12 +265,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_encoding_is_read),
         cmocka_unit_test(numbers_in_texts_keep_every_character),
-        cmocka_unit_test(only_numbers_in_texts_get_quotation_marks),
+        cmocka_unit_test(numbers_are_quoted_only_in_members_that_hold_strings),
         cmocka_unit_test(numbers_in_texts_are_read_as_people_type_them),
         cmocka_unit_test(words_lose_the_blanks_at_their_ends),
         cmocka_unit_test(of_a_name_given_twice_the_last_value_counts),
         cmocka_unit_test(what_is_no_json_is_named_with_place_and_cause),
-        cmocka_unit_test(json_has_no_fault),
+        cmocka_unit_test(no_fault_is_reported_for_valid_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

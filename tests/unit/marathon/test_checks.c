@@ -61,7 +61,7 @@ static void a_task_has_no_results_before_the_first(void **state)
     fake_close(f);
 }
 
-static void every_health_check_has_a_result_from_the_first_on(void **state)
+static void all_health_checks_are_listed_once_one_has_a_result(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -228,7 +228,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_task_has_no_results_before_the_first),
-        cmocka_unit_test(every_health_check_has_a_result_from_the_first_on),
+        cmocka_unit_test(all_health_checks_are_listed_once_one_has_a_result),
         cmocka_unit_test(readiness_is_shown_with_the_app),
         cmocka_unit_test(a_deployment_shows_the_readiness_of_its_own_tasks),
         cmocka_unit_test(statistics_count_health),

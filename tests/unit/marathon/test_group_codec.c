@@ -80,7 +80,7 @@ static void bad_members_are_named_by_their_place(void **state)
     mrt_problems_release(&problems);
 }
 
-static void a_replacement_may_repeat_the_urls_id_only(void **state)
+static void the_id_in_a_replacement_must_match_the_url(void **state)
 {
     (void)state;
     static const char *const same[] = {"{}", "{\"id\":\"/a/b\"}", "{\"id\":\"a/b\"}",
@@ -99,7 +99,7 @@ static void a_replacement_may_repeat_the_urls_id_only(void **state)
     mrt_problems_release(&problems);
 }
 
-static void lists_that_are_given_drop_what_they_do_not_name(void **state)
+static void apps_and_groups_missing_from_a_given_list_are_dropped(void **state)
 {
     (void)state;
     struct mrt_group g;
@@ -176,8 +176,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nested_ids_are_relative_to_their_group),
         cmocka_unit_test(bad_members_are_named_by_their_place),
-        cmocka_unit_test(a_replacement_may_repeat_the_urls_id_only),
-        cmocka_unit_test(lists_that_are_given_drop_what_they_do_not_name),
+        cmocka_unit_test(the_id_in_a_replacement_must_match_the_url),
+        cmocka_unit_test(apps_and_groups_missing_from_a_given_list_are_dropped),
         cmocka_unit_test(special_bodies_scale_or_go_back),
         cmocka_unit_test(a_wrong_type_is_reported_after_100_invalid_apps),
     };

@@ -52,7 +52,7 @@ static void reinstalled_host_with_a_new_name_replaces_its_old_agent(void **state
 }
 
 /* The host lost its power, so nothing has closed the link to the old agent. */
-static void old_agent_whose_link_breaks_at_the_question_is_gone(void **state)
+static void old_agent_is_gone_if_its_link_breaks_after_the_ping(void **state)
 {
     (void)state;
     struct kit k;
@@ -178,7 +178,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reinstalled_host_with_a_new_name_replaces_its_old_agent),
-        cmocka_unit_test(old_agent_whose_link_breaks_at_the_question_is_gone),
+        cmocka_unit_test(old_agent_is_gone_if_its_link_breaks_after_the_ping),
         cmocka_unit_test(old_agent_that_comes_back_at_once_stays),
         cmocka_unit_test(two_living_agents_with_one_address_both_stay),
         cmocka_unit_test(two_living_agents_with_one_name_get_an_id_each),

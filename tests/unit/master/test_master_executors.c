@@ -155,7 +155,7 @@ static void a_task_cannot_name_the_role_that_pays(void **state)
     end(&s);
 }
 
-static void an_older_agent_gets_no_task_that_must_end_in_time(void **state)
+static void an_older_agent_gets_no_task_with_a_time_limit(void **state)
 {
     (void)state;
     struct scenery s;
@@ -235,7 +235,7 @@ static void an_executor_can_start_again_for_a_task_on_its_way(void **state)
     end(&s);
 }
 
-static void an_executor_without_its_last_task_is_gone(void **state)
+static void an_exited_executor_is_removed_when_its_last_task_ends(void **state)
 {
     (void)state;
     struct scenery s;
@@ -725,12 +725,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_task_cannot_name_the_role_that_pays),
-        cmocka_unit_test(an_older_agent_gets_no_task_that_must_end_in_time),
+        cmocka_unit_test(an_older_agent_gets_no_task_with_a_time_limit),
         cmocka_unit_test(the_first_task_pays_for_its_executor),
         cmocka_unit_test(the_offer_must_have_room_for_the_executor_too),
         cmocka_unit_test(an_executor_keeps_its_resources_until_it_ends),
         cmocka_unit_test(an_executor_can_start_again_for_a_task_on_its_way),
-        cmocka_unit_test(an_executor_without_its_last_task_is_gone),
+        cmocka_unit_test(an_exited_executor_is_removed_when_its_last_task_ends),
         cmocka_unit_test(executors_are_checked),
         cmocka_unit_test(an_older_agent_gets_no_executor),
         cmocka_unit_test(limits_are_not_below_requests),

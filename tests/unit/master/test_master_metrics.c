@@ -181,7 +181,7 @@ static void metrics_of_frameworks_can_be_turned_off(void **state)
     kit_destroy(&k);
 }
 
-static void next_leadership_begins_with_true_values(void **state)
+static void next_leadership_begins_with_correct_metrics(void **state)
 {
     (void)state;
     struct kit k;
@@ -396,7 +396,7 @@ int main(void)
         cmocka_unit_test(names_are_encoded_and_cut),
         cmocka_unit_test(metrics_end_when_the_master_forgets_the_framework),
         cmocka_unit_test(metrics_of_frameworks_can_be_turned_off),
-        cmocka_unit_test(next_leadership_begins_with_true_values),
+        cmocka_unit_test(next_leadership_begins_with_correct_metrics),
         cmocka_unit_test(number_of_names_is_limited),
         cmocka_unit_test(roles_have_their_share_and_their_filters),
         cmocka_unit_test(times_have_percentiles),

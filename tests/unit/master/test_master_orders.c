@@ -193,7 +193,7 @@ static void quota_is_set_replaced_and_removed(void **state)
     kit_destroy(&k);
 }
 
-static void absurd_amounts_of_agents_do_not_refuse_a_quota(void **state)
+static void quota_is_accepted_when_agents_report_huge_resources(void **state)
 {
     (void)state;
     struct kit k;
@@ -433,7 +433,7 @@ int main(void)
         cmocka_unit_test(orders_wait_for_the_one_before),
         cmocka_unit_test(quota_is_set_replaced_and_removed),
         cmocka_unit_test(all_quotas_of_an_order_change_or_none),
-        cmocka_unit_test(absurd_amounts_of_agents_do_not_refuse_a_quota),
+        cmocka_unit_test(quota_is_accepted_when_agents_report_huge_resources),
         cmocka_unit_test(quota_needs_names_of_resources),
         cmocka_unit_test(limit_below_what_runs_needs_force),
         cmocka_unit_test(new_quota_takes_offers_back),

@@ -125,7 +125,7 @@ static void agents_also_have_a_logging_level(void **state)
     world_close(w);
 }
 
-static void health_says_whether_it_is_of_use_to_ask(void **state)
+static void without_a_leader_health_fails_on_masters_only(void **state)
 {
     (void)state;
     struct world *w = master(false, &them);
@@ -264,7 +264,7 @@ static size_t count(struct world *w, const char *target, const char *key)
     return n;
 }
 
-static void lists_may_be_asked_for_one(void **state)
+static void a_query_selects_one_agent_or_framework(void **state)
 {
     (void)state;
     static const struct mu_resources none;
@@ -347,12 +347,12 @@ int main(void)
         cmocka_unit_test(without_a_leader_clients_are_asked_to_come_again),
         cmocka_unit_test(every_master_answers_of_itself),
         cmocka_unit_test(agents_also_have_a_logging_level),
-        cmocka_unit_test(health_says_whether_it_is_of_use_to_ask),
+        cmocka_unit_test(without_a_leader_health_fails_on_masters_only),
         cmocka_unit_test(every_master_says_how_its_registry_is),
         cmocka_unit_test(leader_without_a_name_is_named_by_address),
         cmocka_unit_test(leader_says_who_leads_and_since_when),
         cmocka_unit_test(agents_that_are_not_back_are_told_apart),
-        cmocka_unit_test(lists_may_be_asked_for_one),
+        cmocka_unit_test(a_query_selects_one_agent_or_framework),
         cmocka_unit_test(agent_names_its_master),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

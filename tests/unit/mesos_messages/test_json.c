@@ -27,7 +27,8 @@ static const struct {
      "{\"subscribe\":{\"framework_info\":{\"user\":\"\",\"name\":\"\",\"failover_"
      "timeout\":0.0,"
      "\"checkpoint\":true}}}"},
-    /* a field that is set to its default is written, even if it is deprecated */
+    /* but a deprecated field is written if the input sets it, even to its default
+     * value */
     {"{\"request\":{\"requests\":[{\"resources\":[{\"name\":\"a\",\"type\":\"SET\","
      "\"role\":\"*\"}]}]}}",
      "{\"request\":{\"requests\":[{\"resources\":[{\"name\":\"a\",\"type\":\"SET\","

@@ -131,7 +131,7 @@ static void messages_become_resources_or_errors(void **state)
     }
 }
 
-/* A reservation and a volume look the same after a scheduler has read and sent them. */
+/* A reserved volume is unchanged after a scheduler has read it and sent it back. */
 static void a_volume_survives_both_forms(void **state)
 {
     (void)state;

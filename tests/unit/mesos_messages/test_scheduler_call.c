@@ -267,7 +267,9 @@ static void an_app_scheduler_decides_about_its_tasks_itself(void **state)
     }
 }
 
-/* A record of the agent's journal can have at most 16 MB. */
+/* A task's description is limited to 1 MiB of protobuf. As JSON it can be up to 14 times
+ * as long, and it must fit into one record of the agent's journal, which has at most 16
+ * MB. */
 static void a_description_fits_into_the_journal_of_the_agent(void **state)
 {
     (void)state;

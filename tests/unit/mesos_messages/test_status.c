@@ -103,7 +103,7 @@ static void an_update_keeps_what_only_the_framework_understands(void **state)
     mesos_message_destroy(m);
 }
 
-static void a_task_that_runs_is_not_unreachable(void **state)
+static void an_executor_may_not_report_its_task_as_unreachable(void **state)
 {
     (void)state;
     ProtobufCMessage *m = read_json(EXECUTOR_CALL, update);
@@ -170,7 +170,7 @@ int main(void)
         cmocka_unit_test(a_status_is_written_as_mesos_does),
         cmocka_unit_test(the_check_of_a_task_has_a_status_from_the_start),
         cmocka_unit_test(an_update_keeps_what_only_the_framework_understands),
-        cmocka_unit_test(a_task_that_runs_is_not_unreachable),
+        cmocka_unit_test(an_executor_may_not_report_its_task_as_unreachable),
         cmocka_unit_test(an_executor_gets_its_task_as_the_framework_sent_it),
         cmocka_unit_test(a_message_that_is_not_utf8_is_no_reason_to_refuse_an_update),
     };

@@ -475,7 +475,7 @@ static const struct {
     {"/muster/nodes/{id}/agent/muster/usage", {"/muster/nodes/S0/agent/muster/usage"}},
     {"/muster/nodes/{id}/agent/files/{verb}", {"/muster/nodes/S0/agent/files/read"}},
     {"/muster/nodes/{id}/agent/{rest...}", {"/muster/nodes/S0/agent/x"}},
-    /* These read files, and are tested below. */
+    /* The next four routes read files or run a program, and are tested below. */
     {"/muster/tasks/{task}/output", {NULL}},
     {"/muster/tasks/{task}/files", {NULL}},
     {"/muster/tasks/{task}/file", {NULL}},
@@ -619,7 +619,7 @@ static void a_master_decides_before_it_asks_an_agent(void **state)
 
 /* Reading may be open to everybody while changes are not. In that case, opening a
  * terminal counts as a change, although the request is a GET. */
-static void each_way_to_a_program_names_its_action(void **state)
+static void every_exec_route_has_the_action_run_in_containers(void **state)
 {
     (void)state;
     static const char *const targets[] = {
@@ -748,7 +748,7 @@ int main(void)
         cmocka_unit_test(a_hidden_app_and_task_look_like_none),
         cmocka_unit_test(an_app_and_its_tasks_say_whether_the_person_may_change_it),
         cmocka_unit_test(a_master_decides_before_it_asks_an_agent),
-        cmocka_unit_test(each_way_to_a_program_names_its_action),
+        cmocka_unit_test(every_exec_route_has_the_action_run_in_containers),
         cmocka_unit_test(an_agent_decides_about_each_task),
         cmocka_unit_test(an_app_that_is_too_long_gives_an_error_and_no_half_json),
         cmocka_unit_test(too_many_problems_give_an_error_and_no_half_json),

@@ -53,7 +53,7 @@ static void a_page_gets_what_has_changed_since_its_number(void **state)
     mst_ledger_release(&l);
 }
 
-static void equal_looks_have_one_number(void **state)
+static void a_scan_without_changes_keeps_the_ledger_number(void **state)
 {
     struct mst_ledger l = {0};
     (void)state;
@@ -138,7 +138,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_page_gets_what_has_changed_since_its_number),
-        cmocka_unit_test(equal_looks_have_one_number),
+        cmocka_unit_test(a_scan_without_changes_keeps_the_ledger_number),
         cmocka_unit_test(an_app_that_is_gone_is_named_until_it_comes_back),
         cmocka_unit_test(the_last_app_can_go),
         cmocka_unit_test(too_many_gone_apps_are_forgotten),

@@ -115,7 +115,8 @@ static void a_delayed_instance_means_failing(void **state)
            "41 s");
 }
 
-static void a_program_that_ends_well_has_not_failed(void **state)
+static void
+an_exit_with_status_0_means_failing_but_the_reason_names_no_failure(void **state)
 {
     struct world w;
     (void)state;
@@ -289,7 +290,8 @@ int main(void)
         cmocka_unit_test(
             without_wanted_instances_an_app_is_suspended_when_all_have_ended),
         cmocka_unit_test(a_delayed_instance_means_failing),
-        cmocka_unit_test(a_program_that_ends_well_has_not_failed),
+        cmocka_unit_test(
+            an_exit_with_status_0_means_failing_but_the_reason_names_no_failure),
         cmocka_unit_test(between_two_failures_an_app_still_fails),
         cmocka_unit_test(a_missing_resource_means_waiting),
         cmocka_unit_test(if_there_is_room_the_schedulers_reason_counts),

@@ -167,7 +167,7 @@ static void resources_that_fit_only_on_different_hosts_are_named(void **state)
     mst_room_release(&room);
 }
 
-static void without_agents_that_is_the_reason(void **state)
+static void without_agents_the_reason_says_that_no_agent_is_connected(void **state)
 {
     struct mst_room room = {0};
     struct mu_app *app = mu_app_create();
@@ -189,7 +189,7 @@ int main(void)
         cmocka_unit_test(numbers_have_at_most_two_decimals),
         cmocka_unit_test(the_missing_resource_is_named_with_the_best_host),
         cmocka_unit_test(resources_that_fit_only_on_different_hosts_are_named),
-        cmocka_unit_test(without_agents_that_is_the_reason),
+        cmocka_unit_test(without_agents_the_reason_says_that_no_agent_is_connected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,7 +63,7 @@ static void a_name_means_the_same_image_as_in_docker(void **state)
     }
 }
 
-static void what_is_no_name_is_refused_with_the_name(void **state)
+static void an_invalid_image_name_is_refused_and_quoted_in_the_error(void **state)
 {
     static const char *const bad[] = {
         "",
@@ -274,7 +274,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_name_means_the_same_image_as_in_docker),
-        cmocka_unit_test(what_is_no_name_is_refused_with_the_name),
+        cmocka_unit_test(an_invalid_image_name_is_refused_and_quoted_in_the_error),
         cmocka_unit_test(a_registry_is_a_url_or_a_folder),
         cmocka_unit_test(the_configuration_says_how_a_container_starts),
         cmocka_unit_test(an_image_may_have_no_defaults),

@@ -263,7 +263,7 @@ static void v2_hands_controllers_down(void **state)
     mu_buf_release(&missing);
 }
 
-/* The root group as an agent in a container sees it. */
+/* An agent runs in a container, so the top group that it sees has processes. */
 static void v2_group_with_processes_hands_nothing_down(void **state)
 {
     (void)state;

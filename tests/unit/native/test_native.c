@@ -81,7 +81,7 @@ static void death_by_signal_is_exact(void **state)
     assert_int_equal(kit_destroy(k, "c1"), 0);
 }
 
-static void a_task_gets_the_descriptor_limit_of_the_start(void **state)
+static void a_task_gets_the_descriptor_limits_that_the_agent_started_with(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1", "ulimit -Sn; ulimit -Hn");
@@ -752,7 +752,7 @@ static void user_is_switched(void **state)
 #define COMMON                                                                           \
     KIT_TEST(exit_status_and_output_are_kept), KIT_TEST(output_is_appended),             \
         KIT_TEST(death_by_signal_is_exact),                                              \
-        KIT_TEST(a_task_gets_the_descriptor_limit_of_the_start),                         \
+        KIT_TEST(a_task_gets_the_descriptor_limits_that_the_agent_started_with),         \
         KIT_TEST(output_is_bounded_and_its_newest_part_kept),                            \
         KIT_TEST(output_of_a_short_flood_is_bounded_too),                                \
         KIT_TEST(environment_is_what_was_given_and_home),                                \

@@ -179,7 +179,8 @@ static void container_survives_a_stopped_agent_again_and_again(void **state)
     kit_close(k);
 }
 
-static void supervisor_killed_without_an_agent_is_lost_entirely(void **state)
+static void
+supervisor_killed_after_a_recovery_ends_the_container_without_status(void **state)
 {
     pid_t agent = start_agent(*state, "(setsid sleep 1000 &) ; sleep 1000");
     kill_agent(agent);
@@ -242,7 +243,7 @@ static void orphans_of_another_agent_are_left_alone(void **state)
     kit_close(k);
 }
 
-static void unlaunched_without_trace_never_started(void **state)
+static void unconfirmed_launch_without_state_files_counts_as_never_started(void **state)
 {
     struct kit *k = kit_open(launcher, *state, NULL);
     kit_recover(k, c1, 1, false);
@@ -385,11 +386,11 @@ int main(int argc, char **argv)
         TEST(container_survives_a_killed_agent),
         TEST(end_without_an_agent_is_reported_truly),
         TEST(container_survives_a_stopped_agent_again_and_again),
-        TEST(supervisor_killed_without_an_agent_is_lost_entirely),
+        TEST(supervisor_killed_after_a_recovery_ends_the_container_without_status),
         TEST(orphans_of_this_agent_are_destroyed),
         TEST(containers_of_an_emptied_work_dir_are_ended),
         TEST(orphans_of_another_agent_are_left_alone),
-        TEST(unlaunched_without_trace_never_started),
+        TEST(unconfirmed_launch_without_state_files_counts_as_never_started),
         TEST(launched_without_trace_is_lost),
         TEST(half_made_directory_never_started),
         TEST(reused_pid_is_not_trusted),

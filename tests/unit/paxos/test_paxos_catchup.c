@@ -263,7 +263,7 @@ static void one_that_is_ahead_is_asked_when_the_first_is_gone(void **state)
 }
 
 /* Replica 2 has received the whole map, but its disk cannot store the map. */
-static void failing_disk_under_a_map_is_the_end(void **state)
+static void replica_stops_if_its_disk_cannot_store_a_received_map(void **state)
 {
     (void)state;
     struct kit k;
@@ -317,7 +317,7 @@ int main(void)
         cmocka_unit_test(two_that_are_far_behind_do_not_hinder_each_other),
         cmocka_unit_test(doubled_questions_do_not_multiply),
         cmocka_unit_test(one_that_is_ahead_is_asked_when_the_first_is_gone),
-        cmocka_unit_test(failing_disk_under_a_map_is_the_end),
+        cmocka_unit_test(replica_stops_if_its_disk_cannot_store_a_received_map),
         cmocka_unit_test(leader_that_is_far_behind_gets_the_map_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -166,7 +166,7 @@ static void health_of_a_leader_and_of_one_behind_it(void **state)
 }
 
 /* The replicas are connected, but do not answer. */
-static void silent_replicas_are_spoken_of(void **state)
+static void explanation_says_that_votes_are_missing_if_replicas_are_silent(void **state)
 {
     (void)state;
     struct kit k;
@@ -520,7 +520,7 @@ static void fetching_from_one_that_is_gone_ends(void **state)
 }
 
 /* The map arrives while the leader settles the same positions. */
-static void map_that_comes_while_settling_does_not_stop_it(void **state)
+static void leader_finishes_settling_even_if_a_map_arrives(void **state)
 {
     (void)state;
     struct kit k;
@@ -625,7 +625,8 @@ static void failing_disk_of_the_leader_is_its_end(void **state)
     kit_release(&k);
 }
 
-static void failing_disk_while_asking_for_promises_ends_that(void **state)
+static void
+attempt_to_lead_fails_if_the_disk_fails_while_asking_for_promises(void **state)
 {
     (void)state;
     struct kit k;
@@ -691,7 +692,7 @@ int main(void)
         cmocka_unit_test(append_without_a_quorum_waits_and_says_for_whom),
         cmocka_unit_test(members_that_were_never_seen_are_named_so),
         cmocka_unit_test(health_of_a_leader_and_of_one_behind_it),
-        cmocka_unit_test(silent_replicas_are_spoken_of),
+        cmocka_unit_test(explanation_says_that_votes_are_missing_if_replicas_are_silent),
         cmocka_unit_test(answers_come_in_order),
         cmocka_unit_test(lost_and_doubled_messages_change_nothing),
         cmocka_unit_test(late_answers_of_another_round_are_nothing),
@@ -707,11 +708,12 @@ int main(void)
         cmocka_unit_test(resigned_coordinator_answers_all),
         cmocka_unit_test(doubt_is_settled_by_the_next_election),
         cmocka_unit_test(fetching_from_one_that_is_gone_ends),
-        cmocka_unit_test(map_that_comes_while_settling_does_not_stop_it),
+        cmocka_unit_test(leader_finishes_settling_even_if_a_map_arrives),
         cmocka_unit_test(window_of_the_coordinator_is_kept),
         cmocka_unit_test(too_much_that_waits_is_refused),
         cmocka_unit_test(failing_disk_of_the_leader_is_its_end),
-        cmocka_unit_test(failing_disk_while_asking_for_promises_ends_that),
+        cmocka_unit_test(
+            attempt_to_lead_fails_if_the_disk_fails_while_asking_for_promises),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -139,7 +139,7 @@ static void one_that_was_never_met_is_not_away_at_once(void **state)
     kit_release(&k);
 }
 
-static void two_that_are_away_are_not_guessed_about(void **state)
+static void no_member_is_replaced_while_two_are_away(void **state)
 {
     (void)state;
     struct kit k;
@@ -326,7 +326,7 @@ static void replaced_replica_that_is_elected_asks_the_new_members(void **state)
  * that *members* entry. Two values follow the entry, and replica 3 receives only the
  * second value. Then replica 4, the replaced one, is elected. It must not fill the
  * position of the first value with the votes of the old members. */
-static void nothing_is_settled_behind_a_members_entry(void **state)
+static void old_members_settle_no_position_after_a_members_entry(void **state)
 {
     (void)state;
     struct kit k;
@@ -380,7 +380,7 @@ static void nothing_is_settled_behind_a_members_entry(void **state)
  * *members* entry also counts as a promise of the leader's ballot. The leader needs these
  * promises from a quorum of the new members, so the vote of the replaced replica does not
  * count. */
-static void replaced_replica_has_no_vote_on_that(void **state)
+static void vote_of_a_replica_for_its_own_replacement_does_not_count(void **state)
 {
     (void)state;
     struct kit k;
@@ -426,7 +426,7 @@ static void leader_gives_up_when_one_that_stays_is_dead(void **state)
 
 /* Replica 1 knows that replica 3 is a member. Replica 3 does not know it yet, and replica
  * 0, which wrote the entry, is gone for good. */
-static void new_member_hears_of_it_from_any_other(void **state)
+static void new_member_learns_of_its_membership_from_any_replica(void **state)
 {
     (void)state;
     struct kit k;
@@ -475,7 +475,7 @@ static void replaced_replica_tells_what_it_knows(void **state)
     kit_release(&k);
 }
 
-static void nothing_is_written_behind_new_members_before_they_are_chosen(void **state)
+static void writes_after_a_members_entry_wait_until_the_entry_is_chosen(void **state)
 {
     (void)state;
     struct kit k;
@@ -537,7 +537,7 @@ static void leader_does_not_replace_itself(void **state)
     kit_release(&k);
 }
 
-static void who_answers_is_not_replaced_by_one_at_its_address(void **state)
+static void live_member_is_not_replaced_by_a_replica_with_the_same_address(void **state)
 {
     (void)state;
     struct kit k;
@@ -586,7 +586,7 @@ static void address_that_was_left_is_nobodys(void **state)
  * accepted the first value of replica 0. Then replica 4 writes the same position with the
  * votes of replicas 2 and 3. Replica 0 receives a map that ends at that position. Replica
  * 0 must not conclude that its own value was chosen. */
-static void map_that_ends_where_its_values_do_is_not_theirs(void **state)
+static void received_map_does_not_prove_that_the_leaders_value_was_chosen(void **state)
 {
     (void)state;
     struct kit k;
@@ -670,24 +670,24 @@ int main(void)
         cmocka_unit_test(exchange_of_a_deposed_leader_is_not_made_later),
         cmocka_unit_test(exchange_that_comes_too_late_is_decided_anew),
         cmocka_unit_test(one_that_was_never_met_is_not_away_at_once),
-        cmocka_unit_test(two_that_are_away_are_not_guessed_about),
+        cmocka_unit_test(no_member_is_replaced_while_two_are_away),
         cmocka_unit_test(wiped_disk_comes_back_as_another_replica_at_the_same_address),
         cmocka_unit_test(two_disks_of_three_are_lost_and_the_third_stays_alone),
         cmocka_unit_test(leader_with_an_empty_disk_takes_itself_in),
         cmocka_unit_test(leader_that_is_no_member_uses_no_ballot_twice),
         cmocka_unit_test(replaced_replica_that_comes_back_votes_no_more),
         cmocka_unit_test(replaced_replica_that_is_elected_asks_the_new_members),
-        cmocka_unit_test(nothing_is_settled_behind_a_members_entry),
-        cmocka_unit_test(replaced_replica_has_no_vote_on_that),
+        cmocka_unit_test(old_members_settle_no_position_after_a_members_entry),
+        cmocka_unit_test(vote_of_a_replica_for_its_own_replacement_does_not_count),
         cmocka_unit_test(leader_gives_up_when_one_that_stays_is_dead),
-        cmocka_unit_test(new_member_hears_of_it_from_any_other),
+        cmocka_unit_test(new_member_learns_of_its_membership_from_any_replica),
         cmocka_unit_test(replaced_replica_tells_what_it_knows),
-        cmocka_unit_test(nothing_is_written_behind_new_members_before_they_are_chosen),
+        cmocka_unit_test(writes_after_a_members_entry_wait_until_the_entry_is_chosen),
         cmocka_unit_test(leader_does_not_replace_itself),
-        cmocka_unit_test(who_answers_is_not_replaced_by_one_at_its_address),
+        cmocka_unit_test(live_member_is_not_replaced_by_a_replica_with_the_same_address),
         cmocka_unit_test(address_that_was_left_is_nobodys),
         cmocka_unit_test(new_member_is_heard_when_the_old_ones_are_gone),
-        cmocka_unit_test(map_that_ends_where_its_values_do_is_not_theirs),
+        cmocka_unit_test(received_map_does_not_prove_that_the_leaders_value_was_chosen),
         cmocka_unit_test(leader_without_a_quorum_keeps_an_exchange),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

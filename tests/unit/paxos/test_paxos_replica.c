@@ -388,7 +388,7 @@ static void logged_value_is_one_field_whatever_it_contains(void **state)
 
 /* ---- the journal ---- */
 
-static void journal_is_put_down_anew(void **state)
+static void long_journal_is_rewritten(void **state)
 {
     (void)state;
     struct kit k;
@@ -555,7 +555,7 @@ int main(void)
         cmocka_unit_test(positions_far_ahead_are_not_remembered),
         cmocka_unit_test(bytes_that_are_no_message_are_dropped),
         cmocka_unit_test(logged_value_is_one_field_whatever_it_contains),
-        cmocka_unit_test(journal_is_put_down_anew),
+        cmocka_unit_test(long_journal_is_rewritten),
         cmocka_unit_test(damaged_entry_is_refused),
         cmocka_unit_test(entry_at_a_wrong_place_is_refused),
         cmocka_unit_test(map_at_a_large_position_is_taken_at_once),

@@ -239,7 +239,7 @@ static void slow_one_of_before(struct kit *k)
 /* Replicas 2, 3 and 4 have promised nothing to replica 0, so they would store what
  * replica 2 writes. But the epoch of replica 2 has ended in the log, so the values would
  * have no effect. */
-static void earlier_epoch_does_not_lead_behind_new_members(void **state)
+static void earlier_epoch_cannot_lead_with_the_votes_of_new_members(void **state)
 {
     (void)state;
     struct kit k;
@@ -317,11 +317,12 @@ static void next_leader_finds_the_entry(void **state)
 }
 
 /* Replica 5 is not a member. It leads, and has completed the change of members that
- * replica 0 had begun. Then replica 5 is cut off together with replica 2, which stores
- * the value of replica 5. The others choose another value for that position. When replica
- * 5 receives the map from replica 3, replica 5 must not report to replica 2 that the
- * stored value was chosen. */
-static void leader_that_takes_a_map_over_tells_nothing(void **state)
+ * replica 0 had begun. Then replicas 5 and 2 are cut off from the others. Replica 5
+ * proposes a value, which only replica 2 stores. The others choose another value for the
+ * same position. When replica 5 receives the map from replica 3, replica 5 must not
+ * report to replica 2 that the stored value was chosen. */
+static void
+leader_that_receives_a_map_does_not_report_its_own_value_as_chosen(void **state)
 {
     (void)state;
     struct kit k;
@@ -408,7 +409,7 @@ static void two_alone(struct kit *k)
     }
 }
 
-static void several_logs_of_one_do_not_lead(void **state)
+static void masters_that_each_ran_alone_do_not_lead_with_different_logs(void **state)
 {
     (void)state;
     struct kit k;
@@ -507,14 +508,15 @@ int main(void)
         cmocka_unit_test(one_becomes_five),
         cmocka_unit_test(only_member_is_not_exchanged),
         cmocka_unit_test(five_become_three),
-        cmocka_unit_test(earlier_epoch_does_not_lead_behind_new_members),
+        cmocka_unit_test(earlier_epoch_cannot_lead_with_the_votes_of_new_members),
         cmocka_unit_test(new_members_promise_nothing_to_an_earlier_epoch),
         cmocka_unit_test(leader_asks_the_new_members_before_it_goes_on),
         cmocka_unit_test(next_leader_finds_the_entry),
-        cmocka_unit_test(leader_that_takes_a_map_over_tells_nothing),
+        cmocka_unit_test(
+            leader_that_receives_a_map_does_not_report_its_own_value_as_chosen),
         cmocka_unit_test(writes_go_on_while_it_grows),
         cmocka_unit_test(master_alone_does_not_lead_a_log_of_several),
-        cmocka_unit_test(several_logs_of_one_do_not_lead),
+        cmocka_unit_test(masters_that_each_ran_alone_do_not_lead_with_different_logs),
         cmocka_unit_test(other_log_is_not_forgotten),
         cmocka_unit_test(master_that_is_started_again_is_waited_for),
         cmocka_unit_test(master_alone_leads_after_ten_seconds),

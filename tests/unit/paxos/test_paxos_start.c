@@ -112,7 +112,7 @@ static void too_many_masters_begin_nothing(void **state)
     kit_release(&k);
 }
 
-static void another_quorum_on_one_of_them_begins_nothing(void **state)
+static void no_log_begins_if_one_master_has_a_different_quorum(void **state)
 {
     (void)state;
     struct kit k;
@@ -185,7 +185,7 @@ static void one_dies_between_the_two_steps(void **state)
 
 /* Replica 0 may have voted, and others may have counted its vote. So no log may begin
  * with other members. */
-static void disk_lost_between_the_two_steps_is_told(void **state)
+static void disk_loss_between_the_two_steps_is_explained_to_the_operator(void **state)
 {
     (void)state;
     struct kit k;
@@ -321,7 +321,7 @@ static void two_logs_do_not_mix(void **state)
 
 /* Replicas 1 and 2 know that replica 0 has begun the log. They have read nothing of the
  * log when replica 0 loses its disk. */
-static void log_that_was_lost_at_its_beginning_is_told(void **state)
+static void loss_of_a_log_that_has_just_begun_is_explained_to_the_operator(void **state)
 {
     (void)state;
     struct kit k;
@@ -382,7 +382,7 @@ static void fourth_master_does_not_take_a_place_in_a_log_that_begins(void **stat
 }
 
 /* Replica 1 learns that it is a member of a log that has begun. Its disk is slow. */
-static void late_disk_takes_no_vote_away(void **state)
+static void member_with_a_slow_disk_votes_once_its_status_is_durable(void **state)
 {
     (void)state;
     struct kit k;
@@ -480,16 +480,16 @@ int main(void)
         cmocka_unit_test(log_begins_when_the_late_third_is_there),
         cmocka_unit_test(lost_answers_are_asked_for_again),
         cmocka_unit_test(too_many_masters_begin_nothing),
-        cmocka_unit_test(another_quorum_on_one_of_them_begins_nothing),
+        cmocka_unit_test(no_log_begins_if_one_master_has_a_different_quorum),
         cmocka_unit_test(status_is_told_when_it_is_durable),
         cmocka_unit_test(one_dies_between_the_two_steps),
-        cmocka_unit_test(disk_lost_between_the_two_steps_is_told),
+        cmocka_unit_test(disk_loss_between_the_two_steps_is_explained_to_the_operator),
         cmocka_unit_test(id_is_told_when_it_is_durable),
         cmocka_unit_test(a_master_that_is_only_known_of_counts),
         cmocka_unit_test(two_logs_do_not_mix),
-        cmocka_unit_test(log_that_was_lost_at_its_beginning_is_told),
+        cmocka_unit_test(loss_of_a_log_that_has_just_begun_is_explained_to_the_operator),
         cmocka_unit_test(fourth_master_does_not_take_a_place_in_a_log_that_begins),
-        cmocka_unit_test(late_disk_takes_no_vote_away),
+        cmocka_unit_test(member_with_a_slow_disk_votes_once_its_status_is_durable),
         cmocka_unit_test(replica_that_was_not_there_at_the_beginning_recovers),
         cmocka_unit_test(old_answers_do_not_count),
         cmocka_unit_test(two_logs_are_noticed_before_the_map_has_come),

@@ -178,7 +178,7 @@ static void hole_before_what_was_chosen_is_found(void **state)
     end(&f);
 }
 
-static void votes_behind_what_is_committed_are_seen(void **state)
+static void votes_after_the_committed_position_are_seen(void **state)
 {
     (void)state;
     struct fixture f;
@@ -237,7 +237,7 @@ static void promise_is_not_taken_back(void **state)
     end(&f);
 }
 
-static void map_stands_behind_its_snapshot(void **state)
+static void map_records_must_directly_follow_their_snapshot(void **state)
 {
     (void)state;
     struct fixture f;
@@ -355,11 +355,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hole_before_what_was_chosen_is_found),
-        cmocka_unit_test(votes_behind_what_is_committed_are_seen),
+        cmocka_unit_test(votes_after_the_committed_position_are_seen),
         cmocka_unit_test(identity_is_first_and_stays),
         cmocka_unit_test(promise_below_an_epoch_that_was_read_is_no_damage),
         cmocka_unit_test(promise_is_not_taken_back),
-        cmocka_unit_test(map_stands_behind_its_snapshot),
+        cmocka_unit_test(map_records_must_directly_follow_their_snapshot),
         cmocka_unit_test(first_bad_record_is_the_one_that_is_told),
         cmocka_unit_test(each_kind_has_its_line),
         cmocka_unit_test(values_are_text_or_hex_and_shortened),

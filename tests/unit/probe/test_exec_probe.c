@@ -168,7 +168,7 @@ static void expect_refusal(const char *command,
     assert_string_equal(k.outcome.text, text);
 }
 
-static void a_containerizer_that_cannot_says_so(void **state)
+static void a_command_that_cannot_be_run_fails_with_a_reason(void **state)
 {
     (void)state;
     static const struct mu_containerizer_ops none = {.struct_size = sizeof(none)};
@@ -232,7 +232,7 @@ static void a_program_may_end_after_the_prober_has_stopped(void **state)
     test_host_close(mine.th);
 }
 
-static void a_program_that_never_ends_does_not_harm_the_end(void **state)
+static void the_prober_stops_even_if_a_program_never_ends(void **state)
 {
     (void)state;
     static struct kit mine;
@@ -249,11 +249,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(an_exit_status_and_the_last_line_are_the_answer),
         T(a_line_without_end_is_cut),
-        T(a_containerizer_that_cannot_says_so),
+        T(a_command_that_cannot_be_run_fails_with_a_reason),
         T(a_lost_engine_is_no_fault_of_the_task),
         T(a_cancelled_program_is_killed_and_may_end_late),
         cmocka_unit_test(a_program_may_end_after_the_prober_has_stopped),
-        cmocka_unit_test(a_program_that_never_ends_does_not_harm_the_end),
+        cmocka_unit_test(the_prober_stops_even_if_a_program_never_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -151,7 +151,7 @@ static void an_answer_that_is_no_http_fails(void **state)
     }
 }
 
-static void endless_answers_are_left(void **state)
+static void endless_answers_are_cut_off(void **state)
 {
     (void)state;
     /* The prober stops reading the first answer because it is too long, and the second
@@ -222,7 +222,7 @@ static void what_was_cancelled_is_not_told(void **state)
     kit_unserve(&k, &s);
 }
 
-static void the_others_wait_in_order(void **state)
+static void probes_over_the_limit_wait_in_order(void **state)
 {
     (void)state;
     struct kit_server hangs = {0};
@@ -370,8 +370,8 @@ int main(void)
         T(an_http_answer_is_its_status),     T(a_path_cannot_become_another_request),
         T(a_refusal_is_told_in_plain_words), T(a_connection_is_all_that_tcp_wants),
         T(a_server_that_hangs_is_given_up),  T(an_answer_that_is_no_http_fails),
-        T(endless_answers_are_left),         T(a_response_that_is_wanted_is_kept_in_part),
-        T(what_was_cancelled_is_not_told),   T(the_others_wait_in_order),
+        T(endless_answers_are_cut_off),      T(a_response_that_is_wanted_is_kept_in_part),
+        T(what_was_cancelled_is_not_told),   T(probes_over_the_limit_wait_in_order),
         T(https_takes_any_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

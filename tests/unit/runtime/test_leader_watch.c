@@ -236,7 +236,7 @@ static void a_stream_that_ends_and_a_refused_connection_depose(void **state)
     close_fixture(x);
 }
 
-static void another_master_at_its_port_deposes(void **state)
+static void the_leader_is_deposed_if_another_master_has_its_port(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -335,7 +335,7 @@ static void a_reset_or_empty_or_strange_answer_proves_nothing(void **state)
     close_fixture(x);
 }
 
-static void silence_proves_nothing_of_a_master_that_answers_or_is_frozen(void **state)
+static void a_silent_leader_that_answers_or_is_frozen_is_not_deposed(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(100, 1500);
@@ -510,13 +510,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stream_that_ends_and_a_refused_connection_depose),
-        cmocka_unit_test(another_master_at_its_port_deposes),
+        cmocka_unit_test(the_leader_is_deposed_if_another_master_has_its_port),
         cmocka_unit_test(a_connection_that_is_reset_is_tried_again_and_then_refused),
         cmocka_unit_test(the_znode_that_is_deposed_is_the_newest),
         cmocka_unit_test(what_could_not_be_deposed_is_deposed_again),
         cmocka_unit_test(the_same_master_at_its_port_lives),
         cmocka_unit_test(a_reset_or_empty_or_strange_answer_proves_nothing),
-        cmocka_unit_test(silence_proves_nothing_of_a_master_that_answers_or_is_frozen),
+        cmocka_unit_test(a_silent_leader_that_answers_or_is_frozen_is_not_deposed),
         cmocka_unit_test(firewall_that_resets_the_stream_and_refuses_proves_nothing),
         cmocka_unit_test(firewall_that_cuts_the_stream_and_refuses_proves_nothing),
         cmocka_unit_test(what_was_never_reached_is_never_deposed),

@@ -294,7 +294,7 @@ static void a_request_on_a_dying_connection_is_sent_again(void **state)
     close_fixture(x);
 }
 
-static void a_request_for_once_gets_a_new_connection(void **state)
+static void an_at_most_once_request_gets_a_new_connection(void **state)
 {
     (void)state;
     static const char *const answers[] = {OK "Content-Length: 0\r\n\r\n", "", NULL};
@@ -364,7 +364,7 @@ int main(void)
         cmocka_unit_test(the_request_and_the_headers_arrive),
         cmocka_unit_test(a_connection_is_used_again),
         cmocka_unit_test(a_request_on_a_dying_connection_is_sent_again),
-        cmocka_unit_test(a_request_for_once_gets_a_new_connection),
+        cmocka_unit_test(an_at_most_once_request_gets_a_new_connection),
         cmocka_unit_test(an_open_answer_does_not_keep_the_request),
         cmocka_unit_test(a_call_can_be_cancelled_at_any_time),
         cmocka_unit_test(a_refused_connection_is_told),

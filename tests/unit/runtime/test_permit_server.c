@@ -109,7 +109,7 @@ static void on_look(void *arg)
     x->looks++;
 }
 
-static void a_leader_leads_as_long_as_its_standbys_ask(void **state)
+static void permits_limit_the_lease_only_while_a_standby_asks(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture();
@@ -196,7 +196,7 @@ static void a_standby_deposes_a_leader_that_falls_silent(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_leader_leads_as_long_as_its_standbys_ask),
+        cmocka_unit_test(permits_limit_the_lease_only_while_a_standby_asks),
         cmocka_unit_test(a_standby_deposes_a_leader_that_falls_silent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

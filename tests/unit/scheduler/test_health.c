@@ -133,7 +133,7 @@ static void changes_of_health_are_counted_and_told(void **state)
     world_close(&w);
 }
 
-static void first_failure_is_no_change_from_alive(void **state)
+static void failure_as_first_result_sends_no_alive_event(void **state)
 {
     WORLD(w);
     world_put(&w, checked_app("/a", 1));
@@ -365,7 +365,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(results_together_have_one_meaning),
         cmocka_unit_test(changes_of_health_are_counted_and_told),
-        cmocka_unit_test(first_failure_is_no_change_from_alive),
+        cmocka_unit_test(failure_as_first_result_sends_no_alive_event),
         cmocka_unit_test(only_changes_of_health_are_stored),
         cmocka_unit_test(success_that_nobody_heard_of_counts),
         cmocka_unit_test(results_that_do_not_fit_the_checks_are_ignored),

@@ -218,7 +218,7 @@ static void an_instance_starts_after_a_wipe_has_failed(void **state)
     world_close(&w);
 }
 
-static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void **state)
+static void one_commit_stores_a_new_home_and_gives_up_the_old_one(void **state)
 {
     (void)state;
     struct world w;
@@ -245,8 +245,8 @@ static void a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces(void 
     world_close(&w);
 }
 
-/* If the task that has ended got the home, a wipe of the running task would keep the
- * data. */
+/* The registry has two tasks for one home: one has ended, and one runs. If the new leader
+ * gave the home to the ended task, a wipe of the running task would keep the data. */
 static void a_new_leader_gives_a_home_to_the_later_of_two_tasks(void **state)
 {
     (void)state;
@@ -353,7 +353,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_kills_the_task_in_a_wiped_home),
         cmocka_unit_test(a_launch_does_not_undo_a_wipe),
         cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
-        cmocka_unit_test(a_new_home_is_stored_with_the_end_of_the_home_that_it_replaces),
+        cmocka_unit_test(one_commit_stores_a_new_home_and_gives_up_the_old_one),
         cmocka_unit_test(a_new_leader_gives_a_home_to_the_later_of_two_tasks),
         cmocka_unit_test(a_drain_during_a_restart_names_the_minimum_health),
         cmocka_unit_test(homes_of_one_step_obey_the_constraints),

@@ -103,7 +103,7 @@ static void put_grouped(struct world *w, uint32_t instances)
     world_settle(w);
 }
 
-static void group_opens_when_an_instance_starts_in_another(void **state)
+static void declined_rack_is_used_after_a_start_in_another_rack(void **state)
 {
     ONE_AGENT(w);
     struct fake_agent *small = &w.agents[2];
@@ -202,7 +202,7 @@ int main(void)
         cmocka_unit_test(rest_of_an_offer_is_refused_when_nothing_waits_for_it),
         cmocka_unit_test(room_that_a_task_leaves_is_used_at_once),
         cmocka_unit_test(instance_that_waits_for_its_delay_starts_when_it_is_over),
-        cmocka_unit_test(group_opens_when_an_instance_starts_in_another),
+        cmocka_unit_test(declined_rack_is_used_after_a_start_in_another_rack),
         cmocka_unit_test(instance_keeps_the_attributes_that_its_agent_had),
         cmocka_unit_test(next_request_for_all_offers_waits_when_many_are_declined),
         cmocka_unit_test(offers_stop_during_a_deployment_when_many_are_declined),

@@ -398,7 +398,7 @@ static void refusals_name_what_is_missing(void **state)
     assert_refused("cpus:1;mem:64", MATCH_DISK, "disk: 1 MB wanted, 0 MB offered by n1");
     assert_refused("cpus:1;mem:64;disk:9", MATCH_GPUS, "gpus: 1 wanted, 0 offered by n1");
     assert_refused("cpus:1;mem:64;disk:9;gpus:1", MATCH_PORTS,
-                   "ports: 1 ports wanted, 0 offered by n1");
+                   "ports: 1 port wanted, 0 offered by n1");
 }
 
 static void large_sizes_have_a_large_unit_unless_they_would_look_equal(void **state)

@@ -285,7 +285,7 @@ static void agent_that_never_returns_is_given_up(void **state)
     world_settle(&w);
     w.forgetful = true;
     world_crash(&w);
-    /* The agent never returns, and the master does not know it. */
+    /* The agent never returns, and the master has no record of this agent. */
     w.agents[0].is_known = false;
     world_advance(&w, 60000);
     assert_int_equal(w.launched, 4);

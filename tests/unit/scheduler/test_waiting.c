@@ -43,7 +43,7 @@ static void slow_start_is_told_with_its_host(void **state)
     world_close(&w);
 }
 
-static void agent_that_is_away_is_told(void **state)
+static void reason_names_the_agent_that_is_away(void **state)
 {
     WORLD(w);
     struct mu_app *a = large_app(4);
@@ -69,7 +69,7 @@ static void agent_that_is_away_is_told(void **state)
     world_close(&w);
 }
 
-static void task_that_does_not_end_is_told_with_its_host(void **state)
+static void reason_names_the_host_of_a_task_that_does_not_end(void **state)
 {
     WORLD(w);
     world_put(&w, large_app(4));
@@ -94,7 +94,7 @@ static void partial_launch_tells_why_the_rest_waits(void **state)
     world_close(&w);
 }
 
-static void agents_that_offer_nothing_are_told(void **state)
+static void reason_says_that_the_agents_offer_nothing(void **state)
 {
     WORLD(w);
     w.offer_nothing = true; /* as when the disks of all agents are full */
@@ -115,10 +115,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_start_is_told_with_its_host),
-        cmocka_unit_test(agent_that_is_away_is_told),
-        cmocka_unit_test(task_that_does_not_end_is_told_with_its_host),
+        cmocka_unit_test(reason_names_the_agent_that_is_away),
+        cmocka_unit_test(reason_names_the_host_of_a_task_that_does_not_end),
         cmocka_unit_test(partial_launch_tells_why_the_rest_waits),
-        cmocka_unit_test(agents_that_offer_nothing_are_told),
+        cmocka_unit_test(reason_says_that_the_agents_offer_nothing),
     };
     return cmocka_run_group_tests_name("waiting", tests, NULL, NULL);
 }

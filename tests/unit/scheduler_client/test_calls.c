@@ -185,7 +185,7 @@ static void volumes_of_apps_are_operations(void **state)
            "\"ops\"}}]}}],\"filters\":{\"refuse_seconds\":0.0}}}");
 }
 
-static void an_update_is_acknowledged_with_its_bytes(void **state)
+static void an_acknowledgement_has_the_uuid_as_bytes(void **state)
 {
     (void)state;
     struct mu_msg m = make(MU_MSG_ACKNOWLEDGE);
@@ -209,7 +209,7 @@ static void a_kill_without_a_known_agent_names_none(void **state)
                "\"nanoseconds\":2000000}}}}");
 }
 
-static void to_reconcile_nothing_asks_about_all_tasks(void **state)
+static void reconcile_with_an_empty_list_asks_about_all_tasks(void **state)
 {
     (void)state;
     struct mu_msg m = make(MU_MSG_RECONCILE);
@@ -295,9 +295,9 @@ int main(void)
         cmocka_unit_test(a_launch_is_an_operation_of_accept),
         cmocka_unit_test(a_group_has_an_executor),
         cmocka_unit_test(volumes_of_apps_are_operations),
-        cmocka_unit_test(an_update_is_acknowledged_with_its_bytes),
+        cmocka_unit_test(an_acknowledgement_has_the_uuid_as_bytes),
         cmocka_unit_test(a_kill_without_a_known_agent_names_none),
-        cmocka_unit_test(to_reconcile_nothing_asks_about_all_tasks),
+        cmocka_unit_test(reconcile_with_an_empty_list_asks_about_all_tasks),
         cmocka_unit_test(agents_of_muster_get_checks_and_secrets),
         cmocka_unit_test(an_external_volume_is_a_volume_of_docker_for_mesos),
         cmocka_unit_test(mesos_has_no_call_for_our_own_messages),

@@ -147,7 +147,7 @@ static void a_large_text_arrives_whole(void **state)
     close_pair(&p);
 }
 
-static void the_end_is_told_only_by_a_goodbye(void **state)
+static void close_notify_ends_only_one_direction(void **state)
 {
     (void)state;
     struct pair p;
@@ -356,7 +356,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_arrive_in_both_directions_however_they_are_cut),
         cmocka_unit_test(a_large_text_arrives_whole),
-        cmocka_unit_test(the_end_is_told_only_by_a_goodbye),
+        cmocka_unit_test(close_notify_ends_only_one_direction),
         cmocka_unit_test(a_goodbye_before_the_handshake_follows_the_waiting_bytes),
         cmocka_unit_test(no_changed_byte_is_taken_for_a_good_one),
         cmocka_unit_test(a_server_with_another_name_or_address_is_refused),

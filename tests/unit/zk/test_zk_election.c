@@ -75,7 +75,7 @@ static void what_is_no_member_is_ignored(void **state)
 
 /* ---- a create without an answer ---- */
 
-static void a_lost_create_is_looked_for_by_its_owner(void **state)
+static void after_a_lost_create_the_znode_is_found_by_its_session_id(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -351,7 +351,8 @@ static void a_znode_that_may_not_be_read_is_left_out_when_it_has_no_session(void
     }
 }
 
-static void who_only_looks_leaves_it_out_and_there(void **state)
+static void
+a_detector_ignores_a_znode_without_a_session_but_does_not_remove_it(void **state)
 {
     (void)state;
     struct kit *k = kit_create();
@@ -371,7 +372,7 @@ static void who_only_looks_leaves_it_out_and_there(void **state)
 
 /* If somebody deletes the path, sequence numbers start from 0 again. Then a living master
  * may get the name of the znode that the machine has been ignoring. */
-static void a_name_is_left_out_no_longer_than_the_own_candidacy_lasts(void **state)
+static void an_ignored_znode_name_counts_again_after_our_candidacy_ends(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -397,7 +398,7 @@ int main(void)
         cmocka_unit_test(a_follower_asks_no_quorum),
         cmocka_unit_test(numbers_are_compared_over_all_labels),
         cmocka_unit_test(what_is_no_member_is_ignored),
-        cmocka_unit_test(a_lost_create_is_looked_for_by_its_owner),
+        cmocka_unit_test(after_a_lost_create_the_znode_is_found_by_its_session_id),
         cmocka_unit_test(a_create_that_never_was_is_made_again),
         cmocka_unit_test(a_list_that_is_not_known_to_be_new_decides_nothing),
         cmocka_unit_test(a_look_that_is_lost_is_repeated),
@@ -416,8 +417,9 @@ int main(void)
         cmocka_unit_test(a_deleted_path_is_made_anew_by_a_new_session),
         cmocka_unit_test(a_znode_of_no_session_is_left_out_and_removed),
         cmocka_unit_test(a_znode_that_may_not_be_read_is_left_out_when_it_has_no_session),
-        cmocka_unit_test(who_only_looks_leaves_it_out_and_there),
-        cmocka_unit_test(a_name_is_left_out_no_longer_than_the_own_candidacy_lasts),
+        cmocka_unit_test(
+            a_detector_ignores_a_znode_without_a_session_but_does_not_remove_it),
+        cmocka_unit_test(an_ignored_znode_name_counts_again_after_our_candidacy_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

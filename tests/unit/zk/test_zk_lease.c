@@ -77,7 +77,7 @@ static void reads_alone_do_not_move_the_lease(void **state)
     kit_destroy(k);
 }
 
-static void a_process_that_was_frozen_tells_lost_first(void **state)
+static void after_a_freeze_the_lost_leadership_is_reported_first(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -144,7 +144,7 @@ static void a_smaller_number_that_appears_ends_the_leadership(void **state)
     kit_destroy(k);
 }
 
-static void lost_is_told_before_the_znode_is_deleted(void **state)
+static void the_lost_leadership_is_reported_before_the_znode_is_deleted(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -184,7 +184,7 @@ static void a_list_without_an_answer_ends_the_session(void **state)
 
 /* After a freeze, the end of the lease and the restart of the session are due at the same
  * time. The restart must be the last action, so that no event gets lost. */
-static void a_restart_comes_behind_all_that_is_told(void **state)
+static void the_session_restarts_only_after_all_events_are_reported(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -206,7 +206,7 @@ static void a_change_during_a_list_leads_to_another_list(void **state)
 
 /* ---- withdrawing ---- */
 
-static void who_withdraws_while_joining_leaves_when_it_has_joined(void **state)
+static void a_withdrawal_during_the_create_deletes_the_znode_afterwards(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -298,7 +298,7 @@ static void data_that_vanished_leads_to_another_list(void **state)
     kit_destroy(k);
 }
 
-static void data_of_who_is_not_the_smallest_any_more_is_ignored(void **state)
+static void data_is_ignored_if_its_znode_is_no_longer_the_smallest(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -313,7 +313,7 @@ static void data_of_who_is_not_the_smallest_any_more_is_ignored(void **state)
 }
 
 static void
-data_that_nobody_understands_is_no_leader_and_asked_for_ever_more_seldom(void **state)
+unreadable_data_means_no_leader_and_is_read_again_with_growing_pauses(void **state)
 {
     (void)state;
     struct kit *k = kit_following();
@@ -392,7 +392,7 @@ static void a_refused_list_is_logged_and_tried_ever_more_seldom(void **state)
     kit_destroy(k);
 }
 
-static void a_refused_question_is_an_error_and_no_lease(void **state)
+static void a_refused_quorum_request_is_logged_and_gives_no_lease(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -415,7 +415,7 @@ static void numbers_that_have_run_over_are_an_error(void **state)
 
 /* ---- deposing ---- */
 
-static void only_the_leader_that_was_told_can_be_deposed(void **state)
+static void only_the_last_reported_leader_can_be_deposed(void **state)
 {
     (void)state;
     struct kit *k = kit_following();
@@ -441,31 +441,31 @@ int main(void)
         cmocka_unit_test(a_leader_asks_often_and_its_lease_follows_the_time_of_asking),
         cmocka_unit_test(a_leader_out_of_touch_leads_until_its_lease_is_over),
         cmocka_unit_test(reads_alone_do_not_move_the_lease),
-        cmocka_unit_test(a_process_that_was_frozen_tells_lost_first),
+        cmocka_unit_test(after_a_freeze_the_lost_leadership_is_reported_first),
         cmocka_unit_test(a_lease_that_was_over_for_a_moment_is_not_taken_up_again),
         cmocka_unit_test(a_znode_that_somebody_deleted_ends_the_leadership),
         cmocka_unit_test(a_follower_whose_znode_somebody_deleted_stands_again),
         cmocka_unit_test(a_smaller_number_that_appears_ends_the_leadership),
-        cmocka_unit_test(lost_is_told_before_the_znode_is_deleted),
+        cmocka_unit_test(the_lost_leadership_is_reported_before_the_znode_is_deleted),
         cmocka_unit_test(the_list_is_repeated_without_any_watch),
         cmocka_unit_test(a_list_without_an_answer_ends_the_session),
-        cmocka_unit_test(a_restart_comes_behind_all_that_is_told),
+        cmocka_unit_test(the_session_restarts_only_after_all_events_are_reported),
         cmocka_unit_test(a_change_during_a_list_leads_to_another_list),
-        cmocka_unit_test(who_withdraws_while_joining_leaves_when_it_has_joined),
+        cmocka_unit_test(a_withdrawal_during_the_create_deletes_the_znode_afterwards),
         cmocka_unit_test(a_candidacy_begun_for_another_member_is_not_taken_over),
         cmocka_unit_test(a_withdrawal_out_of_touch_does_not_wait),
         cmocka_unit_test(a_withdrawal_that_is_not_answered_waits_a_second_only),
         cmocka_unit_test(a_deletion_whose_answer_is_lost_is_repeated),
         cmocka_unit_test(a_create_without_an_answer_is_cleared_up_after_the_withdrawal),
         cmocka_unit_test(data_that_vanished_leads_to_another_list),
-        cmocka_unit_test(data_of_who_is_not_the_smallest_any_more_is_ignored),
+        cmocka_unit_test(data_is_ignored_if_its_znode_is_no_longer_the_smallest),
         cmocka_unit_test(
-            data_that_nobody_understands_is_no_leader_and_asked_for_ever_more_seldom),
+            unreadable_data_means_no_leader_and_is_read_again_with_growing_pauses),
         cmocka_unit_test(a_refused_candidacy_is_logged_and_tried_ever_more_seldom),
         cmocka_unit_test(a_refused_list_is_logged_and_tried_ever_more_seldom),
-        cmocka_unit_test(a_refused_question_is_an_error_and_no_lease),
+        cmocka_unit_test(a_refused_quorum_request_is_logged_and_gives_no_lease),
         cmocka_unit_test(numbers_that_have_run_over_are_an_error),
-        cmocka_unit_test(only_the_leader_that_was_told_can_be_deposed),
+        cmocka_unit_test(only_the_last_reported_leader_can_be_deposed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,7 @@ static void a_request_has_the_bytes_that_servers_read(void **state)
     mu_buf_release(&b);
 }
 
-static void a_greeting_asks_for_the_session_of_before(void **state)
+static void a_greeting_asks_to_resume_the_previous_session(void **state)
 {
     (void)state;
     struct zkp_session s = {.id = 0x0102030405060708, .timeout_ms = 10000};
@@ -109,7 +109,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_has_the_bytes_that_servers_read),
-        cmocka_unit_test(a_greeting_asks_for_the_session_of_before),
+        cmocka_unit_test(a_greeting_asks_to_resume_the_previous_session),
         cmocka_unit_test(a_cut_welcome_is_refused_at_every_byte),
         cmocka_unit_test(data_gets_a_0_behind_it_and_what_follows_is_untouched),
         cmocka_unit_test(a_length_beyond_the_end_spoils_all_that_follows),

@@ -307,7 +307,7 @@ static void wait_ms(struct world *w, uint64_t delay_ms)
 /* ZooKeeper 3.9 sends the change's number with the event. One change may fire several
  * watches. If the connection ends between two events, the client must still ask for the
  * second event. */
-static void a_change_that_was_told_hides_no_other_of_the_same_number(void **state)
+static void the_second_event_of_one_change_is_requested_after_a_reconnect(void **state)
 {
     (void)state;
     struct world *w = world_create(1);
@@ -359,7 +359,7 @@ static void a_server_that_names_another_session_is_left(void **state)
         text, sizeof(text) - 1                                                           \
     }
 
-/* The answers below are for the session's second request, so most of them contain the
+/* The answers below are for the session's second request, so the last four contain the
  * request number 2. The first request was about the session's path. */
 static void answers_without_sense_end_the_connection_only(void **state)
 {
@@ -396,7 +396,7 @@ static void answers_without_sense_end_the_connection_only(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_change_that_was_told_hides_no_other_of_the_same_number),
+        cmocka_unit_test(the_second_event_of_one_change_is_requested_after_a_reconnect),
         cmocka_unit_test(the_server_that_was_lost_is_tried_last),
         cmocka_unit_test(a_server_that_names_another_session_is_left),
         cmocka_unit_test(answers_without_sense_end_the_connection_only),

@@ -307,7 +307,7 @@ static void cancel_and_note(const struct mu_host *h, struct mu_timer *timer)
     real_host->timer_cancel(h, timer);
 }
 
-static void each_disconnect_has_the_whole_timeout_before_it(void **state)
+static void each_disconnect_starts_the_session_timer_again(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -334,7 +334,7 @@ static void each_disconnect_has_the_whole_timeout_before_it(void **state)
     subject_destroy(s);
 }
 
-static void what_may_have_been_done_is_told_from_what_was_refused(void **state)
+static void unknown_outcomes_are_distinguished_from_refusals(void **state)
 {
     (void)state;
     const int unknown[] = {ZCONNECTIONLOSS, ZOPERATIONTIMEOUT, ZSESSIONEXPIRED,
@@ -375,7 +375,8 @@ static void questions_of_a_lost_connection_are_answered_as_lost(void **state)
     subject_destroy(s);
 }
 
-static void a_session_out_of_touch_for_its_timeout_is_given_up_here(void **state)
+static void
+the_client_ends_a_session_that_is_disconnected_for_its_whole_timeout(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -502,7 +503,7 @@ static void write_batches(void *arg)
 }
 
 /* With ZooKeeper's own client library, this case can free memory that is still in use. */
-static void a_session_that_ends_below_a_writer_is_only_an_unknown_answer(void **state)
+static void a_session_that_ends_during_writes_only_causes_unknown_outcomes(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -540,7 +541,7 @@ static void a_restarted_session_tells_its_end_and_comes_back(void **state)
     subject_destroy(s);
 }
 
-static void servers_that_are_down_are_waited_for_without_work(void **state)
+static void waiting_for_servers_that_are_down_uses_little_cpu(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -711,7 +712,7 @@ static void a_protected_path_is_readable_for_all_and_writable_for_its_owner(void
 }
 
 /* Besides the real server, the list contains three ports that refuse connections. */
-static void credentials_are_told_after_servers_that_refuse(void **state)
+static void credentials_are_still_sent_after_refused_connections(void **state)
 {
     (void)state;
     for (int i = 0; i < 12; i++) {
@@ -750,7 +751,7 @@ static void a_path_that_cannot_be_made_is_tried_again_until_it_can(void **state)
     subject_destroy(owner);
 }
 
-static void who_only_looks_waits_until_somebody_makes_the_path(void **state)
+static void a_client_that_only_reads_waits_until_another_creates_the_path(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -775,22 +776,23 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_session_makes_its_path_and_answers_questions),
         cmocka_unit_test(a_server_that_comes_back_in_time_finds_the_same_session),
-        cmocka_unit_test(each_disconnect_has_the_whole_timeout_before_it),
-        cmocka_unit_test(what_may_have_been_done_is_told_from_what_was_refused),
+        cmocka_unit_test(each_disconnect_starts_the_session_timer_again),
+        cmocka_unit_test(unknown_outcomes_are_distinguished_from_refusals),
         cmocka_unit_test(questions_of_a_lost_connection_are_answered_as_lost),
-        cmocka_unit_test(a_session_out_of_touch_for_its_timeout_is_given_up_here),
+        cmocka_unit_test(
+            the_client_ends_a_session_that_is_disconnected_for_its_whole_timeout),
         cmocka_unit_test(a_session_that_the_server_ends_is_followed_by_another),
-        cmocka_unit_test(a_session_that_ends_below_a_writer_is_only_an_unknown_answer),
+        cmocka_unit_test(a_session_that_ends_during_writes_only_causes_unknown_outcomes),
         cmocka_unit_test(a_restarted_session_tells_its_end_and_comes_back),
-        cmocka_unit_test(servers_that_are_down_are_waited_for_without_work),
+        cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),
         cmocka_unit_test(a_server_that_never_answers_is_looked_up_anew),
         cmocka_unit_test(closed_while_it_opens),
         cmocka_unit_test(closed_while_no_name_is_found),
         cmocka_unit_test(closed_while_questions_are_open),
         cmocka_unit_test(closed_with_answers_under_way),
         cmocka_unit_test(a_protected_path_is_readable_for_all_and_writable_for_its_owner),
-        cmocka_unit_test(credentials_are_told_after_servers_that_refuse),
-        cmocka_unit_test(who_only_looks_waits_until_somebody_makes_the_path),
+        cmocka_unit_test(credentials_are_still_sent_after_refused_connections),
+        cmocka_unit_test(a_client_that_only_reads_waits_until_another_creates_the_path),
         cmocka_unit_test(a_path_that_cannot_be_made_is_tried_again_until_it_can),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

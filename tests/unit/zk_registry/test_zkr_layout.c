@@ -140,7 +140,7 @@ static void foreign_entry_is_refused(void **state)
     assert_int_equal(parse_entry("C1 5 a-1-0\0x", 12, &ref), MU_E_CORRUPT);
 }
 
-static void fence_is_two_numbers_or_nobody(void **state)
+static void fence_node_has_two_numbers_or_is_empty(void **state)
 {
     (void)state;
     struct zkr_fence f = {9, 9};
@@ -160,7 +160,7 @@ static void fence_is_two_numbers_or_nobody(void **state)
     assert_true(f.epoch == 0 && f.takeover_id == 0);
 }
 
-static void last_is_a_number_or_none(void **state)
+static void node_named_last_has_a_number_or_is_empty(void **state)
 {
     (void)state;
     uint64_t number = 9;
@@ -252,11 +252,11 @@ int main(void)
         cmocka_unit_test(keys_are_spread_over_the_buckets),
         cmocka_unit_test(entry_is_a_value_or_names_its_pieces),
         cmocka_unit_test(foreign_entry_is_refused),
-        cmocka_unit_test(fence_is_two_numbers_or_nobody),
+        cmocka_unit_test(fence_node_has_two_numbers_or_is_empty),
         cmocka_unit_test(the_mark_of_a_series_reads_as_an_epoch_above_all),
         cmocka_unit_test(a_series_comes_back_and_a_cut_one_is_refused),
         cmocka_unit_test(a_series_node_names_its_writer_and_its_chunks),
-        cmocka_unit_test(last_is_a_number_or_none),
+        cmocka_unit_test(node_named_last_has_a_number_or_is_empty),
     };
     return cmocka_run_group_tests_name("zkr_layout", tests, NULL, NULL);
 }

@@ -161,7 +161,7 @@ STEPS(answer_lost_with_the_session_and_the_next_server_is_behind,
       true,
       true,
       0)
-STEPS(request_comes_at_once_but_late, WORLD_CUT_LATE, false, false, 0)
+STEPS(late_request_comes_before_all_others, WORLD_CUT_LATE, false, false, 0)
 STEPS(request_comes_one_later, WORLD_CUT_LATE, false, false, 1)
 STEPS(request_comes_four_later, WORLD_CUT_LATE, false, false, 4)
 STEPS(request_of_an_ended_session_comes_one_later, WORLD_CUT_LATE, true, false, 1)
@@ -255,7 +255,7 @@ int main(void)
         cmocka_unit_test(answer_lost_and_the_next_server_is_behind),
         cmocka_unit_test(answer_lost_with_the_session),
         cmocka_unit_test(answer_lost_with_the_session_and_the_next_server_is_behind),
-        cmocka_unit_test(request_comes_at_once_but_late),
+        cmocka_unit_test(late_request_comes_before_all_others),
         cmocka_unit_test(request_comes_one_later),
         cmocka_unit_test(request_comes_four_later),
         cmocka_unit_test(request_of_an_ended_session_comes_one_later),

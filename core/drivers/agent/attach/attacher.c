@@ -77,7 +77,8 @@ static void finish(void *arg)
     forget_order(o);
 }
 
-/* Answer in a later loop iteration, because the machine may be in a step. */
+/* Answer in a later loop iteration, because the agent's state machine may still be
+ * handling the event that caused this order. */
 static void finish_later(struct order *o)
 {
     (void)o->of->cfg.host->timer_start(o->of->cfg.host, 0, finish, o);
@@ -154,8 +155,8 @@ static void on_ended(void *arg, const struct program_result *r)
 
 /* Create the mount point, and fail if something is already mounted there. This can happen
  * if the agent's journal was deleted, so that the agent has no record of attached
- * volumes. A second mount would destroy the file system. The machine orders a DETACH
- * after this error. */
+ * volumes. A second mount would destroy the file system. The agent's state machine orders
+ * a DETACH after this error. */
 static int prepare_mount_point(struct order *o, struct mu_error *err)
 {
     bool is_used = false;

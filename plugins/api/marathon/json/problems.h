@@ -49,8 +49,8 @@ void mrt_problem_add(struct mrt_problems *p,
                      const char *fmt,
                      ...) MU_PRINTF(4, 5);
 bool mrt_problems_any(const struct mrt_problems *p);
-/* Return true if a problem of the phase MRT_SHAPE was added, however many problems came
- * before it. Required members of the decoded definition may then be NULL. */
+/* Return true if a problem of the phase MRT_SHAPE was added, even if the list was full at
+ * that time. Required members of the decoded definition may then be NULL. */
 bool mrt_problems_shape(const struct mrt_problems *p);
 /* Write {"message":...,"details":[{"path":...,"errors":[...]}]}. Problems with the same
  * path are grouped, in the order in which they were found. */

@@ -25,8 +25,8 @@ enum {
     /* How long the machine waits until a killed program ends, or until an unreachable
      * engine answers again. */
     END_WAIT_MS = 5000,
-    /* How long the machine waits for the program's end after the signal was sent, or
-     * after sending has failed. */
+    /* Once the signal was sent, or sending has failed, the rest of the wait for the
+     * program's end (END_WAIT_MS) is cut to this time. */
     SETTLED_WAIT_MS = 1000,
     /* How long the machine waits for the program's end when the agent stops. The time is
      * short, because the agent cannot exit before this wait is over. */

@@ -100,8 +100,8 @@ static void forget(struct nat_container *c)
     bool is_orphan = c->machine.is_orphan;
     nat_images_release(n->images, &c->id);
     if (c->network != NULL) {
-        /* The network is usually gone by now. It is left only if no process was started
-         * in the container, or if the container's processes cannot be killed. */
+        /* The network is usually gone by now. It still exists only if no process was
+         * started in the container, or if the container's processes cannot be killed. */
         (void)nat_network_leave(c->network, NULL, NULL);
     }
     /* A worker may still be starting the supervisor. */

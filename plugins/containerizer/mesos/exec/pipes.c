@@ -10,8 +10,9 @@
 /* Read at most this much in one loop iteration, so that a program with much output does
  * not block the agent. */
 #define TURN_BYTES (64u << 10)
-/* Read at most this much after the program's end. A pipe holds less, unless a process
- * outside of the container still writes to it. */
+/* Read at most this much after the program's end. A pipe holds less than this, so the
+ * limit is reached only if a process outside of the container still writes to the
+ * pipe. */
 #define REST_BYTES (2u << 20)
 
 static void on_closed(uv_handle_t *handle)

@@ -320,7 +320,9 @@ int nat_shelf_add(const struct nat_shelf *shelf,
         rc = fail("make", path, err);
     } else if (check_parts(path, NULL) == -ENOENT) {
         /* A part of the old copy was deleted, so files in its rootfs/ may be missing,
-         * too. But a running container must not lose the files that it has mounted. */
+         * too. So replace the whole copy. But if a container uses the image, restore only
+         * the missing parts, because the container must not lose the files that it has
+         * mounted. */
         rc = is_used ? restore_parts(dir, path, err) : replace(dir, path, err);
     }
     /* In the remaining case, another pull has added a complete copy, which stays. */

@@ -513,7 +513,8 @@ void nat_networks_destroy(struct nat_networks *s)
     }
     while (s->list != NULL) {
         struct nat_network *next = s->list->next;
-        /* The containers are gone, so the callbacks only free their memory. */
+        /* The structs of the waiting containers are already freed, so each callback only
+         * frees its own argument. */
         answer_leaves(s->list);
         network_free(s->list);
         s->list = next;

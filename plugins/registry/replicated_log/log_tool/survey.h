@@ -6,7 +6,8 @@
 #include "../paxos/paxos.h"
 
 struct rlog_survey {
-    /* A replica that has replayed all records before the first bad record. */
+    /* A replica that has replayed all records before the first bad record. It has also
+     * replayed the bad record if that record is only misplaced. */
     struct paxos *machine;
     uint64_t records;
     /* The id of the replica. 0: no record contains it. */

@@ -24,8 +24,7 @@ export interface Difference {
   after: string;
 }
 
-/* The containers of a pod as an object, so that only the containers that differ are
- * shown. */
+/* Turn a pod's list of containers into an object whose keys are the containers' names. Then compare() shows only the containers that differ. */
 function byName(value: Json): Json {
   const hasNames = Array.isArray(value) && value.length > 0 && value.every((one) => isObject(one) && typeof one.name === "string" && isObject(one.resources));
   return hasNames ? Object.fromEntries((value as { name: string }[]).map(({ name, ...rest }) => [name, rest])) : value;

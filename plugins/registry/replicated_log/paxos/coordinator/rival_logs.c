@@ -50,8 +50,9 @@ static size_t count_heard(const struct paxos *p, bool *is_asked)
 
 /* The operator restarts the masters with the new --quorum one after the other. The master
  * with the log that the operator wants to keep may be restarting, and that restart may
- * have caused this election. So the wait for silent masters begins with the election
- * (co.since_ms), not with the start of this master. */
+ * have caused this election. So this master waits up to PAXOS_AWAY_MS for masters that
+ * have not reported their log. This time counts from the election (co.since_ms), not from
+ * the start of this master. */
 bool rival_logs_allow_leading(struct paxos *p)
 {
     bool is_asked;
