@@ -1,5 +1,5 @@
 /* Draws only the rows of a long list that are on the screen. */
-import { type RefObject, useCallback, useEffect, useLayoutEffect, useState } from "react";
+import { type RefObject, useCallback, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { afterFrame } from "../frame";
 
 export interface Part {
@@ -33,12 +33,18 @@ export function usePart(ref: RefObject<HTMLElement>, heights: readonly number[])
   /* The first frame shows only what fits on the screen, so that it appears quickly. */
   const [spare, setSpare] = useState(0);
   const [view, setView] = useState(() => ({ from: 0, to: window.innerHeight }));
+  /* The newest range that was passed to setView(). The check below must not be an updater
+   * function of setView(): while the update of a scroll event waits, React runs later
+   * updaters again in each render, and each new object would cause one more render. */
+  const requested = useRef(view);
   const look = useCallback(() => {
     const top = ref.current?.getBoundingClientRect().top ?? 0;
     const from = Math.max(0, -top);
     const to = window.innerHeight - top;
+    if (requested.current.from <= from && requested.current.to >= to) return;
     /* The range grows by STEP on both sides, so that most scroll events need no drawing. */
-    setView((old) => (old.from <= from && old.to >= to ? old : { from: from - STEP, to: to + STEP }));
+    requested.current = { from: from - STEP, to: to + STEP };
+    setView(requested.current);
   }, [ref]);
   useLayoutEffect(look);
   useEffect(() => afterFrame(() => setSpare(SPARE)), []);
