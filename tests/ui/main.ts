@@ -154,7 +154,24 @@ const tests: Tests<Cluster> = [
     const first = page.getByRole("row", { name: /app-0/ });
     await first.locator("time").hover();
     assert.match((await first.locator("time").getAttribute("title")) ?? "", /\d:\d\d:\d\d/);
-    await cluster.ask("DELETE", "/v2/groups/many?force=true");
+  }],
+
+  ["the list of apps can be changed while it scrolls", async ({ cluster, page }) => {
+    try {
+      await page.goto(`${cluster.url}/ui/apps?group=/many`);
+      await page.getByRole("link", { name: "app-0", exact: true }).waitFor();
+      /* React handles a click at once, and a scroll event later. Send both in one go, so
+       * that the click's update overtakes the update of the scroll event. */
+      await page.locator("button.fold").evaluate((fold: HTMLElement) => {
+        scrollTo(0, document.body.scrollHeight);
+        dispatchEvent(new Event("scroll"));
+        fold.click();
+        fold.click();
+      });
+      await page.getByRole("link", { name: "app-119" }).waitFor();
+    } finally {
+      await cluster.ask("DELETE", "/v2/groups/many?force=true");
+    }
   }],
 
   ["the search finds an app, and the URL keeps the search text after a reload", async ({ cluster, page }) => {
@@ -295,12 +312,20 @@ const tests: Tests<Cluster> = [
     await log.evaluate((element) => element.scrollTo(0, 0));
     await log.getByText("Earlier output is not shown").waitFor();
     /* Imitate an agent that has deleted old output. Such an agent answers from a later
-     * offset than the page asked for. */
-    await page.route(/\/output\?.*offset=/, (route) => route.fulfill({ headers: { "Muster-Offset": "100000" }, body: "later\n" }), { times: 1 });
-    await page.getByRole("button", { name: "Follow", exact: true }).click();
-    await log.getByText("later").waitFor();
-    assert.deepEqual((await rows.allTextContents()).slice(-3), ["half", "Output is missing here. The host deleted it before the page could read it.", "later"]);
-    await cluster.ask("DELETE", "/v2/apps/counter?force=true");
+     * offset than the page asked for. Answer all further requests too, because the real
+     * agent would start again from the first line. */
+    await page.route(/\/output\?.*offset=/, (route) => {
+      const asked = Number(new URL(route.request().url()).searchParams.get("offset"));
+      return route.fulfill({ headers: { "Muster-Offset": String(Math.max(asked, 100_000)) }, body: asked < 100_000 ? "later\n" : "" });
+    });
+    try {
+      await page.getByRole("button", { name: "Follow", exact: true }).click();
+      await log.getByText("later").waitFor();
+      assert.deepEqual((await rows.allTextContents()).slice(-3), ["half", "Output is missing here. The host deleted it before the page could read it.", "later"]);
+    } finally {
+      await page.unrouteAll({ behavior: "ignoreErrors" });
+      await cluster.ask("DELETE", "/v2/apps/counter?force=true");
+    }
   }],
 
   ["the picture of many hosts says what its squares show", async ({ cluster, page }) => {
@@ -333,9 +358,7 @@ const tests: Tests<Cluster> = [
       assert.equal(page.url(), `${url}/ui/apps/shop/clock`);
       await page.reload();
       await page.getByRole("log").getByText("good morning").waitFor();
-      const shell = page.waitForEvent("websocket", (socket) => socket.url().includes("/ui/exec/"));
-      await page.getByRole("tab", { name: "Terminal" }).click();
-      await (await shell).waitForEvent("framereceived");
+      await useTerminal(page);
     } finally {
       await page.goto("about:blank");
       proxy.end();
