@@ -131,7 +131,8 @@ static int check_deployments(const struct scheduler *s, struct mu_error *err)
         if (d->state != DEPLOYMENT_RUNNING) {
             continue;
         }
-        if (!waits(s, d) && !d->is_being_cancelled) {
+        bool waits_for_registry = d->is_being_cancelled || d->trim == TRIM_STORING;
+        if (!waits(s, d) && !waits_for_registry) {
             return mu_fail(err, MU_E_INVALID, "deployment %s waits for nothing", d->id.s);
         }
         for (size_t i = 0; i < d->change_count; i++) {

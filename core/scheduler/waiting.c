@@ -268,7 +268,7 @@ void waiting_put_deployment(const struct scheduler *s,
                             uint64_t now_ms,
                             struct mu_buf *out)
 {
-    if (d->state == DEPLOYMENT_ENDING || d->current == 0) {
+    if (d->state == DEPLOYMENT_ENDING || d->trim == TRIM_STORING || d->current == 0) {
         (void)mu_buf_puts(out, "the registry");
         if (store_slow_ms(s, now_ms) > 0) {
             store_explain(s, out);

@@ -14,6 +14,9 @@ struct change_state {
     size_t step;
     uint32_t kind; /* enum mu_action_kind */
 };
+/* Before a deployment gives up the volumes of deleted apps, it trims its record: only the
+ * deletions stay in the record. steps.c explains why. */
+enum deployment_trim { TRIM_NONE, TRIM_STORING, TRIM_STORED };
 struct deployment {
     struct mu_uuid id;
     int64_t version_ms;
@@ -25,6 +28,7 @@ struct deployment {
     /* The number of the current step, beginning with 1. 0: no step has begun. */
     size_t current;
     uint32_t state; /* enum deployment_state */
+    uint32_t trim;  /* enum deployment_trim */
     /* The registry is storing a command that cancels the deployment. */
     bool is_being_cancelled;
     /* A kill left fewer healthy instances than the app demands. This must never happen,

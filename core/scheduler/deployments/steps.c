@@ -217,9 +217,35 @@ static bool has_doomed_volumes(const struct scheduler *s, const struct deploymen
     return has;
 }
 
+/* Return true if d must trim its record before it gives up the volumes of deleted apps.
+ *
+ * The homes that d gives up and the end of d may need several commits. If the leader dies
+ * between these commits, the next leader finds the record of d, but some volumes are lost
+ * already. That leader must not accept an undo of d. If the record only has deletions,
+ * whose tasks have all ended, a leader ends d before it runs any command. With other
+ * changes, d would keep running, for example until the agents have reported its tasks. */
+static bool needs_trim(const struct scheduler *s, const struct deployment *d)
+{
+    bool keeps_an_app = false;
+    for (size_t i = 0; i < d->change_count; i++) {
+        keeps_an_app = keeps_an_app || d->changes[i].to != NULL;
+    }
+    return d->trim == TRIM_NONE && keeps_an_app && has_doomed_volumes(s, d);
+}
+
+void deployment_trimmed(struct scheduler *s, const struct mu_uuid *id)
+{
+    struct deployment *d = deployment_get(s, id->s);
+    /* A user may have cancelled the deployment during the commit. */
+    if (d != NULL) {
+        d->trim = TRIM_STORED;
+        deployment_mark_dirty(s, d);
+    }
+}
+
 void deployment_advance(struct scheduler *s, struct deployment *d)
 {
-    if (d->state != DEPLOYMENT_RUNNING) {
+    if (d->state != DEPLOYMENT_RUNNING || d->trim == TRIM_STORING) {
         return;
     }
     /* The registry may already have stored a command that restores the deleted app. So
@@ -227,7 +253,8 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
     if (d->is_being_cancelled && has_doomed_volumes(s, d)) {
         return;
     }
-    if (d->current > 0) {
+    /* A deployment with a trimmed record has left its last step already. */
+    if (d->current > 0 && d->trim == TRIM_NONE) {
         if (!step_is_done(s, d)) {
             return;
         }
@@ -235,6 +262,11 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
     }
     if (d->current < d->plan.step_count) {
         enter_step(s, d);
+        return;
+    }
+    if (needs_trim(s, d)) {
+        d->trim = TRIM_STORING;
+        store_deployment_trim(s, &d->id);
         return;
     }
     emit_log(s, MU_INFO, "deployment done: deployment=%s", d->id.s);

@@ -15,5 +15,7 @@ void deployment_advance(struct scheduler *s, struct deployment *d);
 void deployment_cancel(struct scheduler *s, struct deployment *d, const char *reason);
 /* The registry has removed the record of a finished deployment. */
 void deployment_ended(struct scheduler *s, const struct mu_uuid *id);
+/* The registry has stored the trimmed record of the deployment (deployments.h). */
+void deployment_trimmed(struct scheduler *s, const struct mu_uuid *id);
 
 #endif

@@ -37,6 +37,10 @@ static void home_stored(struct scheduler *s, const struct store_item *i)
 
 static void item_done(struct scheduler *s, const struct store_item *i)
 {
+    if (i->kind == STORE_DEPLOYMENT_TRIM) {
+        deployment_trimmed(s, &i->uuid);
+        return;
+    }
     if (i->kind == STORE_DEPLOYMENT_END) {
         deployment_ended(s, &i->uuid);
         return;

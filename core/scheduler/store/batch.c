@@ -78,6 +78,11 @@ void store_home(struct scheduler *s, const struct sched_home *h)
     i->gives_up = h->state == HOME_GIVEN_UP;
 }
 
+void store_deployment_trim(struct scheduler *s, const struct mu_uuid *id)
+{
+    add(&s->store.batch, STORE_DEPLOYMENT_TRIM)->uuid = *id;
+}
+
 void store_deployment_end(struct scheduler *s, const struct mu_uuid *id)
 {
     add(&s->store.batch, STORE_DEPLOYMENT_END)->uuid = *id;

@@ -18,6 +18,7 @@ struct scheduler;
 enum store_item_kind {
     STORE_TASK = 1,
     STORE_FAILURE,
+    STORE_DEPLOYMENT_TRIM,
     STORE_DEPLOYMENT_END,
     STORE_FRAMEWORK,
     STORE_VERSION_REMOVAL,
@@ -53,6 +54,7 @@ void store_task_update(struct scheduler *s,
                        const struct mu_task_status *st);
 void store_failure(struct scheduler *s, const char *app_id);
 void store_delay(struct scheduler *s, const char *app_id);
+void store_deployment_trim(struct scheduler *s, const struct mu_uuid *id);
 void store_deployment_end(struct scheduler *s, const struct mu_uuid *id);
 void store_framework(struct scheduler *s);
 void store_home(struct scheduler *s, const struct sched_home *h);

@@ -30,6 +30,22 @@
 #define SLOW_MS 5000u
 #define TELL_MS 60000u
 
+static void record_deployment_item(const struct scheduler *s,
+                                   const struct store_item *i,
+                                   struct record_list *out)
+{
+    const struct deployment *d = deployment_get(s, i->uuid.s);
+    /* Only the id is left if a user has cancelled the deployment, or if load.c has
+     * dropped it. */
+    if (d == NULL) {
+        record_deployment_removal(out, &i->uuid);
+    } else if (i->kind == STORE_DEPLOYMENT_TRIM) {
+        record_trimmed_deployment(out, d);
+    } else {
+        deployment_record_end(s, out, d);
+    }
+}
+
 static void
 record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
 {
@@ -65,16 +81,10 @@ record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
         }
         return;
     }
-    case STORE_DEPLOYMENT_END: {
-        const struct deployment *d = deployment_get(s, i->uuid.s);
-        /* load.c frees a deployment that it drops, so only the id may be left. */
-        if (d != NULL) {
-            deployment_record_end(s, out, d);
-        } else {
-            record_deployment_removal(out, &i->uuid);
-        }
+    case STORE_DEPLOYMENT_TRIM:
+    case STORE_DEPLOYMENT_END:
+        record_deployment_item(s, i, out);
         return;
-    }
     case STORE_VERSION_REMOVAL: {
         struct mu_app *stub = mu_app_create(); /* only has what the record's key needs */
         stub->id = mu_xstrdup(i->app_id);
@@ -157,11 +167,20 @@ void store_commit_launch(struct scheduler *s,
 }
 
 /* Could a batch overwrite one of these records? */
-static bool may_be_overwritten(const struct record_list *records)
+static bool may_be_overwritten(const struct scheduler *s,
+                               const struct record_list *records)
 {
     for (size_t i = 0; i < records->count; i++) {
         uint32_t kind = records->v[i].kind;
         if (kind == SCHED_REC_TASK || kind == SCHED_REC_HOME || kind == SCHED_REC_DELAY) {
+            return true;
+        }
+        /* The trimmed record would bring back a deployment that the command cancels. */
+        const struct deployment *d =
+            kind == SCHED_REC_DEPLOYMENT
+                ? deployment_get(s, records->v[i].deployment->id.s)
+                : NULL;
+        if (d != NULL && d->trim == TRIM_STORING) {
             return true;
         }
     }
@@ -173,7 +192,7 @@ void store_commit_proposal(struct scheduler *s,
                            struct record_list *records)
 {
     MU_PRE(s->store.batch_waits_for == NULL); /* commands run one after the other */
-    if (!may_be_overwritten(records)) {
+    if (!may_be_overwritten(s, records)) {
         commit(s, records)->proposal = p;
         return;
     }

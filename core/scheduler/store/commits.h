@@ -7,7 +7,8 @@
  * The batch builds its records from memory, and a command changes memory only when the
  * registry has stored the command. A batch that is sent in between could overwrite a
  * record of the command with the old state. So the batch waits for the answer to a
- * command that writes the record of a task, a home or a launch delay.
+ * command that writes the record of a task, a home or a launch delay. The batch also
+ * waits for a command that cancels a deployment whose record is being trimmed.
  *
  * A registry limits the size of a commit, so a large batch is sent in parts. Each part is
  * sent only when the previous part is durable, because an item may depend on earlier

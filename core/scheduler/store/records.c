@@ -75,27 +75,40 @@ void record_task_removal(struct record_list *l, const struct mu_task_id *id)
     add(l, SCHED_REC_TASK, true)->task = r;
 }
 
-void record_deployment(struct record_list *l, const struct deployment *d)
+static struct scheduler_deployment_record *
+add_deployment(struct record_list *l, const struct deployment *d, bool has_only_deletions)
 {
     struct scheduler_deployment_record *r = MU_NEW(struct scheduler_deployment_record);
     r->id = d->id;
     r->version_ms = d->version_ms;
-    r->change_count = d->change_count;
     r->changes = mu_xcalloc(d->change_count, sizeof(*r->changes));
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
+        if (has_only_deletions && c->to != NULL) {
+            continue;
+        }
         /* Store only the versions, because the definitions have their own records. With
          * the definitions, a deployment that changes thousands of apps would not fit into
          * one value of the registry. */
-        r->changes[i] = (struct scheduler_change){
+        r->changes[r->change_count++] = (struct scheduler_change){
             .from_ms = c->from != NULL ? c->from->version_ms : 0,
             .to_ms = c->to != NULL ? c->to->version_ms : 0,
             .app_id = mu_xstrdup(c->app_id),
             .restart = c->restart,
         };
     }
-    mu_strings_copy(&r->victims, &d->victims);
     add(l, SCHED_REC_DEPLOYMENT, false)->deployment = r;
+    return r;
+}
+
+void record_deployment(struct record_list *l, const struct deployment *d)
+{
+    mu_strings_copy(&add_deployment(l, d, false)->victims, &d->victims);
+}
+
+void record_trimmed_deployment(struct record_list *l, const struct deployment *d)
+{
+    (void)add_deployment(l, d, true);
 }
 
 void record_deployment_removal(struct record_list *l, const struct mu_uuid *id)

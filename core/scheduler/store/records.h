@@ -19,6 +19,8 @@ void record_version(struct record_list *l, const struct mu_app *app, bool remove
 void record_task(struct record_list *l, const struct sched_task *t);
 void record_task_removal(struct record_list *l, const struct mu_task_id *id);
 void record_deployment(struct record_list *l, const struct deployment *d);
+/* The record of d with only the changes that delete an app. */
+void record_trimmed_deployment(struct record_list *l, const struct deployment *d);
 void record_deployment_removal(struct record_list *l, const struct mu_uuid *id);
 void record_failure(struct record_list *l, const struct scheduler_failure_record *f);
 void record_failure_removal(struct record_list *l, const char *app_id);

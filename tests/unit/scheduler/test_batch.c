@@ -141,6 +141,106 @@ static void a_repeated_end_of_a_task_is_stored_and_acknowledged_once(void **stat
     world_close(&w);
 }
 
+/* Begin one deployment that deletes "/db" and starts "/web". Returns when the deployment
+ * only waits for the task of "/web" to run. */
+static void begin_to_replace_db(struct world *w)
+{
+    world_open(w);
+    struct mu_app *db = resident_app(HOMES);
+    db->disks[0].size_milli = 1000;
+    put_ok(w, db);
+    const struct mu_app *web = make_app("/web", 1);
+    const char *gone = "/db";
+    const struct mu_command_request put = {.struct_size = sizeof(put),
+                                           .type = MU_CMD_APPS_PUT,
+                                           .apps = &web,
+                                           .app_count = 1,
+                                           .ids = &gone,
+                                           .id_count = 1};
+    w->auto_run = false;
+    uint64_t c = world_command(w, &put);
+    mu_app_unref(web);
+    world_advance(w, 5000);
+    assert_ok(w, c);
+    assert_int_equal(fake_count(w, "/db", false, NULL), 0);
+    assert_true(view_deployment(w).found);
+    w->auto_run = true;
+}
+
+/* Let the deployment end. The registry answers `answers` commits, and the commit with the
+ * number `failing` fails. Then a user tries to undo the deployment, before or after a
+ * failover. Returns true if the registry had stored the end of the deployment by then. */
+static bool undo_near_the_end(size_t answers, size_t failing, bool is_after_failover)
+{
+    struct world w;
+    begin_to_replace_db(&w);
+    struct deployment_view d = view_deployment(&w);
+    w.commit_records_max = FEW_RECORDS;
+    w.hold_commits = true;
+    fake_update(&w, fake_nth(&w, "/web", 0), MU_TASK_RUNNING);
+    world_run(&w);
+    for (size_t i = 0; i < answers; i++) {
+        if (w.commits.count == 0) {
+            world_advance(&w, SCHED_STORE_RETRY_MS);
+        }
+        if (w.commits.count > 0) {
+            world_commit_one(&w, i == failing ? -EIO : 0);
+        }
+    }
+    bool has_ended = world_records(&w, "deployments/") == 0;
+    w.commit_records_max = 0;
+    if (is_after_failover) {
+        world_crash(&w);
+    }
+    uint64_t undo = world_ids(&w, MU_CMD_DEPLOYMENT_STOP, d.id, false, false);
+    world_advance(&w, SCHED_STORE_RETRY_MS); /* a failed commit is due again */
+    w.hold_commits = false;
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(world_records(&w, "deployments/"), 0);
+    bool is_undone = world_reply(&w, undo)->status == 0;
+    mu_omap_foreach (e, &w.records) {
+        const struct scheduler_record *r = e->value;
+        if (r->kind == SCHED_REC_HOME) {
+            assert_int_equal(r->home->is_given_up, !is_undone);
+        }
+    }
+    assert_int_equal(count_volumes(&w), is_undone ? HOMES : 0);
+    assert_int_equal(fake_count(&w, "/web", true, NULL), is_undone ? 0 : 1);
+    world_close(&w);
+    return has_ended;
+}
+
+static void a_new_leader_accepts_an_undo_only_while_all_volumes_exist(void **state)
+{
+    (void)state;
+    for (size_t answers = 0; !undo_near_the_end(answers, SIZE_MAX, true); answers++) {
+        assert_true(answers < 100);
+    }
+}
+
+static void an_undo_keeps_the_volumes_if_a_commit_near_the_end_fails(void **state)
+{
+    (void)state;
+    for (size_t failing = 0; failing < 3; failing++) {
+        for (size_t answers = failing; answers < failing + 4; answers++) {
+            (void)undo_near_the_end(answers, failing, false);
+            (void)undo_near_the_end(answers, failing, true);
+        }
+    }
+}
+
+static void a_deployment_that_trims_its_record_waits_for_the_registry(void **state)
+{
+    (void)state;
+    struct world w;
+    begin_to_replace_db(&w);
+    w.hold_commits = true;
+    fake_update(&w, fake_nth(&w, "/web", 0), MU_TASK_RUNNING);
+    world_settle(&w);
+    assert_string_equal(view_deployment(&w).waiting_for, "the registry");
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +249,9 @@ int main(void)
         cmocka_unit_test(a_kill_of_too_many_tasks_is_refused_and_kills_none),
         cmocka_unit_test(homes_are_given_up_before_the_deployment_ends_if_any_part_fails),
         cmocka_unit_test(a_repeated_end_of_a_task_is_stored_and_acknowledged_once),
+        cmocka_unit_test(a_new_leader_accepts_an_undo_only_while_all_volumes_exist),
+        cmocka_unit_test(an_undo_keeps_the_volumes_if_a_commit_near_the_end_fails),
+        cmocka_unit_test(a_deployment_that_trims_its_record_waits_for_the_registry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
