@@ -112,7 +112,7 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
     /* The record that a wipe writes has is_given_up, but not is_kept. */
     h->is_wanted = !r->is_kept && !r->is_given_up;
-    h->has_data = r->has_data;
+    h->has_data = h->is_data_stored = r->has_data;
     h->may_clear = r->is_given_up;
     h->state = r->is_given_up ? HOME_GIVEN_UP : r->has_data ? HOME_MADE : HOME_ASKED;
     /* The app may be deleted already, but its volumes must still be destroyed. */

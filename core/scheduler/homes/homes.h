@@ -40,6 +40,7 @@ struct sched_home {
     bool is_wanted;
     /* A task may have written data there. Without data, the home can be replaced. */
     bool has_data;
+    bool is_data_stored;     /* the registry is known to have has_data */
     struct sched_task *task; /* the task that uses this home; NULL: none */
     /* Monotonic time of the last request to the master about this home. The request was
      * to make the home, to clear it, or to list the tasks that may use it. */

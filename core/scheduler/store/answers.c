@@ -29,6 +29,9 @@
 static void home_stored(struct scheduler *s, const struct store_item *i)
 {
     struct sched_home *h = home_get(s, i->app_id);
+    if (i->has_data && h != NULL) {
+        h->is_data_stored = true;
+    }
     if (i->gives_up && h != NULL && !h->may_clear) {
         h->may_clear = true;
         s->demand.new_work = true; /* the volumes may be in offers that were declined */

@@ -75,6 +75,7 @@ void store_home(struct scheduler *s, const struct sched_home *h)
     struct store_item *i = add(&s->store.batch, STORE_HOME);
     i->app_id = mu_xstrdup(h->key);
     i->uuid = h->id;
+    i->has_data = h->has_data;
     i->gives_up = h->state == HOME_GIVEN_UP;
 }
 

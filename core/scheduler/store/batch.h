@@ -31,6 +31,7 @@ struct store_item {
     bool removes;              /* TASK: the commit deletes the record */
     bool kill;                 /* TASK: send KILL when the commit is durable */
     bool gives_up;             /* HOME: the commit allows destroying the volumes */
+    bool has_data;             /* HOME: the commit stores that the home has data */
     bool acknowledge;          /* TASK: acknowledge `uuid` after the commit */
     struct mu_agent_id agent_id;
     struct mu_uuid uuid; /* of the update, the deployment or the home */

@@ -46,6 +46,21 @@ static void record_deployment_item(const struct scheduler *s,
     }
 }
 
+/* A new leader gives up a home that has neither data nor a task. So the record of a task
+ * must not be removed before the registry knows that the task's home has data. The
+ * home's own item cannot ensure this order, because its commit may have failed, and later
+ * commits do not wait for the retry. t is NULL if the task is freed already. */
+static void record_left_home(const struct scheduler *s,
+                             const struct sched_task *t,
+                             struct record_list *out)
+{
+    const struct sched_home *h =
+        t != NULL && t->left_home != NULL ? home_get(s, t->left_home) : NULL;
+    if (h != NULL && !h->is_data_stored) {
+        record_home(out, h);
+    }
+}
+
 static void
 record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
 {
@@ -58,6 +73,7 @@ record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
         if (!i->removes) {
             record_task(out, t);
         } else {
+            record_left_home(s, t, out);
             record_task_removal(out, &i->task_id);
         }
         return;

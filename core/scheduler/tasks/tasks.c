@@ -136,6 +136,7 @@ void task_free(struct scheduler *s, struct sched_task *t)
     app_mark_dirty(s, t->app);
     mu_app_unref(t->def);
     agents_remove_task(s, t);
+    free(t->left_home);
     free(t->ip);
     free(t->doing);
     free(t->ports);
@@ -239,6 +240,11 @@ void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
 {
     if (t->phase == TASK_LAUNCHED && !t->never_ran) {
         task_uses_home(s, t);
+    }
+    /* The commit that removes the task's record also stores this home (store/commits.c).
+     */
+    if (t->home != NULL && t->home->has_data && !t->home->is_data_stored) {
+        t->left_home = mu_xstrdup(t->home->key);
     }
     t->state = state;
     t->phase = mu_sm_move(&task_phase_sm, t->phase, TASK_ENDED);

@@ -37,9 +37,12 @@ struct sched_task {
     const struct sched_host *host;
     char *ip;                /* NULL: the host's address. Use task_ip() */
     struct sched_home *home; /* see homes/homes.h; NULL: no persistent volumes */
-    uint32_t state;          /* enum mu_task_state */
-    uint32_t phase;          /* enum task_phase */
-    uint32_t kill; /* enum kill_state: has the scheduler decided to kill the task? */
+    /* The key of the home that the task has left at its end. It is set only if the
+     * registry may not know yet that the home has data. */
+    char *left_home;
+    uint32_t state; /* enum mu_task_state */
+    uint32_t phase; /* enum task_phase */
+    uint32_t kill;  /* enum kill_state: has the scheduler decided to kill the task? */
     /* A user killed the task with scale=true, and the app was scaled down by one for
      * it. */
     bool is_scaled;

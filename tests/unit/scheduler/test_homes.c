@@ -342,6 +342,44 @@ static void a_task_in_a_home_counts_once_for_the_constraints(void **state)
     }
 }
 
+/* The commit that says that the home has data fails. The commit that removes the task is
+ * durable before the retry, and then the leader dies. */
+static void a_home_keeps_its_data_if_the_end_of_its_task_is_stored_first(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    w.auto_run = false;
+    put_ok(&w, resident_app(1));
+    mu_auto_free char *task = mu_xstrdup(fake_nth(&w, "/db", 0));
+    mu_auto_free char *volume = mu_xstrdup(volume_of(&w, task));
+    w.hold_commits = w.offer_nothing = w.auto_run = true;
+    fake_update(&w, task, MU_TASK_RUNNING);
+    world_run(&w);
+    while (w.commits.count > 0) {
+        world_commit_one(&w, -EIO);
+    }
+    /* The agent waits for an acknowledgement, so only the master can report the end. */
+    struct mu_task_status st = {.task_id = fake_task(&w, task)->info->id,
+                                .agent_id = w.agents[fake_task(&w, task)->agent].id,
+                                .source = MU_SOURCE_MASTER,
+                                .state = MU_TASK_GONE};
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_UPDATE);
+    mu_msg_add_status(&m, &st);
+    MU_VEC_PUSH(&w.inbox, m);
+    w.hold_commits = false;
+    world_run(&w);
+    assert_int_equal(world_records(&w, "tasks/"), 0);
+    world_crash(&w);
+    world_advance(&w, MINUTE_MS);
+    offer_again(&w);
+    world_advance(&w, 10 * MINUTE_MS);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
+    assert_string_equal(volume_of(&w, fake_nth(&w, "/db", 0)), volume);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -358,6 +396,7 @@ int main(void)
         cmocka_unit_test(a_drain_during_a_restart_names_the_minimum_health),
         cmocka_unit_test(homes_of_one_step_obey_the_constraints),
         cmocka_unit_test(a_task_in_a_home_counts_once_for_the_constraints),
+        cmocka_unit_test(a_home_keeps_its_data_if_the_end_of_its_task_is_stored_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
