@@ -33,6 +33,7 @@ void proposal_free(struct proposal *p)
     queued_command_free(p->command);
     deployment_free(p->deployment);
     mu_map_release(&p->given);
+    mu_omap_release(&p->victims);
     MU_VEC_RELEASE(&p->cancelled);
     MU_VEC_RELEASE(&p->kills);
     mu_strings_release(&p->given_up);

@@ -5,6 +5,7 @@
 #define MU_SCHEDULER_COMMANDS_PROPOSAL_H
 
 #include "base/map.h"
+#include "base/omap.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/deployments/deployments.h"
 
@@ -43,6 +44,7 @@ struct proposal {
     bool changes_tree;             /* the command may change apps or groups */
     struct deployment *deployment; /* the new one, with its changes; NULL: none */
     struct mu_map given;           /* the ids of apps that have a change; no values */
+    struct mu_omap victims;        /* deployment->victims as a set, for lookups */
     size_t change_cap;             /* capacity of deployment->changes */
     /* The running deployment that already does what the command asks for; empty: none. */
     struct mu_uuid under_way;

@@ -146,14 +146,15 @@ static void scale_down_by_one(struct scheduler *s, struct proposal *p, const cha
     mu_app_unref(to);
 }
 
-static bool is_victim(const struct deployment *d, const char *id)
+/* Add the task to the victims of the new deployment. Returns false if the task is a
+ * victim already. */
+static bool add_victim(struct proposal *p, const char *id)
 {
-    for (size_t i = 0; i < d->victims.count; i++) {
-        if (strcmp(d->victims.v[i], id) == 0) {
-            return true;
-        }
+    bool is_new = mu_omap_put(&p->victims, id, p) == NULL;
+    if (is_new) {
+        mu_strings_add(&p->deployment->victims, id);
     }
-    return false;
+    return is_new;
 }
 
 static void propose_kill_and_scale(struct scheduler *s, struct proposal *p)
@@ -161,7 +162,7 @@ static void propose_kill_and_scale(struct scheduler *s, struct proposal *p)
     for (size_t i = 0; i < p->command->ids.count; i++) {
         const char *id = p->command->ids.v[i];
         const struct sched_task *t = task_get(s, id);
-        if (!is_visible(t) || t->app->def == NULL || is_victim(p->deployment, id)) {
+        if (!is_visible(t) || t->app->def == NULL) {
             continue;
         }
         /* Clients repeat a request when they get no answer. So scale the app down only
@@ -170,8 +171,9 @@ static void propose_kill_and_scale(struct scheduler *s, struct proposal *p)
             proposal_note_under_way(s, p, t->app->id);
             continue;
         }
-        mu_strings_add(&p->deployment->victims, id);
-        scale_down_by_one(s, p, t->app->id);
+        if (add_victim(p, id)) {
+            scale_down_by_one(s, p, t->app->id);
+        }
     }
 }
 
@@ -241,8 +243,8 @@ keep_victims(struct scheduler *s, struct proposal *p, const struct sched_app *a)
     const struct mu_strings *victims = &a->deployment->victims;
     for (size_t i = 0; i < victims->count; i++) {
         const struct sched_task *t = task_get(s, victims->v[i]);
-        if (t != NULL && t->app == a && !is_victim(p->deployment, t->id)) {
-            mu_strings_add(&p->deployment->victims, t->id);
+        if (t != NULL && t->app == a) {
+            (void)add_victim(p, t->id);
         }
     }
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/map.h"
 #include "base/vec.h"
 #include "domain/app/app.h"
 #include "scheduler/apps/apps.h"
@@ -49,14 +50,16 @@ struct selection {
     size_t count, cap;
 };
 
-static bool is_listed(const struct deployment *d, const struct sched_task *t)
+/* Return the ids of the tasks that users asked the app's deployment to kill. The caller
+ * must kill those that belong to the app. A kill is never taken back, so only the first
+ * call for an app returns the ids. Later calls return an empty list. */
+static const struct mu_strings *take_victims(struct sched_app *a)
 {
-    for (size_t i = 0; d != NULL && i < d->victims.count; i++) {
-        if (strcmp(d->victims.v[i], t->id) == 0) {
-            return true;
-        }
-    }
-    return false;
+    static const struct mu_strings none;
+    struct change_state *st = &a->deployment->states[a->change];
+    bool is_first = !st->has_killed_victims;
+    st->has_killed_victims = true;
+    return is_first ? &a->deployment->victims : &none;
 }
 
 /* Return the rank of t. Lower ranks are killed first: instances that do not run, then
@@ -86,23 +89,33 @@ static void select_task(struct selection *sel, struct sched_task *t, bool listed
     MU_VEC_PUSH(sel, item);
 }
 
-/* Kill instances until only `keep` are left. Tasks that users asked to kill are always
- * killed. */
+/* Kill instances until only `keep` are left. The app's tasks in `named` are always
+ * killed. `named` may be NULL. */
 static void kill_surplus(struct scheduler *s,
                          struct sched_app *a,
                          const struct mu_app *def,
                          uint32_t keep,
-                         const struct deployment *victims_of)
+                         const struct mu_strings *named)
 {
+    struct mu_map by_id;
+    mu_map_init(&by_id, s->cfg.seed);
+    for (size_t i = 0; named != NULL && i < named->count; i++) {
+        struct sched_task *t = task_get(s, named->v[i]);
+        if (t != NULL && t->app == a) {
+            mu_map_put(&by_id, t->id, t);
+        }
+    }
     struct selection sel = {0};
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
-        bool listed = is_listed(victims_of, t);
-        if (t->is_counted && t->counted_class != CLASS_KILLING &&
-            (t->counted_class != CLASS_INACTIVE || listed)) {
+        bool listed = mu_map_get(&by_id, t->id) != NULL;
+        bool is_alive =
+            t->counted_class != CLASS_KILLING && t->counted_class != CLASS_INACTIVE;
+        if (t->is_counted && (is_alive || listed)) {
             select_task(&sel, t, listed);
         }
     }
+    mu_map_release(&by_id);
     size_t victims = selection_pick(def, sel.v, sel.count, keep);
     MU_ASSERT(victims <= sel.count);
     for (size_t i = 0; i < victims; i++) {
@@ -235,8 +248,9 @@ static void converge_scale(struct scheduler *s, struct sched_app *a, const struc
      * named. */
     bool sure = tally_both(&a->tally, CLASS_UNSURE) == 0;
     uint32_t keep = sure ? allowed(a, g) : UINT32_MAX;
-    if (tally_alive(&a->tally) > keep || a->deployment->victims.count > 0) {
-        kill_surplus(s, a, g->def, keep, a->deployment);
+    const struct mu_strings *victims = take_victims(a);
+    if (tally_alive(&a->tally) > keep || victims->count > 0) {
+        kill_surplus(s, a, g->def, keep, victims);
     }
     if (g->count == 0) {
         kill_class(s, a, 0, CLASS_INACTIVE);
@@ -326,7 +340,7 @@ static void restart_kills(struct scheduler *s, struct sched_app *a, const struct
 
 static void kill_victims(struct scheduler *s, struct sched_app *a)
 {
-    const struct mu_strings *victims = &a->deployment->victims;
+    const struct mu_strings *victims = take_victims(a);
     for (size_t i = 0; i < victims->count; i++) {
         struct sched_task *t = task_get(s, victims->v[i]);
         if (t != NULL && t->app == a) {

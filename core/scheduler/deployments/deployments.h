@@ -13,6 +13,8 @@ struct change_state {
     /* The number of the step, beginning with 1. 0: the app needs no action. */
     size_t step;
     uint32_t kind; /* enum mu_action_kind */
+    /* The scheduler has decided to kill all victims that belong to this app. */
+    bool has_killed_victims;
 };
 /* Before a deployment gives up the volumes of deleted apps, it trims its record: only the
  * deletions stay in the record. steps.c explains why. */

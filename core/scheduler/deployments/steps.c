@@ -56,7 +56,8 @@ static void index_steps(struct deployment *d)
             if (step->actions[a].kind != MU_ACTION_START) {
                 size_t i =
                     changes_find(d->changes, d->change_count, step->actions[a].app_id);
-                d->states[i] = (struct change_state){s + 1, step->actions[a].kind};
+                d->states[i] =
+                    (struct change_state){.step = s + 1, .kind = step->actions[a].kind};
             }
         }
     }
