@@ -118,6 +118,14 @@ static void mark_given_up(struct scheduler *s, const struct proposal *p, bool is
     }
 }
 
+/* Count the tasks that the command names and kills. With scale=true, these tasks are the
+ * victims of the command's deployment. */
+static size_t count_kills(const struct proposal *p)
+{
+    bool scales = p->command->type == MU_CMD_TASKS_KILL && p->command->scale;
+    return scales ? p->deployment->victims.count : p->kills.count;
+}
+
 void proposal_committed(struct scheduler *s,
                         struct proposal *p,
                         int status,
@@ -134,7 +142,7 @@ void proposal_committed(struct scheduler *s,
          * during the commit. */
         s->demand.new_work = s->demand.new_work || p->given_up.count > 0;
         /* A command is one commit, so that it is applied completely or not at all. */
-        bool has_too_many_kills = status == -E2BIG && p->kills.count > 1;
+        bool has_too_many_kills = status == -E2BIG && count_kills(p) > 1;
         mu_auto_free char *why =
             mu_xasprintf("the registry could not store the change: %s%s", text,
                          has_too_many_kills ? "; kill fewer tasks with one request" : "");

@@ -277,6 +277,27 @@ static void a_kill_with_scale_is_not_much_slower_than_a_plain_kill(void **state)
     assert_in_range(time_to_kill(3000, 500, true), 0, 5 * plain + CLOCKS_PER_SEC / 10);
 }
 
+static void a_kill_with_scale_of_too_many_tasks_says_what_to_do(void **state)
+{
+    (void)state;
+    struct world w;
+    run_small_tasks(&w, 3);
+    const char *ids[] = {fake_nth(&w, "/a", 0), fake_nth(&w, "/a", 1)};
+    const struct mu_command_request kill = {.struct_size = sizeof(kill),
+                                            .type = MU_CMD_TASKS_KILL,
+                                            .ids = ids,
+                                            .id_count = COUNT_OF(ids),
+                                            .scale = true};
+    uint64_t c = world_command(&w, &kill);
+    world_commit_one(&w, -E2BIG);
+    world_advance(&w, 10000);
+    assert_int_equal(world_reply(&w, c)->status, MU_E_LIMIT);
+    assert_non_null(strstr(world_reply(&w, c)->text, "kill fewer tasks"));
+    assert_int_equal(w.kills, 0);
+    assert_int_equal(view_app(&w, "/a").instances, 3);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,6 +310,7 @@ int main(void)
         cmocka_unit_test(an_undo_keeps_the_volumes_if_a_commit_near_the_end_fails),
         cmocka_unit_test(a_deployment_that_trims_its_record_waits_for_the_registry),
         cmocka_unit_test(a_kill_with_scale_is_not_much_slower_than_a_plain_kill),
+        cmocka_unit_test(a_kill_with_scale_of_too_many_tasks_says_what_to_do),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
