@@ -45,7 +45,7 @@ def git_id(path):
 def check_released(abi_dir):
     wrong = [name for name, known in RELEASED.items() if git_id(abi_dir / name).hex() != known]
     if wrong or sorted(RELEASED) != sorted(p.name for p in abi_dir.glob("headers_*")):
-        print(f"frozen headers are not those that were released: {wrong or 'one is missing, or has no id'}")
+        print(f"the frozen headers differ from the released headers: {wrong or 'a headers_* folder is missing, or has no entry in RELEASED'}")
         return False
     return True
 

@@ -52,7 +52,7 @@ static int make_file(const char *dir, unsigned number)
     mu_auto_free char *path = mu_xasprintf("%s/bare-%u", dir, number);
     int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0) {
-        rate_die(path, "cannot be made");
+        rate_die(path, "cannot be created");
     }
     return fd;
 }

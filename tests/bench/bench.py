@@ -50,7 +50,7 @@ def main(arguments):
         return
     one, five, fifteen = os.getloadavg()
     print(f"{os.cpu_count()} processors, load average {one:.1f} {five:.1f} {fifteen:.1f}"
-          + (" (the machine is not quiet: read the ratios, not the rates)" if five > 1 else ""), flush=True)
+          + (" (the machine is busy: compare the ratios, not the rates)" if five > 1 else ""), flush=True)
     table = meter.Table()
     for name in wanted:
         if name in BESIDE:

@@ -6,7 +6,7 @@
  * The program prints one line per figure: a word, and a number in nanoseconds.
  *
  *   pass_empty   all agents are free, and each goes to a framework
- *   pass_refused all frameworks have refused all agents, and one changes its mind
+ *   pass_refused all frameworks have refused all agents, and one revives its offers
  *   one_agent    one agent becomes free and is offered again
  *   placement    a framework launches a task on an offer and gets the rest of the agent
  */

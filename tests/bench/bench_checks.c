@@ -130,7 +130,7 @@ static void serve(struct bench *b)
     if (uv_tcp_bind(&b->server, (const struct sockaddr *)&at, 0) < 0 ||
         uv_listen((uv_stream_t *)&b->server, 4096, on_connection) < 0 ||
         uv_tcp_getsockname(&b->server, (struct sockaddr *)&at, &len) < 0) {
-        lone_master_fail("no port for the server");
+        lone_master_fail("the HTTP server cannot listen on a port");
     }
     b->server_port = ntohs(at.sin_port);
 }
@@ -192,7 +192,7 @@ static void report(const struct bench *b)
         }
     }
     if (n == 0) {
-        lone_master_fail("no attempt was seen");
+        lone_master_fail("the HTTP server got no request from a health check");
     }
     qsort(late, n, sizeof(*late), by_value);
     printf("late %.1f %.1f %.1f\n", late[n / 2], late[n * 99 / 100], late[n - 1]);
@@ -279,7 +279,7 @@ static void on_tick(uv_timer_t *timer)
         (void)uv_tcp_init(&b->loop, &r->tcp);
         if (uv_tcp_connect(&r->connect, &r->tcp, (const struct sockaddr *)&b->to,
                            on_bare_connected) < 0) {
-            lone_master_fail("no connection");
+            lone_master_fail("the bare loop cannot connect to the HTTP server");
         }
     }
     if (b->left == 0) {
@@ -311,7 +311,7 @@ static unsigned number(const char *text)
 {
     uint64_t v = 0;
     if (mu_parse_u64(text, &v, NULL) < 0 || v == 0 || v > 100000) {
-        lone_master_fail("'%s' is no number for this", text);
+        lone_master_fail("'%s' is not a number from 1 to 100000", text);
     }
     return (unsigned)v;
 }

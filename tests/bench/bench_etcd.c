@@ -72,7 +72,7 @@ static int poller;
 static void put(struct connection *c, const void *data, size_t len)
 {
     if (c->out_len + len > sizeof(c->out)) {
-        rate_die("etcd", "does not read what it is sent");
+        rate_die("etcd", "does not read the requests, so the send buffer is full");
     }
     memcpy(c->out + c->out_len, data, len);
     c->out_len += len;
@@ -162,7 +162,7 @@ static struct stream *find(struct connection *c, uint32_t id)
             return &c->streams[i];
         }
     }
-    rate_die("etcd", "answers what was not asked");
+    rate_die("etcd", "answers on a stream that has no open call");
 }
 
 static void on_frame(struct connection *c,
@@ -202,7 +202,7 @@ static void on_frame(struct connection *c,
         break;
     case FRAME_RST_STREAM:
     case FRAME_GOAWAY:
-        rate_die("etcd", "has ended a call");
+        rate_die("etcd", "has aborted a call (RST_STREAM or GOAWAY)");
     default:
         /* The data in flight is always smaller than the window, so WINDOW_UPDATE does not
          * matter. The server sends no other types. */
@@ -323,7 +323,7 @@ int main(int argc, char **argv)
     struct sockaddr_in to = {.sin_family = AF_INET,
                              .sin_port = htons((uint16_t)atoi(colon + 1))}; // NOLINT
     if (inet_pton(AF_INET, argv[1], &to.sin_addr) != 1) {
-        rate_die(argv[1], "no address");
+        rate_die(argv[1], "is not an IPv4 address");
     }
     double seconds = atof(argv[2]); // NOLINT: invalid text gives 0
     rate_limit(60 + (unsigned)(seconds * 5));

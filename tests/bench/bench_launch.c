@@ -101,7 +101,7 @@ static unsigned count_of(const char *text)
 {
     uint64_t v = 0;
     if (mu_parse_u64(text, &v, NULL) < 0 || v == 0 || v > 100000) {
-        lone_master_fail("'%s' is no count", text);
+        lone_master_fail("'%s' is not a number from 1 to 100000", text);
     }
     return (unsigned)v;
 }
@@ -119,7 +119,7 @@ int main(int argc, char **argv)
     fflush(stdout);
     uv_timer_start(&b.patience, on_patience, PATIENCE_MS, 0);
     while (b.master.link == 0) {
-        turn(&b, "an agent comes");
+        turn(&b, "an agent registers");
     }
     measure(&b, count_of(argv[1]), count_of(argv[2]), count_of(argv[3]));
     return 0; /* the end of the process closes everything */

@@ -82,7 +82,7 @@ static pid_t start_other(const char *plugin,
         _exit(0);
     }
     if (child < 0) {
-        rate_die("replica", "no process for it");
+        rate_die("replica", "fork() has failed");
     }
     return child;
 }

@@ -456,7 +456,7 @@ static void print_result(struct bench *b, bool named)
     }
     struct rusage u;
     (void)getrusage(RUSAGE_SELF, &u);
-    printf("  %-26s %8.3f s; %zu agents answered, %.0f tasks running, %.0f not heard of, "
+    printf("  %-26s %8.3f s; %zu agents answered, %.0f tasks running, %.0f unconfirmed, "
            "%zu updates; %ld MB at most\n",
            "all, on one core", (double)total / 1e9, b->answers,
            number_of("marathon.instances.running.gauge", b),

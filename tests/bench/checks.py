@@ -39,8 +39,8 @@ def run(table, quick):
     said, used, bare, memory = measure(tasks, checks, 2 if quick else 6)
     what = f"{tasks * checks} health checks of {tasks} tasks, every {INTERVAL} s"
     table.row(what, f"{used * 100:.1f} % of a core", "",
-              f"a bare loop that asks as often: {bare * 100:.1f} %, ratio {used / bare:.1f}")
+              f"a bare loop that sends as many requests: {bare * 100:.1f} %, ratio {used / bare:.1f}")
     middle, most, worst = said["late"]
     seen, expected = said["attempts"]
-    table.row("how late they come", f"99 % < {most} ms", "", f"median {middle} ms, worst {worst} ms; {seen} of {expected} attempts seen")
-    table.row("memory of that agent (RSS)", f"{memory / 1024:.1f} MB", "", "")
+    table.row("delay of the health checks", f"99 % < {most} ms", "", f"median {middle} ms, worst {worst} ms; {seen} of {expected} attempts seen")
+    table.row("memory of the agent that runs the health checks (RSS)", f"{memory / 1024:.1f} MB", "", "")

@@ -42,9 +42,9 @@ def body_like(sample, directory):
 
 def launch(body):
     status, made = cluster.docker("POST", "/containers/create", body)
-    cluster.check(status == 201, "create", status, made)
+    cluster.check(status == 201, "the engine creates a container", status, made)
     status, answer = cluster.docker("POST", f"/containers/{made['Id']}/start")
-    cluster.check(status == 204, "start", status, answer)
+    cluster.check(status == 204, "the engine starts a container", status, answer)
     return made["Id"]
 
 
@@ -78,7 +78,7 @@ def run(table, quick):
     others.append(bares[best])
     table.row(f"{COUNT} bare Engine API launches, {best} at a time", f"{statistics.median(others):.2f} s", "",
               f"runs {seconds(others)}; by parallelism " + " ".join(f"{n}:{took:.1f}" for n, took in bares.items()))
-    table.row("  as a ratio", f"{statistics.median(mine) / statistics.median(others):.2f}", "< 1.2")
+    table.row("  ratio of Muster's time to the bare launches", f"{statistics.median(mine) / statistics.median(others):.2f}", "< 1.2")
 
 
 def seconds(values):

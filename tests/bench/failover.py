@@ -43,9 +43,9 @@ def one(c, fault, count):
     back = agents_back(c, count, victims) - begin
     heal()
     c.zk.wait_serving()
-    cluster.wait(lambda: all(m.usable() for m in c.masters) and c.leader() is not None, "all masters are well", 60)
+    cluster.wait(lambda: all(m.usable() for m in c.masters) and c.leader() is not None, "all masters are usable, and a master leads", 60)
     cluster.wait(lambda: c.state(c.leader() or c.masters[0]).get("activated_slaves") == count, "all agents are back", 60)
-    cluster.wait(lambda: len([n for n in c.zk.list(c.path) if n.startswith("json.info_")]) == len(c.masters), "all stand again", 60)
+    cluster.wait(lambda: len([n for n in c.zk.list(c.path) if n.startswith("json.info_")]) == len(c.masters), "all masters are candidates again", 60)
     return write, back
 
 
@@ -117,7 +117,7 @@ def simulated(table, faults, rounds, count=200):
         addresses = ",".join(f"127.0.0.1:{m.port}" for m in c.masters)
         with subprocess.Popen([tool, f"--count={count}", f"--master={addresses}"], stdout=subprocess.DEVNULL) as agents:
             try:
-                cluster.wait(lambda: c.state(c.wait_leader()).get("activated_slaves") == count, "all register", 60)
+                cluster.wait(lambda: c.state(c.wait_leader()).get("activated_slaves") == count, "all simulated agents register", 60)
                 rows(table, c, faults, count, rounds, f", {count} agents")
             finally:
                 agents.terminate()

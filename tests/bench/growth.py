@@ -121,7 +121,7 @@ def lose_a_host(w):
         now = [task for task in w.ask("GET", "/v2/apps//on-one-host/tasks")["tasks"] if task["state"] == "TASK_RUNNING"]
         return len(now) == len(before) and not before & {task["id"] for task in now}
     cluster.wait(are_replaced, "the tasks of the lost host run elsewhere", 300, 0.2)
-    cluster.check(w.running() == tasks, "no other task has changed", w.running(), tasks)
+    cluster.check(w.running() == tasks, "the number of running tasks is the same as before the host was lost", w.running(), tasks)
     return len(before)
 
 
@@ -171,8 +171,8 @@ def start_again(w):
     tasks, before = w.running(), w.task_ids()
     w.master.kill()
     w.master.start()
-    cluster.wait(lambda: w.running() == tasks, f"{tasks} tasks run after the start", 900, 0.1)
-    cluster.check(w.task_ids() == before, "the same tasks run after the start")
+    cluster.wait(lambda: w.running() == tasks, f"{tasks} tasks run after the master's restart", 900, 0.1)
+    cluster.check(w.task_ids() == before, "the same tasks run after the master's restart")
     return tasks
 
 
@@ -182,7 +182,7 @@ STEPS = (  # the step, what it is called, the unit
     (tell_event_clients, "events for many clients", "event and client"),
     (lose_a_host, "a host dies", "lost task"),
     (upgrade_all_apps, "rolling upgrade of all apps", "task"),
-    (start_again, "start with a full registry", "task"),
+    (start_again, "restart of the master with a full registry", "task"),
 )
 
 
@@ -228,5 +228,5 @@ def run(table, quick, sizes=None):
     table.row("size of the cluster in the rows below", " / ".join(f"{size} x" for size in sizes), "",
               f"1 x: 10 agents, 10 apps with {INSTANCES} tasks each, 1 event client")
     for step, name, unit in STEPS:
-        table.row(name, " / ".join(f"{cost[step]:.0f}" for cost in costs) + " us", "all alike",
-                  f"the master's processor time for each {unit}; the last took {costs[-1][step, 'took']:.1f} s")
+        table.row(name, " / ".join(f"{cost[step]:.0f}" for cost in costs) + " us", "equal for all sizes",
+                  f"the master's processor time for each {unit}; the largest size took {costs[-1][step, 'took']:.1f} s")

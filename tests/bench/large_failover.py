@@ -70,4 +70,4 @@ def run(table, quick, agents=5000, tasks=400_000):
                         m.kill()  # a clean stop would disconnect the agents one by one
     table.row(f"failover with {tasks} tasks on {agents} agents: all back", f"{back:.1f} s", "",
               f"first write after {write:.1f} s; another client waited {wait:.1f} s at most; {elected} election(s); "
-              f"{used:.1f} s of the masters' processor time, and {theirs:.1f} s of the one program that plays all agents")
+              f"{used:.1f} s of the masters' processor time, and {theirs:.1f} s of the program that simulates all agents")

@@ -89,7 +89,7 @@ def measure_zookeeper(runs):
 def recovery(table, quick):
     count = 200_000 if quick else 1_000_000
     with tempfile.TemporaryDirectory(prefix="muster-bench-") as directory:
-        for step, what in (("write", "as written, each once"), ("overwrite", "after a rewrite")):
+        for step, what in (("write", "before any rewrite"), ("overwrite", "after a rewrite")):
             written, longest = program("bench_recovery", PLUGIN, directory, step, count)[0]
             ms, kb, size = program("bench_recovery", PLUGIN, directory, "open", count)[0]
             note = f"file {size / 1e6:.0f} MB, {size / count:.0f} bytes per entry"

@@ -62,7 +62,7 @@ static void open_host(struct log_replica *r, const char *dir, uint16_t port)
 {
     struct mu_error err;
     if (uv_loop_init(&r->loop) < 0 || (mkdir(dir, 0700) < 0 && errno != EEXIST)) {
-        rate_die(dir, "cannot be made");
+        rate_die(dir, "cannot be created");
     }
     const struct rt_host_config config = {.loop = &r->loop,
                                           .work_dir = dir,
@@ -93,7 +93,7 @@ void log_replica_open(struct log_replica *r,
     void *handle = dlopen(plugin_path, RTLD_NOW | RTLD_LOCAL);
     r->plugin = handle == NULL ? NULL : dlsym(handle, "mu_plugin");
     if (r->plugin == NULL) {
-        rate_die(plugin_path, "no plugin");
+        rate_die(plugin_path, "cannot be loaded as a plugin");
     }
     struct mu_flags *flags = make_flags(r->plugin, ports, count);
     r->ops = r->plugin->ops;
@@ -150,7 +150,7 @@ void log_replica_ports(uint16_t *ports, unsigned count)
         fds[i] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         if (bind(fds[i], (struct sockaddr *)&a, len) < 0 ||
             getsockname(fds[i], (struct sockaddr *)&a, &len) < 0) {
-            rate_die("ports", "none free");
+            rate_die("ports", "no free port was found");
         }
         ports[i] = ntohs(a.sin_port);
     }

@@ -80,7 +80,7 @@ static void on_closed(void *arg, uint64_t link)
 {
     (void)arg;
     (void)link;
-    lone_master_fail("the agent has gone");
+    lone_master_fail("the agent's connection has closed");
 }
 
 static bool
@@ -107,7 +107,7 @@ struct mu_task_info *lone_master_task(uint64_t number)
     set(t->agent_id.s, sizeof(t->agent_id.s), LONE_AGENT);
     t->name = mu_xstrdup("bench");
     if (mu_resources_parse("cpus:0.01;mem:8", "*", &t->resources, NULL) < 0) {
-        lone_master_fail("the resources are wrong");
+        lone_master_fail("the task's resources cannot be parsed");
     }
     t->command.has_value = t->command.shell = true;
     t->command.value = mu_xstrdup("exec sleep 1000");
@@ -150,7 +150,7 @@ void lone_master_open(struct lone_master *m,
     m->on_status = on_status;
     m->arg = arg;
     if (uv_loop_init(&m->loop) < 0 || rt_host_open(&config, &rt, &err) < 0) {
-        lone_master_fail("no loop");
+        lone_master_fail("the loop or the host services cannot be initialized");
     }
     struct http_server *http = http_server_create(&m->loop, NULL);
     rt_host_set_http_server(rt, http);

@@ -21,7 +21,7 @@ class Table:
 
     def __init__(self, is_part=False):
         if not is_part:
-            self.line("what", "measured", "goal", "beside it")
+            self.line("what", "measured", "goal", "note")
             self.line("-" * 57, "-" * 23, "-" * 17, "-" * 30)
 
     def line(self, *cells):
@@ -117,7 +117,7 @@ def load(pid, port, path, connections, seconds, scheme="http"):
     done = subprocess.run(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", f"{scheme}://127.0.0.1:{port}{path}"],
                           capture_output=True, text=True, timeout=seconds + 30, check=True).stdout
     used = processor_seconds(pid) - before
-    cluster.check("Non-2xx" not in done and "Socket errors" not in done, f"the load on {path}", done)
+    cluster.check("Non-2xx" not in done and "Socket errors" not in done, f"wrk gets no errors from {path}", done)
     count = int(re.search(r"(\d+) requests in", done)[1])
     rate = float(re.search(r"Requests/sec:\s+([\d.]+)", done)[1])
     return rate, count / used if used > 0 else 0.0

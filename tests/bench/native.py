@@ -29,7 +29,7 @@ def until_accepted(c, app, seconds=20):
         except OSError:
             pass
         time.sleep(0.001)
-    raise cluster.Failed("no answer to the first app")
+    raise cluster.Failed("the master did not accept the first app in time")
 
 
 def commands(table, runs):
@@ -101,7 +101,7 @@ def agent_launches(table, where, name, quick):
                 inside = meter.processor_seconds_of_ended(agent.process.popen.pid)
         finally:
             master.kill()
-    cluster.check("rate" in done, "the launches are through", done)
+    cluster.check("rate" in done, "bench_launch finishes and prints its rate", done)
     middle, best, worst = done["single"]
     table.row(f"one native task, ACCEPT to TASK_RUNNING, {name}", f"{middle} ms ({best}-{worst})", "< 2 ms",
               "as seen on the agent's link")
@@ -168,7 +168,7 @@ def supervisor_memory(table, c, events):
     c.accepted("POST", "/v2/apps", {**task_app("/pss"), "cmd": f"exec sleep {seconds}"})
     events.wait_running("/pss", 1)
     task = cluster.wait(lambda: [pid for pid in cluster.processes_with(f"sleep\0{seconds}") if supervisors_of(pid)],
-                        "the task's process is there")[0]
+                        "the task's process runs under a supervisor")[0]
     found = supervisors_of(task)
     table.row("memory of the processes that supervise one native task (PSS)", f"{sum(meter.memory(pid)['Pss'] for pid in found)} kB", "< 1024 kB",
               f"{len(found)} supervising process(es)")

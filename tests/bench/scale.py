@@ -58,7 +58,7 @@ def sections(table, quick):
     yield "large failover", lambda: importlib.import_module("bench").measure_beside(table, "large_failover", ["--quick"] if quick else [])
     yield "web page", lambda: importlib.import_module("ui").run(Rows(table, "open page while", "processor time of the master for it"), quick)
     yield "native launches", lambda: native.agent_launches(table, "/dev/shm", "work_dir in memory", quick)
-    yield "bare spawns", lambda: table.row("bare spawns of a shell", f"{native.bare_spawns(100):.0f} /s", "", "beside the launches")
+    yield "bare spawns", lambda: table.row("bare spawns of a shell", f"{native.bare_spawns(100):.0f} /s", "", "for comparison with the native launches")
     yield "idle memory", lambda: native.idle_memory(table)
     yield "replicated log", lambda: log.commits(Rows(table, "replicated log, 3", "etcd", "ZooKeeper", "3 replicas compared with"), 1 if quick else 4)
     yield "growth", lambda: growth.run(table, quick)

@@ -88,5 +88,5 @@ def run(table, quick):
     table.row("open page when one app gets one more instance", f"{opened['change_bytes'] / 1000:.1f} kB", "a few kB")
     gaps = sorted(figures["gaps_ms"])
     late = sum(gap > 25 for gap in gaps)
-    table.row("frames while its list scrolls", f"{1000 / statistics.mean(gaps):.0f} per second", "60 per second",
+    table.row("frames while the list of apps scrolls", f"{1000 / statistics.mean(gaps):.0f} per second", "60 per second",
               f"{late} of {len(gaps)} frames came late, the worst after {gaps[-1]:.0f} ms")

@@ -19,7 +19,7 @@
 #include "base/alloc.h"
 #include "contract/containers.h"
 
-static void can_run_takes_its_own_kind(void **state)
+static void can_run_accepts_a_task_that_the_plugin_supports(void **state)
 {
     struct world *w = *state;
     struct run *r = run_new(w);
@@ -29,7 +29,7 @@ static void can_run_takes_its_own_kind(void **state)
     assert_int_equal(w->ops->can_run(kit.instance, &spec, &err), 1);
 }
 
-static void can_run_refuses_what_is_impossible_with_a_reason(void **state)
+static void can_run_refuses_an_impossible_task_with_a_reason(void **state)
 {
     struct world *w = *state;
     struct run *r = run_new(w);
@@ -43,7 +43,7 @@ static void can_run_refuses_what_is_impossible_with_a_reason(void **state)
     assert_true(err.text[0] != '\0');
 }
 
-static void end_of_a_command_is_reported_with_its_status(void **state)
+static void exit_of_a_command_is_reported_with_its_status(void **state)
 {
     struct run *good = run_launch(*state, "exit 0");
     struct run *bad = run_launch(*state, "exit 3");
@@ -55,7 +55,7 @@ static void end_of_a_command_is_reported_with_its_status(void **state)
     assert_false(bad->how.oom);
 }
 
-static void output_is_in_the_sandbox_files_when_the_end_is_reported(void **state)
+static void output_is_in_the_sandbox_files_when_the_exit_is_reported(void **state)
 {
     struct run *r = run_launch(*state, "echo out; echo err >&2; printf 'no line end'");
     run_wait_exit(r);
@@ -80,7 +80,7 @@ static void environment_reaches_the_command(void **state)
     run_assert_file(r, "stdout", "hello world\n");
 }
 
-static void sandbox_is_where_the_environment_says_and_can_be_written(void **state)
+static void mesos_sandbox_variable_points_to_the_writable_sandbox(void **state)
 {
     struct run *r = run_launch(*state, "echo kept > \"$MESOS_SANDBOX/file\"");
     run_wait_exit(r);
@@ -88,7 +88,7 @@ static void sandbox_is_where_the_environment_says_and_can_be_written(void **stat
     run_assert_file(r, "file", "kept\n");
 }
 
-static void launch_that_fails_says_why_and_leaves_nothing(void **state)
+static void failed_launch_has_a_reason_and_leaves_nothing_behind(void **state)
 {
     struct world *w = *state;
     struct run *r = run_new(w);
@@ -118,7 +118,7 @@ static void signal_reaches_the_command(void **state)
 
 /* The program runs inside two nested shells. Both shells must wait for the program, so
  * the plugin must not kill the shells before the program has stopped. */
-static void program_below_shells_has_time_to_stop(void **state)
+static void program_in_nested_shells_has_time_to_handle_sigterm(void **state)
 {
     struct world *w = *state;
     struct mu_error err;
@@ -143,7 +143,7 @@ static void signal_to_an_ended_or_unknown_container_is_refused(void **state)
     assert_int_equal(w->ops->kill(kit.instance, &unknown, SIGTERM, &err), -ESRCH);
 }
 
-static void destroy_stops_a_running_container_and_reports_its_end_first(void **state)
+static void destroy_stops_a_running_container_and_reports_its_exit_first(void **state)
 {
     struct run *r = run_launch(*state, "trap '' TERM; echo ready; sleep 1000");
     run_wait_for_text(r, "stdout", "ready");
@@ -183,7 +183,8 @@ static void destroy_twice_answers_twice(void **state)
 
 /* The first container is destroyed at once. Each later container is destroyed after one
  * more iteration of the event loop. */
-static void destroy_during_launch_answers_both_and_leaves_nothing(void **state)
+static void
+destroy_during_launch_answers_both_calls_and_leaves_nothing_behind(void **state)
 {
     struct world *w = *state;
     for (int turns = 0; turns < 12; turns++) {
@@ -197,7 +198,7 @@ static void destroy_during_launch_answers_both_and_leaves_nothing(void **state)
     }
 }
 
-static void many_containers_live_side_by_side(void **state)
+static void many_containers_run_at_the_same_time(void **state)
 {
     struct world *w = *state;
     struct run *runs[12];
@@ -212,7 +213,7 @@ static void many_containers_live_side_by_side(void **state)
     }
 }
 
-static void memory_limit_is_reported_as_such(void **state)
+static void exceeded_memory_limit_is_reported_as_oom(void **state)
 {
     struct world *w = *state;
     if (factory->has_memory_limit == NULL || !factory->has_memory_limit()) {
@@ -225,7 +226,7 @@ static void memory_limit_is_reported_as_such(void **state)
     assert_non_null(strstr(r->how_text, "emory limit exceeded"));
 }
 
-static void usage_of_a_running_container_has_figures(void **state)
+static void usage_of_a_running_container_has_cpu_time_memory_and_processes(void **state)
 {
     struct world *w = *state;
     struct mu_container_usage usage = {0};
@@ -247,7 +248,7 @@ static void on_no_usage(void *arg, int status, const struct mu_container_usage *
 {
     (void)arg;
     (void)usage;
-    fail_msg("an answer to a refused call: %d", status);
+    fail_msg("usage() refused the call, but its callback ran with status %d", status);
 }
 
 static void usage_of_an_unknown_container_is_refused(void **state)
@@ -282,7 +283,7 @@ static void running_container_is_taken_over_after_a_restart(void **state)
     run_assert_file(r, "stdout", "before\n");
 }
 
-static void end_while_the_agent_is_away_is_reported_with_its_status(void **state)
+static void exit_while_the_agent_is_down_is_reported_with_its_status(void **state)
 {
     struct world *w = *state;
     struct run *r =
@@ -331,7 +332,7 @@ static void output_over_restarts_is_neither_lost_nor_doubled(void **state)
     run_assert_counted(r, "stderr", 1, 3000);
 }
 
-static void container_that_nobody_knows_is_destroyed_after_a_restart(void **state)
+static void container_unknown_to_the_agent_is_destroyed_after_a_restart(void **state)
 {
     struct world *w = *state;
     struct run *r = run_launch(w, "sleep 1000");
@@ -345,7 +346,7 @@ static void container_that_nobody_knows_is_destroyed_after_a_restart(void **stat
     r->destroyed = true;
 }
 
-static void container_that_never_started_is_reported_so(void **state)
+static void recover_reports_a_container_that_never_started_without_an_exit(void **state)
 {
     struct world *w = *state;
     struct run *r = run_new(w);
@@ -373,31 +374,31 @@ static void container_that_vanished_is_reported_as_lost(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(can_run_takes_its_own_kind),
-        TEST(can_run_refuses_what_is_impossible_with_a_reason),
-        TEST(end_of_a_command_is_reported_with_its_status),
-        TEST(output_is_in_the_sandbox_files_when_the_end_is_reported),
+        TEST(can_run_accepts_a_task_that_the_plugin_supports),
+        TEST(can_run_refuses_an_impossible_task_with_a_reason),
+        TEST(exit_of_a_command_is_reported_with_its_status),
+        TEST(output_is_in_the_sandbox_files_when_the_exit_is_reported),
         TEST(much_output_arrives_whole_and_in_order),
         TEST(environment_reaches_the_command),
-        TEST(sandbox_is_where_the_environment_says_and_can_be_written),
-        TEST(launch_that_fails_says_why_and_leaves_nothing),
+        TEST(mesos_sandbox_variable_points_to_the_writable_sandbox),
+        TEST(failed_launch_has_a_reason_and_leaves_nothing_behind),
         TEST(signal_reaches_the_command),
-        TEST(program_below_shells_has_time_to_stop),
+        TEST(program_in_nested_shells_has_time_to_handle_sigterm),
         TEST(signal_to_an_ended_or_unknown_container_is_refused),
-        TEST(destroy_stops_a_running_container_and_reports_its_end_first),
+        TEST(destroy_stops_a_running_container_and_reports_its_exit_first),
         TEST(destroy_of_an_ended_container_removes_it),
         TEST(destroy_of_an_unknown_container_succeeds),
         TEST(destroy_twice_answers_twice),
-        TEST(destroy_during_launch_answers_both_and_leaves_nothing),
-        TEST(many_containers_live_side_by_side),
-        TEST(memory_limit_is_reported_as_such),
-        TEST(usage_of_a_running_container_has_figures),
+        TEST(destroy_during_launch_answers_both_calls_and_leaves_nothing_behind),
+        TEST(many_containers_run_at_the_same_time),
+        TEST(exceeded_memory_limit_is_reported_as_oom),
+        TEST(usage_of_a_running_container_has_cpu_time_memory_and_processes),
         TEST(usage_of_an_unknown_container_is_refused),
         TEST(running_container_is_taken_over_after_a_restart),
-        TEST(end_while_the_agent_is_away_is_reported_with_its_status),
+        TEST(exit_while_the_agent_is_down_is_reported_with_its_status),
         TEST(output_over_restarts_is_neither_lost_nor_doubled),
-        TEST(container_that_nobody_knows_is_destroyed_after_a_restart),
-        TEST(container_that_never_started_is_reported_so),
+        TEST(container_unknown_to_the_agent_is_destroyed_after_a_restart),
+        TEST(recover_reports_a_container_that_never_started_without_an_exit),
         TEST(container_that_vanished_is_reported_as_lost),
     };
     world_load(argc, argv);

@@ -23,7 +23,7 @@
 
 /* ---- the program's output and its end ---- */
 
-static void output_arrives_by_descriptor_and_before_the_end(void **state)
+static void stdout_and_stderr_arrive_separately_before_the_exit_is_reported(void **state)
 {
     struct program p;
     program_run(&p, run_idle(*state), "echo out; echo err >&2; printf 'no line end'");
@@ -47,7 +47,7 @@ static void output_arrives_while_the_program_runs(void **state)
     program_release(&p);
 }
 
-static void end_has_the_programs_status(void **state)
+static void exit_code_or_signal_of_the_program_is_reported(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -65,7 +65,7 @@ static void end_has_the_programs_status(void **state)
     program_release(&p);
 }
 
-static void program_that_does_not_exist_is_named(void **state)
+static void error_names_a_program_that_does_not_exist(void **state)
 {
     const char *const argv[] = {"no-such-program", "argument", NULL};
     const struct mu_exec_spec spec = {.struct_size = sizeof(spec), .argv = argv};
@@ -92,7 +92,7 @@ static void arguments_arrive_as_they_are(void **state)
 
 /* While the output is paused, the program must wait. The plugin must not store the output
  * in memory without a limit. */
-static void paused_output_holds_the_program_up_and_is_not_lost(void **state)
+static void paused_output_blocks_the_program_and_is_not_lost(void **state)
 {
     struct program p;
     struct program other;
@@ -130,7 +130,7 @@ static void kill_of_a_paused_program_ends_it(void **state)
 
 /* ---- the program's input ---- */
 
-static void input_reaches_the_program_and_ends(void **state)
+static void input_and_eof_reach_the_program(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -144,7 +144,7 @@ static void input_reaches_the_program_and_ends(void **state)
     program_release(&p);
 }
 
-static void program_without_input_reads_its_end(void **state)
+static void program_without_stdin_reads_eof(void **state)
 {
     struct program p;
     program_run(&p, run_idle(*state), "cat; echo end");
@@ -152,7 +152,7 @@ static void program_without_input_reads_its_end(void **state)
     program_release(&p);
 }
 
-static void input_that_is_not_read_is_refused_until_there_is_room(void **state)
+static void full_input_buffer_refuses_writes_until_the_program_reads(void **state)
 {
     static const char piece[PIECE];
     struct program p;
@@ -179,7 +179,7 @@ static void input_that_is_not_read_is_refused_until_there_is_room(void **state)
 
 /* ---- the program's environment ---- */
 
-static void environment_is_the_tasks_with_the_specs_on_top(void **state)
+static void variables_of_the_exec_spec_override_the_tasks_environment(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -211,7 +211,7 @@ static void assert_same_place(struct run *r)
     program_release(&p);
 }
 
-static void program_runs_where_the_task_runs(void **state)
+static void program_has_the_tasks_directory_user_limits_and_namespaces(void **state)
 {
     assert_same_place(run_launch(*state, PLACE IDLE));
 }
@@ -238,7 +238,7 @@ static void program_runs_as_the_tasks_user(void **state)
     program_release(&p);
 }
 
-static void memory_and_processor_count_for_the_container(void **state)
+static void container_usage_includes_the_programs_memory_and_cpu_time(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -265,7 +265,7 @@ static void memory_and_processor_count_for_the_container(void **state)
 
 /* ---- the program is killed ---- */
 
-static void kill_ends_all_that_the_program_started(void **state)
+static void kill_ends_all_processes_that_the_program_started(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -281,7 +281,7 @@ static void kill_ends_all_that_the_program_started(void **state)
     program_release(&p);
 }
 
-static void end_of_its_time_ends_all_that_the_program_started(void **state)
+static void timeout_ends_all_processes_that_the_program_started(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -300,7 +300,7 @@ static void end_of_its_time_ends_all_that_the_program_started(void **state)
     assert_false(r->exited);
 }
 
-static void program_that_leaves_something_running_ends_all_the_same(void **state)
+static void exit_is_reported_although_a_background_process_still_runs(void **state)
 {
     struct program p;
     program_run(&p, run_idle(*state), "sleep 1000 & echo up; exit 4");
@@ -309,7 +309,7 @@ static void program_that_leaves_something_running_ends_all_the_same(void **state
     program_release(&p);
 }
 
-static void kill_at_once_is_answered(void **state)
+static void kill_directly_after_exec_ends_the_program(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -421,24 +421,24 @@ static void stop_of_the_agent_ends_the_program_and_not_the_container(void **stat
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(output_arrives_by_descriptor_and_before_the_end),
+        TEST(stdout_and_stderr_arrive_separately_before_the_exit_is_reported),
         TEST(output_arrives_while_the_program_runs),
-        TEST(end_has_the_programs_status),
-        TEST(program_that_does_not_exist_is_named),
+        TEST(exit_code_or_signal_of_the_program_is_reported),
+        TEST(error_names_a_program_that_does_not_exist),
         TEST(arguments_arrive_as_they_are),
-        TEST(paused_output_holds_the_program_up_and_is_not_lost),
+        TEST(paused_output_blocks_the_program_and_is_not_lost),
         TEST(kill_of_a_paused_program_ends_it),
-        TEST(input_reaches_the_program_and_ends),
-        TEST(program_without_input_reads_its_end),
-        TEST(input_that_is_not_read_is_refused_until_there_is_room),
-        TEST(environment_is_the_tasks_with_the_specs_on_top),
-        TEST(program_runs_where_the_task_runs),
+        TEST(input_and_eof_reach_the_program),
+        TEST(program_without_stdin_reads_eof),
+        TEST(full_input_buffer_refuses_writes_until_the_program_reads),
+        TEST(variables_of_the_exec_spec_override_the_tasks_environment),
+        TEST(program_has_the_tasks_directory_user_limits_and_namespaces),
         TEST(program_runs_as_the_tasks_user),
-        TEST(memory_and_processor_count_for_the_container),
-        TEST(kill_ends_all_that_the_program_started),
-        TEST(end_of_its_time_ends_all_that_the_program_started),
-        TEST(program_that_leaves_something_running_ends_all_the_same),
-        TEST(kill_at_once_is_answered),
+        TEST(container_usage_includes_the_programs_memory_and_cpu_time),
+        TEST(kill_ends_all_processes_that_the_program_started),
+        TEST(timeout_ends_all_processes_that_the_program_started),
+        TEST(exit_is_reported_although_a_background_process_still_runs),
+        TEST(kill_directly_after_exec_ends_the_program),
         TEST(end_of_the_container_ends_the_program),
         TEST(ended_or_unknown_container_is_refused),
         TEST(destroy_while_a_program_starts_leaves_nothing),

@@ -24,8 +24,8 @@ static void wait_for(struct program *p, const char *text)
 {
     while (strstr(mu_buf_str(&p->out), text) == NULL) {
         if (p->ended) {
-            fail_msg("'%s' is missing before the end (%s): %s", text, p->text,
-                     mu_buf_str(&p->out));
+            fail_msg("the terminal did not show '%s' before the program ended (%s): %s",
+                     text, p->text, mu_buf_str(&p->out));
         }
         p->has_output = false;
         assert_true(test_host_run_until(kit.th, &p->has_output, 100) || !p->has_output);
@@ -94,7 +94,7 @@ static void terminal_belongs_to_the_tasks_user(void **state)
     program_release(&p);
 }
 
-static void program_that_does_not_exist_is_named(void **state)
+static void error_names_a_program_that_does_not_exist(void **state)
 {
     const char *const argv[] = {"no-such-program", NULL};
     struct mu_exec_spec spec = terminal;
@@ -191,7 +191,7 @@ static void fast_output_is_complete(void **state)
     program_release(&p);
 }
 
-static void paused_output_holds_the_program_up(void **state)
+static void paused_output_blocks_the_program(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -277,7 +277,7 @@ static void program_that_ignores_the_hang_up_is_killed(void **state)
     program_release(&p);
 }
 
-static void end_of_its_time_ends_the_program(void **state)
+static void timeout_ends_the_program(void **state)
 {
     struct program p;
     struct run *r = run_idle(*state);
@@ -289,7 +289,7 @@ static void end_of_its_time_ends_the_program(void **state)
     program_release(&p);
 }
 
-static void it_works_in_a_container_that_was_taken_over(void **state)
+static void terminal_works_in_a_container_that_was_taken_over(void **state)
 {
     struct world *w = *state;
     struct program p;
@@ -316,18 +316,18 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(program_has_a_terminal_of_its_own),
         TEST(terminal_belongs_to_the_tasks_user),
-        TEST(program_that_does_not_exist_is_named),
+        TEST(error_names_a_program_that_does_not_exist),
         TEST(new_size_reaches_the_program),
         TEST(control_c_interrupts_the_program_in_the_foreground),
         TEST(control_z_stops_a_job_that_can_continue),
         TEST(control_d_ends_the_input),
         TEST(fast_output_is_complete),
-        TEST(paused_output_holds_the_program_up),
+        TEST(paused_output_blocks_the_program),
         TEST(long_input_arrives_complete),
         TEST(kill_hangs_the_terminal_up),
         TEST(program_that_ignores_the_hang_up_is_killed),
-        TEST(end_of_its_time_ends_the_program),
-        TEST(it_works_in_a_container_that_was_taken_over),
+        TEST(timeout_ends_the_program),
+        TEST(terminal_works_in_a_container_that_was_taken_over),
     };
     world_load(argc, argv);
     const struct mu_containerizer_ops *ops = kit.plugin->ops;

@@ -32,7 +32,8 @@ static struct run *run_of(struct world *w, const struct mu_container_id *id)
             return &w->runs[i];
         }
     }
-    fail_msg("an event of a container that nobody started: %s", id->s);
+    fail_msg("the plugin sent an event for a container that the test did not start: %s",
+             id->s);
     abort(); /* not reached */
 }
 
@@ -312,7 +313,7 @@ void run_assert_exit_code(const struct run *r, int code)
 {
     if (!r->how.has_status || !WIFEXITED(r->how.wait_status) ||
         WEXITSTATUS(r->how.wait_status) != code) {
-        fail_msg("not exit status %d but: %s", code, r->how_text);
+        fail_msg("expected exit status %d, got: %s", code, r->how_text);
     }
 }
 
@@ -361,7 +362,7 @@ void run_assert_counted(const struct run *r, const char *name, int from, int to)
         char line[32];
         int len = snprintf(line, sizeof(line), "%d\n", i);
         if (strncmp(p, line, (size_t)len) != 0) {
-            fail_msg("%s: not %d but '%.20s' at byte %td", name, i, p, p - text);
+            fail_msg("%s: expected %d, got '%.20s' at byte %td", name, i, p, p - text);
         }
         p += len;
     }

@@ -175,7 +175,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static void contender_is_elected_with_a_positive_epoch_never_inline(void **state)
+static void contender_is_elected_with_a_positive_epoch_after_contend_returns(void **state)
 {
     struct subject *s = *state;
     contend_ok(s, "a");
@@ -188,7 +188,7 @@ static void contender_is_elected_with_a_positive_epoch_never_inline(void **state
     assert_int_equal(s->leaders, 0); /* the test has not called detect() */
 }
 
-static void detector_learns_the_leader_and_its_end(void **state)
+static void detect_reports_the_leader_and_no_leader_after_it_withdraws(void **state)
 {
     struct subject *s = *state;
     assert_int_equal(s->ops->detect(kit.instance, NULL), 0);
@@ -202,7 +202,7 @@ static void detector_learns_the_leader_and_its_end(void **state)
     assert_true(kit_run_until(&kit, &s->knows_none));
 }
 
-static void detector_that_comes_late_learns_who_leads_already(void **state)
+static void detect_after_the_election_reports_the_current_leader(void **state)
 {
     struct subject *s = *state;
     contend_ok(s, "a");
@@ -212,7 +212,7 @@ static void detector_that_comes_late_learns_who_leads_already(void **state)
     assert_string_equal(s->leader, "a");
 }
 
-static void detect_twice_tells_nothing_twice(void **state)
+static void second_detect_does_not_report_the_leader_again(void **state)
 {
     struct subject *s = *state;
     contend_ok(s, "a");
@@ -247,7 +247,7 @@ static void candidate_is_a_member_until_it_withdraws(void **state)
     assert_string_equal(s->members, "b ");
 }
 
-static void withdrawn_leader_hears_lost_before_the_callback(void **state)
+static void leader_gets_the_lost_event_before_withdraw_is_answered(void **state)
 {
     struct subject *s = *state;
     contend_ok(s, "a");
@@ -259,7 +259,7 @@ static void withdrawn_leader_hears_lost_before_the_callback(void **state)
     assert_int_equal(s->lost, 1);
 }
 
-static void contender_that_withdraws_at_once_is_never_elected(void **state)
+static void contender_that_withdraws_at_once_does_not_stay_leader(void **state)
 {
     struct subject *s = *state;
     contend_ok(s, "a");
@@ -322,7 +322,7 @@ static void contend_again_inside_lost(struct subject *s)
     contend_ok(s, "b");
 }
 
-static void new_candidacy_made_inside_lost_is_elected_as_the_new_member(void **state)
+static void contend_inside_the_lost_callback_is_elected_with_the_new_id(void **state)
 {
     struct subject *s = *state;
     contend_ok(s, "a");
@@ -347,7 +347,7 @@ static void withdraw_inside_elected(struct subject *s)
     assert_false(withdrawn_inside);
 }
 
-static void leader_may_withdraw_inside_elected(void **state)
+static void leader_may_withdraw_inside_the_elected_callback(void **state)
 {
     struct subject *s = *state;
     withdrawn_inside = false;
@@ -414,19 +414,19 @@ int main(int argc, char **argv)
     kit_load(&kit, argc, argv, MU_KIND_ELECTION);
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(contender_is_elected_with_a_positive_epoch_never_inline),
-        TEST(detector_learns_the_leader_and_its_end),
-        TEST(detector_that_comes_late_learns_who_leads_already),
-        TEST(detect_twice_tells_nothing_twice),
+        TEST(contender_is_elected_with_a_positive_epoch_after_contend_returns),
+        TEST(detect_reports_the_leader_and_no_leader_after_it_withdraws),
+        TEST(detect_after_the_election_reports_the_current_leader),
+        TEST(second_detect_does_not_report_the_leader_again),
         TEST(candidate_is_a_member_until_it_withdraws),
-        TEST(withdrawn_leader_hears_lost_before_the_callback),
-        TEST(contender_that_withdraws_at_once_is_never_elected),
+        TEST(leader_gets_the_lost_event_before_withdraw_is_answered),
+        TEST(contender_that_withdraws_at_once_does_not_stay_leader),
         TEST(withdraw_without_candidacy_is_answered),
         TEST(each_of_two_withdrawals_is_answered),
         TEST(every_leadership_has_a_higher_epoch),
         TEST(second_candidacy_of_a_candidate_is_refused),
-        TEST(new_candidacy_made_inside_lost_is_elected_as_the_new_member),
-        TEST(leader_may_withdraw_inside_elected),
+        TEST(contend_inside_the_lost_callback_is_elected_with_the_new_id),
+        TEST(leader_may_withdraw_inside_the_elected_callback),
         TEST(later_instance_has_a_higher_epoch),
         TEST(epoch_grows_even_when_the_wall_clock_is_set_back),
         TEST(stop_answers_a_withdrawal_under_way),

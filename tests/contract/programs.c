@@ -96,7 +96,7 @@ void program_assert_exit_code(const struct program *p, int code)
 {
     if (!p->how.has_status || !WIFEXITED(p->how.wait_status) ||
         WEXITSTATUS(p->how.wait_status) != code) {
-        fail_msg("not exit status %d but: %s", code, p->text);
+        fail_msg("expected exit status %d, got: %s", code, p->text);
     }
     assert_false(p->how.timed_out);
 }

@@ -276,7 +276,7 @@ refused(struct subject *s, const struct mu_registry_op *v, size_t n, char *text)
     return rc;
 }
 
-static void limits_are_named_and_a_refused_batch_changes_nothing(void **state)
+static void batch_over_a_limit_is_refused_with_the_limit_and_changes_nothing(void **state)
 {
     (void)state;
     struct subject s;
@@ -333,7 +333,7 @@ static void commit_before_recover_has_answered_is_refused(void **state)
     close_store(&s);
 }
 
-static void pipelined_commits_are_answered_in_order_and_all_count(void **state)
+static void pipelined_commits_are_answered_in_order_and_all_stored(void **state)
 {
     (void)state;
     struct subject s;
@@ -363,7 +363,7 @@ static void pipelined_commits_are_answered_in_order_and_all_count(void **state)
     close_store(&s);
 }
 
-static void names_are_separate_stores(void **state)
+static void stores_with_different_names_are_separate(void **state)
 {
     (void)state;
     struct subject master;
@@ -510,7 +510,7 @@ static void reopened_store_has_its_entries_and_its_epoch(void **state)
     close_store(&s);
 }
 
-static void close_answers_all_that_is_under_way_first(void **state)
+static void close_first_answers_all_pending_calls(void **state)
 {
     (void)state;
     struct subject s;
@@ -606,7 +606,7 @@ static void callbacks_may_commit_recover_and_close(void **state)
     assert_true(kit_run_until(&kit, &c.is_closed));
 }
 
-static void stop_closes_what_is_open_and_answers_it(void **state)
+static void stop_answers_the_pending_commit_of_an_open_store(void **state)
 {
     (void)state;
     struct subject s;
@@ -645,7 +645,7 @@ static void look_at(const char *name)
     mu_buf_release(&text);
 }
 
-static void it_can_be_looked_at_whether_it_is_open_or_not(void **state)
+static void describe_and_explain_work_on_open_and_closed_stores(void **state)
 {
     (void)state;
     struct subject s;
@@ -709,7 +709,8 @@ static void thousands_of_entries_come_back(void **state)
 }
 
 /* Such a batch occurs when a user deletes a group of thousands of apps. */
-static void a_batch_of_many_thousand_entries_is_one_change(void **state)
+static void
+a_batch_of_thousands_of_entries_is_applied_completely_and_in_order(void **state)
 {
     (void)state;
     enum { MANY = 9000 };
@@ -742,7 +743,7 @@ static void a_batch_of_many_thousand_entries_is_one_change(void **state)
     close_store(&s);
 }
 
-static void new_instance_has_what_was_acknowledged_if_it_is_durable(void **state)
+static void acknowledged_commits_survive_a_restart_if_the_plugin_is_durable(void **state)
 {
     (void)state;
     struct subject s;
@@ -773,25 +774,25 @@ int main(int argc, char **argv)
         TEST(batch_puts_replaces_and_deletes_in_its_own_order),
         TEST(empty_batch_and_empty_value_are_fine),
         TEST(values_are_bytes_and_are_copied),
-        TEST(limits_are_named_and_a_refused_batch_changes_nothing),
+        TEST(batch_over_a_limit_is_refused_with_the_limit_and_changes_nothing),
         TEST(commit_before_recover_has_answered_is_refused),
-        TEST(pipelined_commits_are_answered_in_order_and_all_count),
-        TEST(names_are_separate_stores),
+        TEST(pipelined_commits_are_answered_in_order_and_all_stored),
+        TEST(stores_with_different_names_are_separate),
         TEST(lower_epoch_is_fenced_and_the_same_one_is_not),
         TEST(newer_epoch_fences_the_writer_before_it),
         TEST(commit_under_way_at_the_fence_is_either_done_or_refused),
         TEST(recover_overtaken_by_a_newer_one_is_fenced),
         TEST(fenced_store_writes_again_after_a_recover_of_a_higher_epoch),
         TEST(reopened_store_has_its_entries_and_its_epoch),
-        TEST(close_answers_all_that_is_under_way_first),
+        TEST(close_first_answers_all_pending_calls),
         TEST(store_that_never_recovered_can_be_closed),
         TEST(callbacks_may_commit_recover_and_close),
-        TEST(stop_closes_what_is_open_and_answers_it),
-        TEST(it_can_be_looked_at_whether_it_is_open_or_not),
+        TEST(stop_answers_the_pending_commit_of_an_open_store),
+        TEST(describe_and_explain_work_on_open_and_closed_stores),
         TEST(nameless_store_is_refused),
         TEST(thousands_of_entries_come_back),
-        TEST(a_batch_of_many_thousand_entries_is_one_change),
-        TEST(new_instance_has_what_was_acknowledged_if_it_is_durable),
+        TEST(a_batch_of_thousands_of_entries_is_applied_completely_and_in_order),
+        TEST(acknowledged_commits_survive_a_restart_if_the_plugin_is_durable),
     };
     int failed = cmocka_run_group_tests_name(kit.plugin->name, tests, NULL, NULL);
     kit_unload(&kit);

@@ -151,7 +151,7 @@ static void a_quorum_without_other_masters_is_refused_with_a_hint(void **state)
     refused_to_create("9", "up to 8");
 }
 
-static void missing_work_dir_is_named(void **state)
+static void error_names_the_missing_work_dir_flag(void **state)
 {
     (void)state;
     struct kit bare = kit;
@@ -164,7 +164,7 @@ static void missing_work_dir_is_named(void **state)
     kit_host_close(&bare);
 }
 
-static void directory_that_cannot_be_made_is_named(void **state)
+static void error_names_the_directory_that_cannot_be_created(void **state)
 {
     (void)state;
     struct kit other = kit;
@@ -195,7 +195,7 @@ static void second_instance_on_one_work_dir_is_refused(void **state)
     close_store(s);
 }
 
-static void names_that_are_no_file_names_are_refused(void **state)
+static void store_names_that_are_unsafe_as_file_names_are_refused(void **state)
 {
     (void)state;
     static const char *const names[] = {"", "..", "a/b", "../x", "A b", "x.log"};
@@ -207,7 +207,7 @@ static void names_that_are_no_file_names_are_refused(void **state)
     }
 }
 
-static void log_is_rewritten_when_most_of_it_is_dead(void **state)
+static void log_is_rewritten_when_most_of_its_records_are_obsolete(void **state)
 {
     struct mu_registry_store *s = open_store("master");
     struct result r;
@@ -233,7 +233,7 @@ static void log_is_rewritten_when_most_of_it_is_dead(void **state)
 
 /* Two recoveries overlap when a leader loses the leadership and is elected again before
  * its first recovery has an answer. */
-static void later_recovery_of_a_store_is_not_ended_by_its_earlier_one(void **state)
+static void second_of_two_overlapping_recoveries_succeeds(void **state)
 {
     (void)state;
     struct mu_registry_store *s = open_store("master");
@@ -314,7 +314,7 @@ static void full_disk_is_reported_and_the_reopened_store_works(void **state)
 
 /* The plugin must not create a new log, because an empty log would look like a cluster
  * without apps. */
-static void log_that_is_deleted_while_closed_is_not_begun_anew(void **state)
+static void log_that_is_deleted_while_closed_is_not_created_again(void **state)
 {
     struct mu_registry_store *s = open_store("master");
     struct result r;
@@ -553,15 +553,15 @@ int main(int argc, char **argv)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(a_quorum_without_other_masters_is_refused_with_a_hint),
-        TEST(missing_work_dir_is_named),
-        TEST(directory_that_cannot_be_made_is_named),
+        TEST(error_names_the_missing_work_dir_flag),
+        TEST(error_names_the_directory_that_cannot_be_created),
         TEST(second_instance_on_one_work_dir_is_refused),
-        TEST(names_that_are_no_file_names_are_refused),
-        TEST(log_is_rewritten_when_most_of_it_is_dead),
-        TEST(later_recovery_of_a_store_is_not_ended_by_its_earlier_one),
+        TEST(store_names_that_are_unsafe_as_file_names_are_refused),
+        TEST(log_is_rewritten_when_most_of_its_records_are_obsolete),
+        TEST(second_of_two_overlapping_recoveries_succeeds),
         TEST(batch_over_the_limit_of_a_record_is_refused),
         TEST(full_disk_is_reported_and_the_reopened_store_works),
-        TEST(log_that_is_deleted_while_closed_is_not_begun_anew),
+        TEST(log_that_is_deleted_while_closed_is_not_created_again),
         TEST(describe_reports_the_state_of_the_store),
         TEST(master_that_is_named_twice_is_refused),
         TEST(records_that_are_not_understood_are_an_error_not_skipped),

@@ -87,7 +87,7 @@ def status_of(port, method, path, headers):
         connection.close()
 
 
-def every_route_asks_who_you_are():
+def every_route_enforces_the_access_rule_of_its_action():
     with closed_cluster() as c:
         table = routes(c)
         for port in c.port, c.api, c.agent_port:
@@ -107,7 +107,7 @@ def every_route_asks_who_you_are():
             # on the master only, because an agent has none.
             if (status == 403) != (realm in (CHANGE, MEMBERS)) or status == 401:
                 wrong.append(("reader", port, method, path, realm, status))
-        check(not wrong, f"{len(wrong)} answers are not as the action of the route says", *wrong[:20])
+        check(not wrong, f"{len(wrong)} answers do not match the access rule of their route", *wrong[:20])
         # Test the operator last, because one of the operator's requests makes the master resign.
         for port, method, path, action in table:
             status = status_of(port, method, path, basic("ops", "o-secret"))
@@ -117,7 +117,7 @@ def every_route_asks_who_you_are():
         print(f"     {len(table)} routes")
 
 
-def an_app_runs_and_the_log_tells_who_started_it():
+def an_app_runs_and_the_audit_log_names_the_principal():
     with closed_cluster() as c:
         c.accepted("POST", "/v2/apps", {"id": "/a", "cmd": "echo hello; sleep 1000", "cpus": 0.1, "mem": 32})
         task = c.wait_running("a", 1)[0]["id"]
@@ -130,12 +130,12 @@ def an_app_runs_and_the_log_tells_who_started_it():
         status, _, value = request(c.api, "DELETE", "/v2/apps/a", headers=basic("reader", "r-secret"))
         check(status == 403 and "change_apps" in str(value), "a reader cannot delete the app", status, value)
         log = c.processes[0].log.read_text(errors="replace")
-        check(re.search(r"audit.*principal=ops method=POST path=/v2/apps from=127.0.0.1:\d+ status=201", log), "the log tells who made the app")
-        check(re.search(r"audit.*principal=reader.*status=403|audit.*method=DELETE path=/v2/apps/a .*status=403", log), "the log tells who was refused")
+        check(re.search(r"audit.*principal=ops method=POST path=/v2/apps from=127.0.0.1:\d+ status=201", log), "the audit log names the principal that created the app")
+        check(re.search(r"audit.*principal=reader.*status=403|audit.*method=DELETE path=/v2/apps/a .*status=403", log), "the audit log records the refused request")
         check(not re.search("[aor]-secret", log), "the log has no secret")
 
 
-def only_who_sends_too_much_is_refused():
+def only_a_principal_over_its_rate_limit_is_refused():
     limits = {"limits": [{"principal": "reader", "qps": 0.001, "capacity": 3}, {"principal": "agent", "qps": 0.001, "capacity": 1}]}
     with closed_cluster([f"--rate_limits={json.dumps(limits)}"]) as c:
         reader = basic("reader", "r-secret")
@@ -151,7 +151,7 @@ def only_who_sends_too_much_is_refused():
         check(status == 200 and metrics["http/refused/rate"] == 2, "a metric counts the refused requests", status, metrics)
 
 
-def an_agent_without_credentials_stays_out():
+def an_agent_without_credentials_cannot_register():
     with files(users=USERS) as f:
         c = Cluster(two_processes=True, docker="", flags=[f"--credentials={f['users']}", "--authenticate_agents"])
         master = c.processes[0].log
@@ -159,17 +159,17 @@ def an_agent_without_credentials_stays_out():
         c.wait_ready = lambda: wait(lambda: re.search(f"audit.*{refusal}.*status=401", master.read_text(errors="replace")), "the master refuses the agent")
         with c:
             status, _, state = request(c.port, "GET", "/state")
-            check(status == 200 and state["activated_slaves"] == 0, "the agent stays out", status, state)
+            check(status == 200 and state["activated_slaves"] == 0, "the agent is not registered", status, state)
 
 
-def an_open_process_says_how_to_close_it():
+def a_process_without_authentication_logs_how_to_turn_it_on():
     for role, flag in ("master", "--credentials"), ("agent", "--http_credentials"):
         with tempfile.TemporaryDirectory() as d:
             # The last flag ends the process before it opens a port to everybody.
             done = subprocess.run([cluster.MUSTER, role, "--ip=0.0.0.0", f"--work_dir={d}", "--ssl_enabled"], capture_output=True, text=True, timeout=60)
         lines = [line for line in done.stderr.splitlines() if "everybody who reaches the ports" in line]
-        check(len(lines) == 1 and "muster init" in lines[0] and f"{flag}=FILE" in lines[0], f"the {role} warns once", done.stderr)
-        check("listening" not in done.stderr, "no port was open", done.stderr)
+        check(len(lines) == 1 and "muster init" in lines[0] and f"{flag}=FILE" in lines[0], f"the {role} warns once that its ports need no password", done.stderr)
+        check("listening" not in done.stderr, "the process ended before it opened a port", done.stderr)
 
 
 def mistakes_in_files_stop_the_start_and_show_no_secret():
@@ -191,13 +191,13 @@ def mistakes_in_files_stop_the_start_and_show_no_secret():
             check(done.returncode == 1 and text in done.stderr and "hidden" not in done.stderr, f"{flag} is refused", done.returncode, done.stderr)
 
 
-def marathons_flag_closes_the_ports():
+def marathons_http_credentials_flag_protects_both_ports():
     with signed_in("joe", "pass:word"):
         with Cluster(docker="", flags=["--http_credentials=joe:pass:word", "--http_realm=Our cluster"]) as c:
             for port in c.port, c.api:
                 status, headers, _ = request(port, "GET", "/muster/status", headers={"Authorization": ""})
-                check(status == 401, "nobody gets in", port, status)
-            check(headers.get("WWW-Authenticate") == 'Basic realm="Our cluster"', "the realm", headers)
+                check(status == 401, "a request without credentials gets 401", port, status)
+            check(headers.get("WWW-Authenticate") == 'Basic realm="Our cluster"', "WWW-Authenticate has the realm of --http_realm", headers)
 
 
 def a_session_survives_a_restart_of_the_master():
@@ -209,7 +209,7 @@ def a_session_survives_a_restart_of_the_master():
         status, headers, value = post("r-secret")
         check((status, value) == (200, {"principal": "reader"}), "the reader signs in", status, value)
         session, _, attributes = headers["Set-Cookie"].partition("; ")
-        check(attributes == "Path=/; Max-Age=43200; HttpOnly; SameSite=Strict", "the cookie is protected", attributes)
+        check(attributes == "Path=/; Max-Age=43200; HttpOnly; SameSite=Strict", "the cookie has a lifetime, HttpOnly and SameSite=Strict", attributes)
         check(post("r-secret", Origin="https://x")[0] == 403, "a page of another site cannot sign in")
         status, headers, _ = post("r-secret", Origin="https://x", Host="x")
         check(status == 200 and headers["Set-Cookie"].endswith("; Secure"), "a page served over TLS gets a cookie that is sent over TLS only", status, headers)
@@ -218,7 +218,7 @@ def a_session_survives_a_restart_of_the_master():
         c.wait_ready()
         for port in c.port, c.api:
             status, value = ask_as(port, "GET", session)
-            check((status, value) == (200, {"principal": "reader"}), "the session is still good, on both ports", status, value)
+            check((status, value) == (200, {"principal": "reader"}), "the session is valid on both ports after the restart", status, value)
         check(ask_as(c.api, "GET", session + "x")[0] == 401, "a changed session is refused")
 
 
@@ -234,5 +234,7 @@ def ask_as(port, method, cookie):
 
 
 if __name__ == "__main__":
-    main(every_route_asks_who_you_are, an_app_runs_and_the_log_tells_who_started_it, only_who_sends_too_much_is_refused, an_agent_without_credentials_stays_out,
-         a_session_survives_a_restart_of_the_master, an_open_process_says_how_to_close_it, mistakes_in_files_stop_the_start_and_show_no_secret, marathons_flag_closes_the_ports)
+    main(every_route_enforces_the_access_rule_of_its_action, an_app_runs_and_the_audit_log_names_the_principal, only_a_principal_over_its_rate_limit_is_refused,
+         an_agent_without_credentials_cannot_register,
+         a_session_survives_a_restart_of_the_master, a_process_without_authentication_logs_how_to_turn_it_on, mistakes_in_files_stop_the_start_and_show_no_secret,
+         marathons_http_credentials_flag_protects_both_ports)

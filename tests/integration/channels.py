@@ -77,9 +77,9 @@ def the_master_reads_from_an_agent_without_an_open_port():
             socket.create_connection((c.agents[0].host.ip, c.agents[0].port), timeout=2).close()
             check(False, "nobody reaches the agent's port from outside")
         status, body = get(leader, agent, "/state")
-        check(status == 200 and agent.encode() in body, "the agent's state", status, body[:200])
+        check(status == 200 and agent.encode() in body, "the leader reads the agent's /state through a channel", status, body[:200])
         check(get(leader, "nobody", "/state")[0] == 404, "an unknown agent is refused")
-        check(get(c.standbys()[0], agent, "/state")[0] == 503, "a standby refuses")
+        check(get(c.standbys()[0], agent, "/state")[0] == 503, "a standby refuses to open a channel")
         for master in c.masters:
             for name, want in ((agent, 200), ("nobody", 404)):
                 status, _, value = cluster.request(master.port, "GET", f"/muster/nodes/{name}/agent/state", host=master.ip)
@@ -89,7 +89,7 @@ def the_master_reads_from_an_agent_without_an_open_port():
             for _ in range(3):
                 s.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
                 a = answer(s)
-                check(a.status == 200 and a.read(), "one of three answers on a connection", a.status)
+                check(a.status == 200 and a.read(), "each of three requests on one connection is answered", a.status)
         seen = []
         threads = [threading.Thread(target=lambda: seen.append(get(leader, agent, "/state")[0])) for _ in range(50)]
         for t in threads:
@@ -99,7 +99,7 @@ def the_master_reads_from_an_agent_without_an_open_port():
         check(seen == [200] * 50, "fifty clients get their answers at once", seen)
 
 
-def a_slow_reader_harms_nobody():
+def a_slow_reader_blocks_no_other_client_and_costs_little_memory():
     with start() as c:
         size = 100_000_000
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "big", "cmd": f"yes 0123456789 | head -c {size} > big; touch done; sleep 1000"})
@@ -112,12 +112,12 @@ def a_slow_reader_harms_nobody():
         with tunnel(leader, agent) as slow:
             slow.sendall(f"GET /files/download?path={directory}/big HTTP/1.1\r\nHost: x\r\n\r\n".encode())
             a = answer(slow)
-            check(a.status == 200, "the file comes", a.status)
+            check(a.status == 200, "the download is answered with 200", a.status)
             digest, count = hashlib.sha256(a.read(1000)), 1000
             for _ in range(50):
-                check(get(leader, agent, "/health")[0] == 200, "others are served meanwhile")
+                check(get(leader, agent, "/health")[0] == 200, "other clients are served during the slow download")
             grown = memory_kb(leader) - before
-            check(grown < 16384, "the master keeps little of what the client does not read", grown)
+            check(grown < 16384, "the master buffers less than 16 MB for the slow reader", grown)
             while piece := a.read(1 << 20):
                 digest.update(piece)
                 count += len(piece)
@@ -151,7 +151,7 @@ def a_program_runs_in_a_container_through_a_standby():
             head = b""
             while not head.endswith(b"\r\n\r\n"):
                 head += s.recv(1)
-            check(head.startswith(b"HTTP/1.1 101 "), "the agent changes the protocol", head)
+            check(head.startswith(b"HTTP/1.1 101 "), "the agent upgrades the connection with status 101", head)
             text = os.urandom(30_000)
             for _ in range(10):
                 s.sendall(struct.pack("!BI", 0, len(text)) + text)
@@ -164,7 +164,7 @@ def a_program_runs_in_a_container_through_a_standby():
             check(kind == 5 and json.loads(data)["status"] == 0 and got == text * 10, "cat repeats its input", kind, data, len(got))
 
 
-def a_dead_agent_ends_its_connections():
+def a_channel_closes_when_its_agent_dies():
     with start() as c:
         with tunnel(c.leader(), agent_id(c)) as s:
             s.sendall(b"GET /version HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -177,12 +177,12 @@ def a_dead_agent_ends_its_connections():
         leader, agent = c.leader(), agent_id(c)
         c.agents[0].freeze()
         status, why = get(leader, agent, "/version")
-        check(status == 502 and b"has not connected" in why, "the reason", status, why)
+        check(status == 502 and b"has not connected" in why, "a frozen agent causes a 502 with the reason", status, why)
         c.agents[0].resume()
         works(c)
 
 
-def a_dead_master_ends_its_connections():
+def a_channel_closes_when_the_leader_dies_or_stops():
     with start() as c:
         old = c.leader()
         with tunnel(old, agent_id(c)) as s:
@@ -204,5 +204,5 @@ def a_dead_master_ends_its_connections():
 
 
 if __name__ == "__main__":
-    cluster.main(the_master_reads_from_an_agent_without_an_open_port, a_slow_reader_harms_nobody,
-                 a_program_runs_in_a_container_through_a_standby, a_dead_agent_ends_its_connections, a_dead_master_ends_its_connections)
+    cluster.main(the_master_reads_from_an_agent_without_an_open_port, a_slow_reader_blocks_no_other_client_and_costs_little_memory,
+                 a_program_runs_in_a_container_through_a_standby, a_channel_closes_when_its_agent_dies, a_channel_closes_when_the_leader_dies_or_stops)

@@ -97,7 +97,7 @@ def containers_are_checked_from_outside_and_inside():
         expect_good_ones(c, in_docker, GOOD)
 
 
-def an_engine_that_hangs_ends_no_task():
+def a_hanging_docker_engine_does_not_make_a_task_unhealthy():
     if cluster.DOCKER_SOCKET is None:
         print("     skipped: no Docker engine")
         return
@@ -105,7 +105,7 @@ def an_engine_that_hangs_ends_no_task():
         container = {"type": "DOCKER", "docker": {"image": "busybox"}}
         strict = {**GOOD["command"], "command": {"value": "true"}, "gracePeriodSeconds": 0, "maxConsecutiveFailures": 1, "timeoutSeconds": 5}
         c.accepted("POST", "/v2/apps", app("web", strict, cmd="sleep 1000", container=container))
-        wait(lambda: health(c, "web"), "it is healthy", 60)
+        wait(lambda: health(c, "web"), "the task is healthy", 60)
         before = [task["id"] for task in c.tasks("web")]
         engine = int(pathlib.Path(os.environ["MUSTER_TEST_DOCKERD_PIDFILE"]).read_text())
         os.kill(engine, signal.SIGSTOP)
@@ -113,8 +113,8 @@ def an_engine_that_hangs_ends_no_task():
             time.sleep(10)  # commands cannot be run in the container meanwhile
         finally:
             os.kill(engine, signal.SIGCONT)
-        check(health(c, "web"), "it is healthy all the time")
-        check([task["id"] for task in c.tasks("web")] == before, "it was not replaced")
+        check(health(c, "web"), "the task is still healthy after the Docker engine hung")
+        check([task["id"] for task in c.tasks("web")] == before, "the task was not replaced")
 
 
 def a_restarted_agent_knows_the_health_of_its_tasks():
@@ -123,7 +123,7 @@ def a_restarted_agent_knows_the_health_of_its_tasks():
     with Cluster(docker="", two_processes=True) as c:
         agent = c.processes[1]
         c.accepted("POST", "/v2/apps", app("web", once))
-        wait(lambda: health(c, "web"), "it is healthy", 60)
+        wait(lambda: health(c, "web"), "the task is healthy", 60)
         agent.kill()
         agent.start()
 
@@ -132,12 +132,12 @@ def a_restarted_agent_knows_the_health_of_its_tasks():
                 return request(c.agent_port, "GET", "/health")[0] == 200 and health(c, "web")
             except OSError:
                 return False
-        wait(answers, "it is healthy when the agent is back", 60)
+        wait(answers, "the task is healthy after the agent's restart", 60)
         time.sleep(7)
-        check(health(c, "web"), "it is still healthy: nothing was checked anew")
+        check(health(c, "web"), "the task is still healthy, so the check did not run again")
 
 
 if __name__ == "__main__":
     cluster.main(native_tasks_are_checked, a_failure_names_its_cause, containers_are_checked_from_outside_and_inside,
-                 an_engine_that_hangs_ends_no_task,
+                 a_hanging_docker_engine_does_not_make_a_task_unhealthy,
                  a_restarted_agent_knows_the_health_of_its_tasks)

@@ -202,7 +202,7 @@ class Cluster:
     def wait_ready(self, seconds=60):
         def ready_or_dead():
             dead = [p for p in self.processes if not p.alive()]
-            check(not dead, "a process has ended", [p.args for p in dead])
+            check(not dead, "no Muster process exits during the start", [p.args for p in dead])
             return self.is_ready()
         wait(ready_or_dead, "the cluster is up", seconds)
 

@@ -96,20 +96,20 @@ class Terminal:
         os.close(self.master)
 
 
-def an_app_lives_from_run_to_delete():
+def an_app_is_run_scaled_changed_rolled_back_and_deleted():
     with Cluster(docker="") as c:
         user = User(c)
-        check("There are no apps" in user.out("app", "list"), "an empty cluster says how to begin")
+        check("There are no apps" in user.out("app", "list"), "app list reports that there are no apps")
         text = user.out("run", "--name", "web", "-n", "2", "--cpus=0.1", "--mem=32", "--env", "A=1", SLEEP)
         check("/web runs: 2 instances." in text, "run waits until the app runs", text)
-        check(len(c.running("web")) == 2, "and it does")
-        check(re.search(r"^/web +running +2/2 +0.2 +64 MB", user.out("app", "list"), re.M), "it is in the list", user.out("app", "list"))
-        check(len(user.json("task", "list", "web")["tasks"]) == 2, "so are its tasks")
+        check(len(c.running("web")) == 2, "two tasks run when muster run returns")
+        check(re.search(r"^/web +running +2/2 +0.2 +64 MB", user.out("app", "list"), re.M), "app list shows the app", user.out("app", "list"))
+        check(len(user.json("task", "list", "web")["tasks"]) == 2, "task list shows the app's two tasks")
         user.run("app", "scale", "web", "1")
-        check(len(c.running("web")) == 1, "it is scaled")
+        check(len(c.running("web")) == 1, "app scale leaves one running task")
         user.run("app", "set", "web", "mem=48MB", "--env", "B=2", "--env", "A-")
         app = c.app("web")
-        check((app["mem"], app["env"], app["instances"]) == (48, {"B": "2"}, 1), "only what was named has changed", app)
+        check((app["mem"], app["env"], app["instances"]) == (48, {"B": "2"}, 1), "app set changes only the named settings", app)
         check(user.out("app", "versions", "web").count("\n") == 3, "each change made a version", user.out("app", "versions", "web"))
         user.run("app", "rollback", "web")
         app = c.app("web")
@@ -117,43 +117,43 @@ def an_app_lives_from_run_to_delete():
         old = c.running("web")[0]["id"]
         user.run("app", "restart", "web")
         check(c.running("web")[0]["id"] != old, "a restart replaces the task")
-        check("/web is deleted." in user.out("app", "delete", "web"), "it is deleted")
-        check(c.app("web") is None, "and gone")
+        check("/web is deleted." in user.out("app", "delete", "web"), "app delete reports the deletion")
+        check(c.app("web") is None, "the deleted app is gone")
 
 
-def mistakes_get_a_hint_and_a_status():
+def mistakes_get_a_hint_and_an_exit_status():
     with Cluster(docker="") as c:
         user = User(c)
         user.run("run", "--name", "/shop/web", "--mem=32", SLEEP)
         check("Did you mean '/shop/web'?" in user.error("app", "show", "shop/wbe", code=4), "a similar app is named")
-        check("Did you mean '/shop/web'?" in user.error("app", "why", "web", code=4), "the group may be missing")
-        check("'/shop' is a group with 1 app." in user.error("app", "show", "shop", code=4), "a group is no app")
+        check("Did you mean '/shop/web'?" in user.error("app", "why", "web", code=4), "an app name without its group gets a hint")
+        check("'/shop' is a group with 1 app." in user.error("app", "show", "shop", code=4), "app show of a group reports that the id is a group")
         check("no node 'nowhere'" in user.error("task", "list", "--node=nowhere", code=4), "a wrong host is named")
         check(user.out("help", "app").count("Usage:") == 1, "the help for the app commands contains no other help")
         check("Did you mean 'muster app list'?" in user.error("app", "lits", code=2), "a similar command is named")
-        check("did you mean 'app'" in user.error("ap", "list", code=2), "also for the first word")
+        check("did you mean 'app'" in user.error("ap", "list", code=2), "a misspelled first word gets a hint")
         check("--replace" in user.error("app", "create", "-", code=5, stdin='{"id":"/shop/web","cmd":"x"}'), "an app that exists is not replaced")
         check("/cpus: " in user.error("app", "create", "-", code=1, stdin='{"id":"x","cmd":"x","cpus":"much"}'), "the master's reason is shown")
-        check("line 1" in user.error("app", "create", "-", code=1, stdin='{"id" "x"}'), "also for what is not JSON")
+        check("line 1" in user.error("app", "create", "-", code=1, stdin='{"id" "x"}'), "invalid JSON is reported with its line")
         text = user.error("app", "create", "-", stdin='{"id":"typo","cmd":"sleep 1000","mem":32,"instance":2,"tasksRunning":1}')
         check("Ignored: apps have no 'instance'; did you mean 'instances'?" in text and "tasksRunning" not in text, "a misspelled member is named", text)
         pod = {"id": "pod", "scalling": {}, "user": "root", "containers": [{"name": "a", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "sleep 1000"}}}]}
         text = user.error("app", "create", "--detach", "-", stdin=json.dumps(pod))
-        check("Ignored: pods have no 'scalling'" in text and text.count("Ignored") == 1, "also in a pod", text)
+        check("Ignored: pods have no 'scalling'" in text and text.count("Ignored") == 1, "a misspelled member of a pod is named", text)
         nobody = free_ports(1)[0]
         text = user.error("app", "list", code=3, MUSTER_URL=f"127.0.0.1:{nobody}")
-        check(f"No master answers at http://127.0.0.1:{nobody} (" in text and "MUSTER_URL" in text, "it says whom it asked", text)
+        check(f"No master answers at http://127.0.0.1:{nobody} (" in text and "MUSTER_URL" in text, "the error names the address that did not answer", text)
         check("/shop/web" in user.out("app", "list", f"--url=127.0.0.1:{nobody},127.0.0.1:{c.api}"), "the next address is tried")
         check("/shop/web" in user.out("--url", f"127.0.0.1:{c.api}", "app", "list", MUSTER_URL="nowhere"), "options may come first")
 
 
-def a_wrong_command_is_noticed_at_once():
+def run_fails_with_the_reason_if_the_apps_command_exits():
     with Cluster(docker="") as c:
         user = User(c)
         text = user.error("run", "--name=bad", "exit 3", code=1)
-        check("/bad does not run: exited with status 3" in text, "the reason is there", text)
+        check("/bad does not run: exited with status 3" in text, "muster run reports the task's exit status", text)
         text = user.error("run", "--name=once", "exit 0", code=1)
-        check("/once has finished" in text, "a command that ends is no app", text)
+        check("/once has finished" in text, "muster run reports that the command has finished", text)
         check("did you mean 'app logs'" in user.error("logs", "bad", code=2), "a command name from other tools gets a hint to Muster's command")
 
 
@@ -165,43 +165,43 @@ def a_deployment_shows_what_it_waits_for():
             t.expect("Ctrl-C stops waiting")
             t.type("\x03")
             text = t.end(130)
-            check("muster deployment cancel" in text, "it says how to cancel", text)
+            check("muster deployment cancel" in text, "Ctrl-C prints how to cancel the deployment", text)
         deployment = c.get("/v2/deployments")[0]["id"]
-        check("big" in user.out("deployment", "list"), "the deployment goes on")
-        check("mem" in user.out("app", "why", "big"), "and says why", user.out("app", "why", "big"))
-        check("--force" in user.error("app", "scale", "big", "2", code=5), "it is in the way of other changes")
+        check("big" in user.out("deployment", "list"), "the deployment continues after Ctrl-C")
+        check("mem" in user.out("app", "why", "big"), "app why names the missing resource", user.out("app", "why", "big"))
+        check("--force" in user.error("app", "scale", "big", "2", code=5), "a change during the deployment is refused with a hint to --force")
         user.run("app", "scale", "big", "2", "--force", "--timeout=100ms", code=6)
         user.run("deployment", "cancel", deployment, code=4)
         deployment = c.get("/v2/deployments")[0]["id"]
         answer = json.loads(user.out("deployment", "cancel", "--force", "--json", deployment))
         check(answer == {"deploymentId": deployment, "result": "cancelled"}, "a script gets JSON", answer)
-        check(c.get("/v2/deployments") == [], "it is cancelled")
+        check(c.get("/v2/deployments") == [], "the deployment is cancelled")
         user.run("app", "restart", "big", "--detach")
         user.run("app", "delete", "big")
         check(c.app("big") is None, "a deployment does not keep an app from being deleted")
 
 
-def a_host_that_cannot_be_emptied_says_why():
+def a_blocked_drain_shows_what_each_app_waits_for():
     with Cluster(docker="") as c:
         user = User(c)
         c.accepted("POST", "/v2/apps", {"id": "/first", "cmd": SLEEP, "cpus": 0.1, "mem": 32})
         c.accepted("POST", "/v2/apps", {"id": "/exact", "cmd": SLEEP, "cpus": 0.1, "mem": 32, "upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0}})
         c.wait_quiet()
         user.run("node", "drain", "nowhere", code=4)
-        check("The drain continues" in user.error("node", "drain", "127.0.0.1", "--timeout=100ms", code=6), "it says that this is not the end")
-        check("draining" in user.out("node", "list"), "the list shows it")
+        check("The drain continues" in user.error("node", "drain", "127.0.0.1", "--timeout=100ms", code=6), "after --timeout, node drain reports that the drain continues")
+        check("draining" in user.out("node", "list"), "node list shows the host as draining")
         with user.terminal("node", "drain", "127.0.0.1", columns=200) as t:
             for text in "2 tasks left on 127.0.0.1", "/first waits for its replacement on another host", "/exact waits for its app to change: upgradeStrategy":
                 t.expect(text)
             t.expect("Ctrl-C stops waiting. The drain continues")
             t.type("\x03")
-            check("To stop it: muster node undrain" in t.end(130), "it says how to go on", t.text)
+            check("To stop it: muster node undrain" in t.end(130), "Ctrl-C prints how to stop the drain", t.text)
         user.run("node", "undrain", "127.0.0.1")
         check(user.json("node", "list")["nodes"][0]["status"] == "active", "the host takes tasks again")
         check(len(c.running("first") + c.running("exact")) == 2, "no task has ended")
 
 
-def a_drain_outlives_its_agent():
+def a_drain_continues_after_its_agent_is_killed_and_restarted():
     with Cluster(["--agent_ping_timeout=1secs", "--max_agent_ping_timeouts=2"], docker="", two_processes=True) as c:
         user = User(c)
         c.accepted("POST", "/v2/apps", {"id": "/a", "cmd": SLEEP, "cpus": 0.1, "mem": 32})
@@ -210,12 +210,12 @@ def a_drain_outlives_its_agent():
             t.expect("1 task left")
             c.processes[1].kill()
             text = t.end(1)
-        check("127.0.0.1 is unreachable" in text and "The drain is stored" in text, "it says why the command ends", text)
+        check("127.0.0.1 is unreachable" in text and "The drain is stored" in text, "node drain reports that the host is unreachable", text)
         c.processes[1].start()
-        wait(lambda: [n["status"] for n in user.json("node", "list")["nodes"]] == ["drained"], "the drain goes on when the agent comes back")
+        wait(lambda: [n["status"] for n in user.json("node", "list")["nodes"]] == ["drained"], "the drain finishes when the agent is back")
 
 
-def text_of_users_does_not_reach_the_terminal():
+def escape_codes_in_app_definitions_do_not_reach_the_terminal():
     with Cluster(docker="") as c:
         user = User(c)
         c.accepted("POST", "/v2/apps", {"id": "bad", "cmd": "sleep 1000 # \x1b]0;title\x07\nx", "mem": 32, "labels": {"a": "\x9b31m"}})
@@ -223,16 +223,16 @@ def text_of_users_does_not_reach_the_terminal():
         for command in ["app", "list"], ["app", "show", "bad"], ["app", "show", "bad", "--json"]:
             with user.terminal(*command) as t:
                 text = t.end()
-                check("\x1b]" not in text and "\x07" not in text and "\x9b" not in text, f"{command} is harmless", text)
+                check("\x1b]" not in text and "\x07" not in text and "\x9b" not in text, f"{command} prints no escape codes of the definition", text)
         with user.terminal("app", "list", columns=60) as t:
             lines = re.sub(r"\x1b\[\d*m", "", t.end()).splitlines()
             check(max(map(len, lines)) <= 60, "the table fits the terminal", lines)
-            check("\x1b[" in t.text, "it has colours")
+            check("\x1b[" in t.text, "the table has colours")
         with user.terminal("app", "list", NO_COLOR="1") as t:
-            check("\x1b[" not in t.end(), "NO_COLOR switches them off")
+            check("\x1b[" not in t.end(), "NO_COLOR switches colours off")
 
 
-def everything_can_be_moved_to_another_cluster():
+def export_and_import_copy_apps_groups_and_versions():
     with Cluster(docker="") as old, Cluster(docker="") as new:
         user, other = User(old), User(new)
         old.accepted("PUT", "/v2/groups", {"id": "/", "groups": [
@@ -242,17 +242,17 @@ def everything_can_be_moved_to_another_cluster():
         old.wait_running("shop/web", 1)
         path = new.dir / "export.json"
         user.run("export", str(path))
-        check(path.stat().st_mode & 0o777 == 0o600, "the file may hold passwords", oct(path.stat().st_mode))
+        check(path.stat().st_mode & 0o777 == 0o600, "the export has mode 0600, because it may hold passwords", oct(path.stat().st_mode))
         plan = other.out("import", "--dry-run", str(path))
         check("create   /shop/web" in plan and "create   /empty (group)" in plan, "a dry run shows the apps and groups", plan)
-        check(new.app("db") is None, "and changes nothing")
+        check(new.app("db") is None, "a dry run creates no app")
         other.run("import", str(path), code=1)  # without a terminal, the command cannot ask for confirmation
         with other.terminal("import", str(path)) as t:
             t.expect(r"\[y/N\]")
             t.type("y\n")
             t.end()
         check(new.app("shop/web")["dependencies"] == ["/db"], "the group's dependency is there", new.app("shop/web"))
-        check([g["id"] for g in new.get("/v2/groups")["groups"]] == ["/empty", "/shop"], "so are the groups")
+        check([g["id"] for g in new.get("/v2/groups")["groups"]] == ["/empty", "/shop"], "the groups are imported")
         text = other.out("import", "--yes", f"http://127.0.0.1:{old.api}")
         check("same     /db (1 instance, copy 1 older version)" in text, "apps that exist stay, and get the versions that they lack", text)
         check("nothing to import" in other.out("import", "--yes", f"http://127.0.0.1:{old.api}"), "a repeated import has nothing to copy")
@@ -283,7 +283,7 @@ def marathon_answer(path):
     return None if version is None else {**MARATHON["apps"][0], **version}
 
 
-def apps_come_from_a_running_marathon():
+def apps_are_imported_from_a_running_marathon():
     class Marathon(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             answer = marathon_answer(self.path)
@@ -304,15 +304,15 @@ def apps_come_from_a_running_marathon():
             for part in ("create   /good (1 instance, copy 3 older versions)", "refuse   /disk: container/volumes(0)", "refuse   /pod",
                          "Health checks run on the agents", "2 older versions are copied"):
                 check(part in done.stdout, f"the import says {part!r}", done.stdout)
-            check("/good: version 2018-03-01T00:00:00.000Z is not copied: container/volumes(0)" in done.stderr, "and what is missing", done.stderr)
-            check(c.app("good")["instances"] == 0, "it has no instances yet")
+            check("/good: version 2018-03-01T00:00:00.000Z is not copied: container/volumes(0)" in done.stderr, "the import names the version that it did not copy", done.stderr)
+            check(c.app("good")["instances"] == 0, "an app imported with --suspended has no instances")
             check(c.app("disk") is None, "an app that Muster cannot run is left out of the import")
             versions = [line.split()[0] for line in user.out("app", "versions", "good").splitlines()]
             check(versions[1:] == ["2018-02-01T00:00:00.000Z", "2018-01-01T00:00:00.000Z"], "the older versions are there", versions)
             for release in (["good"], "2"), (["good", versions[2]], "1"):
                 user.run("app", "rollback", *release[0])
-                check(c.app("good")["env"] == {"RELEASE": release[1]}, "the app can go back to them", c.app("good"))
-            check(c.app("good")["instances"] == 0, "and keeps its instances")
+                check(c.app("good")["env"] == {"RELEASE": release[1]}, "the app can be rolled back to an imported version", c.app("good"))
+            check(c.app("good")["instances"] == 0, "the rollback keeps the number of instances")
     finally:
         server.shutdown()
         server.server_close()
@@ -338,7 +338,7 @@ def events_are_printed_live():
                 t.end(130)
         finally:
             events.send_signal(signal.SIGINT)
-            check(events.wait(60) == 130, "Ctrl-C ends it")
+            check(events.wait(60) == 130, "Ctrl-C ends muster events with status 130")
             events.stdout.close()
 
 
@@ -349,29 +349,29 @@ def output_is_followed_until_the_task_ends():
         task = c.running("web")[0]["id"]
         wait(lambda: user.out("task", "logs", task) == "one\n\x1b[2Jtwo\n", "a pipe gets the output as it is")
         with user.terminal("task", "logs", task) as t:
-            check(t.end().replace("\r", "") == "one\n\\x1b[2Jtwo\n", "a terminal is not cleared by it", t.text)
-        check("stdout" in user.out("task", "files", task), "it is a file of the sandbox")
-        check(user.out("task", "files", task, "stdout").startswith("one"), "which can be printed")
+            check(t.end().replace("\r", "") == "one\n\\x1b[2Jtwo\n", "task logs shows escape codes as text on a terminal", t.text)
+        check("stdout" in user.out("task", "files", task), "task files lists stdout")
+        check(user.out("task", "files", task, "stdout").startswith("one"), "task files prints the content of stdout")
         follower = subprocess.Popen([cluster.MUSTER, "task", "logs", "-f", "--tail=1", task], stdout=subprocess.PIPE, text=True, env=user.env)
-        check("two" in follower.stdout.readline(), "it begins with the last line")
+        check("two" in follower.stdout.readline(), "task logs --tail=1 begins with the last line")
         user.run("app", "scale", "web", "2")
         lines = wait(lambda: (lambda text: text if text.count("| one") == 2 else None)(user.out("app", "logs", "web")), "both tasks have written")
-        check(len({line.split(" | ")[0] for line in lines.splitlines()}) == 2, "each line has its task", lines)
+        check(len({line.split(" | ")[0] for line in lines.splitlines()}) == 2, "each line of app logs names its task", lines)
         user.run("app", "delete", "web")
-        check(follower.stdout.read() == "end\n" and follower.wait(60) == 0, "it ends with the task")
+        check(follower.stdout.read() == "end\n" and follower.wait(60) == 0, "task logs -f ends with the task")
         follower.stdout.close()
-        check("end" in user.out("task", "logs", task), "the output of a task stays for a while")
+        check("end" in user.out("task", "logs", task), "the output of an ended task can still be read")
 
 
-def programs_run_beside_a_task():
+def task_exec_runs_programs_in_the_container_of_a_task():
     with Cluster(docker="") as c:
         user = User(c)
         user.run("run", "--name=web", "--mem=64", "--env=COLOUR=blue", SLEEP)
         done = user.run("task", "exec", "web", "sh", "-c", "cat; echo $COLOUR; echo err >&2; exit 7", code=7, stdin="in ")
-        check((done.stdout, done.stderr) == ("in blue\n", "err\n"), "its streams and environment are there", done)
+        check((done.stdout, done.stderr) == ("in blue\n", "err\n"), "the program has its streams and the task's environment", done)
         user.run("task", "exec", "web", "sh", "-c", "kill -9 $$", code=137)
         user.run("app", "scale", "web", "2")
-        check("'web' has 2 tasks" in user.error("task", "exec", "web", "true"), "one of several tasks will do")
+        check("'web' has 2 tasks" in user.error("task", "exec", "web", "true"), "task exec picks one of several tasks and reports that")
         check("no such file" in user.error("task", "exec", "web", "nosuchprogram", code=125), "a program that is missing is named")
         with user.terminal("task", "exec", "web", "sh", rows=30, columns=100) as t:
             t.type("stty size; echo $((40+2))\n")
@@ -386,7 +386,7 @@ def programs_run_beside_a_task():
             t.expect("40 90")
             t.type("exit 3\n")
             t.end(3)
-            check(termios.tcgetattr(t.slave) == t.settings, "the terminal is as before")
+            check(termios.tcgetattr(t.slave) == t.settings, "the terminal's settings are restored")
 
 
 def shells_complete_ids():
@@ -411,12 +411,12 @@ def only_requests_need_libcurl():
         for words, code in ((("help",), 0), (("completion", "words", "1", "muster", "a"), 0), (("app", "list"), 1)):
             done = subprocess.run([cluster.MUSTER, *words], capture_output=True, text=True, env=env, timeout=60)
             check(done.returncode == code, f"muster {words} ends with {code}", done)
-            check(("libcurl cannot be loaded" in done.stderr) == (code != 0), "it says what is missing", done.stderr)
+            check(("libcurl cannot be loaded" in done.stderr) == (code != 0), "only a command that sends requests reports the missing libcurl", done.stderr)
 
 
 if __name__ == "__main__":
-    cluster.main(an_app_lives_from_run_to_delete, mistakes_get_a_hint_and_a_status, a_wrong_command_is_noticed_at_once,
-                 a_deployment_shows_what_it_waits_for, a_host_that_cannot_be_emptied_says_why, a_drain_outlives_its_agent,
-                 text_of_users_does_not_reach_the_terminal, everything_can_be_moved_to_another_cluster, apps_come_from_a_running_marathon,
-                 events_are_printed_live, output_is_followed_until_the_task_ends, programs_run_beside_a_task, shells_complete_ids,
+    cluster.main(an_app_is_run_scaled_changed_rolled_back_and_deleted, mistakes_get_a_hint_and_an_exit_status, run_fails_with_the_reason_if_the_apps_command_exits,
+                 a_deployment_shows_what_it_waits_for, a_blocked_drain_shows_what_each_app_waits_for, a_drain_continues_after_its_agent_is_killed_and_restarted,
+                 escape_codes_in_app_definitions_do_not_reach_the_terminal, export_and_import_copy_apps_groups_and_versions, apps_are_imported_from_a_running_marathon,
+                 events_are_printed_live, output_is_followed_until_the_task_ends, task_exec_runs_programs_in_the_container_of_a_task, shells_complete_ids,
                  only_requests_need_libcurl)

@@ -35,12 +35,12 @@ def rights_of(c, user, setup="", linux=None):
     return mine
 
 
-def without_flags_root_has_all_and_others_have_nothing():
+def by_default_only_tasks_of_root_have_capabilities():
     own = rights(subprocess.run(["sh", "-c", SHOW], capture_output=True, text=True, check=True).stdout)
     with Cluster(docker="") as c:
         root, guest = rights_of(c, None), rights_of(c, "nobody")
         check(root == own, "root has the rights of the agent", root, own)
-        check(guest == {**own, "CapPrm": 0, "CapEff": 0, "CapInh": 0, "CapAmb": 0}, "nobody has none", guest)
+        check(guest == {**own, "CapPrm": 0, "CapEff": 0, "CapInh": 0, "CapAmb": 0}, "a task of the user nobody has no capabilities", guest)
 
 
 def tasks_have_the_capabilities_of_the_flags():
@@ -48,50 +48,50 @@ def tasks_have_the_capabilities_of_the_flags():
     with Cluster([f"--effective_capabilities={capabilities('NET_RAW', 'CAP_NET_BIND_SERVICE')}", "--isolation=cgroups/cpu,linux/nnp"], docker="") as c:
         for user in None, "nobody":
             has = rights_of(c, user)
-            check([has[name] for name in ("CapEff", "CapPrm", "CapBnd", "CapAmb", "NoNewPrivs")] == [few] * 4 + [1], f"as {user}", has)
+            check([has[name] for name in ("CapEff", "CapPrm", "CapBnd", "CapAmb", "NoNewPrivs")] == [few] * 4 + [1], f"a task of user {user} has the capabilities of the flags", has)
     with Cluster([f"--effective_capabilities={capabilities('KILL')}", f"--bounding_capabilities={capabilities('KILL', 'NET_RAW')}"], docker="") as c:
         for user in None, "nobody":
             has = rights_of(c, user)
-            check((has["CapEff"], has["CapBnd"], has["NoNewPrivs"]) == (KILL, KILL | NET_RAW, 0), f"as {user}", has)
+            check((has["CapEff"], has["CapBnd"], has["NoNewPrivs"]) == (KILL, KILL | NET_RAW, 0), f"a task of user {user} has the capabilities of the flags", has)
     with Cluster([f"--bounding_capabilities={capabilities('KILL')}"], docker="") as c:
-        check(rights_of(c, None)["CapEff"] == KILL, "root has what is left")
-        check(rights_of(c, "nobody")["CapEff"] == 0, "others still have nothing")
+        check(rights_of(c, None)["CapEff"] == KILL, "a task of root has the capabilities of the bounding set")
+        check(rights_of(c, "nobody")["CapEff"] == 0, "the bounding set gives the user nobody no capabilities")
 
 
 def refusal(c, linux, user="nobody"):
     """The message with which the agent refuses a task that has this linuxInfo."""
     c.accepted("POST", "/v2/apps", {"id": "greedy", "cpus": 0.1, "mem": 32, "cmd": "sleep 1000", "backoffSeconds": 3600, "user": user,
                                     "container": {"type": "MESOS", "linuxInfo": linux}})
-    message = wait(lambda: (c.app("greedy") or {}).get("lastTaskFailure"), "the agent refuses it")["message"]
+    message = wait(lambda: (c.app("greedy") or {}).get("lastTaskFailure"), "the agent refuses the task")["message"]
     c.accepted("DELETE", "/v2/apps/greedy?force=true")
     c.wait_gone("greedy")
     return message
 
 
-def an_app_may_ask_for_other_rights_within_the_flags():
+def an_app_may_ask_for_capabilities_within_the_bounding_set():
     raw = {"effectiveCapabilities": ["NET_RAW"]}
     with Cluster([f"--bounding_capabilities={capabilities('KILL', 'NET_RAW')}"], docker="") as c:
         has = rights_of(c, "nobody", linux=raw)
-        check((has["CapEff"], has["CapBnd"]) == (NET_RAW, KILL | NET_RAW), "it gets them", has)
-        check(c.app("nobody")["container"]["linuxInfo"] == raw, "the definition shows them", c.app("nobody")["container"])
+        check((has["CapEff"], has["CapBnd"]) == (NET_RAW, KILL | NET_RAW), "the task gets the requested capabilities", has)
+        check(c.app("nobody")["container"]["linuxInfo"] == raw, "the definition shows the requested capabilities", c.app("nobody")["container"])
         message = refusal(c, {"effectiveCapabilities": ["KILL", "SYS_ADMIN"]})
-        check("asks for the capability SYS_ADMIN, but --bounding_capabilities" in message, "but no others", message)
+        check("asks for the capability SYS_ADMIN, but --bounding_capabilities" in message, "a capability outside the bounding set is refused", message)
         sandbox = pathlib.Path(c.executor_of(c.running("nobody")[0]["id"])["directory"])
         c.processes[0].stop()
         (sandbox / "beside").unlink()
         c.processes[0].start()
-        beside = rights(wait(lambda: (sandbox / "beside").exists() and (sandbox / "beside").read_text(), "the next agent makes health checks", 90))
-        check(beside == has, "with the same rights", beside, has)
+        beside = rights(wait(lambda: (sandbox / "beside").exists() and (sandbox / "beside").read_text(), "the restarted agent runs health checks", 90))
+        check(beside == has, "a health check has the same rights after the agent's restart", beside, has)
     with Cluster(docker="") as c:
         message = refusal(c, raw)
-        check("asks for the capability NET_RAW" in message, "without flags, only root may ask for something", message)
+        check("asks for the capability NET_RAW" in message, "without flags, only root may ask for capabilities", message)
         has = rights_of(c, None, linux={"effectiveCapabilities": [], "boundingCapabilities": ["KILL"]})
-        check((has["CapEff"], has["CapBnd"]) == (0, KILL), "also for less", has)
+        check((has["CapEff"], has["CapBnd"]) == (0, KILL), "a task of root may ask for fewer capabilities", has)
         status, _, answer = c.ask("POST", "/v2/apps", {"id": "x", "cmd": "x", "container": {"type": "MESOS", "linuxInfo": {"effectiveCapabilities": ["fly"]}}})
-        check(status == 422 and "linuxInfo/effectiveCapabilities" in json.dumps(answer), "a wrong name is refused", status, answer)
+        check(status == 422 and "linuxInfo/effectiveCapabilities" in json.dumps(answer), "an unknown capability is refused", status, answer)
 
 
-def an_app_may_choose_its_profile():
+def an_app_may_choose_its_seccomp_profile():
     with tempfile.TemporaryDirectory() as directory:
         for name, call in ("first", "mkdir"), ("second", "rmdir"):
             pathlib.Path(directory, name).write_text(json.dumps({"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [
@@ -101,11 +101,11 @@ def an_app_may_choose_its_profile():
             with Cluster([f"--seccomp_config_dir={directory}", "--seccomp_profile_name=first"], docker="") as c:
                 rights_of(c, None, try_it, {"seccomp": seccomp} if seccomp else None)
                 got = c.read_sandbox(c.running("own")[0]["id"], "calls")
-                check(got == calls, f"with {seccomp}", got)
-                check("'absent': read" in refusal(c, {"seccomp": {"profileName": "absent"}}).replace(f"{directory}/", ""), "an unknown one is refused")
+                check(got == calls, f"the expected system calls succeed with seccomp={seccomp}", got)
+                check("'absent': read" in refusal(c, {"seccomp": {"profileName": "absent"}}).replace(f"{directory}/", ""), "an unknown seccomp profile is refused")
 
 
-def a_profile_decides_about_system_calls():
+def a_seccomp_profile_allows_and_refuses_system_calls():
     with tempfile.TemporaryDirectory() as directory:
         known = re.findall(r"#define __NR_(\w+)", pathlib.Path("/usr/include/asm-generic/unistd.h").read_text())
         known += "access arch_prctl dup2 fork getpgrp open pipe poll readlink rename rmdir select stat lstat vfork time unlink".split()
@@ -124,14 +124,14 @@ def a_profile_decides_about_system_calls():
         for flags, is_root_allowed in ([], True), ([f"--bounding_capabilities={capabilities('KILL')}"], False), (["--isolation=linux/nnp"], True):
             with Cluster(profile + flags, docker="") as c:
                 for user in None, "nobody":
-                    check(rights_of(c, user, "touch mine; " + try_it)["Seccomp"] == 2, "the filter is on")
+                    check(rights_of(c, user, "touch mine; " + try_it)["Seccomp"] == 2, "the seccomp filter is on")
                     calls = c.read_sandbox(c.running(user or "own")[0]["id"], "calls")
                     check("mkdir: cannot create directory 'a': " in calls.replace("‘", "'").replace("’", "'"), "mkdir is refused", calls)
-                    check(calls.count("changing permissions of") == 1, "one mode is refused", calls)
+                    check(calls.count("changing permissions of") == 1, "chmod is refused for one of the two modes", calls)
                     check(("unshared" in calls) == (user is None and is_root_allowed), "a rule may depend on a capability", flags, calls)
 
 
-def mistakes_in_the_flags_end_the_start():
+def invalid_capability_or_seccomp_flags_stop_the_agents_start():
     with tempfile.TemporaryDirectory() as directory:
         pathlib.Path(directory, "broken.json").write_text('{"defaultAction": "SCMP_ACT_ERRNO", "syscalls": [{"names": ["read"]}]}')
         for flags, text in (
@@ -147,6 +147,6 @@ def mistakes_in_the_flags_end_the_start():
 
 
 if __name__ == "__main__":
-    cluster.main(without_flags_root_has_all_and_others_have_nothing, tasks_have_the_capabilities_of_the_flags,
-                 an_app_may_ask_for_other_rights_within_the_flags, an_app_may_choose_its_profile, a_profile_decides_about_system_calls,
-                 mistakes_in_the_flags_end_the_start)
+    cluster.main(by_default_only_tasks_of_root_have_capabilities, tasks_have_the_capabilities_of_the_flags,
+                 an_app_may_ask_for_capabilities_within_the_bounding_set, an_app_may_choose_its_seccomp_profile, a_seccomp_profile_allows_and_refuses_system_calls,
+                 invalid_capability_or_seccomp_flags_stop_the_agents_start)

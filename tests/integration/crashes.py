@@ -93,9 +93,9 @@ def crash_loop(rounds, seed, two_processes):
         c.wait_ready()
         settle(c, client)
         now = {t["id"]: t["startedAt"] for name in ("steady", "steady-docker") for t in c.running(name)}
-        check(now == before, "the steady tasks are the same, started when they were", before, now)
+        check(now == before, "the tasks of unchanged apps keep their ids and start times", before, now)
         still = {x["Id"]: x["Created"] for x in docker_containers()} if containers else {}
-        check(set(containers) <= set(still), "the steady containers are the same", containers, still)
+        check(set(containers) <= set(still), "the containers of unchanged apps still run", containers, still)
         clean_up(c)
 
 
@@ -106,7 +106,7 @@ def settle(c, client):
     for app_id, instances in sorted(client.acknowledged.items()):
         app = wait(lambda: c.app(app_id), f"{app_id} is there, as acknowledged", 30) if instances is not None else None
         if instances is not None:
-            check(app["instances"] == instances, f"{app_id} has the instances acknowledged", instances, app["instances"])
+            check(app["instances"] == instances, f"{app_id} has the acknowledged number of instances", instances, app["instances"])
             c.wait_running(app_id, instances, 90)
         else:
             wait(lambda: c.app(app_id) is None, f"{app_id} is deleted, as acknowledged", 90)

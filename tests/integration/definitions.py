@@ -60,7 +60,7 @@ def wait_healthy(c, name):
     return wait(lambda: healthy(c, name), f"all of {name} is healthy", 90)
 
 
-def definitions_of_every_time_run_and_are_checked():
+def definitions_of_old_and_new_marathon_run_and_get_healthy():
     with Cluster() as c, events(c, "health_status_changed_event") as seen:
         for definition in DEFINITIONS:
             c.accepted("POST", "/v2/apps", definition)
@@ -69,13 +69,13 @@ def definitions_of_every_time_run_and_are_checked():
             for task in wait_healthy(c, name):
                 results = task["healthCheckResults"]
                 check(len(results) == 1 and results[0]["alive"] and results[0]["taskId"] == task["id"] and results[0]["firstSuccess"] <=
-                      results[0]["lastSuccess"] and results[0]["consecutiveFailures"] == 0, "a result with its members", results)
-                wait(lambda: any(e["taskId"] == task["id"] and e["alive"] for e in seen), "an event of it")
+                      results[0]["lastSuccess"] and results[0]["consecutiveFailures"] == 0, "the health check result has the expected members", results)
+                wait(lambda: any(e["taskId"] == task["id"] and e["alive"] for e in seen), "an event reports that the task is healthy")
             app = c.app(name)
             before = app["versionInfo"]["lastConfigChangeAt"]
             c.accepted("PUT", f"/v2/apps/{name}", {k: v for k, v in app.items() if k != "version"})
             c.wait_quiet()
-            check(c.app(name)["versionInfo"]["lastConfigChangeAt"] == before, "what GET gave changes nothing", name)
+            check(c.app(name)["versionInfo"]["lastConfigChangeAt"] == before, "a PUT of the definition from GET changes nothing", name)
 
 
 def an_unhealthy_instance_is_replaced():
@@ -86,11 +86,11 @@ def an_unhealthy_instance_is_replaced():
         c.accepted("POST", "/v2/apps", app)
         sick, well = [t["id"] for t in wait_healthy(c, "flaky")]
         (pathlib.Path(c.executor_of(sick)["directory"]) / "sick").touch()
-        wait(lambda: sick not in [t["id"] for t in c.tasks("flaky")], "the sick instance goes", 60)
-        check(well in [t["id"] for t in wait_healthy(c, "flaky")], "the other one stays", c.tasks("flaky"))
-        killed = wait(lambda: [e for e in seen if e["eventType"] == "unhealthy_instance_kill_event"], "an event for its end")
-        check([e["taskId"] for e in killed] == [sick] and "out of order" in killed[0]["reason"], "the event says why", seen)
-        check(any(e["eventType"] == "failed_health_check_event" and e["taskId"] == sick for e in seen), "an event for the failure", seen)
+        wait(lambda: sick not in [t["id"] for t in c.tasks("flaky")], "the unhealthy instance is removed", 60)
+        check(well in [t["id"] for t in wait_healthy(c, "flaky")], "the healthy instance stays", c.tasks("flaky"))
+        killed = wait(lambda: [e for e in seen if e["eventType"] == "unhealthy_instance_kill_event"], "an unhealthy_instance_kill_event arrives")
+        check([e["taskId"] for e in killed] == [sick] and "out of order" in killed[0]["reason"], "the kill event has the task id and the output of the check", seen)
+        check(any(e["eventType"] == "failed_health_check_event" and e["taskId"] == sick for e in seen), "a failed_health_check_event arrives", seen)
 
 
 def a_release_that_never_gets_healthy_leaves_the_old_one_running():
@@ -100,7 +100,7 @@ def a_release_that_never_gets_healthy_leaves_the_old_one_running():
         bad = {"cmd": "exec sleep 1000", "healthChecks": [{**SOON, "gracePeriodSeconds": 0, "maxConsecutiveFailures": 0}]}
         deployment = c.accepted("PUT", "/v2/apps/old/web", bad)["deploymentId"]
         wait(lambda: c.app("old/web")["tasksUnhealthy"] > 0, "a new instance is unhealthy", 60)
-        check(old <= {t["id"] for t in c.running("old/web")}, "the old ones run on", c.tasks("old/web"))
+        check(old <= {t["id"] for t in c.running("old/web")}, "the old instances keep running", c.tasks("old/web"))
         c.accepted("DELETE", f"/v2/deployments/{deployment}")
         wait_healthy(c, "old/web")
         check(c.app("old/web")["cmd"] == SERVER, "the old definition is back", c.app("old/web"))
@@ -116,12 +116,12 @@ def a_deployment_waits_until_its_instance_is_ready():
         def answered():
             actions = [a for d in c.get("/v2/deployments") for a in d["currentActions"]]
             return [r for a in actions for r in a["readinessCheckResults"] if r.get("lastResponse", {}).get("status") == 404]
-        result = wait(answered, "the deployment shows the answer that holds it up", 60)[0]
-        check(result["taskId"] == task and result["ready"] is False and result["name"] == "readinessCheck", "its members", result)
+        result = wait(answered, "the deployment shows the 404 of the readiness check", 60)[0]
+        check(result["taskId"] == task and result["ready"] is False and result["name"] == "readinessCheck", "the readiness result has the task id, the name and ready=false", result)
         (pathlib.Path(c.executor_of(task)["directory"]) / "ready").touch()
         c.wait_quiet()
         results = c.get("/v2/apps?embed=apps.readiness")["apps"][0]["readinessCheckResults"]
-        check([r["ready"] for r in results] == [True], "the app shows it too", results)
+        check([r["ready"] for r in results] == [True], "the app shows that its instance is ready", results)
 
 
 def content(path):
@@ -141,7 +141,7 @@ def places_with(c, text):
     return found
 
 
-def secrets_reach_the_task_and_nobody_else():
+def a_secret_reaches_the_task_and_no_file_or_api_answer():
     secrets = pathlib.Path(cluster.tempfile.mkdtemp(prefix="muster-secrets-"))
     (secrets / "shop").mkdir()
     (secrets / "shop" / "db").write_text(PASSWORD + "\n")
@@ -152,16 +152,16 @@ def secrets_reach_the_task_and_nobody_else():
             c.accepted("POST", "/v2/apps", shop)
             task = c.wait_running("shop", 1)[0]["id"]
             wait(lambda: c.read_sandbox(task, "got") == PASSWORD, "the task has its secret")
-            check(c.app("shop")["env"]["DB_PASSWORD"] == {"secret": "db"}, "answers show the reference", c.app("shop")["env"])
+            check(c.app("shop")["env"]["DB_PASSWORD"] == {"secret": "db"}, "the app's env shows only the reference to the secret", c.app("shop")["env"])
             c.accepted("POST", "/v2/apps", {**shop, "id": "/none", "backoffSeconds": 600, "secrets": {"db": {"source": "shop/none"}}})
             text = failure_of(c, "none")
             check("'shop/none'" in text and "DB_PASSWORD" in text, "the message names the secret", text)
-            check(any("journal" in place for place in places_with(c, "shop/db")), "the journal knows the source", places_with(c, "shop/db"))
-            check(places_with(c, PASSWORD) == [], "the value is in the task alone", places_with(c, PASSWORD))
+            check(any("journal" in place for place in places_with(c, "shop/db")), "the journal holds the source of the secret", places_with(c, "shop/db"))
+            check(places_with(c, PASSWORD) == [], "no file or API answer contains the value of the secret", places_with(c, PASSWORD))
         with Cluster() as c:
             c.accepted("POST", "/v2/apps", shop)
             wait(lambda: any("--secrets_dir" in str(q.get("waitingFor")) for q in c.get("/v2/queue?embed=waitingFor")["queue"]),
-                 "the queue says what the agent lacks")
+                 "the queue reports that the agent has no --secrets_dir")
     finally:
         cluster.shutil.rmtree(secrets, ignore_errors=True)
 
@@ -172,29 +172,29 @@ def read_settings(c):
             if p.name in ("cpu.cfs_quota_us", "cpu.max", "memory.limit_in_bytes", "memory.max")}
 
 
-def limits_are_above_what_is_asked_for():
+def resource_limits_are_written_to_the_cgroup():
     with Cluster() as c:
         c.accepted("POST", "/v2/apps", {"id": "/burst", "cmd": "sleep 1000", "cpus": 0.1, "mem": 32,
                                         "resourceLimits": {"cpus": 1.5, "mem": 128}})
         c.wait_running("burst", 1)
         got = read_settings(c)
-        check(got.get("cpu.cfs_quota_us", "150000") == "150000" and got.get("cpu.max", "150000 100000") == "150000 100000", "cpus", got)
-        check(str(128 << 20) in (got.get("memory.limit_in_bytes"), got.get("memory.max")), "memory", got)
+        check(got.get("cpu.cfs_quota_us", "150000") == "150000" and got.get("cpu.max", "150000 100000") == "150000 100000", "the cgroup has the CPU limit", got)
+        check(str(128 << 20) in (got.get("memory.limit_in_bytes"), got.get("memory.max")), "the cgroup has the memory limit", got)
 
 
-def gpus_are_booked():
+def a_second_app_waits_until_the_only_gpu_is_free():
     with Cluster(resources="cpus:4;mem:1024;disk:1000;gpus:1;ports:[31000-31099]") as c:
         app = {"cmd": "sleep 1000", "cpus": 0.1, "mem": 32, "gpus": 1}
         c.accepted("POST", "/v2/apps", {**app, "id": "/first"})
         c.wait_running("first", 1)
         c.accepted("POST", "/v2/apps", {**app, "id": "/second"})
         wait(lambda: any(str(q.get("waitingFor")).startswith("gpus: 1 wanted, 0 offered") for q in c.get("/v2/queue?embed=waitingFor")["queue"]),
-             "the second waits for a gpu")
+             "the second app waits for a GPU")
         c.accepted("DELETE", "/v2/apps/first")
         c.wait_running("second", 1)
 
 
 if __name__ == "__main__":
-    cluster.main(definitions_of_every_time_run_and_are_checked, an_unhealthy_instance_is_replaced,
+    cluster.main(definitions_of_old_and_new_marathon_run_and_get_healthy, an_unhealthy_instance_is_replaced,
                  a_release_that_never_gets_healthy_leaves_the_old_one_running, a_deployment_waits_until_its_instance_is_ready,
-                 secrets_reach_the_task_and_nobody_else, limits_are_above_what_is_asked_for, gpus_are_booked)
+                 a_secret_reaches_the_task_and_no_file_or_api_answer, resource_limits_are_written_to_the_cgroup, a_second_app_waits_until_the_only_gpu_is_free)

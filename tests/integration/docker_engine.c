@@ -144,7 +144,8 @@ static void containers_of_others_are_left_alone(void **state)
     free(docker("rm -f mesos-%s", r->id.s));
 }
 
-static void our_own_leftover_of_the_name_is_replaced(void **state)
+static void
+a_leftover_container_of_this_agent_with_the_same_name_is_replaced(void **state)
 {
     struct run *r = new_docker_run(*state, "exit 7");
     free(docker(
@@ -177,7 +178,7 @@ static void containers_are_followed_over_a_crash_of_the_engine(void **state)
     run_assert_exit_code(r, 137);
 }
 
-static void a_launch_while_the_engine_is_away_says_so(void **state)
+static void a_launch_after_an_engine_restart_works_or_names_the_socket(void **state)
 {
     struct world *w = *state;
     struct mu_error err = {0};
@@ -203,7 +204,7 @@ static void a_launch_while_the_engine_is_away_says_so(void **state)
 
 /* ---- launches that the engine refuses ---- */
 
-static void an_image_that_cannot_be_had_is_told_with_the_reason(void **state)
+static void a_failed_pull_fails_the_launch_with_the_reason(void **state)
 {
     struct run *r = new_docker_run(*state, "true");
     set_text(&r->task->container.image, "127.0.0.1:1/no/such:image");
@@ -214,7 +215,7 @@ static void an_image_that_cannot_be_had_is_told_with_the_reason(void **state)
     assert_not_launched(forced, "cannot be pulled: ");
 }
 
-static void a_port_that_is_taken_is_told_with_the_reason(void **state)
+static void a_port_in_use_fails_the_launch_with_the_reason(void **state)
 {
     struct run *first = new_docker_run(*state, "sleep 1000");
     map_port(first, 31005, 80);
@@ -246,7 +247,7 @@ static void a_mapped_port_reaches_the_container(void **state)
     fail_msg("nobody answers on port 31000");
 }
 
-static void commands_follow_the_image(void **state)
+static void commands_combine_with_the_images_entrypoint_and_cmd(void **state)
 {
     static const struct {
         const char *image, *value, *arg, *output;
@@ -278,7 +279,7 @@ static void commands_follow_the_image(void **state)
     }
 }
 
-static void volumes_are_where_they_are_asked_for(void **state)
+static void volumes_are_mounted_at_the_requested_paths(void **state)
 {
     struct run *r =
         new_docker_run(*state, "cat /host/file; echo made > /made/file; cat below/file; "
@@ -346,7 +347,7 @@ static void expect_stop(struct run *r, const char *output)
     run_assert_file(r, "stdout", output);
 }
 
-static void the_containers_own_stop_signal_counts(void **state)
+static void a_kill_uses_the_containers_own_stop_signal(void **state)
 {
     struct run *r = new_docker_run(*state, SAYS("QUIT") RUNS);
     mu_pairs_add(&r->task->container.parameters, "stop-signal", "SIGQUIT");
@@ -355,14 +356,14 @@ static void the_containers_own_stop_signal_counts(void **state)
 
 /* With an init, the shell is not the first process of the container. The kernel then does
  * not protect it from signals, so it could die before the program has stopped. */
-static void a_program_behind_an_init_can_stop(void **state)
+static void sigterm_reaches_a_program_behind_an_init(void **state)
 {
     struct run *r = new_docker_run(*state, SAYS("TERM") RUNS);
     mu_pairs_add(&r->task->container.parameters, "init", "true");
     expect_stop(r, "up\ngot TERM\n");
 }
 
-static void a_program_among_the_hosts_processes_can_stop(void **state)
+static void sigterm_reaches_a_program_in_the_hosts_pid_namespace(void **state)
 {
     struct run *r = new_docker_run(*state, SAYS("TERM") RUNS);
     mu_pairs_add(&r->task->container.parameters, "pid", "host");
@@ -386,7 +387,7 @@ static void output_of_a_terminal_is_not_framed(void **state)
     run_assert_file(r, "stdout", "one\r\ntwo\r\nthree");
 }
 
-static void output_that_the_engine_does_not_keep_is_said_to_be_missing(void **state)
+static void without_a_log_driver_stderr_reports_that_output_cannot_be_read(void **state)
 {
     struct run *r = new_docker_run(*state, "echo lost");
     mu_pairs_add(&r->task->container.parameters, "log-driver", "none");
@@ -398,7 +399,7 @@ static void output_that_the_engine_does_not_keep_is_said_to_be_missing(void **st
     assert_non_null(strstr(text, "cannot be read"));
 }
 
-static void lines_longer_than_the_engines_pieces_stay_whole(void **state)
+static void a_very_long_output_line_is_not_split(void **state)
 {
     struct run *r =
         run_launch(*state, "head -c 100000 /dev/zero | tr '\\000' a; echo; echo end");
@@ -437,7 +438,7 @@ static void on_updated(void *arg, int status, const char *error_text)
     *done = true;
 }
 
-static void limits_can_be_changed_while_it_runs(void **state)
+static void the_limits_of_a_running_container_can_be_changed(void **state)
 {
     struct world *w = *state;
     struct mu_resources more = {0};
@@ -464,24 +465,24 @@ int main(int argc, char **argv)
         TEST(a_container_removed_by_others_is_reported),
         TEST(a_container_restarted_by_others_is_still_followed),
         TEST(containers_of_others_are_left_alone),
-        TEST(our_own_leftover_of_the_name_is_replaced),
+        TEST(a_leftover_container_of_this_agent_with_the_same_name_is_replaced),
         TEST(containers_are_followed_over_a_crash_of_the_engine),
-        TEST(a_launch_while_the_engine_is_away_says_so),
-        TEST(an_image_that_cannot_be_had_is_told_with_the_reason),
-        TEST(a_port_that_is_taken_is_told_with_the_reason),
+        TEST(a_launch_after_an_engine_restart_works_or_names_the_socket),
+        TEST(a_failed_pull_fails_the_launch_with_the_reason),
+        TEST(a_port_in_use_fails_the_launch_with_the_reason),
         TEST(a_mapped_port_reaches_the_container),
-        TEST(commands_follow_the_image),
-        TEST(volumes_are_where_they_are_asked_for),
+        TEST(commands_combine_with_the_images_entrypoint_and_cmd),
+        TEST(volumes_are_mounted_at_the_requested_paths),
         TEST(a_sandbox_with_a_colon_works),
         TEST(parameters_reach_the_engine),
-        TEST(the_containers_own_stop_signal_counts),
-        TEST(a_program_behind_an_init_can_stop),
-        TEST(a_program_among_the_hosts_processes_can_stop),
+        TEST(a_kill_uses_the_containers_own_stop_signal),
+        TEST(sigterm_reaches_a_program_behind_an_init),
+        TEST(sigterm_reaches_a_program_in_the_hosts_pid_namespace),
         TEST(output_of_a_terminal_is_not_framed),
-        TEST(output_that_the_engine_does_not_keep_is_said_to_be_missing),
-        TEST(lines_longer_than_the_engines_pieces_stay_whole),
+        TEST(without_a_log_driver_stderr_reports_that_output_cannot_be_read),
+        TEST(a_very_long_output_line_is_not_split),
         TEST(usage_is_read_without_the_engine),
-        TEST(limits_can_be_changed_while_it_runs),
+        TEST(the_limits_of_a_running_container_can_be_changed),
     };
     world_load(argc, argv);
     int failed = cmocka_run_group_tests_name("docker_engine", tests, NULL, NULL);

@@ -116,7 +116,7 @@ static void assert_exit_code(const struct program *p, int code)
 
 /* ---- tests ---- */
 
-static void it_runs_as_the_task_does(void **state)
+static void a_program_gets_the_tasks_user_environment_directory_and_limits(void **state)
 {
     struct program p;
     struct run *r = run_new(*state);
@@ -195,7 +195,7 @@ static void exec_in_a_paused_container_reports_the_pause(void **state)
 }
 
 /* With --live-restore the container survives. The plugin must still end the program. */
-static void an_engine_that_crashes_leaves_no_program(void **state)
+static void running_programs_are_ended_when_the_engine_crashes(void **state)
 {
     struct program p;
     struct program shell;
@@ -254,11 +254,11 @@ static void a_program_is_killed_even_if_the_engine_hangs(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(it_runs_as_the_task_does),
+        TEST(a_program_gets_the_tasks_user_environment_directory_and_limits),
         TEST(a_program_that_is_missing_is_named),
         TEST(a_first_line_with_a_carriage_return_is_output),
         TEST(exec_in_a_paused_container_reports_the_pause),
-        TEST(an_engine_that_crashes_leaves_no_program),
+        TEST(running_programs_are_ended_when_the_engine_crashes),
         TEST(a_program_is_killed_even_if_the_engine_hangs),
     };
     world_load(argc, argv);

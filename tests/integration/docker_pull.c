@@ -91,7 +91,7 @@ static void assert_runs(struct run *r)
     run_assert_file(r, "stdout", "pulled\n");
 }
 
-static void an_absent_image_is_pulled_once_for_many(void **state)
+static void an_absent_image_is_pulled_once_for_several_containers(void **state)
 {
     struct run *runs[4];
     for (int i = 0; i < 4; i++) {
@@ -118,7 +118,7 @@ static void an_image_without_a_tag_is_the_latest(void **state)
     assert_int_equal(requests("HEAD /v2/untagged/manifests/latest"), 1);
 }
 
-static void a_tag_that_is_not_there_is_told_with_the_registrys_words(void **state)
+static void an_unknown_tag_fails_the_launch_with_the_registrys_message(void **state)
 {
     struct run *r = begin_image(*state, "absent:9", false);
     assert_true(kit_run_until(&kit, &r->launched));
@@ -166,10 +166,10 @@ static void destroy_ends_a_pull_at_once(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(an_absent_image_is_pulled_once_for_many),
+        TEST(an_absent_image_is_pulled_once_for_several_containers),
         TEST(an_image_that_is_there_is_pulled_again_only_by_force),
         TEST(an_image_without_a_tag_is_the_latest),
-        TEST(a_tag_that_is_not_there_is_told_with_the_registrys_words),
+        TEST(an_unknown_tag_fails_the_launch_with_the_registrys_message),
         TEST(destroy_ends_a_pull_at_once),
     };
     world_load(argc - 1, argv);

@@ -172,7 +172,7 @@ def a_host_is_drained_under_load():
         check(drain.returncode == 0 and "is free" in out, "the command reports that the host is free", drain.returncode, out, err)
         check(on_agent(c, agent) == [], "no task is left on the host", on_agent(c, agent))
         wait(lambda: all(len(balancer.backends[app]) == d["instances"] for app, (d, _) in APPS.items()), "each app has its instances")
-        check(nodes()[agent] == "drained", "the list of hosts shows it", nodes())
+        check(nodes()[agent] == "drained", "node list shows the host as drained", nodes())
         muster("node", "undrain", agent)
         check(set(nodes().values()) == {"active"}, "the host takes tasks again", nodes())
         balancer.over.set()

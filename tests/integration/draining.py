@@ -16,7 +16,7 @@ def agents(c):
     return {one["port"]: one for one in answer["slaves"]} if status == 200 else {}
 
 
-def a_drain_goes_on_after_the_master_was_killed():
+def a_drain_continues_after_the_master_was_killed():
     with Cluster(docker="", two_processes=True) as c:
         marker = f"marker-{c.port}"
         c.accepted("POST", "/v2/apps", {"id": "web", "instances": 2, "cpus": 0.1, "mem": 32, "backoffSeconds": 1,
@@ -24,26 +24,26 @@ def a_drain_goes_on_after_the_master_was_killed():
         old = {t["id"] for t in c.wait_running("web", 2)}
         drained = agents(c)[c.agent_port]["id"]
         good(c.port, "DRAIN_AGENT", {"agent_id": named(drained), "max_grace_period": {"seconds": 30}})
-        check(agents(c)[c.agent_port]["deactivated"], "it gets no more tasks")
+        check(agents(c)[c.agent_port]["deactivated"], "a draining agent is deactivated")
         # There is no other agent yet, so the app cannot leave.
         c.processes[0].kill()
         c.processes[0].start()
-        wait(lambda: agents(c).get(c.agent_port, {}).get("drain_info", {}).get("state") == "DRAINING", "the next master knows it", 60)
-        check({t["id"] for t in c.wait_running("web", 2)} == old, "the tasks run on")
+        wait(lambda: agents(c).get(c.agent_port, {}).get("drain_info", {}).get("state") == "DRAINING", "the restarted master shows the agent as DRAINING", 60)
+        check({t["id"] for t in c.wait_running("web", 2)} == old, "the same tasks keep running")
         wait(lambda: request(c.agent_port, "GET", "/state")[2].get("drain_config") ==
-             {"mark_gone": False, "max_grace_period": {"nanoseconds": 30000000000}}, "the agent shows it")
+             {"mark_gone": False, "max_grace_period": {"nanoseconds": 30000000000}}, "the agent's /state shows the drain_config")
         port = free_ports(1)[0]
         c.processes.append(agent(c, "second", port, "--resources=cpus:1;mem:512").start())
         wait(lambda: agents(c).get(c.agent_port, {}).get("drain_info", {}).get("state") == "DRAINED", "the agent is drained", 60)
         new = c.wait_running("web", 2)
         check(not old & {t["id"] for t in new}, "the app has moved", old, new)
-        check({t["slaveId"] for t in new} == {agents(c)[port]["id"]}, "to the other agent", new)
+        check({t["slaveId"] for t in new} == {agents(c)[port]["id"]}, "the new tasks run on the other agent", new)
         good(c.port, "REACTIVATE_AGENT", {"agent_id": named(drained)})
-        check(not agents(c)[c.agent_port]["deactivated"], "it can be used again")
-        check(v1(c.port, "REACTIVATE_AGENT", {"agent_id": named(drained)}) == (400, "Agent is not deactivated"), "but not twice")
+        check(not agents(c)[c.agent_port]["deactivated"], "REACTIVATE_AGENT activates the agent")
+        check(v1(c.port, "REACTIVATE_AGENT", {"agent_id": named(drained)}) == (400, "Agent is not deactivated"), "a second REACTIVATE_AGENT is refused")
 
 
-def muster_scheduler_moves_its_tasks_too():
+def muster_scheduler_moves_its_tasks_off_a_draining_agent():
     """`muster scheduler` is a framework in another process. An old task must not end before a new one runs."""
     with Cluster(docker="", two_processes=True) as c, Scheduler(f"127.0.0.1:{c.port}") as s:
         s.create({"id": "web", "cmd": "sleep 1000", "cpus": 0.1, "mem": 32, "instances": 1})
@@ -60,7 +60,7 @@ def muster_scheduler_moves_its_tasks_too():
             return agents(c)[c.agent_port].get("drain_info", {}).get("state") == "DRAINED"
         wait(is_drained, "the agent is drained", 60)
         check(fewest == 1, "a task ran all the time")
-        check(s.wait_running(1)[0]["id"] != old["id"], "another one runs now")
+        check(s.wait_running(1)[0]["id"] != old["id"], "a new task has replaced the old task")
 
 
 def a_machine_is_down_until_its_maintenance_is_over():
@@ -73,16 +73,16 @@ def a_machine_is_down_until_its_maintenance_is_over():
         check(c.running("web"), "planned maintenance ends no task")
         good(c.port, "START_MAINTENANCE", {"machines": [machine]})
         check(c.processes[1].popen.wait(60) == 0, "the agent has ended")
-        check(not cluster.processes_with(f"marker-{c.port}"), "with its tasks")
-        wait(lambda: not agents(c), "the master has forgotten it")
+        check(not cluster.processes_with(f"marker-{c.port}"), "the agent's tasks end when maintenance starts")
+        wait(lambda: not agents(c), "the master has removed the agent")
         c.processes[1].start()
-        wait(lambda: "down for maintenance" in (c.dir / "agent.log").read_text(), "it is refused")
-        check(not agents(c), "it is not there")
+        wait(lambda: "down for maintenance" in (c.dir / "agent.log").read_text(), "the agent is refused during maintenance")
+        check(not agents(c), "the master does not list the refused agent")
         good(c.port, "STOP_MAINTENANCE", {"machines": [machine]})
         c.wait_running("web", 1, 60)
 
 
-def a_framework_is_asked_to_leave_and_answers():
+def a_framework_gets_an_inverse_offer_and_declines_it():
     """The framework gets an inverse offer and declines it, through Mesos' API. Then the agent is drained, which ends the task."""
     with Cluster(docker="") as c:
         s = V1Scheduler(f"127.0.0.1:{c.port}")
@@ -92,17 +92,17 @@ def a_framework_is_asked_to_leave_and_answers():
         machine, start = {"hostname": "127.0.0.1", "ip": "127.0.0.1"}, {"nanoseconds": 4000000000000000000}
         good(c.port, "UPDATE_MAINTENANCE_SCHEDULE", {"schedule": {"windows": [{"machine_ids": [machine], "unavailability": {"start": start}}]}})
         asked = s.event("INVERSE_OFFERS")["inverse_offers"]["inverse_offers"][0]
-        check(asked["unavailability"] == {"start": start}, "it names the time", asked)
-        s.until(lambda: [o for o in s.offers.values() if o.get("unavailability") == {"start": start}], "an offer that names it, too")
+        check(asked["unavailability"] == {"start": start}, "the inverse offer has the start of the maintenance", asked)
+        s.until(lambda: [o for o in s.offers.values() if o.get("unavailability") == {"start": start}], "an offer with the start of the maintenance")
         s.call("DECLINE_INVERSE_OFFERS", inverse_offer_ids=[asked["id"]], filters={"refuse_seconds": 600})
         status = good(c.port, "GET_MAINTENANCE_STATUS")["status"]["draining_machines"][0]
-        check(status["id"] == machine and status["statuses"][0]["status"] == "DECLINE", "operators see the answer", status)
+        check(status["id"] == machine and status["statuses"][0]["status"] == "DECLINE", "GET_MAINTENANCE_STATUS shows the framework's DECLINE", status)
         good(c.port, "UPDATE_MAINTENANCE_SCHEDULE", {"schedule": {}})
         good(c.port, "DRAIN_AGENT", {"agent_id": asked["agent_id"], "max_grace_period": {"seconds": 1}, "mark_gone": False})
         s.state("t", "TASK_KILLED")
-        check(s.seen[-1]["update"]["status"]["reason"] == "REASON_AGENT_DRAINING", "the reason", s.seen[-1])
+        check(s.seen[-1]["update"]["status"]["reason"] == "REASON_AGENT_DRAINING", "the task is killed with REASON_AGENT_DRAINING", s.seen[-1])
 
 
 if __name__ == "__main__":
-    cluster.main(a_framework_is_asked_to_leave_and_answers, a_drain_goes_on_after_the_master_was_killed,
-                 muster_scheduler_moves_its_tasks_too, a_machine_is_down_until_its_maintenance_is_over)
+    cluster.main(a_framework_gets_an_inverse_offer_and_declines_it, a_drain_continues_after_the_master_was_killed,
+                 muster_scheduler_moves_its_tasks_off_a_draining_agent, a_machine_is_down_until_its_maintenance_is_over)

@@ -190,7 +190,7 @@ def an_executor_runs_tasks_and_survives_restarts():
         a.master.wait_states("one", "STARTING", "RUNNING", "KILLED")
         a.master.send("SHUTDOWN_EXECUTOR", fw=FRAMEWORK, executor_id="x")
         a.master.wait_states("three", "STARTING", "RUNNING", "FAILED")
-        check(a.master.statuses("three")[-1]["reason"] == "REASON_EXECUTOR_TERMINATED", "the reason", a.master.statuses("three"))
+        check(a.master.statuses("three")[-1]["reason"] == "REASON_EXECUTOR_TERMINATED", "the task fails because its executor ended", a.master.statuses("three"))
         a.master.wait_exited("x")
 
 
@@ -200,7 +200,7 @@ def a_killed_executor_starts_again_with_new_tasks():
         a.master.wait_states("one", "STARTING", "RUNNING")
         cluster.kill(processes_of(a, "x"))
         a.master.wait_states("one", "STARTING", "RUNNING", "FAILED")
-        check(a.master.wait_exited("x")["exit"] != 0, "its exit status is reported")
+        check(a.master.wait_exited("x")["exit"] != 0, "the executor's exit status is reported")
         a.run("two")
         a.master.wait_states("two", "STARTING", "RUNNING")
 
@@ -209,7 +209,7 @@ def an_executor_that_never_subscribes_is_ended():
     with Agent("--executor_registration_timeout=1secs") as a:
         a.run("one", command="exec sleep 1000")
         a.master.wait_states("one", "FAILED")
-        check(a.master.statuses("one")[0]["reason"] == "REASON_EXECUTOR_REGISTRATION_TIMEOUT", "the reason", a.master.statuses("one"))
+        check(a.master.statuses("one")[0]["reason"] == "REASON_EXECUTOR_REGISTRATION_TIMEOUT", "the task fails because its executor did not register", a.master.statuses("one"))
 
 
 def malformed_calls_get_the_answers_of_mesos():
@@ -235,13 +235,13 @@ def malformed_calls_get_the_answers_of_mesos():
         ]
         for body, expected, text in rows:
             got = a.call(body)
-            check((got[0], got[2]) == (expected, text), "the answer", body, expected, text, got)
+            check((got[0], got[2]) == (expected, text), "the call gets the status and text that Mesos gives", body, expected, text, got)
         subscribe = {**ids, "type": "SUBSCRIBE", "subscribe": {}}
         check(a.call("{}", headers={"Content-Type": "text/plain"})[0] == 415, "another content type is refused")
-        check(a.call(subscribe, headers={"Accept": "text/html"})[0] == 406, "another answer is refused")
+        check(a.call(subscribe, headers={"Accept": "text/html"})[0] == 406, "an unsupported Accept header is refused")
         check(a.call(subscribe, headers={"Authorization": "Bearer a.b.c"})[0] == 401, "a wrong token is refused")
         check(request(a.port, "GET", "/api/v1/executor")[0] == 405, "GET is refused")
-        check(a.master.states("one") == [], "nothing has changed")
+        check(a.master.states("one") == [], "the calls caused no status update")
 
 
 def token_of(a, executor_id):
@@ -251,7 +251,7 @@ def token_of(a, executor_id):
     return variables["MESOS_EXECUTOR_AUTHENTICATION_TOKEN"]
 
 
-def an_executor_speaks_only_for_itself():
+def an_executor_call_needs_the_token_of_that_executor():
     call = {"framework_id": {"value": FRAMEWORK}, "executor_id": {"value": "x"}, "type": "MESSAGE", "message": {"data": ""}}
     with tempfile.NamedTemporaryFile("w", suffix=".json") as people:
         people.write('{"credentials": [{"principal": "ann", "secret": "a long secret"}]}')
@@ -263,15 +263,15 @@ def an_executor_speaks_only_for_itself():
             a.master.wait_states("two", "STARTING", "RUNNING")
             check(a.call(call)[0] == 401, "a call without a token is refused")
             check(a.call(call, headers={"Authorization": "Bearer " + token_of(a, "y")})[0] == 403, "the token of another executor is refused")
-            check(a.call(call, headers={"Authorization": "Bearer " + token_of(a, "x")})[0] == 202, "its own token is accepted")
+            check(a.call(call, headers={"Authorization": "Bearer " + token_of(a, "x")})[0] == 202, "the executor's own token is accepted")
 
 
-def tasks_of_a_group_share_volumes_and_their_end():
+def tasks_of_a_group_share_volumes_and_are_killed_if_one_fails():
     volume = {"cont": {"type": 2, "volumes": [{"path": "shared", "host": "../../data"}]}}
     with Agent() as a:
         a.run_group({"writer": "echo hello > shared/file; sleep 1000", "reader": "until grep hello shared/file; do sleep 0.05; done"}, **volume)
         a.master.wait_states("reader", "RUNNING", "FINISHED")
-        check(a.master.states("writer") == ["RUNNING"], "the writer runs on", a.master.states("writer"))
+        check(a.master.states("writer") == ["RUNNING"], "the writer keeps running after the reader has finished", a.master.states("writer"))
         a.master.send("KILL_TASK", fw=FRAMEWORK, task_id="writer")
         a.master.wait_states("writer", "RUNNING", "KILLED")
         a.master.wait_exited("pod")
@@ -303,15 +303,15 @@ def launch_in_executor(s, port):
     del one["command"]
     s.accept(offer, {"type": "LAUNCH", "launch": {"task_infos": [one]}})
     s.state("one", "TASK_RUNNING")
-    check(set(s.states["one"]) == {"TASK_STARTING", "TASK_RUNNING"}, "all states came", s.states)
-    check(shown_executors(port) == {"x": ["one"]}, "the agent's /state", shown_executors(port))
+    check(set(s.states["one"]) == {"TASK_STARTING", "TASK_RUNNING"}, "the scheduler got TASK_STARTING and TASK_RUNNING", s.states)
+    check(shown_executors(port) == {"x": ["one"]}, "the agent's /state shows the executor with its task", shown_executors(port))
     status = newest(s, "one")
-    check(status["labels"]["labels"][0]["value"] == "python" and "executor_id" not in status, "the status is that of the executor", status)
+    check(status["labels"]["labels"][0]["value"] == "python" and "executor_id" not in status, "the scheduler gets the status as the executor sent it", status)
     s.call("MESSAGE", agent_id=offer["agent_id"], executor_id={"value": "x"}, data=base64.b64encode(b"hi").decode())
-    check(base64.b64decode(s.event("MESSAGE")["message"]["data"]) == b"hi", "the answer of the executor")
+    check(base64.b64decode(s.event("MESSAGE")["message"]["data"]) == b"hi", "the executor answers the scheduler's message")
     s.call("SHUTDOWN", agent_id=offer["agent_id"], executor_id={"value": "x"})
     s.state("one", "TASK_FAILED")
-    check(newest(s, "one")["reason"] == "REASON_EXECUTOR_TERMINATED", "the reason", newest(s, "one"))
+    check(newest(s, "one")["reason"] == "REASON_EXECUTOR_TERMINATED", "the task fails because its executor ended", newest(s, "one"))
 
 
 def launch_group(s, port):
@@ -322,10 +322,10 @@ def launch_group(s, port):
     s.accept(offer, {"type": "LAUNCH_GROUP", "launch_group": {"executor": executor("pod", type="DEFAULT"), "task_group": {"tasks": tasks}}})
     s.state("reader", "TASK_FINISHED")
     s.state("writer", "TASK_RUNNING")
-    check(shown_executors(port) == {"pod": ["writer"]}, "the agent's /state", shown_executors(port))
+    check(shown_executors(port) == {"pod": ["writer"]}, "the agent's /state shows the executor with its task", shown_executors(port))
     s.call("KILL", task_id={"value": "writer"})
     s.state("writer", "TASK_KILLED")
-    s.until(lambda: [e for e in s.seen if e["type"] == "FAILURE" and e["failure"].get("executor_id") == {"value": "pod"}], "the end of the executor")
+    s.until(lambda: [e for e in s.seen if e["type"] == "FAILURE" and e["failure"].get("executor_id") == {"value": "pod"}], "a FAILURE event for the executor")
 
 
 def launch_with_checks(s):
@@ -337,12 +337,12 @@ def launch_with_checks(s):
         task(offer, "late", "sleep 1000", max_completion_time={"nanoseconds": 300000000})]}})
     s.until(lambda: "checked" in s.states and newest(s, "checked").get("check_status") == {"type": "COMMAND", "command": {"exit_code": 7}}, "the result of the check")
     s.state("ill", "TASK_KILLED")
-    check(newest(s, "ill")["healthy"] is False, "the agent killed it for its health", newest(s, "ill"))
+    check(newest(s, "ill")["healthy"] is False, "the killed task is reported as unhealthy", newest(s, "ill"))
     s.state("late", "TASK_FAILED")
-    check(newest(s, "late")["reason"] == "REASON_MAX_COMPLETION_TIME_REACHED", "the reason", newest(s, "late"))
+    check(newest(s, "late")["reason"] == "REASON_MAX_COMPLETION_TIME_REACHED", "the task fails because of max_completion_time", newest(s, "late"))
 
 
-def a_framework_uses_all_of_it():
+def a_framework_uses_executors_task_groups_and_checks():
     with cluster.Cluster(docker="") as c:
         s = Scheduler(f"127.0.0.1:{c.port}")
         s.subscribe()
@@ -353,6 +353,6 @@ def a_framework_uses_all_of_it():
 
 
 if __name__ == "__main__":
-    cluster.main(a_framework_uses_all_of_it, an_executor_runs_tasks_and_survives_restarts, a_killed_executor_starts_again_with_new_tasks,
-                 an_executor_that_never_subscribes_is_ended, malformed_calls_get_the_answers_of_mesos, an_executor_speaks_only_for_itself,
-                 tasks_of_a_group_share_volumes_and_their_end)
+    cluster.main(a_framework_uses_executors_task_groups_and_checks, an_executor_runs_tasks_and_survives_restarts, a_killed_executor_starts_again_with_new_tasks,
+                 an_executor_that_never_subscribes_is_ended, malformed_calls_get_the_answers_of_mesos, an_executor_call_needs_the_token_of_that_executor,
+                 tasks_of_a_group_share_volumes_and_are_killed_if_one_fails)

@@ -28,7 +28,7 @@ def an_app_runs_and_outlives_its_agent():
         wait(lambda: not paths(c.dir, "agent/external/*"), "no container is left")
 
 
-def a_task_has_its_own_variables_and_the_program_does_not():
+def a_tasks_variables_do_not_affect_the_containerizer_program():
     env = {"PATH": "/task/bin", "MUSTER_CONTAINER_ID": "../escaped", "TEXT": "a 'b' \"c\"\nMUSTER_ENV_d=$e"}
     with Cluster(docker="", flags=FLAGS) as c:
         c.accepted("POST", "/v2/apps", {"id": "/env", "cmd": 'echo "$PATH,$MUSTER_CONTAINER_ID,$TEXT"; while :; do /bin/sleep 1; done', "env": env, "cpus": 0.1, "mem": 32})
@@ -37,18 +37,19 @@ def a_task_has_its_own_variables_and_the_program_does_not():
         check(not list(files_below(c.dir, "escaped")), "the program has used the id that the agent gave it")
 
 
-def a_task_that_fails_is_told_with_its_status():
+def a_failed_task_is_reported_with_its_exit_status():
     with Cluster(docker="", flags=FLAGS) as c:
         c.accepted("POST", "/v2/apps", {"id": "/bad", "cmd": "exit 3", "cpus": 0.1, "mem": 32})
         failure = wait(lambda: (c.app("bad") or {}).get("lastTaskFailure"), "the app has a failure")
         check("status 3" in failure["message"], "the failure names the exit status", failure)
 
 
-def an_image_that_the_program_refuses_is_told():
+def a_launch_that_the_program_refuses_is_reported():
     with Cluster(docker="", flags=FLAGS) as c:
         c.accepted("POST", "/v2/apps", {"id": "/image", "cmd": "true", "cpus": 0.1, "mem": 32, "container": {"type": "DOCKER", "docker": {"image": "busybox"}}})
         failure = wait(lambda: (c.app("image") or {}).get("lastTaskFailure"), "the app has a failure")
         check("launch' ended with status 1" in failure["message"], "the failure names the command", failure)
 
 
-main(an_app_runs_and_outlives_its_agent, a_task_has_its_own_variables_and_the_program_does_not, a_task_that_fails_is_told_with_its_status, an_image_that_the_program_refuses_is_told)
+main(an_app_runs_and_outlives_its_agent, a_tasks_variables_do_not_affect_the_containerizer_program, a_failed_task_is_reported_with_its_exit_status,
+     a_launch_that_the_program_refuses_is_reported)

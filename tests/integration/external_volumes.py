@@ -77,7 +77,7 @@ class Hosts(Cluster):
     def add(self, name):
         port = free_ports(1)[0]
         self.processes.append(agent(self, name, port, RESOURCES, f"--volume_program={self.storage.program}").start())
-        wait(lambda: port in self.agents(), f"agent {name} is there")
+        wait(lambda: port in self.agents(), f"agent {name} is registered")
         return port
 
     def agents(self):
@@ -116,9 +116,9 @@ def the_data_follows_the_task_to_another_host():
         port = c.add("second")
         good(c.port, "DRAIN_AGENT", {"agent_id": named(first["slaveId"])})
         there = wait(lambda: [t for t in c.running("db") if t["slaveId"] == c.agents()[port]], "the task runs on the other host", 60)
-        check(len(there) == 1 and c.storage.owner().split()[1].startswith(f"{c.dir}/second/"), "its volume is there", c.storage.owner())
+        check(len(there) == 1 and c.storage.owner().split()[1].startswith(f"{c.dir}/second/"), "the volume is attached to the other host", c.storage.owner())
         c.wait_output("read first\nsecond\nsecond")
-        check(len(c.storage.devices()) == 1, "it is mounted once", c.storage.devices())
+        check(len(c.storage.devices()) == 1, "the volume has exactly one loop device", c.storage.devices())
         c.accepted("DELETE", "/v2/apps/db")
         c.wait_gone("db")
         c.wait_detached()
@@ -139,7 +139,7 @@ def a_killed_agent_loses_no_volume():
             c.storage.undo(verb)
             worker.start()
             # The program that the killed agent started still runs, so the new agent has to wait for that program.
-            wait(lambda: "has not ended since the agent was restarted" in (c.dir / "agent.log").read_text(), "the agent waits")
+            wait(lambda: "has not ended since the agent was restarted" in (c.dir / "agent.log").read_text(), "the restarted agent waits for the running volume program")
             (c.dir / "go-on").touch()
 
         c.put(WRITER)
@@ -150,8 +150,8 @@ def a_killed_agent_loses_no_volume():
         worker.kill()
         worker.start()
         c.wait_ready()
-        check(c.wait_running("db", 1)[0]["id"] == task, "the task runs on")
-        check(c.storage.runs("attach") == before, "its volume was left alone")
+        check(c.wait_running("db", 1)[0]["id"] == task, "the same task runs after the agent's restart")
+        check(c.storage.runs("attach") == before, "the restarted agent does not attach the volume again")
         (c.dir / "go-on").unlink()
         c.accepted("DELETE", "/v2/apps/db")
         dies_while("detach")
@@ -168,19 +168,19 @@ def a_host_that_is_cut_off_keeps_its_volume():
         # The agent is frozen, but its task keeps running and has the volume mounted.
         worker.popen.send_signal(signal.SIGSTOP)
         try:
-            wait(lambda: [t for t in c.tasks("db") if t["state"] == "TASK_UNREACHABLE"], "the agent is away", 60)
+            wait(lambda: [t for t in c.tasks("db") if t["state"] == "TASK_UNREACHABLE"], "the task of the frozen agent is unreachable", 60)
             # The app's definition allows a replacement of the task, but the storage refuses to attach the volume to a second host.
             c.put(WRITER, unreachableStrategy={"inactiveAfterSeconds": 0, "expungeAfterSeconds": 600})
             wait(lambda: c.storage.runs("attach") >= 3, "the other agent tries to attach the volume", 60)
-            check(f"{c.dir}/agent/" in c.storage.owner() and len(c.storage.devices()) == 1, "it stays where it is", c.storage.owner())
+            check(f"{c.dir}/agent/" in c.storage.owner() and len(c.storage.devices()) == 1, "the volume stays attached to the first host", c.storage.owner())
             check(not c.running("db"), "no other task runs", c.tasks("db"))
         finally:
             worker.popen.send_signal(signal.SIGCONT)
         wait(lambda: len(c.tasks("db")) == 1 and c.running("db"), "one task is left", 60)
-        check(len(c.storage.devices()) == 1, "with the volume", old, c.tasks("db"))
+        check(len(c.storage.devices()) == 1, "the volume has one loop device after the agent is back", old, c.tasks("db"))
 
 
-def people_learn_what_is_wrong():
+def a_volume_that_cannot_be_attached_is_reported_with_the_reason():
     with Hosts() as c:
         nonsense = {"exit 3": "ended with status 3", "echo hello; exit 0": "not answered with a JSON object",
                     "echo '{}'; exit 0": "has mounted nothing at", 'echo \'{"error": "no such storage"}\'; exit 1': "no such storage"}
@@ -201,7 +201,7 @@ def people_learn_what_is_wrong():
         wait(lambda: "has no --volume_program" in json.dumps(request(c.api, "GET", "/muster/apps/db")[2]), "the app says which flag is missing")
 
 
-def a_framework_names_a_driver_of_docker():
+def the_volume_program_gets_a_frameworks_docker_driver_and_options():
     with Hosts() as c:
         s = V1Scheduler(f"127.0.0.1:{c.port}")
         s.subscribe()
@@ -210,7 +210,7 @@ def a_framework_names_a_driver_of_docker():
         c.storage.before("attach", f'cat >"{c.dir}/order"; printf \'{{"error":"stop here"}}\'; exit')
         s.launch("t", container={"type": "MESOS", "volumes": [volume]})
         s.state("t", "TASK_FAILED")
-        check("stop here" in s.seen[-1]["update"]["status"]["message"], "the reason", s.seen[-1])
+        check("stop here" in s.seen[-1]["update"]["status"]["message"], "the task's status has the volume program's error", s.seen[-1])
         got = json.loads((c.dir / "order").read_text())
         check(got["options"] == {"dvdi/driver": "image", "dvdi/tier": "gold"} and got["name"] == "db", "the program gets driver and options", got)
 
@@ -235,4 +235,4 @@ if __name__ == "__main__":
         print("skipped: this test needs root and loop devices")
         raise SystemExit(77)
     cluster.main(the_data_follows_the_task_to_another_host, a_killed_agent_loses_no_volume, a_host_that_is_cut_off_keeps_its_volume,
-                 people_learn_what_is_wrong, a_framework_names_a_driver_of_docker, a_docker_container_has_the_volume)
+                 a_volume_that_cannot_be_attached_is_reported_with_the_reason, the_volume_program_gets_a_frameworks_docker_driver_and_options, a_docker_container_has_the_volume)

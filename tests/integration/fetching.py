@@ -68,10 +68,10 @@ def a_task_gets_only_files_that_its_user_may_read():
         app = {**SLEEP, "uris": [str(secret)]}
         c.accepted("POST", "/v2/apps", {**app, "id": "guest", "user": "nobody"})
         message = failure_of(c, {"id": "guest"})
-        check(f"fetch '{secret}'" in message and "the task's user may not read it" in message, "the message says why", message)
+        check(f"fetch '{secret}'" in message and "the task's user may not read it" in message, "the message says that the user may not read the file", message)
         c.accepted("POST", "/v2/apps", {**app, "id": "owner"})
         task = c.wait_running("owner", 1)[0]["id"]
-        check(c.read_sandbox(task, "secret") == "for root", "a task of root gets it")
+        check(c.read_sandbox(task, "secret") == "for root", "a task of root gets the file")
 
 
 def an_archive_writes_only_what_its_user_may_write():
@@ -99,7 +99,7 @@ def an_archive_writes_only_what_its_user_may_write():
         sandbox = pathlib.Path(c.executor_of(c.running("setuid")[0]["id"])["directory"])
         tool = (sandbox / "tool").stat()
         check(tool.st_uid == sandbox.stat().st_uid != 0 and not tool.st_mode & (stat.S_ISUID | stat.S_ISGID),
-              "a program gives nobody the rights of another user", oct(tool.st_mode), tool.st_uid)
+              "an unpacked file belongs to the task's user and has no setuid or setgid bit", oct(tool.st_mode), tool.st_uid)
 
 
 def a_slow_file_delays_only_its_own_task():
@@ -111,10 +111,10 @@ def a_slow_file_delays_only_its_own_task():
         c.dir.chmod(0o755)
         app = {**SLEEP, "id": "slow", "user": "nobody", "uris": [f"http://127.0.0.1:{server.server_port}/file"]}
         c.accepted("POST", "/v2/apps", app)
-        pid, _ = wait(lambda: fetcher_of(c), "it is fetched")
-        wait(lambda: fetcher_of(c) == (pid, str(pwd.getpwnam("nobody").pw_uid)), "as the task's user")
+        pid, _ = wait(lambda: fetcher_of(c), "a fetcher starts")
+        wait(lambda: fetcher_of(c) == (pid, str(pwd.getpwnam("nobody").pw_uid)), "the fetcher runs as the task's user")
         environment = pathlib.Path(f"/proc/{pid}/environ").read_bytes()
-        check(b"SSL_CERT_FILE=/authorities" in environment and b"MESOS_" not in environment, "without the agent's settings", environment)
+        check(b"SSL_CERT_FILE=/authorities" in environment and b"MESOS_" not in environment, "the fetcher gets SSL_CERT_FILE but no MESOS_ variables", environment)
         os.kill(pid, signal.SIGSTOP)  # as if the disk did not answer
         c.accepted("POST", "/v2/apps", {**SLEEP, "id": "quick"})
         c.wait_running("quick", 1)
@@ -124,17 +124,17 @@ def a_slow_file_delays_only_its_own_task():
         check(c.read_sandbox(task, "file") == "12", "the file is complete")
         Slow.go_on.clear()
         c.accepted("POST", "/v2/apps", {**app, "id": "unwanted"})
-        wait(lambda: fetcher_of(c), "the next one is fetched")
+        wait(lambda: fetcher_of(c), "a fetcher starts for the app /unwanted")
         c.accepted("DELETE", "/v2/apps/unwanted")
         wait(lambda: fetcher_of(c) is None, "a fetcher ends with its task")
         c.accepted("POST", "/v2/apps", {**app, "id": "orphan"})
-        wait(lambda: fetcher_of(c), "the last one is fetched")
+        wait(lambda: fetcher_of(c), "a fetcher starts for the app /orphan")
         c.processes[1].kill()
         wait(lambda: fetcher_of(c) is None, "a fetcher ends with its agent")
         c.processes[1].start()
         Slow.go_on.set()
         task = c.wait_running("orphan", 1)[0]["id"]
-        check(c.read_sandbox(task, "file") == "12", "the next agent fetches it again")
+        check(c.read_sandbox(task, "file") == "12", "the restarted agent fetches the file again")
     server.shutdown()
     server.server_close()
 

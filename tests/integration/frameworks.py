@@ -22,13 +22,13 @@ def launch_and_kill(address):
     s = Scheduler(address)
     first = s.subscribe()
     info = first["subscribed"]
-    check(info["heartbeat_interval_seconds"] == 15 and info["master_info"]["ip"] == 16777343, "SUBSCRIBED", first)
+    check(info["heartbeat_interval_seconds"] == 15 and info["master_info"]["ip"] == 16777343, "SUBSCRIBED has the heartbeat interval and the master's IP", first)
     check(s.next()["type"] == "HEARTBEAT", "HEARTBEAT comes at once", s.seen)
     s.launch("runs")
     s.state("runs", "TASK_RUNNING")
     status = next(e["update"]["status"] for e in reversed(s.seen) if e["type"] == "UPDATE")
     address = status["container_status"]["network_infos"][0]["ip_addresses"][0]["ip_address"]
-    check(address == "127.0.0.1", "the address of the task", status)
+    check(address == "127.0.0.1", "the status has the task's IP address", status)
     s.launch("ends", command="exit 0")
     s.state("ends", "TASK_FINISHED")
     s.launch("fails", command="exit 3")
@@ -45,7 +45,7 @@ def roles(address):
     s = Scheduler(address, roles=["a", "b/c"], capabilities=[{"type": "MULTI_ROLE"}])
     s.subscribe(suppressed_roles=["a"])
     offer = s.offer()
-    check(offer["allocation_info"]["role"] == "b/c", "the role that is not suppressed", offer)
+    check(offer["allocation_info"]["role"] == "b/c", "the offer is for the role that is not suppressed", offer)
     s.call("REVIVE", roles=["a"])
     s.call("SUPPRESS", roles=["b/c"])
     s.call("DECLINE", offer_ids=[offer["id"]])
@@ -55,7 +55,7 @@ def roles(address):
     condition = {"selector": {"attribute_name": "rack"}, "predicate": {"text_matches": {"regex": "("}}}
     constraints = {"role_constraints": {"*": {"groups": [{"attribute_constraints": [condition]}]}}}
     first = Scheduler(address).subscribe(offer_constraints=constraints)
-    check(first["type"] == "ERROR", "a wrong regular expression", first)
+    check(first["type"] == "ERROR", "an invalid regular expression in offer constraints gets an ERROR", first)
 
 
 def invalid_tasks(s):
@@ -79,9 +79,9 @@ def reconcile(s):
     s.states.clear()
     s.call("RECONCILE", tasks=[])
     s.state("good", "TASK_RUNNING")
-    check(list(s.states) == ["good"], "only tasks that the master holds", s.states)
+    check(list(s.states) == ["good"], "implicit reconciliation reports only the tasks that the master holds", s.states)
     status = s.seen[-1]["update"]["status"]
-    check(status["container_status"]["container_id"]["value"] and "uuid" not in status, "the container of the task", status)
+    check(status["container_status"]["container_id"]["value"] and "uuid" not in status, "a reconciled status has the container id and no uuid", status)
 
 
 def bad_calls(s):
@@ -106,20 +106,20 @@ def bad_calls(s):
         (revive, stream, 202, ""),
     ]:
         got = request(port, "POST", path, body, headers)
-        check(got[0] == status and str(got[2]).startswith(text), "a malformed call", body, got)
+        check(got[0] == status and str(got[2]).startswith(text), "the call gets the status and text that Mesos gives", body, got)
     status, headers, text = request(port, "GET", path)
-    check(status == 405 and headers["Allow"] == "POST", "only POST", status, headers, text)
+    check(status == 405 and headers["Allow"] == "POST", "GET is refused with 405 and Allow: POST", status, headers, text)
     first = Scheduler(s.address, role="a b").subscribe()
-    check(first["type"] == "ERROR" and "not a valid role" in first["error"]["message"], "a bad role", first)
+    check(first["type"] == "ERROR" and "not a valid role" in first["error"]["message"], "an invalid role gets an ERROR", first)
     first = Scheduler(s.address, id={"value": "../x"}).subscribe()
-    check(first["type"] == "ERROR" and "framework id" in first["error"]["message"], "a bad id", first)
+    check(first["type"] == "ERROR" and "framework id" in first["error"]["message"], "an invalid framework id gets an ERROR", first)
 
 
 def fail_over(s):
     """Another process of the same scheduler takes over. The first one gets an ERROR."""
     second = Scheduler(s.address, id=s.info["id"], failover_timeout=60)
-    check(second.subscribe()["subscribed"]["framework_id"] == s.info["id"], "the same id")
-    check(s.event("ERROR")["error"]["message"] == "Framework failed over", "the old scheduler learns it")
+    check(second.subscribe()["subscribed"]["framework_id"] == s.info["id"], "the new scheduler gets the same framework id")
+    check(s.event("ERROR")["error"]["message"] == "Framework failed over", "the old scheduler gets an ERROR about the failover")
     check(s.next() is None, "the old stream ends")
     check(refused(s.call, "REVIVE")[0] == 400, "the old stream id is not valid")
     second.call("RECONCILE", tasks=[])
@@ -134,7 +134,7 @@ def update(s):
     check(s.call("UPDATE_FRAMEWORK", framework_info=s.info) == 200, "UPDATE_FRAMEWORK waits for its result")
     check(refused(s.call, "UPDATE_FRAMEWORK", framework_info={**s.info, "user": "other"})[0] == 400, "the user cannot change")
     frameworks = request(int(s.address.split(":")[1]), "GET", "/frameworks")[2]["frameworks"]
-    check("renamed" in [f["name"] for f in frameworks], "the new name", frameworks)
+    check("renamed" in [f["name"] for f in frameworks], "/frameworks shows the new name", frameworks)
 
 
 def keep_alive(s):
@@ -160,7 +160,7 @@ def masters_failover(c, s):
     c.wait_ready()
     s.states.clear()
     first = wait(lambda: subscribed(s), "the scheduler subscribes again")
-    check(first["type"] == "SUBSCRIBED", "the id is still valid", first)
+    check(first["type"] == "SUBSCRIBED", "the framework id is valid after the master's restart", first)
     s.call("RECONCILE", tasks=[])
     s.state("good", "TASK_RUNNING")
     s.state("after", "TASK_RUNNING")
@@ -196,15 +196,15 @@ def keep_data(address):
     offer = s.until(offered, "an offer with the volume")
     s.accept(offer, with_volume(offer, "reads", "grep kept data/file"))
     s.state("reads", "TASK_FINISHED")
-    offer = s.until(offered, "the volume again")
+    offer = s.until(offered, "a second offer with the volume")
     s.accept(offer, {"type": "DESTROY", "id": {"value": "last"}, "destroy": {"volumes": [volume]}}, {"type": "UNRESERVE", "unreserve": {"resources": [reserved]}})
     status = s.event("UPDATE_OPERATION_STATUS")["update_operation_status"]["status"]
-    check(status["state"] == "OPERATION_FINISHED" and status["operation_id"]["value"] == "last", "the end of the operation", status)
+    check(status["state"] == "OPERATION_FINISHED" and status["operation_id"]["value"] == "last", "DESTROY is reported as OPERATION_FINISHED", status)
     for asked, answer in [([], "OPERATION_FINISHED"), ([{"operation_id": {"value": "last"}}], "OPERATION_FINISHED"),
                           ([{"operation_id": {"value": "nothing"}}], "OPERATION_UNKNOWN")]:
         s.call("RECONCILE_OPERATIONS", operations=asked)
         known = s.event("UPDATE_OPERATION_STATUS")["update_operation_status"]["status"]
-        check(known["state"] == answer and "uuid" not in known, "an answer needs no acknowledgement", asked, known)
+        check(known["state"] == answer and "uuid" not in known, "a reconciled operation has the expected state and no uuid", asked, known)
     s.call("ACKNOWLEDGE_OPERATION_STATUS", agent_id=status["agent_id"], uuid=status["uuid"]["value"], operation_id=status["operation_id"])
     offer = s.offer()
     check(not any(r.get("reservations") for r in offer["resources"]), "nothing is reserved any more", offer)
@@ -215,7 +215,7 @@ def teardown(s):
     s.call("TEARDOWN")
     s.ended()
     first = Scheduler(s.address, id=s.info["id"]).subscribe()
-    check(first["type"] == "ERROR" and "removed" in first["error"]["message"], "it never comes back", first)
+    check(first["type"] == "ERROR" and "removed" in first["error"]["message"], "a framework cannot subscribe again after TEARDOWN", first)
 
 
 def groups_and_health(address):
@@ -234,7 +234,7 @@ def groups_and_health(address):
     failing = {"type": "COMMAND", "command": {"value": "exit 1"}, "delay_seconds": 0, "interval_seconds": 0.1, "grace_period_seconds": 0, "consecutive_failures": 2}
     s.launch("sick", health_check=failing)
     s.state("sick", "TASK_KILLED")
-    check(s.seen[-1]["update"]["status"]["healthy"] is False, "it was not healthy", s.seen[-1])
+    check(s.seen[-1]["update"]["status"]["healthy"] is False, "the killed task is reported as unhealthy", s.seen[-1])
     s.call("TEARDOWN")
 
 
@@ -243,7 +243,7 @@ def first_scheduler(port):
     page = (pathlib.Path(__file__).parents[2] / "docs" / "writing-a-scheduler.md").read_text()
     program = page.split("```python\n")[1].split("```")[0].replace("5050", str(port))
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
-    check(done.returncode == 0 and "TASK_RUNNING" in done.stdout and "TASK_FINISHED" in done.stdout, "its task has run", done.stdout, done.stderr)
+    check(done.returncode == 0 and "TASK_RUNNING" in done.stdout and "TASK_FINISHED" in done.stdout, "the task of the documented scheduler has run", done.stdout, done.stderr)
 
 
 def sign_in():
@@ -258,17 +258,17 @@ def sign_in():
         with Cluster(flags, docker=False) as c:
             address = f"127.0.0.1:{c.port}"
             status, headers, _ = request(c.port, "POST", "/api/v1/scheduler", {})
-            check((status, headers["WWW-Authenticate"]) == (401, 'Basic realm="mesos-master-scheduler"'), "who is it?", status, headers)
-            check(refused(Scheduler(address, password="bob:b", principal="ann").subscribe)[0] == 400, "bob is not ann")
+            check((status, headers["WWW-Authenticate"]) == (401, 'Basic realm="mesos-master-scheduler"'), "a call without credentials gets 401", status, headers)
+            check(refused(Scheduler(address, password="bob:b", principal="ann").subscribe)[0] == 400, "bob cannot subscribe with the principal ann")
             first = Scheduler(address, password="ann:a", role="ops").subscribe()
-            check(first["type"] == "ERROR" and first["error"]["message"].startswith("Not authorized to "), "the role of others", first)
+            check(first["type"] == "ERROR" and first["error"]["message"].startswith("Not authorized to "), "ann cannot subscribe with a forbidden role", first)
             s = Scheduler(address, password="ann:a", role="dev")
-            check(s.subscribe()["type"] == "SUBSCRIBED", "her own role")
-            check(refused(s.call, "UPDATE_FRAMEWORK", framework_info={**s.info, "role": "ops"})[0] == 403, "still not the role of others")
+            check(s.subscribe()["type"] == "SUBSCRIBED", "ann can subscribe with her own role")
+            check(refused(s.call, "UPDATE_FRAMEWORK", framework_info={**s.info, "role": "ops"})[0] == 403, "UPDATE_FRAMEWORK to a forbidden role gets 403")
             s.launch("hers")
             s.state("hers", "TASK_RUNNING")
             s.headers = Scheduler(address, password="bob:b").headers
-            check(refused(s.call, "TEARDOWN")[0] == 400, "bob cannot speak for her framework")
+            check(refused(s.call, "TEARDOWN")[0] == 400, "bob cannot tear down ann's framework")
 
 
 def main():

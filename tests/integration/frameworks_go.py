@@ -23,7 +23,7 @@ def main():
         with Cluster(docker=False) as c:
             done = subprocess.run([program, f"127.0.0.1:{c.port}"], capture_output=True, text=True, timeout=300)
             check(done.returncode == 0 and done.stdout.endswith("ok\n"), "the scheduler works", done.stdout, done.stderr)
-            check("TASK_RUNNING" in done.stdout, "its task has run", done.stdout)
+            check("TASK_RUNNING" in done.stdout, "the Go scheduler's task has run", done.stdout)
     print("ok")
 
 

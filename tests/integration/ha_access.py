@@ -20,7 +20,7 @@ def restart_all(c, nodes, *flags):
             wait_votes(node)
 
 
-def a_cluster_is_closed_host_by_host():
+def authentication_is_turned_on_host_by_host():
     with files(users="ops o-secret\nagent a-secret\n", agent="agent a-secret") as f, log_cluster() as c:
         before = begin(c)
         restart_all(c, c.masters, f"--credentials={f['users']}")
@@ -33,7 +33,7 @@ def a_cluster_is_closed_host_by_host():
             for node in leader, standby:
                 for port in node.port, node.api:
                     status, _, value = request(port, "GET", "/muster/apps", headers={"Authorization": ""})
-                    check(status == 401, "nobody gets in without a password", node.name, value)
+                    check(status == 401, "a request without a password gets 401", node.name, value)
                     status, _, value = request(port, "GET", "/muster/apps")
                     check(status == 200, "a standby passes the credentials on", node.name, value)
             # A change needs a majority of the replicated log, whose members sign in to each other.
@@ -45,8 +45,8 @@ def a_cluster_is_closed_host_by_host():
             check(c.get("/v2/apps//late")["app"]["id"] == "/late", "the next leader has the change")
             wait_identities(c, before, "steady")
             status, _, value = c.ask("GET", "/v2/apps", master=c.leader())
-            check(status == 200 and request(c.leader().api, "GET", "/v2/apps", headers=basic("ops", "x"))[0] == 401, "only the right password counts", value)
+            check(status == 200 and request(c.leader().api, "GET", "/v2/apps", headers=basic("ops", "x"))[0] == 401, "the new leader accepts only the right password", value)
 
 
 if __name__ == "__main__":
-    main(a_cluster_is_closed_host_by_host)
+    main(authentication_is_turned_on_host_by_host)

@@ -176,7 +176,7 @@ def chaos(seconds, seed, masters, agents, registry):
             faults.one()
         client.stopping = True
         client.join(2 * ASK_TIMEOUT_S)
-        check(not client.errors, "no request was refused as wrong", client.errors)
+        check(not client.errors, "no request got a client error", client.errors)
         c.zk.wait_serving()
         c.wait_ready()
         client.settle()
@@ -184,7 +184,7 @@ def chaos(seconds, seed, masters, agents, registry):
         wait_identities(c, want, *steady)
         check(c.leader() is not None, "one master leads")
         print(f"     faults {faults.made} requests {client.counts}", flush=True)
-        check(client.counts["acknowledged"] > 0, "something was acknowledged at all")
+        check(client.counts["acknowledged"] > 0, "at least one change was acknowledged")
         c.clean_up()
 
 
@@ -213,7 +213,7 @@ if __name__ == "__main__":
     REGISTRY = words[4] if len(words) > 4 else "in_memory"
     sys.argv = sys.argv[:1]
 
-    def nothing_acknowledged_is_lost_in_a_storm_of_faults():
+    def no_acknowledged_change_is_lost_during_random_faults():
         chaos(SECONDS, SEED, MASTERS, AGENTS, REGISTRY)
 
-    cluster.main(nothing_acknowledged_is_lost_in_a_storm_of_faults)
+    cluster.main(no_acknowledged_change_is_lost_during_random_faults)

@@ -60,7 +60,7 @@ def off_by_s(node):
 
 def jump(c, node, offset_s):
     set_clock(c, node, offset_s)
-    wait(lambda: abs(off_by_s(node) - offset_s) < 60, f"{node.name} sees the other time")
+    wait(lambda: abs(off_by_s(node) - offset_s) < 60, f"{node.name} uses the changed clock")
     print(f"     {node.name} is off by {round(off_by_s(node) / 3600)} h")
 
 
@@ -82,7 +82,7 @@ def what_runs(c):
 
 def wait_what_runs(c, want):
     wait_identities(c, want[0], APP)
-    check(what_runs(c)[1] == want[1], "its processes are the same", want, what_runs(c))
+    check(what_runs(c)[1] == want[1], "the task has the same processes", want, what_runs(c))
 
 
 def version_of(c, app):
@@ -93,7 +93,7 @@ def scales(c):
     """Scale the app to two instances and back. Each new version must be newer than all earlier versions."""
     for count in (2, 1):
         before = c.get(f"/v2/apps/{APP}/versions")["versions"]
-        check(version_of(c, APP) == max(before), "the newest version is the app's", before)
+        check(version_of(c, APP) == max(before), "the app has the newest of its versions", before)
         c.accepted("PUT", f"/v2/apps/{APP}", {"instances": count})
         c.wait_running(APP, count)
         c.wait_quiet()
@@ -106,10 +106,10 @@ def nobody_is_busy(c):
     time.sleep(LOOK_S)  # the period of the measurement
     used = {n.name: processor_ticks(n) - before[n.name] for n in c.nodes if n.alive()}
     print(f"     hundredths of a second of CPU in {LOOK_S} s: {used}")
-    check(max(used.values()) < 20 * LOOK_S, "no process turns in a circle", used)
+    check(max(used.values()) < 20 * LOOK_S, "no process is in a busy loop", used)
 
 
-def a_clock_that_jumps_is_told_of_and_disturbs_nothing():
+def a_clock_jump_is_logged_and_disturbs_nothing():
     with ClockCluster() as c:
         want = begin(c)
         leader, standby = c.wait_leader(), c.standbys()[0]
@@ -119,13 +119,13 @@ def a_clock_that_jumps_is_told_of_and_disturbs_nothing():
                 told = node.log.read_text().count("the wall clock was set")
                 jump(c, node, offset_s)
                 nobody_is_busy(c)
-                check(c.leader() is leader and c.state(leader)["elected_time"] == elected, "the same leadership goes on")
+                check(c.leader() is leader and c.state(leader)["elected_time"] == elected, "the same master leads without a new election")
                 wait_what_runs(c, want)
                 scales(c)
-                wait(lambda: node.log.read_text().count("the wall clock was set") == told + 1, "its log says so, once")
+                wait(lambda: node.log.read_text().count("the wall clock was set") == told + 1, "the process logs the clock jump once")
         wait_what_runs(c, want)
-        check(all(n.alive() for n in c.nodes), "nobody has ended")
-        check(not logged(leader, "leadership lost"), "nobody has ever led but the first")
+        check(all(n.alive() for n in c.nodes), "no process has exited")
+        check(not logged(leader, "leadership lost"), "the first leader never lost its leadership")
 
 
 def the_leader_is_killed_while_clocks_disagree():
@@ -141,7 +141,7 @@ def the_leader_is_killed_while_clocks_disagree():
             clock = time.monotonic()
             old.kill()
             remove_shared_memory(old)
-            check(c.wait_leader(not_=old) is other, "the other takes over")
+            check(c.wait_leader(not_=old) is other, "the other master takes over")
             c.wait_write()
             print(f"     a write after {time.monotonic() - clock:.2f} s")
             c.wait_ready()
@@ -158,4 +158,4 @@ if __name__ == "__main__":
     if LIBRARY is None:
         print("ha_clock: the package faketime is not installed", file=sys.stderr)
         sys.exit(1 if "faketime" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    cluster.main(a_clock_that_jumps_is_told_of_and_disturbs_nothing, the_leader_is_killed_while_clocks_disagree)
+    cluster.main(a_clock_jump_is_logged_and_disturbs_nothing, the_leader_is_killed_while_clocks_disagree)

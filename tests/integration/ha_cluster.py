@@ -268,6 +268,6 @@ def wait_identities(c, want, *app_ids, seconds=60):
         tasks, containers = identities(c, *app_ids)
         return tasks == want[0] and all(containers.get(k) == v for k, v in want[1].items())
     try:
-        wait(same, "the same tasks and containers run on", seconds, every=0.1)
+        wait(same, "the same tasks and containers keep running", seconds, every=0.1)
     except cluster.Failed:
-        check(False, "the same tasks and containers run on", want, identities(c, *app_ids))
+        check(False, "the same tasks and containers keep running", want, identities(c, *app_ids))

@@ -27,14 +27,14 @@ def main():
 
         s = Scheduler(f"127.0.0.1:{standby.port}", failover_timeout=600)
         s.subscribe()
-        check(s.address == f"127.0.0.1:{leader.port}", "the scheduler follows", s.address)
+        check(s.address == f"127.0.0.1:{leader.port}", "the scheduler follows the redirect", s.address)
         s.launch("stays")
         s.state("stays", "TASK_RUNNING")
         leader.kill()
         s.ended()
         s.states.clear()
         first = wait(lambda: subscribed(s, [standby]), "the other master takes over")
-        check(first["type"] == "SUBSCRIBED", "the id is still valid", first)
+        check(first["type"] == "SUBSCRIBED", "the framework id is valid after the failover", first)
         c.wait_ready()  # the new leader knows the tasks of an agent that has registered
         s.call("RECONCILE", tasks=[])
         s.state("stays", "TASK_RUNNING")

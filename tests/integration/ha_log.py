@@ -16,7 +16,7 @@ def log_dir(c, master):
     return c.dir / master.name / "replicated_log"
 
 
-def each_master_dies_in_every_way():
+def no_change_is_lost_when_a_master_is_killed_stopped_or_frozen():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
         for way in ("kill", "stop", "freeze"):
@@ -39,7 +39,7 @@ def a_rolling_restart_loses_nothing():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
         for node in c.masters:
-            check(node.stop() == 0, f"{node.name} ends well")
+            check(node.stop() == 0, f"{node.name} exits with status 0")
             writes.more()
             node.start()
             wait_votes(node)
@@ -47,7 +47,7 @@ def a_rolling_restart_loses_nothing():
         writes.ends_well(want)
 
 
-def all_masters_die_at_once():
+def no_change_is_lost_when_all_masters_die_at_once():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
         for _ in range(2):
@@ -61,7 +61,7 @@ def all_masters_die_at_once():
         writes.ends_well(want)
 
 
-def a_lost_disk_comes_back_as_a_new_replica():
+def a_master_that_lost_its_disk_rejoins_as_a_new_replica():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
         for node in (c.standbys()[0], c.wait_leader()):
@@ -91,20 +91,20 @@ def a_damaged_log_is_named_and_replaced():
             f.seek(os.path.getsize(path) // 2)
             f.write(b"damaged!")
         node.start()
-        wait(lambda: logged(node, "is out of use") and logged(node, "apps.log"), "its log names the file")
+        wait(lambda: logged(node, "is out of use") and logged(node, "apps.log"), "the master's log names the damaged file")
         writes.more()
         node.kill()
         status, _ = muster_log("status", "--log=master", work=log_dir(c, node).parent)
-        check("  quorum       2 of 3\n" in status and all(f":{m.port}" in status for m in c.masters), "the tool knows the members", status)
+        check("  quorum       2 of 3\n" in status and all(f":{m.port}" in status for m in c.masters), "muster log status lists the members", status)
         verdict, _ = muster_log("verify", work=log_dir(c, node).parent, code=1)
-        check(f"apps: DAMAGED: {path}: record " in verdict and f"move {path} away" in verdict and "if 2 of them still have the log" in verdict, "and says what to do", verdict)
+        check(f"apps: DAMAGED: {path}: record " in verdict and f"move {path} away" in verdict and "if 2 of them still have the log" in verdict, "verify reports damage and remedy", verdict)
         path.rename(str(path) + ".damaged")
         node.start()
         wait(lambda: votes(node, 1), f"{node.name} has read the log and votes", 60)
         writes.ends_well(want)
 
 
-def a_machine_is_replaced():
+def a_new_master_replaces_a_dead_member_of_the_log():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
         old = c.standbys()[0]
@@ -129,16 +129,16 @@ def a_machine_is_replaced():
                 new.stop()
 
 
-def two_masters_are_told_why_they_wait():
+def a_master_logs_how_many_masters_it_waits_for():
     with TwoOfThree() as c:
         node = c.masters[0]
         waits = "2 of 3 masters are connected: a new log begins when all 3 that --quorum=2 expects have been connected at the same time"
-        wait(lambda: logged(node, waits), "its log says whom it waits for")
+        wait(lambda: logged(node, waits), "the master logs that a new log needs all 3 masters")
         c.masters[2].start()
         c.wait_ready()
         for m in c.masters[1:]:
             m.kill()
-        wait(lambda: logged(node, "1 of 3 replicas answer, 2 are needed"), "it says who is away", 60)
+        wait(lambda: logged(node, "1 of 3 replicas answer, 2 are needed"), "the master logs that too few replicas answer", 60)
         c.masters[1].start()
         c.wait_write(60)
 
@@ -154,5 +154,6 @@ class TwoOfThree(HaCluster):
 
 
 if __name__ == "__main__":
-    cluster.main(each_master_dies_in_every_way, a_rolling_restart_loses_nothing, all_masters_die_at_once, a_lost_disk_comes_back_as_a_new_replica, a_damaged_log_is_named_and_replaced,
-                 a_machine_is_replaced, two_masters_are_told_why_they_wait)
+    cluster.main(no_change_is_lost_when_a_master_is_killed_stopped_or_frozen, a_rolling_restart_loses_nothing, no_change_is_lost_when_all_masters_die_at_once,
+                 a_master_that_lost_its_disk_rejoins_as_a_new_replica, a_damaged_log_is_named_and_replaced,
+                 a_new_master_replaces_a_dead_member_of_the_log, a_master_logs_how_many_masters_it_waits_for)

@@ -67,21 +67,21 @@ def works_again(c, node, writes):
     wait_votes(other)
 
 
-def a_follower_whose_disk_is_full_stands_aside():
+def a_follower_with_a_full_disk_stops_voting_until_space_is_free():
     with DiskCluster() as c:
         want, writes = begin(c), Writes(c)
         leader, node = c.wait_leader(), c.standbys()[0]
         fill(c, node)
         wait_out_of_use(node)
         writes.more(10)
-        check(c.leader() is leader, "the leader leads on")
+        check(c.leader() is leader, "the same master still leads")
         lines = node.log.read_text().count("the log cannot be written")
-        check(lines < 20, "it does not say so all the time", lines)
+        check(lines < 20, "the full disk is logged fewer than 20 times", lines)
         works_again(c, node, writes)
         writes.ends_well(want)
 
 
-def a_leader_whose_disk_is_full_makes_way():
+def a_leader_whose_disk_is_full_steps_down():
     with DiskCluster() as c:
         want, writes = begin(c), Writes(c)
         old = c.wait_leader()
@@ -102,9 +102,9 @@ def when_all_disks_are_full_writes_wait_for_room():
         writes.more()
         for m in c.masters:
             fill(c, m)
-        wait(lambda: sum(map(is_out_of_use, c.masters)) >= 2, "two say that their disks are full", 60)
-        wait(lambda: any(logged(m, "nothing can be written: 1 of 3 replicas answer, 2 are needed") for m in c.masters), "the third has nobody to write with")
-        check(all(m.alive() for m in c.masters), "none has ended")
+        wait(lambda: sum(map(is_out_of_use, c.masters)) >= 2, "two masters report that their disks are full", 60)
+        wait(lambda: any(logged(m, "nothing can be written: 1 of 3 replicas answer, 2 are needed") for m in c.masters), "a master logs that too few replicas answer")
+        check(all(m.alive() for m in c.masters), "no master has exited")
         for m in c.masters:
             make_room(c, m)
         for m in c.masters:
@@ -115,4 +115,4 @@ def when_all_disks_are_full_writes_wait_for_room():
 
 
 if __name__ == "__main__":
-    cluster.main(a_follower_whose_disk_is_full_stands_aside, a_leader_whose_disk_is_full_makes_way, when_all_disks_are_full_writes_wait_for_room)
+    cluster.main(a_follower_with_a_full_disk_stops_voting_until_space_is_free, a_leader_whose_disk_is_full_steps_down, when_all_disks_are_full_writes_wait_for_room)

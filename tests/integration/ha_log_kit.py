@@ -31,7 +31,7 @@ class Writes:
     def ends_well(self, want):
         self.client.stopping = True
         self.client.join(60)
-        check(not self.client.errors, "no request was refused as wrong", self.client.errors)
+        check(not self.client.errors, "no request got a client error", self.client.errors)
         self.c.wait_ready()
         self.client.settle()
         settle(self.c, self.client)

@@ -40,7 +40,7 @@ def grow(c, writes, quorum):
     writes.more()
 
 
-def three_become_five():
+def the_log_grows_from_three_masters_to_five():
     with log_cluster() as c:
         want, writes = begin(c), Writes(c)
         for node in list(c.masters):
@@ -57,7 +57,7 @@ def three_become_five():
         writes.ends_well(want)
 
 
-def one_becomes_three():
+def the_log_grows_from_one_master_to_three():
     with HaCluster(masters=1, docker="", registry=("replicated_log", 1)) as c:
         want, writes = begin(c), Writes(c)
         writes.more()
@@ -71,7 +71,7 @@ def one_becomes_three():
         writes.ends_well(want)
 
 
-def five_become_three():
+def the_log_shrinks_from_five_masters_to_three():
     with HaCluster(masters=5, docker="", registry=("replicated_log", 3)) as c:
         want, writes = begin(c), Writes(c)
         gone = c.masters[3:]
@@ -90,8 +90,8 @@ def five_become_three():
                 node.start()
         c.wait_ready()
         writes.ends_well(want)
-        check(all(not n.alive() for n in gone), "without the two")
+        check(all(not n.alive() for n in gone), "the two removed masters are not running")
 
 
 if __name__ == "__main__":
-    cluster.main(three_become_five, one_becomes_three, five_become_three)
+    cluster.main(the_log_grows_from_three_masters_to_five, the_log_grows_from_one_master_to_three, the_log_shrinks_from_five_masters_to_three)

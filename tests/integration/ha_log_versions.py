@@ -40,7 +40,7 @@ def an_old_master_shares_the_log_before_and_after_it_has_grown():
         want, writes = begin(c), Writes(c)
         old = c.masters[0]
         run_old(old, 2)
-        wait(lambda: (old.port, "standby") in [(m["port"], m["status"]) for m in c.get("/muster/status")["masters"]], "today's leader shows the old master", 60)
+        wait(lambda: (old.port, "standby") in [(m["port"], m["status"]) for m in c.get("/muster/status")["masters"]], "the leader shows the master of the old version as a standby", 60)
         elect(c, old)
         c.wait_write()
         writes.more()
@@ -58,7 +58,7 @@ def an_old_master_shares_the_log_before_and_after_it_has_grown():
         writes.more()
         run_old(old, 2)
         elect(c, old)
-        check(logged(old, "the log was made for --quorum=3 (5 masters), and this master has --quorum=2"), "it names the flag that it needs")
+        check(logged(old, "the log was made for --quorum=3 (5 masters), and this master has --quorum=2"), "the old master logs which --quorum the log needs")
         writes.more()
         for node in c.masters:  # all masters return to the old version, which uses the same file format
             run_old(node, 3)
@@ -67,7 +67,7 @@ def an_old_master_shares_the_log_before_and_after_it_has_grown():
         writes.ends_well(want)
 
 
-def the_log_of_an_old_master_alone_grows():
+def the_log_of_a_single_old_master_grows_to_three_masters():
     with HaCluster(masters=1, docker="", registry=("replicated_log", 1), agents=0) as c:
         first = c.masters[0]
         run_old(first, 1)
@@ -81,9 +81,9 @@ def the_log_of_an_old_master_alone_grows():
             node.start()
         wait(lambda: have_size(c.masters, 3), "three masters keep both logs", 90)
         first.kill()
-        check(c.app("kept") is not None, "the others have what it had")
-        check(not logged(new[0], "another version"), "all is understood")
+        check(c.app("kept") is not None, "the new masters have the app of the old master")
+        check(not logged(new[0], "another version"), "the new master logs no version conflict")
 
 
 if __name__ == "__main__":
-    cluster.main(an_old_master_shares_the_log_before_and_after_it_has_grown, the_log_of_an_old_master_alone_grows)
+    cluster.main(an_old_master_shares_the_log_before_and_after_it_has_grown, the_log_of_a_single_old_master_grows_to_three_masters)

@@ -26,7 +26,7 @@ def each_master_answers_for_the_leader():
         task = c.wait_running("talk", 1)[0]["id"]
         for port in (standby.api, standby.port):
             status = muster_api.request(port, "GET", "/muster/status")[2]
-            check(status["leader"]["port"] == leader.port and status["apps"] == 1, "the standby tells what the leader knows", status)
+            check(status["leader"]["port"] == leader.port and status["apps"] == 1, "the standby answers with the leader's status", status)
             muster_api.refused(c, "/muster/apps/none", 404, "App '/none' does not exist", port)
         connection = http.client.HTTPConnection("127.0.0.1", standby.api, timeout=60)
         connection.request("GET", f"/muster/tasks/{task}/output?follow=true")
@@ -34,7 +34,7 @@ def each_master_answers_for_the_leader():
         check(answer.readline() == b"first\n", "output comes through both masters while the task runs")
         end = muster_api.Exec(standby.api, task, ["touch", "go"]).rest()[2]
         check(end["status"] == 0, "a program runs through both masters", end)
-        check(answer.readline() == b"last\n", "and its effect is seen at once")
+        check(answer.readline() == b"last\n", "the followed output shows the effect of the program")
         connection.close()
         leader.kill()
         wait(lambda: output_of(standby, task) == (200, b"first\n"), "the new leader reaches the agent, too", 60)
@@ -57,9 +57,9 @@ def all_masters_are_shown_and_one_that_is_missing_is_noticed():
         standby.stop()
         wait_shown(away=[standby])
         problem = f"master 127.0.0.1:{standby.port} has been away for"
-        check(any(p.startswith(problem) for p in c.get("/muster/status")["problems"]), "the missing master is a problem")
+        check(any(p.startswith(problem) for p in c.get("/muster/status")["problems"]), "the missing master is listed among the problems")
         done = subprocess.run([cluster.MUSTER, "status", f"--url=127.0.0.1:{leader.api}"], capture_output=True, text=True, timeout=60)
-        check(f"Away         127.0.0.1:{standby.port}, for " in done.stdout and "Standby      127.0.0.1:" in done.stdout, "muster status shows it", done)
+        check(f"Away         127.0.0.1:{standby.port}, for " in done.stdout and "Standby      127.0.0.1:" in done.stdout, "muster status shows the missing master", done)
         standby.start()
         wait_shown()
         leader.kill()  # the next leader must remember this master

@@ -71,9 +71,9 @@ def the_leader_is_cut_off_from_zookeeper():
         old = c.wait_leader()
         old.host.cut_off_ports(hosts.BASE, c.zk.ports())
         begin_s = time.monotonic()
-        wait(lambda: not c.state(old).get("elected_time"), "it steps down by itself")
-        check(time.monotonic() - begin_s < SESSION_TIMEOUT_S + 1, "before its session can have expired", time.monotonic() - begin_s)
-        check(old.alive(), "in place")
+        wait(lambda: not c.state(old).get("elected_time"), "the leader steps down by itself")
+        check(time.monotonic() - begin_s < SESSION_TIMEOUT_S + 1, "the leader steps down before its session can expire", time.monotonic() - begin_s)
+        check(old.alive(), "the old leader's process keeps running")
         c.wait_leader(not_=old)
         c.wait_write()
         ends_well(c, writers, want)
@@ -87,26 +87,26 @@ def the_leader_is_cut_off_from_everybody():
         old = c.wait_leader()
         begin_s = time.monotonic()
         old.host.cut_off()
-        new = wait(lambda: next((m for m in c.masters if m is not old and c.state(m).get("elected_time")), None), "another leads")
+        new = wait(lambda: next((m for m in c.masters if m is not old and c.state(m).get("elected_time")), None), "another master leads")
         print(f"     {new.name} leads after {time.monotonic() - begin_s:.1f} s")
-        wait(lambda: c.state(new).get("activated_slaves") == 2, "the agents are with it")
+        wait(lambda: c.state(new).get("activated_slaves") == 2, "both agents are registered with the new leader")
         writers.wait_acknowledged()
         ends_well(c, writers, want)
-        check(not c.state(old).get("elected_time"), "the old one stands by")
+        check(not c.state(old).get("elected_time"), "the old leader is a standby")
 
 
-def a_lost_host_had_a_zookeeper_server():
+def a_standby_takes_over_when_the_leader_and_a_zookeeper_server_are_lost():
     """The sessions last for 40 s here. So the standby can lead in time only if it deposes the silent leader. To do that, it must first leave the lost ZooKeeper server."""
     with HaCluster(masters=2, agents=1, docker="", hosts_=True, flags=["--zk_session_timeout=40secs"]) as c:
         want = begin(c)
         old, standby = c.wait_leader(), c.standbys()[0]
         wait(lambda: 0 < cluster.request(old.port, "GET", "/metrics/snapshot", host=old.ip)[2]["election/lease_ms"] < 3000, "the standby has a permit")
-        server = wait(lambda: follower_of(c, standby), "the standby is at a follower", 30, every=0.5)
+        server = wait(lambda: follower_of(c, standby), "the standby is connected to a ZooKeeper follower", 30, every=0.5)
         for host in c.hosts:
             host.cut_off_ports(hosts.BASE, [PORT + server])
         old.host.cut_off()
         wait(lambda: c.state(standby).get("elected_time"), "the standby leads", 30)
-        check("it has been silent" in standby.log.read_text(), "because of the silence")
+        check("it has been silent" in standby.log.read_text(), "the standby logs that the old leader has been silent")
         for host in c.hosts:
             host.heal()
         c.wait_ready()
@@ -130,7 +130,7 @@ def an_agent_is_cut_off_and_comes_back():
         wait_identities(c, want, "steady")
 
 
-def masters_cannot_see_each_other():
+def a_partition_between_the_masters_causes_no_failover():
     with HaCluster(masters=3, agents=1, docker="", hosts_=True) as c:
         want = begin(c)
         writers = Writers(c)
@@ -138,11 +138,11 @@ def masters_cannot_see_each_other():
         for m in c.masters:
             m.host.cut_off(*[o.ip for o in c.masters if o is not m])
         time.sleep(3)  # a time-out does not prove that the leader is dead, so the standbys must not depose it
-        check(c.leader() is leader, "the leader leads on: that it cannot be reached proves nothing")
+        check(c.leader() is leader, "the standbys do not depose a leader that they cannot reach")
         ends_well(c, writers, want)
 
 
-def masters_reject_each_other():
+def refused_connections_depose_the_leader_only_if_it_is_dead():
     """A firewall refuses connections as the kernel of a dead leader's host does. A standby may depose the leader only if the leader is really dead."""
     unsure, gone = "but may still run", "the leading master is gone"
     for answer in ("tcp-reset", "icmp-port-unreachable"):
@@ -152,8 +152,8 @@ def masters_reject_each_other():
             standby = next(m for m in c.masters if m is not leader)
             wait(lambda: "watching the leading master" in standby.log.read_text(), "the standby watches the leader")
             leader.host.reject(standby.ip, answer=answer)
-            wait(lambda: unsure in standby.log.read_text(), "the standby is refused")
-            check(gone not in standby.log.read_text() and c.leader() is leader, "the leader leads on")
+            wait(lambda: unsure in standby.log.read_text(), "the standby logs that the leader may still run")
+            check(gone not in standby.log.read_text() and c.leader() is leader, "the same master still leads")
             leader.host.heal()
             wait_identities(c, want, "steady")
     with HaCluster(masters=2, agents=1, docker="", hosts_=True, flags=[LONG_SESSION]) as c:
@@ -161,11 +161,11 @@ def masters_reject_each_other():
         standby = next(m for m in c.masters if m is not leader)
         wait(lambda: "watching the leading master" in standby.log.read_text(), "the standby watches the leader")
         leader.kill()
-        wait(lambda: gone in standby.log.read_text(), "a killed leader is found out", 30)
+        wait(lambda: gone in standby.log.read_text(), "the standby detects that the leader is dead", 30)
         c.wait_leader(not_=leader, seconds=30)
 
 
-def a_lossy_network_is_no_failover():
+def a_lossy_network_causes_no_failover():
     with HaCluster(masters=2, agents=1, docker="", hosts_=True) as c:
         want = begin(c)
         leader = c.wait_leader()
@@ -178,5 +178,6 @@ def a_lossy_network_is_no_failover():
 
 
 if __name__ == "__main__":
-    cluster.main(the_leader_is_cut_off_from_zookeeper, the_leader_is_cut_off_from_everybody, a_lost_host_had_a_zookeeper_server, an_agent_is_cut_off_and_comes_back,
-                 masters_cannot_see_each_other, masters_reject_each_other, a_lossy_network_is_no_failover)
+    cluster.main(the_leader_is_cut_off_from_zookeeper, the_leader_is_cut_off_from_everybody, a_standby_takes_over_when_the_leader_and_a_zookeeper_server_are_lost,
+                 an_agent_is_cut_off_and_comes_back,
+                 a_partition_between_the_masters_causes_no_failover, refused_connections_depose_the_leader_only_if_it_is_dead, a_lossy_network_causes_no_failover)

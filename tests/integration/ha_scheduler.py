@@ -47,7 +47,7 @@ class Candidacy:
         self.connection.close()
 
 
-def schedulers_and_masters_take_over():
+def tasks_survive_failovers_of_the_scheduler_and_of_the_master():
     zk = ZooKeepers()
     zk.create("/mesos")
     with contextlib.ExitStack() as stack:
@@ -60,32 +60,32 @@ def schedulers_and_masters_take_over():
         leader, standby = (a, b) if "elected as the leading scheduler" in a.log() else (b, a)
         standby.create(APP)  # the standby passes the request on to the leader
         (task,) = leader.wait_running(1)
-        check([t["id"] for t in standby.wait_running(1)] == [task["id"]], "both show the same task")
+        check([t["id"] for t in standby.wait_running(1)] == [task["id"]], "both schedulers show the same task")
         framework = leader.framework()
-        check(len(leader.ask("GET", "/muster/status")[2]["masters"]) == 2, "people see both schedulers", leader.ask("GET", "/muster/status")[2])
+        check(len(leader.ask("GET", "/muster/status")[2]["masters"]) == 2, "/muster/status lists both schedulers", leader.ask("GET", "/muster/status")[2])
 
         leader.process.kill()
         wait(lambda: len(first.calls_of("SUBSCRIBE")) == 2, "the other scheduler takes over")
-        check(list(first.frameworks) == [framework], "it has the same framework id")
+        check(list(first.frameworks) == [framework], "the new leading scheduler has the same framework id")
         check([t["id"] for t in standby.wait_running(1)] == [task["id"]], "the same task runs")
 
         second.tasks = first.tasks  # as if the agents had registered with the second master
         seat.end()
         first.close()
         wait(lambda: second.calls_of("SUBSCRIBE"), "the scheduler follows the election of the masters")
-        wait(lambda: list(second.frameworks) == [framework], "it has the same framework id there")
+        wait(lambda: list(second.frameworks) == [framework], "the scheduler has the same framework id at the new master")
         check(standby.ask("PUT", "/v2/apps/web", {"instances": 2})[0] == 200, "the app is scaled")
         check(task["id"] in [t["id"] for t in standby.wait_running(2)], "the first task still runs")
-        check(MIXED not in standby.log(), "a scheduler may follow the masters of Mesos")
+        check(MIXED not in standby.log(), "a scheduler does not warn of the masters of Mesos")
 
 
-def a_master_warns_of_a_master_of_mesos_in_its_path():
+def a_master_warns_of_a_mesos_master_in_the_same_election():
     with HaCluster(masters=1, docker="") as c, FakeMesos() as mesos, contextlib.ExitStack() as stack:
         log = c.masters[0].log
-        check(MIXED not in log.read_text(), "its own znode is no reason")
+        check(MIXED not in log.read_text(), "the master does not warn of its own znode")
         stack.callback(Candidacy(c.path, mesos).end)
-        wait(lambda: MIXED in log.read_text(), "the master warns")
+        wait(lambda: MIXED in log.read_text(), "the master warns of the Mesos master")
 
 
 if __name__ == "__main__":
-    main(schedulers_and_masters_take_over, a_master_warns_of_a_master_of_mesos_in_its_path)
+    main(tasks_survive_failovers_of_the_scheduler_and_of_the_master, a_master_warns_of_a_mesos_master_in_the_same_election)

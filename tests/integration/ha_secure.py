@@ -69,18 +69,18 @@ def main():
         processes.append(hosts[2].process("agent", *agent))
 
         story = cluster.STORY if docker else {"id": "ubuntu", "cmd": "while :; do sleep 0.1; done", "cpus": 0.1, "mem": 16}
-        wait(lambda: old_client(c, "POST", "/v2/apps", story)[0] in (201, 409), "the definition of 2014 is taken")
-        first = wait(lambda: running(c), "its container runs", 60)
+        wait(lambda: old_client(c, "POST", "/v2/apps", story)[0] in (201, 409), "the definition of 2014 is accepted")
+        first = wait(lambda: running(c), "the app's container runs", 60)
         wait(lambda: secure.port_answers(ports[1], c.ca), "the second master answers")
         status, leader = old_client(c, "GET", "/v2/leader")
         check(status == 200 and leader["leader"].endswith(f":{ports[2]}"), "the first master leads", leader)
         processes[0].kill()
-        wait(lambda: running(c) == first, "the same container, through the new leader")
-        check(set(first) <= set(scale(c, 3)), "the first task runs on beside the new ones")
+        wait(lambda: running(c) == first, "the new leader shows the same task")
+        check(set(first) <= set(scale(c, 3)), "the first task keeps running beside the new tasks")
         check(set(scale(c, 1)) == set(first), "scaling down leaves the first task")
         processes[0] = master(0)
         wait(lambda: secure.port_answers(ports[0], c.ca), "the old leader is back, as a standby")
-        check(running(c) == first, "it passes requests on")
+        check(running(c) == first, "the old leader passes requests on to the new leader")
         # Tasks outlive their agent, so end them here.
         wait(lambda: old_client(c, "DELETE", "/v2/apps/ubuntu")[0] == 200, "the app is deleted")
         wait(lambda: not old_client(c, "GET", "/v2/tasks")[1]["tasks"], "all tasks have ended")

@@ -32,7 +32,7 @@ def goes_on(c, want):
     c.wait_ready()
     c.wait_write()
     wait_identities(c, want, APP)
-    check(all(n.alive() for n in c.nodes), "nobody has ended", [n.name for n in c.nodes if not n.alive()])
+    check(all(n.alive() for n in c.nodes), "no process has exited", [n.name for n in c.nodes if not n.alive()])
 
 
 def session_of(node):
@@ -49,7 +49,7 @@ def candidates(c):
 
 
 def wait_candidates(c, count=2):
-    return wait(lambda: (lambda found: found if len(found) == count else None)(candidates(c)), f"{count} candidates stand")
+    return wait(lambda: (lambda found: found if len(found) == count else None)(candidates(c)), f"the election has {count} candidates")
 
 
 def expire(c, node):
@@ -68,16 +68,16 @@ def wait_handed_over(c, old, new):
     """Wait until `new` leads, and then until `old` stands by. c.leader() is called only after that: it asks one master after the other, so during the handover
     both could report that they lead."""
     wait(lambda: c.state(new).get("elected_time"), f"{new.name} leads")
-    wait(lambda: c.named_leader(old) == new.port, f"{old.name} stands by, in place")
+    wait(lambda: c.named_leader(old) == new.port, f"{old.name} becomes a standby without a restart")
     wait_candidates(c)
-    check(c.leader() is new, "one leads")
+    check(c.leader() is new, "only the new leader leads")
 
 
 def leads_on(c, leader, elected):
-    check(c.leader() in (leader, None) and c.state(leader, 60).get("elected_time") == elected, "the same leadership goes on", leader.name)
+    check(c.leader() in (leader, None) and c.state(leader, 60).get("elected_time") == elected, "the same master leads without a new election", leader.name)
 
 
-def sessions_that_servers_end():
+def masters_and_agents_recover_from_expired_sessions():
     with HaCluster(masters=2, agents=1, docker="") as c:
         want = begin(c)
         wait_candidates(c)
@@ -85,8 +85,8 @@ def sessions_that_servers_end():
         elected = c.state(leader)["elected_time"]
         before = znode_of(standby)
         expire(c, standby)
-        wait(lambda: znode_of(standby) > before and znode_of(standby) in candidates(c), "the standby stands again, behind all others")
-        check(len(wait_candidates(c)) == 2, "its old znode has gone")
+        wait(lambda: znode_of(standby) > before and znode_of(standby) in candidates(c), "the standby joins the election again with a newer znode")
+        check(len(wait_candidates(c)) == 2, "the standby's old znode is gone")
         leads_on(c, leader, elected)
         disconnects = leader.log.read_text().count("agent disconnected")
         expire(c, c.agents[0])
@@ -99,7 +99,7 @@ def sessions_that_servers_end():
         goes_on(c, want)
 
 
-def a_session_that_moves_between_servers_is_no_failover():
+def a_session_that_moves_between_servers_causes_no_failover():
     """Each session moves to another server, and the old server closes its connection. This happens after a partition that affects only the client's server."""
     with HaCluster(masters=2, agents=1, docker="") as c:
         want = begin(c)
@@ -108,13 +108,13 @@ def a_session_that_moves_between_servers_is_no_failover():
         sessions = {n.name: session_of(n) for n in c.nodes}
         for node in (leader, standby, c.agents[0]):
             for n in c.zk.numbers():
-                check(c.zk.take_over(n, sessions[node.name]), "the session lives on", node.name)
-        wait(lambda: all(logged(n, "ZooKeeper session resumed") for n in c.nodes), "all have come back to it")
+                check(c.zk.take_over(n, sessions[node.name]), "the session is still valid on another server", node.name)
+        wait(lambda: all(logged(n, "ZooKeeper session resumed") for n in c.nodes), "all processes have resumed their sessions")
         end = time.monotonic() + SESSION_TIMEOUT_S  # the longest time that a lease lasts without renewal
         while time.monotonic() < end:
             leads_on(c, leader, elected)
             time.sleep(0.1)
-        check(sessions == {n.name: session_of(n) for n in c.nodes}, "all have kept their sessions", sessions)
+        check(sessions == {n.name: session_of(n) for n in c.nodes}, "all processes have kept their sessions", sessions)
         goes_on(c, want)
 
 
@@ -132,14 +132,14 @@ def follower_of(c, node):
     return None
 
 
-def a_frozen_server_takes_no_leader_away():
+def a_frozen_zookeeper_server_causes_no_failover():
     """The kernel still accepts connections for a frozen server, but the server never answers. A lost host looks much the same."""
     with HaCluster(masters=2, agents=1, docker="") as c:
         want = begin(c)
         leader = c.wait_leader()
         elected = c.state(leader)["elected_time"]
         for _ in range(3):
-            frozen = wait(lambda: follower_of(c, leader), "the leader is at a follower", every=0.5)
+            frozen = wait(lambda: follower_of(c, leader), "the leader is connected to a ZooKeeper follower", every=0.5)
             c.zk.freeze(frozen)
             end = time.monotonic() + SESSION_TIMEOUT_S
             while time.monotonic() < end:
@@ -150,18 +150,18 @@ def a_frozen_server_takes_no_leader_away():
         goes_on(c, want)
 
 
-def znodes_that_somebody_else_deletes():
+def a_master_whose_znode_is_deleted_joins_the_election_again():
     with HaCluster(masters=2, agents=1, docker="") as c:
         want = begin(c)
         wait_candidates(c)
         leader, standby = c.wait_leader(), c.standbys()[0]
         elected = c.state(leader)["elected_time"]
         before = znode_of(standby)
-        check(c.zk.delete(f"{c.path}/{before}"), "it was there")
-        wait(lambda: znode_of(standby) > before, "the standby stands again")
+        check(c.zk.delete(f"{c.path}/{before}"), "the standby's znode existed and is deleted")
+        wait(lambda: znode_of(standby) > before, "the standby joins the election again")
         wait_candidates(c)
         leads_on(c, leader, elected)
-        check(c.zk.delete(f"{c.path}/{znode_of(leader)}"), "it was there")
+        check(c.zk.delete(f"{c.path}/{znode_of(leader)}"), "the leader's znode existed and is deleted")
         wait_handed_over(c, leader, standby)
         goes_on(c, want)
 
@@ -178,9 +178,9 @@ def a_create_whose_answer_is_lost_leaves_one_znode():
     proxy = Proxy(SERVERS, lose_first_create)
     with HaCluster(masters=1, agents=1, docker="", servers=f"127.0.0.1:{proxy.port}") as c:
         want = begin(c)
-        check(lost and logged(c.masters[0], "ZooKeeper session resumed"), "an answer was lost, and its connection")
+        check(lost and logged(c.masters[0], "ZooKeeper session resumed"), "the answer to the create was lost, and the session was resumed")
         check(candidates(c) == ["json.info_0000000000"], "there is one znode, the first that was made", candidates(c))
-        check(znode_of(c.masters[0]) == candidates(c)[0], "which the master knows", candidates(c))
+        check(znode_of(c.masters[0]) == candidates(c)[0], "the master knows the name of its znode", candidates(c))
         goes_on(c, want)
     proxy.close()
 
@@ -228,7 +228,7 @@ class Names:
         subprocess.run(["umount", "/etc/hosts"], check=True)
 
 
-def servers_are_found_by_name_when_it_comes_and_when_it_moves():
+def a_zookeeper_host_name_may_resolve_late_and_change_its_address():
     first = Proxy(SERVERS, ip="127.0.0.2")
     c = HaCluster(masters=2, agents=1, docker="", servers=f"zk.muster.test:{first.port}")
     names = Names(c.dir)
@@ -237,7 +237,7 @@ def servers_are_found_by_name_when_it_comes_and_when_it_moves():
         for node in c.nodes:
             node.start()
         for node in c.nodes:
-            wait(lambda: logged(node, "no ZooKeeper server has a known address"), f"{node.name} says what it waits for")
+            wait(lambda: logged(node, "no ZooKeeper server has a known address"), f"{node.name} logs that no ZooKeeper address is known")
         names.set("zk.muster.test", "127.0.0.2")
         c.wait_ready()
         want = begin(c)
@@ -252,7 +252,7 @@ def servers_are_found_by_name_when_it_comes_and_when_it_moves():
         goes_on(c, want)
         leads_on(c, leader, elected)
         used = {n.name: processor_ticks(n) - before[n.name] for n in c.nodes}
-        check(max(used.values()) < 200, "nobody turned in a circle meanwhile (hundredths of a second of CPU)", used)
+        check(max(used.values()) < 200, "no process was in a busy loop (hundredths of a second of CPU)", used)
     except BaseException as error:
         c.__exit__(type(error), error, None)
         raise
@@ -296,7 +296,7 @@ class NameServer:
         subprocess.run(["umount", "/etc/resolv.conf"], check=True)
 
 
-def a_name_server_that_falls_silent_takes_no_leader_away():
+def a_dns_server_that_stops_answering_causes_no_failover():
     with tempfile.TemporaryDirectory() as directory:
         names = NameServer(directory, "zk.muster.test", "127.0.0.1")
         try:
@@ -312,19 +312,19 @@ def a_name_server_that_falls_silent_takes_no_leader_away():
                 asked = names.asked
                 for _ in c.zk.numbers():
                     # Kill only a ZooKeeper follower. If ZooKeeper's leader died, the election of its successor could take longer than the session timeout.
-                    server = wait(lambda: follower_of(c, leader), "the leader is at a follower", every=0.5)
+                    server = wait(lambda: follower_of(c, leader), "the leader is connected to a ZooKeeper follower", every=0.5)
                     c.zk.kill(server)
                     c.wait_write()
                     c.zk.start(server)
                     c.zk.wait_synced()
-                check(names.asked > asked, "lost connections have asked for the names", (asked, names.asked))
+                check(names.asked > asked, "a lost connection causes a new DNS look-up", (asked, names.asked))
                 leads_on(c, leader, elected)
                 goes_on(c, want)
         finally:
             names.close()
 
 
-def znodes_of_masters_that_are_gone_block_nobody():
+def leftover_znodes_of_old_masters_do_not_block_the_election():
     """A copied or restored tree contains znodes of old masters. They belong to no session, so ZooKeeper never removes them."""
     c = HaCluster(masters=3, agents=1, docker="", registry=("replicated_log", 2))
     gone = {"id": "gone", "hostname": "gone", "ip": 16777343, "port": 5999, "pid": "master@127.0.0.1:5999", "version": "1.9.0",
@@ -341,13 +341,13 @@ def znodes_of_masters_that_are_gone_block_nobody():
     with c:
         goes_on(c, begin(c))
         for path in leftovers:
-            check(any(logged(n, f"znode={path.rsplit('/', 1)[1]}") for n in c.masters), "a master tells of it", path)
-        wait(lambda: not set(c.zk.list(c.path)) & {path.rsplit("/", 1)[1] for path in leftovers}, "they are removed, for others that wait for them")
+            check(any(logged(n, f"znode={path.rsplit('/', 1)[1]}") for n in c.masters), "a master logs the leftover znode", path)
+        wait(lambda: not set(c.zk.list(c.path)) & {path.rsplit("/", 1)[1] for path in leftovers}, "the leftover znodes are removed")
 
 
 if __name__ == "__main__":
-    cluster.main(sessions_that_servers_end, a_session_that_moves_between_servers_is_no_failover, a_frozen_server_takes_no_leader_away,
-                 znodes_that_somebody_else_deletes,
+    cluster.main(masters_and_agents_recover_from_expired_sessions, a_session_that_moves_between_servers_causes_no_failover, a_frozen_zookeeper_server_causes_no_failover,
+                 a_master_whose_znode_is_deleted_joins_the_election_again,
                  a_create_whose_answer_is_lost_leaves_one_znode, watches_that_never_fire_delay_a_failover_only,
-                 servers_are_found_by_name_when_it_comes_and_when_it_moves, a_name_server_that_falls_silent_takes_no_leader_away,
-                 znodes_of_masters_that_are_gone_block_nobody)
+                 a_zookeeper_host_name_may_resolve_late_and_change_its_address, a_dns_server_that_stops_answering_causes_no_failover,
+                 leftover_znodes_of_old_masters_do_not_block_the_election)

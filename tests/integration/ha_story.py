@@ -26,7 +26,7 @@ def begin(c):
     """Create the test's app, and wait until its one task runs."""
     definition = cluster.STORY if cluster.DOCKER_SOCKET else {**NATIVE, "id": STORY_APP, "instances": "1"}
     status, _, value = c.ask("POST", "/v2/apps", definition)
-    check(status == 201, "the definition of 2014 is taken", status, value)
+    check(status == 201, "the definition of 2014 is accepted", status, value)
     c.wait_running(STORY_APP, 1)
     c.wait_quiet()
     return identities(c, STORY_APP)
@@ -42,7 +42,7 @@ def goes_on(c, want):
         c.accepted("PUT", f"/v2/apps/{STORY_APP}", {"instances": count})
         now = c.wait_running(STORY_APP, count)
         if count == 3:
-            check(set(want[0]) <= {t["id"] for t in now}, "the first task runs on beside the new ones", want, now)
+            check(set(want[0]) <= {t["id"] for t in now}, "the first task keeps running beside the new tasks", want, now)
         c.wait_quiet()
     now = identities(c, STORY_APP)
     if set(now[0]) != set(want[0]):  # scaling down ends the youngest
@@ -58,7 +58,7 @@ def processor_ticks(node):
     return sum(map(int, open(f"/proc/{node.popen.pid}/stat").read().rsplit(")", 1)[1].split()[11:13]))
 
 
-def the_leader_is_ended_in_every_way():
+def tasks_survive_a_leader_that_is_stopped_killed_or_frozen():
     with story_cluster() as c:
         want = begin(c)
         for way in ("stop", "kill", "freeze"):
@@ -68,14 +68,14 @@ def the_leader_is_ended_in_every_way():
             new = c.wait_leader(not_=old)
             took = c.wait_write()
             print(f"     {way}: another master leads and takes writes after {time.monotonic() - clock:.2f} s (the write: {took:.2f} s)")
-            check(logged(new, "elected as the leading master"), "its log names the election", new.name)
+            check(logged(new, "elected as the leading master"), "the new leader logs its election", new.name)
             goes_on(c, want)
             if way == "freeze":
                 old.resume()
             else:
                 old.start()
             wait(lambda: c.named_leader(old) == new.port, f"{old.name} stands by again")
-            check(c.leader() is new, "the new leader leads on")
+            check(c.leader() is new, "the new leader still leads when the old leader is back")
 
 
 def status_of(connection):
@@ -100,7 +100,7 @@ def a_frozen_leader_wakes_up_as_a_standby():
         old = [socket.create_connection((leader.ip, port)) for port, _ in texts]
         for connection, (port, _) in zip(old, texts):
             connection.sendall(b"GET /%s HTTP/1.1\r\nHost: x\r\n\r\n" % (b"health" if port == leader.port else b"ping"))
-            check(status_of(connection) == 200, "it serves")
+            check(status_of(connection) == 200, "the leader answers before it is frozen")
         leader.freeze()
         new = [socket.create_connection((leader.ip, port)) for port, _ in texts]
         for connections in (old, new):
@@ -110,12 +110,12 @@ def a_frozen_leader_wakes_up_as_a_standby():
         leader.resume()
         for connection, (_, text) in zip(old + new, texts + texts):
             status = status_of(connection)  # the app's definition may be passed on to the new leader, which then creates the app
-            check(status in (307, 503) or (status in (201, 409) and c.app("too-late") is not None), "nothing is answered as the leader", text, status)
+            check(status in (307, 503) or (status in (201, 409) and c.app("too-late") is not None), "the resumed master answers no request as the leader", text, status)
             connection.close()
-        check(c.leader() is other, "the other master leads on")
+        check(c.leader() is other, "the other master still leads")
 
 
-def three_masters_and_three_agents():
+def tasks_on_three_agents_survive_three_failovers():
     with story_cluster(masters=3, agents=3) as c:
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "spread", "instances": 6, "constraints": [["hostname", "LIKE", ".*"]]})
         c.wait_running("spread", 6)
@@ -129,10 +129,10 @@ def three_masters_and_three_agents():
             old.start()
         c.accepted("PUT", "/v2/apps/spread", {"instances": 9})
         c.wait_running("spread", 9)
-        check(set(want[0]) <= {t["id"] for t in c.running("spread")}, "the six run on")
+        check(set(want[0]) <= {t["id"] for t in c.running("spread")}, "the first six tasks keep running")
 
 
-def a_zookeeper_server_goes():
+def the_loss_of_one_zookeeper_server_causes_no_failover():
     """If ZooKeeper's leader is killed, the other servers first elect a new leader. On a busy machine, that takes as long as a session usually lasts."""
     with story_cluster(flags=[LONG_SESSION]) as c:
         want = begin(c)
@@ -144,11 +144,11 @@ def a_zookeeper_server_goes():
             wait_identities(c, want, STORY_APP)
             c.zk.start(n)
             c.zk.wait_serving()
-        check(c.leader() is leader, "the same master leads after each")
+        check(c.leader() is leader, "the same master leads after each ZooKeeper server was killed")
         goes_on(c, want)
 
 
-def all_zookeeper_servers_go_and_come_back():
+def the_cluster_recovers_after_all_zookeeper_servers_were_killed():
     with story_cluster() as c:
         want = begin(c)
         for n in c.zk.numbers():
@@ -165,7 +165,7 @@ def all_zookeeper_servers_go_and_come_back():
         goes_on(c, want)
 
 
-def all_masters_go():
+def tasks_survive_the_death_of_all_masters():
     with story_cluster() as c:
         want = begin(c)
         for m in c.masters:
@@ -177,7 +177,7 @@ def all_masters_go():
         goes_on(c, want)
 
 
-def the_agent_goes_during_a_failover():
+def tasks_survive_an_agent_that_is_killed_during_a_failover():
     with story_cluster() as c:
         want = begin(c)
         old = c.wait_leader()
@@ -191,7 +191,7 @@ def the_agent_goes_during_a_failover():
         goes_on(c, want)
 
 
-def a_deployment_goes_on_through_a_failover():
+def a_deployment_continues_through_a_failover():
     with story_cluster() as c:
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "rolling", "instances": 4})
         c.wait_running("rolling", 4)
@@ -202,41 +202,41 @@ def a_deployment_goes_on_through_a_failover():
         old.kill()
         c.wait_leader(not_=old)
         version = c.app("rolling")["version"]
-        wait(lambda: [t["version"] for t in c.running("rolling")] == [version] * 5, "all five run the new version", 90)
+        wait(lambda: [t["version"] for t in c.running("rolling")] == [version] * 5, "all five tasks run the new version", 90)
         c.wait_quiet()
 
 
-def standbys_pass_on_and_redirect():
+def a_standby_forwards_marathon_requests_and_redirects_mesos_requests():
     with story_cluster() as c:
         begin(c)
         leader, standby = c.wait_leader(), c.standbys()[0]
         status, headers, apps = c.ask("GET", "/v2/apps", master=standby)
         check(status == 200 and [a["id"] for a in apps["apps"]] == ["/" + STORY_APP], "a standby passes reads on", status, apps)
-        check("X-Marathon-Leader" in headers, "and names the leader", headers)
+        check("X-Marathon-Leader" in headers, "the standby's answer has the header X-Marathon-Leader", headers)
         status, _, value = c.ask("PUT", f"/v2/apps/{STORY_APP}", {"instances": 2}, master=standby)
-        check(status == 200, "and writes", status, value)
+        check(status == 200, "a standby passes writes on", status, value)
         c.wait_running(STORY_APP, 2)
         check(c.named_leader(standby) == leader.port, "/redirect names the leader", c.named_leader(standby))
         status, headers, _ = cluster.request(standby.port, "GET", "/state?x=1")
-        check(status == 307 and headers["Location"] == f"//127.0.0.1:{leader.port}/state?x=1", "/state is found there", status, headers)
+        check(status == 307 and headers["Location"] == f"//127.0.0.1:{leader.port}/state?x=1", "a standby redirects /state to the leader", status, headers)
         for m in c.masters:
             status, _, _ = cluster.request(m.port, "GET", "/health")
-            check(status == 200, f"{m.name} is well", status)
+            check(status == 200, f"/health of {m.name} answers 200", status)
 
 
-def other_tools_find_the_znodes():
+def the_election_znodes_have_the_names_and_json_of_mesos():
     with story_cluster(flags=[LONG_SESSION]) as c:
         leader = c.wait_leader()
         names = wait(lambda: (lambda found: found if len(found) == 2 else None)(
-            sorted(n for n in c.zk.list(c.path) if n.startswith("json.info_"))), "two candidates", 20)
-        check(len(names) == 2 and all(len(n) == len("json.info_0000000000") for n in names), "two candidates", names)
+            sorted(n for n in c.zk.list(c.path) if n.startswith("json.info_"))), "the election has two candidate znodes", 20)
+        check(len(names) == 2 and all(len(n) == len("json.info_0000000000") for n in names), "the znode names have ten-digit sequence numbers", names)
         info = c.zk.json(f"{c.path}/{names[0]}")
         check(info["port"] == leader.port and info["pid"] == f"master@127.0.0.1:{leader.port}" and info["ip"] == 16777343
-              and info["address"] == {"hostname": "127.0.0.1", "ip": "127.0.0.1", "port": leader.port}, "MasterInfo as JSON", info)
+              and info["address"] == {"hostname": "127.0.0.1", "ip": "127.0.0.1", "port": leader.port}, "the first znode holds the leader's MasterInfo as JSON", info)
         old = leader
         old.stop()
-        check(c.wait_leader(not_=old) is not old, "another leads")
-        wait(lambda: len([n for n in c.zk.list(c.path) if n.startswith("json.info_")]) == 1, "a clean stop takes the znode along", 30)
+        check(c.wait_leader(not_=old) is not old, "another master leads")
+        wait(lambda: len([n for n in c.zk.list(c.path) if n.startswith("json.info_")]) == 1, "a clean stop removes the master's znode", 30)
 
 
 def an_ensemble_that_comes_up_later_is_found():
@@ -247,11 +247,11 @@ def an_ensemble_that_comes_up_later_is_found():
         for node in c.nodes:
             node.start()
         status = wait(lambda: c.try_ask("GET", "/v2/apps")[0], "the master answers without ZooKeeper")
-        check(status == 503, "and says that nobody leads", status)
+        check(status == 503, "the master answers 503 without ZooKeeper", status)
         before = processor_ticks(c.masters[0])
         time.sleep(3)  # measure the CPU time of three idle seconds
         used = processor_ticks(c.masters[0]) - before
-        check(used < 60, "it does not turn in a circle (hundredths of a second of CPU in 3 s)", used)
+        check(used < 60, "the master is not in a busy loop (hundredths of a second of CPU in 3 s)", used)
         for n in c.zk.numbers():
             c.zk.start(n)
         c.zk.wait_serving()
@@ -262,20 +262,20 @@ def an_ensemble_that_comes_up_later_is_found():
     c.__exit__(None, None, None)
 
 
-def nodes_with_a_password_are_kept_from_others():
+def a_master_with_the_wrong_zookeeper_password_is_denied_access():
     with HaCluster(masters=2, auths=("cluster:secret", "cluster:guessed")) as c:  # agents read without a password
         leader = c.wait_leader()  # the master that starts first owns the znodes
         other = next(m for m in c.masters if m is not leader)
-        wait(lambda: logged(other, "denies access"), "the other says why it cannot stand")
+        wait(lambda: logged(other, "denies access"), "the other master logs that ZooKeeper denies access")
         before = processor_ticks(other)
         time.sleep(3)  # the period of the measurement
-        check(processor_ticks(other) - before < 60, "and does not turn in a circle")
+        check(processor_ticks(other) - before < 60, "the refused master is not in a busy loop")
         check(other.alive() and "secret" not in other.log.read_text() and "guessed" not in other.log.read_text(), "the password is in no log")
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "guarded"})
         c.wait_running("guarded", 1)
 
 
-def wrong_urls_are_refused():
+def invalid_zk_urls_are_refused():
     for url, text in (("zk://", "zk"), ("zk://localhost:2181", "path"), ("zk://localhost:2181/", "path"), ("zk://:2181/x", "zk"),
                       ("zk://localhost:99999/x", "99999"), ("http://localhost/x", "zk"), ("file:///does/not/exist", "/does/not/exist")):
         done = subprocess.run([cluster.MUSTER, "master", f"--zk={url}", "--quorum=1", "--registry=in_memory", "--ip=127.0.0.1",
@@ -283,11 +283,13 @@ def wrong_urls_are_refused():
         check(done.returncode != 0 and text in done.stderr, f"--zk={url} is refused with a reason", done.returncode, done.stderr)
 
 
-ON_ANY_REGISTRY = (the_leader_is_ended_in_every_way, a_frozen_leader_wakes_up_as_a_standby, three_masters_and_three_agents, a_zookeeper_server_goes,
-                   the_agent_goes_during_a_failover, a_deployment_goes_on_through_a_failover, standbys_pass_on_and_redirect)
+ON_ANY_REGISTRY = (tasks_survive_a_leader_that_is_stopped_killed_or_frozen, a_frozen_leader_wakes_up_as_a_standby, tasks_on_three_agents_survive_three_failovers,
+                   the_loss_of_one_zookeeper_server_causes_no_failover,
+                   tasks_survive_an_agent_that_is_killed_during_a_failover, a_deployment_continues_through_a_failover, a_standby_forwards_marathon_requests_and_redirects_mesos_requests)
 # These tests run only with the registry in_memory. They either depend on ZooKeeper alone, or ha_log.py has its own version of them.
-ON_THE_FIRST_ONLY = (all_zookeeper_servers_go_and_come_back, all_masters_go, other_tools_find_the_znodes, an_ensemble_that_comes_up_later_is_found,
-                     nodes_with_a_password_are_kept_from_others, wrong_urls_are_refused)
+ON_THE_FIRST_ONLY = (the_cluster_recovers_after_all_zookeeper_servers_were_killed, tasks_survive_the_death_of_all_masters,
+                     the_election_znodes_have_the_names_and_json_of_mesos, an_ensemble_that_comes_up_later_is_found,
+                     a_master_with_the_wrong_zookeeper_password_is_denied_access, invalid_zk_urls_are_refused)
 
 
 if __name__ == "__main__":

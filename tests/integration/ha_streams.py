@@ -31,7 +31,7 @@ def upgraded(node):
             piece = s.recv(1)
             check(piece, "the connection is upgraded", got)
             got += piece
-        check(got.startswith(b"HTTP/1.1 101 "), "the answer comes from the handler", got)
+        check(got.startswith(b"HTTP/1.1 101 "), "the echo plugin answers the upgrade with 101", got)
         yield s
 
 
@@ -54,7 +54,7 @@ def exchange(s, data):
     return bytes(got)
 
 
-def a_standby_passes_everything_on(flags=()):
+def a_standby_forwards_requests_and_upgraded_connections(flags=()):
     with HaCluster(masters=2, agents=0, flags=[*FLAGS, *flags]) as c:
         leader, standby = c.leader(), c.standbys()[0]
         for node in leader, standby:
@@ -62,7 +62,7 @@ def a_standby_passes_everything_on(flags=()):
             check((status, body) == (200, address(leader)), "the leader answers", status, body)
         for port in standby.port, standby.api:
             status, _, body = request(port, "GET", "/muster/status")
-            check(status == 200 and body["this"]["port"] == leader.port, "the leader's view of the cluster", status, body)
+            check(status == 200 and body["this"]["port"] == leader.port, "the standby answers with the leader's status", status, body)
         data = random.Random(1).randbytes(20_000_000)
         with upgraded(standby) as s:
             got = exchange(s, data)
@@ -96,5 +96,5 @@ def with_tls(test):
 
 
 if __name__ == "__main__":
-    cluster.main(a_standby_passes_everything_on, no_request_fails_when_the_leader_dies,
-                 with_tls(a_standby_passes_everything_on), with_tls(no_request_fails_when_the_leader_dies))
+    cluster.main(a_standby_forwards_requests_and_upgraded_connections, no_request_fails_when_the_leader_dies,
+                 with_tls(a_standby_forwards_requests_and_upgraded_connections), with_tls(no_request_fails_when_the_leader_dies))

@@ -73,7 +73,7 @@ def output_of(c, master, task):
     return value if status == 200 else f"{status} {value}"
 
 
-def the_leader_dies_and_tasks_stay():
+def tasks_survive_a_failover_in_a_cluster_with_tls():
     with authorities("ours") as [ours]:
         flags = [*ours.flags(), "--ssl_require_client_cert"]
         # The members of the replicated log talk to each other, too.
@@ -99,7 +99,7 @@ def the_leader_dies_and_tasks_stay():
             wait_votes(leader)
 
 
-def a_running_cluster_is_switched_host_by_host():
+def a_running_cluster_is_switched_to_tls_host_by_host():
     with authorities("ours") as [ours], HaCluster(masters=2, agents=1, docker="") as c:
         before = begin(c)
         client = ours.client()
@@ -155,7 +155,7 @@ def a_certificate_is_renewed_under_load():
             good = (ours.dir / "node.pem").read_bytes()
             new = serial_of(master)
             (ours.dir / "node.pem").write_text("nonsense")
-            wait(lambda: logged(master, "the new TLS files cannot be used, keeping the old ones"), "the log tells of the broken file")
+            wait(lambda: logged(master, "the new TLS files cannot be used, keeping the old ones"), "the master logs that the new TLS files cannot be used")
             check(serial_of(master) == new, "the last good certificate stays")
             (ours.dir / "node.pem").write_bytes(good)
             wait(lambda: len(seen) > 100, "many requests are answered")
@@ -178,7 +178,7 @@ def commands_trust_the_masters_ca():
                                   env={"PATH": os.environ["PATH"], "HOME": str(c.dir)})
             return done.returncode, done.stdout + done.stderr
         status, text = muster("app", "list", where, f"--ca={ours.ca}")
-        check(status == 0 and "/steady" in text, "a command works", status, text)
+        check(status == 0 and "/steady" in text, "app list works with --ca", status, text)
         task = c.tasks("steady")[0]["id"]
         status, text = muster("task", "exec", where, f"--ca={ours.ca}", task, "--", "echo", "well")
         check((status, text) == (0, "well\n"), "a program runs in a task", status, text)
@@ -186,7 +186,7 @@ def commands_trust_the_masters_ca():
         check(status == 3 and "name the CA with --ca" in text, "an unknown CA is refused", status, text)
 
 
-def marathons_flags_replace_its_plain_port():
+def marathons_https_flags_replace_its_http_port():
     with authorities("ours") as [ours], HaCluster(masters=2, agents=0, docker="") as c:
         store = ours.keystore("secret")
         for master in [*c.standbys(), c.leader()]:
@@ -201,7 +201,7 @@ def marathons_flags_replace_its_plain_port():
             for master in standby, leader:
                 wait(lambda master=master: c.try_ask("GET", "/v2/info", master=master)[0] == 200, f"{master.name} answers")
             ports = c.ask("GET", "/v2/info", master=leader)[2]["http_config"]
-            check(ports["https_port"] == leader.api, "/v2/info names the port", ports)
+            check(ports["https_port"] == leader.api, "/v2/info names the HTTPS port", ports)
             status, headers, value = c.ask("POST", "/v2/apps", {**NATIVE, "id": "one", "instances": 0}, master=standby)
             check(status == 201 and headers["Location"] == f"https://127.0.0.1:{standby.api}/v2/apps/one", "the standby asks the leader with TLS", status, headers, value)
         status, _, value = request(leader.api, "GET", "/v2/apps")
@@ -209,7 +209,7 @@ def marathons_flags_replace_its_plain_port():
         check("secret" not in leader.log.read_text(), "the password is not in the log")
 
 
-def strangers_are_refused():
+def peers_without_a_trusted_certificate_are_refused():
     with authorities("ours", "theirs") as [ours, theirs]:
         flags = [*ours.flags(), "--ssl_require_client_cert"]
         with secure(ours.client("node")), HaCluster(masters=1, agents=1, docker="", flags=flags, agent_flags=flags) as c:
@@ -221,7 +221,7 @@ def strangers_are_refused():
                 with secure(context):
                     try:
                         status = request(master.port, "GET", "/state")
-                        raise cluster.Failed(f"a stranger got {status}")
+                        raise cluster.Failed(f"a client without a trusted certificate got {status}")
                     except (ssl.SSLError, ConnectionError):
                         pass
                 wait(lambda reason=reason: logged(master, reason), f"the log says: {reason}")
@@ -231,7 +231,7 @@ def strangers_are_refused():
             agent.args.remove(f"--ssl_ca_file={ours.ca}")
             agent.start()
             wait(lambda: logged(agent, "its CA is not trusted here"), "the agent's log says why it does not register")
-            check(c.state(master).get("activated_slaves") == 0, "the agent is not there")
+            check(c.state(master).get("activated_slaves") == 0, "the agent does not register with an untrusted master")
 
 
 def foreign_client(ours, theirs):
@@ -241,5 +241,5 @@ def foreign_client(ours, theirs):
 
 
 if __name__ == "__main__":
-    cluster.main(the_leader_dies_and_tasks_stay, a_running_cluster_is_switched_host_by_host, a_certificate_is_renewed_under_load,
-                 commands_trust_the_masters_ca, marathons_flags_replace_its_plain_port, strangers_are_refused)
+    cluster.main(tasks_survive_a_failover_in_a_cluster_with_tls, a_running_cluster_is_switched_to_tls_host_by_host, a_certificate_is_renewed_under_load,
+                 commands_trust_the_masters_ca, marathons_https_flags_replace_its_http_port, peers_without_a_trusted_certificate_are_refused)

@@ -50,7 +50,7 @@ class GoScheduler:
         return found[len(words):]
 
 
-def the_go_driver_does_everything_and_follows_the_leader():
+def the_go_driver_runs_tasks_and_follows_the_leader():
     with files(users="joe j-secret\n") as f, HaCluster(masters=2, docker=False, flags=[f"--credentials={f['users']}", "--authenticate_frameworks"]) as c:
         c.wait_ready()
         leader = c.wait_leader()
@@ -91,7 +91,7 @@ def the_go_driver_does_everything_and_follows_the_leader():
                 wait(lambda: not frameworks(other), "the framework is removed")
 
 
-def the_go_driver_goes_on_after_a_restart_of_its_only_master():
+def the_go_driver_reconnects_after_a_restart_of_its_only_master():
     with Cluster(docker=False, two_processes=True) as c, GoScheduler(c, f"127.0.0.1:{c.port}") as s:
         framework_id, _ = s.hears("registered")
         s.hears("offer")
@@ -103,7 +103,7 @@ def the_go_driver_goes_on_after_a_restart_of_its_only_master():
         s.hears("update custom TASK_RUNNING")
         s.order("tell", agent, "directly")
         s.hears("message echo directly")
-        check(list(frameworks(c)) == [framework_id], "it is the same framework")
+        check(list(frameworks(c)) == [framework_id], "the framework keeps its id after the master's restart")
 
 
 def a_former_leader_leaves_the_drivers_of_its_successor_alone():
@@ -125,7 +125,7 @@ def a_former_leader_leaves_the_drivers_of_its_successor_alone():
             d.master = f"master@127.0.0.1:{second.port}"
             d.seen.clear()
             check(d.register() is None and d.info["id"] == framework_id, "the framework keeps its id", d.error)
-            check(d.kinds() == ["FrameworkRegisteredMessage"], "a new leader registers it, as in Mesos")
+            check(d.kinds() == ["FrameworkRegisteredMessage"], "a new leader answers with FrameworkRegisteredMessage, as in Mesos")
             d.offer()
             d.call("RECONCILE")
             d.states.clear()
@@ -155,5 +155,5 @@ if __name__ == "__main__":
         GoScheduler.program = f"{place}/scheduler"
         subprocess.run(["go", "build", "-o", GoScheduler.program, pathlib.Path(__file__).parent / "go_v0_scheduler" / "main.go"], check=True,
                        env={**os.environ, "GOPATH": GOPATH, "GO111MODULE": "off"})
-        main(the_go_driver_does_everything_and_follows_the_leader, the_go_driver_goes_on_after_a_restart_of_its_only_master,
+        main(the_go_driver_runs_tasks_and_follows_the_leader, the_go_driver_reconnects_after_a_restart_of_its_only_master,
              a_former_leader_leaves_the_drivers_of_its_successor_alone)

@@ -48,9 +48,9 @@ def an_image_comes_from_an_open_registry():
         image = r.push(save_image(r.dir / "a.tar", [busybox(), HELLO]), "team/app:1")
         check(run(c, "one", image) == "from the image\n", "the task sees the image")
         check(run(c, "two", image) == "from the image\n", "the image is shared")
-        check(len(list((store_of(c) / "images").iterdir())) == 1, "it is unpacked once")
+        check(len(list((store_of(c) / "images").iterdir())) == 1, "the image is unpacked once")
         text = failure_of(c, "typo", f"{r.host}/team/typo:1")
-        check(f"image '{r.host}/team/typo:1' cannot be pulled: " in text and "manifest unknown" in text, "the registry's words", text)
+        check(f"image '{r.host}/team/typo:1' cannot be pulled: " in text and "manifest unknown" in text, "the failure quotes the registry's error", text)
         check_clean(c)
 
 
@@ -58,16 +58,16 @@ def a_registry_with_a_password_gets_the_credentials_of_the_app():
     with Registry() as r, Cluster(docker="") as c:
         image = r.push(save_image(r.dir / "a.tar", [busybox(), HELLO]), "team/app:1")
         text = failure_of(c, "none", image)
-        check("unauthorized" in text or "authentication required" in text, "the registry refuses strangers", text)
+        check("unauthorized" in text or "authentication required" in text, "the registry refuses a pull without credentials", text)
         text = failure_of(c, "bad", image, r.archive("bad", {"auths": {r.host: login("wrong password")}}))
-        check("(credentials of .docker/config.json)" in text, "which credentials were refused", text)
+        check("(credentials of .docker/config.json)" in text, "the failure names the source of the refused credentials", text)
         check(run(c, "good", image, r.archive("good", {"auths": {r.host: login(PASSWORD)}})) == "from the image\n", "the task runs")
         text = failure_of(c, "forced", image, forcePullImage=True)
-        check("unauthorized" in text or "authentication required" in text, "the registry decides about forced pulls", text)
+        check("unauthorized" in text or "authentication required" in text, "a forced pull without credentials is refused", text)
         check_clean(c)
         for log in c.dir.glob("*.log"):
             for secret in (PASSWORD, login(PASSWORD)["auth"]):
-                check(secret not in log.read_text(errors="replace"), "the password is a secret", log)
+                check(secret not in log.read_text(errors="replace"), "no log contains the password", log)
 
 
 def images_can_be_files_of_a_folder():
@@ -76,7 +76,7 @@ def images_can_be_files_of_a_folder():
         with Cluster([f"--docker_registry={folder}"], docker="") as c:
             check(run(c, "one", "app") == "from the image\n", "the task sees the image")
             text = failure_of(c, "other", "other")
-            check(f"'{folder}/other:latest.tar'" in text, "the file that is missing", text)
+            check(f"'{folder}/other:latest.tar'" in text, "the failure names the missing image file", text)
 
 
 def an_image_cannot_reach_out_of_its_directory():
@@ -94,7 +94,7 @@ def an_image_cannot_reach_out_of_its_directory():
             check([p.name for p in outside.iterdir()] == ["secret"], "nothing was written outside", list(outside.iterdir()))
 
 
-def an_agent_that_dies_in_a_pull_begins_again():
+def an_agent_that_is_killed_during_a_pull_repeats_the_pull():
     """A pull runs skopeo and umoci. The test replaces each program in turn with a script that blocks until the agent is killed."""
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
         save_image(f"{folder}/app:latest.tar", [busybox(), HELLO])
@@ -126,7 +126,7 @@ def an_agent_that_dies_in_a_pull_begins_again():
                     pathlib.Path(folder, name).unlink(missing_ok=True)
 
 
-def full_disks_lose_only_images_that_nobody_uses():
+def image_gc_removes_only_unused_images_that_are_not_excluded():
     """With a headroom of 1, the disk never has enough free space."""
     gc = json.dumps({"image_disk_headroom": 1, "image_disk_watch_interval": {"nanoseconds": 100_000_000},
                      "excluded_images": [{"type": "DOCKER", "docker": {"name": "kept"}}]})
@@ -142,7 +142,7 @@ def full_disks_lose_only_images_that_nobody_uses():
             images = store_of(c) / "images"
             wait(lambda: len(list(images.iterdir())) == 2, "the old image is removed")
             left = {name for image in images.iterdir() for name in ("used", "kept", "old") if (image / "rootfs" / name).exists()}
-            check(left == {"used", "kept"}, "the others stay", left)
+            check(left == {"used", "kept"}, "the used image and the excluded image stay", left)
 
 
 def operators_can_remove_images():
@@ -168,7 +168,7 @@ def operators_can_remove_images():
             check(prune() == {"used"}, "images of containers stay")
 
 
-def a_disk_without_room_is_named():
+def a_pull_onto_a_full_disk_fails_with_the_reason():
     """The image store is on a small tmpfs, so that the test can fill the disk."""
     with tempfile.TemporaryDirectory(prefix="muster-folder-") as folder:
         save_image(f"{folder}/big:latest.tar", [busybox(), [entry("zeros", bytes(200_000_000))]])
@@ -179,8 +179,8 @@ def a_disk_without_room_is_named():
         try:
             with Cluster([f"--docker_registry={folder}", f"--docker_store_dir={disk}/store"], docker="") as c:
                 text = failure_of(c, "big", "big")
-                check("the disk is almost full" in text or "no space left on device" in text, "the reason", text)
-                check(run(c, "small", "small") == "from the image\n", "what fits can still be pulled")
+                check("the disk is almost full" in text or "no space left on device" in text, "the failure says that the disk is full", text)
+                check(run(c, "small", "small") == "from the image\n", "a small image can still be pulled")
         finally:
             subprocess.run(["umount", "--lazy", disk], check=True)
 
@@ -191,5 +191,5 @@ if __name__ == "__main__":
         print("missing:", *missing, "" if os.geteuid() == 0 else "root")
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     cluster.main(an_image_comes_from_an_open_registry, a_registry_with_a_password_gets_the_credentials_of_the_app, images_can_be_files_of_a_folder,
-                 an_image_cannot_reach_out_of_its_directory, an_agent_that_dies_in_a_pull_begins_again, full_disks_lose_only_images_that_nobody_uses,
-                 operators_can_remove_images, a_disk_without_room_is_named)
+                 an_image_cannot_reach_out_of_its_directory, an_agent_that_is_killed_during_a_pull_repeats_the_pull, image_gc_removes_only_unused_images_that_are_not_excluded,
+                 operators_can_remove_images, a_pull_onto_a_full_disk_fails_with_the_reason)

@@ -83,11 +83,11 @@ def slow_downloads_are_waited_for_and_stuck_ones_fail():
         failure = wait(lambda: c.app("stuck").get("lastTaskFailure"), "the stuck download fails")
         check(f"{url}/stuck" in failure["message"], "the failure names the URI", failure)
         c.wait_running("slow", 1, 60)
-        check("lastTaskFailure" not in c.app("slow"), "the first task runs", c.app("slow"))
+        check("lastTaskFailure" not in c.app("slow"), "the task runs without a failed attempt", c.app("slow"))
         check(files.asked.count("/slow") == 1, "the file is downloaded once", files.asked)
 
 
-def a_new_leader_lets_a_download_go_on():
+def a_download_continues_over_a_restart_of_the_master():
     """The restarted master knows nothing of the download, and the download takes longer than --task_launch_timeout."""
     with Files() as files, Cluster(flags=["--task_launch_timeout=4000"], two_processes=True) as c:
         c.accepted("POST", "/v2/apps", {"id": "slow", "cpus": 0.1, "mem": 32, "cmd": "sleep 1000",
@@ -99,7 +99,7 @@ def a_new_leader_lets_a_download_go_on():
         c.wait_ready()
         c.wait_running("slow", 1, 60)
         check(files.asked == ["/slow"], "the file is downloaded once", files.asked)
-        check("lastTaskFailure" not in c.app("slow"), "the first task runs", c.app("slow"))
+        check("lastTaskFailure" not in c.app("slow"), "the task runs without a failed attempt", c.app("slow"))
 
 
 def a_stuck_pull_fails_with_the_name_of_its_image():
@@ -119,13 +119,13 @@ def a_slow_pull_is_not_given_up():
         def is_told():
             waiting = [d.get("waitingFor") or "" for d in c.get("/v2/deployments?embed=waitingFor")]
             return any("pulling image" in text and f"{r.host}/slow:1" in text for text in waiting)
-        wait(is_told, "the deployment tells what is pulled")
+        wait(is_told, "the deployment names the image that is being pulled")
         c.wait_running("slow", 1, 120)
-        check("lastTaskFailure" not in c.app("slow"), "the first task runs", c.app("slow"))
+        check("lastTaskFailure" not in c.app("slow"), "the task runs without a failed attempt", c.app("slow"))
         check(r.pulls("slow") == 1, "the image is pulled once", r.pulls("slow"))
 
 
-def images_go_when_nobody_uses_them():
+def pulled_images_are_removed_when_no_container_uses_them():
     own = tags()
     with Registry() as r, Cluster(flags=[f"--image_gc_config={ALWAYS_SHORT}"]) as c:
         image = f"{r.host}/plain:1"
@@ -138,10 +138,10 @@ def images_go_when_nobody_uses_them():
         wait(lambda: not c.get("/v2/deployments"), "the app is deleted")
         log = c.dir / "local.log"
         wait(lambda: "no image that Muster pulled can be removed" in log.read_text(errors="replace"), "all images are in use")
-        check(image in tags(), "the image is there", tags())
+        check(image in tags(), "an image that a stopped container uses is kept", tags())
         check(docker("DELETE", "/containers/foreign")[0] == 204, "remove the container")
         # The engine takes the name away first, and then the image.
-        wait(lambda: tags() == own, "the image goes, and those that Muster did not pull stay")
+        wait(lambda: tags() == own, "the pulled image is removed, and all other images stay")
         post(c, "again", image)
         c.wait_running("again", 1, 60)
 
@@ -150,5 +150,5 @@ if __name__ == "__main__":
     if not cluster.DOCKER_SOCKET:
         print("an engine is missing")
         sys.exit(1 if "docker" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    cluster.main(slow_downloads_are_waited_for_and_stuck_ones_fail, a_new_leader_lets_a_download_go_on,
-                 images_go_when_nobody_uses_them, a_stuck_pull_fails_with_the_name_of_its_image, a_slow_pull_is_not_given_up)
+    cluster.main(slow_downloads_are_waited_for_and_stuck_ones_fail, a_download_continues_over_a_restart_of_the_master,
+                 pulled_images_are_removed_when_no_container_uses_them, a_stuck_pull_fails_with_the_name_of_its_image, a_slow_pull_is_not_given_up)

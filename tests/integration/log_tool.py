@@ -96,36 +96,36 @@ def records_of(dump):
         if number[0] == "#" and kind not in ("put", "delete"):
             found.append((int(offset), int(number[1:]), kind))
     check([n for _, n, _ in found] == list(range(1, len(found) + 1)), "records are numbered", found)
-    check([o for o, _, _ in found] == sorted({o for o, _, _ in found}), "and in order", found)
+    check([o for o, _, _ in found] == sorted({o for o, _, _ in found}), "the records are in the order of their offsets", found)
     return found
 
 
-def a_stopped_master_is_told_of():
+def status_and_verify_describe_the_logs_of_a_stopped_master():
     with Master() as m:
         m.stopped_with("first", "second")
         out, err = muster_log("status", work=m.work)
         logs = rows_of(out)
-        check(list(logs) == ["apps", "master"] and err == "", "both logs, by name", out, err)
+        check(list(logs) == ["apps", "master"] and err == "", "status lists the logs apps and master", out, err)
         apps = logs["apps"]
-        check(apps["file"] == str(m.logs / "apps.log"), "its file", apps)
-        check(apps["size"].startswith(f"{(m.logs / 'apps.log').stat().st_size} bytes, "), "its size", apps)
-        check(apps["status"] == "voting" and apps["quorum"] == "1 of 1", "its part in the log", apps)
-        check(apps["member"] == f"{apps['replica']}  127.0.0.1:{m.port}  this replica", "the members", apps)
-        check(apps["promised"].endswith("." + apps["replica"]) and apps["last writer"] == "epoch " + apps["promised"].split(".")[0], "the ballot", apps)
-        check(apps["closed"] == "in order" and "torn tail" not in apps, "its end", apps)
+        check(apps["file"] == str(m.logs / "apps.log"), "status shows the path of the log", apps)
+        check(apps["size"].startswith(f"{(m.logs / 'apps.log').stat().st_size} bytes, "), "status shows the size of the log", apps)
+        check(apps["status"] == "voting" and apps["quorum"] == "1 of 1", "status shows a voting replica with a quorum of 1 of 1", apps)
+        check(apps["member"] == f"{apps['replica']}  127.0.0.1:{m.port}  this replica", "status shows this replica as the only member", apps)
+        check(apps["promised"].endswith("." + apps["replica"]) and apps["last writer"] == "epoch " + apps["promised"].split(".")[0], "status shows the ballot and the last writer", apps)
+        check(apps["closed"] == "in order" and "torn tail" not in apps, "status shows a clean close and no torn tail", apps)
         position = int(apps["committed"].removeprefix("position "))
-        check(position >= 3, "what is committed", apps)
+        check(position >= 3, "status shows a committed position of at least 3", apps)
         check(apps["accepted"] in ("nothing after the committed position", f"positions {position + 1} (1: applied at the next start)"),
-              "a vote of which no record says yet that it is chosen", apps)
+              "status shows at most one accepted position after the committed position", apps)
         out, err = muster_log("verify", work=m.work)
-        check([line.split(": ")[:2] for line in out.splitlines()] == [["apps", "ok"], ["master", "ok"]] and err == "", "both are whole", out, err)
+        check([line.split(": ")[:2] for line in out.splitlines()] == [["apps", "ok"], ["master", "ok"]] and err == "", "verify reports both logs as ok", out, err)
         objects = [[json.loads(line) for line in muster_log(action, "--format=json", work=m.work)[0].splitlines()] for action in ("status", "verify")]
-        check(objects[0] == objects[1] and [o["log"] for o in objects[0]] == ["apps", "master"], "the same for programs", objects)
+        check(objects[0] == objects[1] and [o["log"] for o in objects[0]] == ["apps", "master"], "status and verify print the same JSON for both logs", objects)
         got = objects[0][0]
         check(got["ok"] and got["closed"] and got["replica"] == apps["replica"] and got["committed"] == position and got["file"] == apps["file"] and
-              got["members"] == [{"id": apps["replica"], "address": f"127.0.0.1:{m.port}"}] and "damage" not in got and "torn" not in got, "with the same values", got, apps)
+              got["members"] == [{"id": apps["replica"], "address": f"127.0.0.1:{m.port}"}] and "damage" not in got and "torn" not in got, "JSON and text have the same values", got, apps)
         m.start()  # the master still starts with these logs
-        check(request(m.api, "GET", "/v2/apps/first")[0] == 200, "with what it had")
+        check(request(m.api, "GET", "/v2/apps/first")[0] == 200, "the restarted master still has its app")
 
 
 def a_dump_has_each_record_and_the_map():
@@ -134,36 +134,36 @@ def a_dump_has_each_record_and_the_map():
         status, _ = muster_log("status", "--log=apps", work=m.work)
         out, _ = muster_log("dump", "--log=apps", work=m.work)
         lines = out.splitlines()
-        check(all(line.startswith("apps ") for line in lines), "of this log only", out)
+        check(all(line.startswith("apps ") for line in lines), "dump --log=apps prints only the log apps", out)
         records = records_of(out)
-        check(f" {len(records)} records" in status, "as many records as status counts", status, len(records))
-        check([kind for _, _, kind in records[:4]] == ["identity", "status", "promise", "accept"], "how a log begins", records)
-        check(records[0][0] == 64, "the first is behind the header", records)
+        check(f" {len(records)} records" in status, "dump has as many records as status counts", status, len(records))
+        check([kind for _, _, kind in records[:4]] == ["identity", "status", "promise", "accept"], "a log begins with identity, status, promise and accept", records)
+        check(records[0][0] == 64, "the first record follows the header of 64 bytes", records)
         [put] = [line for line in lines if " put " in line and " key=apps/first " in line]
         check(put.endswith("...") and len(put) < 250, "values are shortened", put)
-        check(not any(" entry " in line for line in lines), "no map unless asked for")
+        check(not any(" entry " in line for line in lines), "dump prints no map entries without --map")
         out, _ = muster_log("dump", "--log=apps", "--values", "--map", work=m.work)
-        check(records_of(out) == records, "the same records")
+        check(records_of(out) == records, "dump prints the same records with --values and --map")
         [entry] = [line for line in out.splitlines() if line.startswith("apps - entry key=apps/first ")]
         value = entry.split(" value=", 1)[1]
-        check(f" bytes={len(value.encode())} " in entry and json.loads(value)["id"] == "/first" and "Jürgen" in value, "the whole value", entry)
+        check(f" bytes={len(value.encode())} " in entry and json.loads(value)["id"] == "/first" and "Jürgen" in value, "dump --values prints the whole value", entry)
         both, _ = muster_log("dump", work=m.work)
-        check({line.split(" ")[0] for line in both.splitlines()} == {"apps", "master"}, "all logs without --log", both)
+        check({line.split(" ")[0] for line in both.splitlines()} == {"apps", "master"}, "dump prints all logs without --log", both)
 
 
-def a_running_master_is_named_and_left_alone():
+def the_log_of_a_running_master_is_refused_with_the_reason():
     with Master() as m:
         m.write("first")
         for action in ("status", "dump", "verify"):
             done = subprocess.run([cluster.MUSTER, "log", action, f"--work_dir={m.work}"], capture_output=True, text=True, timeout=60)
-            check(done.returncode == 1 and done.stdout == "", "refused", done)
-            check(str(m.logs / "apps.log") in done.stderr and "/metrics/snapshot" in done.stderr and "stop that master" in done.stderr, "with the reason", done.stderr)
+            check(done.returncode == 1 and done.stdout == "", "the command refuses the log of a running master", done)
+            check(str(m.logs / "apps.log") in done.stderr and "/metrics/snapshot" in done.stderr and "stop that master" in done.stderr, "the error names the file and a remedy", done.stderr)
             named = re.search(r"in use by (process (\d+)|another process)\n", done.stderr)
-            check(named and named.group(2) in (None, str(m.process.popen.pid)), "and who it is", done.stderr, m.process.popen.pid)
+            check(named and named.group(2) in (None, str(m.process.popen.pid)), "the error names the process that uses the log", done.stderr, m.process.popen.pid)
         m.write("second")  # the commands have not disturbed the master
         m.process.kill()
         out, _ = muster_log("status", work=m.work)
-        check(rows_of(out)["apps"]["closed"] == "no: its master was killed", "a killed master is not in the way", out)
+        check(rows_of(out)["apps"]["closed"] == "no: its master was killed", "status reads the log of a killed master", out)
 
 
 def a_torn_tail_is_no_damage():
@@ -174,16 +174,16 @@ def a_torn_tail_is_no_damage():
         with open(path, "ab") as f:
             f.write(b"half of a record")
         out, _ = muster_log("status", work=m.work)
-        check(rows_of(out)["apps"]["torn tail"].startswith(f"16 bytes at {size}: "), "status tells of it", out)
+        check(rows_of(out)["apps"]["torn tail"].startswith(f"16 bytes at {size}: "), "status reports the torn tail", out)
         out, _ = muster_log("verify", work=m.work)
-        check(re.match(rf"apps: ok: .*; 16 bytes at {size} are a write that was cut off", out), "it counts for nothing", out)
+        check(re.match(rf"apps: ok: .*; 16 bytes at {size} are a write that was cut off", out), "verify reports a log with a torn tail as ok", out)
         out, _ = muster_log("dump", "--log=apps", work=m.work)
-        check(out.splitlines()[-1] == f"apps {size} - torn bytes=16", "dump ends with it", out)
+        check(out.splitlines()[-1] == f"apps {size} - torn bytes=16", "dump ends with the torn tail", out)
         m.start()
-        check(request(m.api, "GET", "/v2/apps/first")[0] == 200, "and the master starts with the rest")
+        check(request(m.api, "GET", "/v2/apps/first")[0] == 200, "the master starts with a torn tail and has its app")
 
 
-def damage_is_located_and_says_what_to_do():
+def damage_is_reported_with_its_offset_and_a_remedy():
     with Master() as m:
         m.stopped_with("first", "second")
         path = m.logs / "apps.log"
@@ -192,20 +192,20 @@ def damage_is_located_and_says_what_to_do():
         data[offset + 40] ^= 1
         path.write_bytes(data)
         out, _ = muster_log("verify", work=m.work, code=1)
-        check(out.startswith(f"apps: DAMAGED: {path}: record {number}: damaged at offset {offset}: "), "which record, and where", out)
-        check("what to do: put back a copy" in out and "\nmaster: ok: " in out, "what to do, and the other log is whole", out)
+        check(out.startswith(f"apps: DAMAGED: {path}: record {number}: damaged at offset {offset}: "), "verify names the damaged record and its offset", out)
+        check("what to do: put back a copy" in out and "\nmaster: ok: " in out, "verify gives a remedy and reports the other log as ok", out)
         apps = rows_of(muster_log("status", "--log=apps", work=m.work, code=1)[0])["apps"]
-        check(f"record {number}: damaged at offset {offset}" in apps["DAMAGED"] and apps["status"] == "voting", "status says it, and what stands before it", apps)
+        check(f"record {number}: damaged at offset {offset}" in apps["DAMAGED"] and apps["status"] == "voting", "status shows the damage and the state before it", apps)
         out, _ = muster_log("dump", "--log=apps", work=m.work, code=1)
-        check(len(records_of("\n".join(out.splitlines()[:-1]))) == number - 1 and out.splitlines()[-1].startswith("apps - damaged record "), "a dump goes so far", out)
+        check(len(records_of("\n".join(out.splitlines()[:-1]))) == number - 1 and out.splitlines()[-1].startswith("apps - damaged record "), "dump prints the records up to the damage", out)
         got = json.loads(muster_log("verify", "--log=apps", "--format=json", work=m.work, code=1)[0])
-        check(not got["ok"] and (got["damage"]["record"], got["damage"]["offset"]) == (number, offset), "and programs learn it", got)
+        check(not got["ok"] and (got["damage"]["record"], got["damage"]["offset"]) == (number, offset), "the JSON of verify has the damaged record and its offset", got)
         m.process.start()
-        check(m.process.popen.wait(60) != 0, "the master does not start with it")
-        check(f"offset {offset}" in (m.dir / "master.log").read_text(), "and says the same")
+        check(m.process.popen.wait(60) != 0, "the master does not start with a damaged log")
+        check(f"offset {offset}" in (m.dir / "master.log").read_text(), "the master logs the offset of the damage")
 
 
-def what_is_cut_or_scribbled_on_never_confuses_it():
+def verify_handles_truncated_logs_and_flipped_bits():
     with Master() as m:
         m.stopped_with("first", "second")
         path = m.logs / "apps.log"
@@ -213,15 +213,15 @@ def what_is_cut_or_scribbled_on_never_confuses_it():
         offsets = [offset for offset, _, _ in records_of(muster_log("dump", "--log=apps", work=m.work)[0])]
         path.write_bytes(whole[:offsets[6]])
         out, _ = muster_log("verify", "--log=apps", work=m.work)
-        check(out.startswith("apps: ok: 6 records,") and "cut off" not in out, "cut between two records", out)
+        check(out.startswith("apps: ok: 6 records,") and "cut off" not in out, "a log that is cut between two records is ok", out)
         path.write_bytes(whole[:offsets[6] + 1])
         out, _ = muster_log("verify", "--log=apps", work=m.work)
-        check(f"; 1 bytes at {offsets[6]} are a write that was cut off" in out, "cut inside of one", out)
+        check(f"; 1 bytes at {offsets[6]} are a write that was cut off" in out, "a cut inside a record is reported as a torn write", out)
         for size in (0, 1, 63):
             path.write_bytes(whole[:size])
             out, _ = muster_log("verify", "--log=apps", work=m.work, code=1)
-            check(f"damaged at offset 0: {size} bytes are less than a journal's header" in out, "cut in the header", out)
-            check("--quorum" in out and "put back a copy" in out, "what to do when nothing is known of it", out)
+            check(f"damaged at offset 0: {size} bytes are less than a journal's header" in out, "a cut in the header is reported as damage", out)
+            check("--quorum" in out and "put back a copy" in out, "verify gives a remedy for a log without a header", out)
         rng = random.Random(20)
         for _ in range(40):
             data = bytearray(whole)
@@ -230,14 +230,14 @@ def what_is_cut_or_scribbled_on_never_confuses_it():
             path.write_bytes(data)
             done = subprocess.run([cluster.MUSTER, "log", "verify", "--log=apps", f"--work_dir={m.work}"], capture_output=True, text=True, timeout=60)
             bad = 1 if at < len(whole) - 32 else 0  # the last 32 bytes mark a clean close, and damage in them counts as a torn write
-            check(done.returncode == bad, f"a bit of byte {at} of {len(whole)}", done)
+            check(done.returncode == bad, f"verify has the right exit status for a flipped bit in byte {at} of {len(whole)}", done)
             record = max((i + 1 for i, offset in enumerate(offsets) if offset <= at), default=0)
-            check(not bad or record == 0 or f": record {record}: damaged at offset {offsets[record - 1]}: " in done.stdout, "is found", at, done.stdout)
+            check(not bad or record == 0 or f": record {record}: damaged at offset {offsets[record - 1]}: " in done.stdout, "verify names the record with the flipped bit", at, done.stdout)
         path.write_bytes(whole)
         muster_log("verify", work=m.work)
 
 
-def wrong_usage_says_what_is_right():
+def wrong_usage_is_refused_with_a_hint():
     with tempfile.TemporaryDirectory() as name:
         work = pathlib.Path(name)
         for words, text in (
@@ -250,22 +250,23 @@ def wrong_usage_says_what_is_right():
                 (("verify", f"--work_dir={work}", "--registry=none"), "registry_none.so"),
                 (("status", f"--work_dir={work}", "--map"), "for muster log dump only")):
             done = subprocess.run([cluster.MUSTER, "log", *words], capture_output=True, text=True, timeout=60)
-            check(done.returncode == 1 and text in done.stderr and done.stdout == "", f"muster log {words}", done)
-        check(list(work.iterdir()) == [], "nothing was made", list(work.iterdir()))
+            check(done.returncode == 1 and text in done.stderr and done.stdout == "", f"muster log {words} is refused with a hint", done)
+        check(list(work.iterdir()) == [], "the refused commands created no file", list(work.iterdir()))
         (work / "replicated_log").mkdir()
         _, err = muster_log("status", work=work, code=1)
-        check(f"no log in '{work}/replicated_log'" in err, "an empty directory", err)
+        check(f"no log in '{work}/replicated_log'" in err, "an empty log directory is reported", err)
     with Master() as m:
         m.stopped_with("first")
         _, err = muster_log("status", "--log=app", work=m.work, code=1)
-        check("no log 'app'; there are: apps, master" in err, "the logs that there are", err)
+        check("no log 'app'; there are: apps, master" in err, "an unknown --log gets the list of existing logs", err)
         with open("/dev/full", "w", encoding="ascii") as full:
             done = subprocess.run([cluster.MUSTER, "log", "dump", f"--work_dir={m.work}"], stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
-        check(done.returncode == 1 and "the output is incomplete: No space left" in done.stderr, "an answer that cannot be written", done)
+        check(done.returncode == 1 and "the output is incomplete: No space left" in done.stderr, "dump fails if its output cannot be written", done)
         out, _ = muster_log("verify", "--log", "apps", "--registry=log_storage", work=m.work)
-        check(out.startswith("apps: ok: ") and out.count("\n") == 1, "one of them, by Mesos' name of the plugin", out)
+        check(out.startswith("apps: ok: ") and out.count("\n") == 1, "verify accepts --log apps with Mesos' plugin name log_storage", out)
 
 
 if __name__ == "__main__":
-    cluster.main(a_stopped_master_is_told_of, a_dump_has_each_record_and_the_map, a_running_master_is_named_and_left_alone, a_torn_tail_is_no_damage,
-                 damage_is_located_and_says_what_to_do, what_is_cut_or_scribbled_on_never_confuses_it, wrong_usage_says_what_is_right)
+    cluster.main(status_and_verify_describe_the_logs_of_a_stopped_master, a_dump_has_each_record_and_the_map, the_log_of_a_running_master_is_refused_with_the_reason,
+                 a_torn_tail_is_no_damage,
+                 damage_is_reported_with_its_offset_and_a_remedy, verify_handles_truncated_logs_and_flipped_bits, wrong_usage_is_refused_with_a_hint)

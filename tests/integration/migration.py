@@ -208,7 +208,7 @@ def start_the_old_cluster(s):
     wait(lambda: s.old.get("/v2/deployments") == [], "the old cluster runs its apps")
 
 
-def muster_starts_beside_mesos_and_leaves_again(s):
+def muster_starts_beside_mesos_and_is_rolled_back(s):
     """The steps 1 and 2, their rollbacks, and both steps again."""
     before = s.old.tasks()
     s.master.configure("etc/muster/master.conf")
@@ -223,10 +223,10 @@ def muster_starts_beside_mesos_and_leaves_again(s):
     s.reserve("reserve", 1)
     s.set_share(1)
     s.new.wait_scheduler()
-    check(s.old.tasks() == before, "Mesos' tasks have run on", before, s.old.tasks())
+    check(s.old.tasks() == before, "Mesos' tasks have kept running", before, s.old.tasks())
 
 
-def a_group_moves_as_its_resources_do(s):
+def a_group_moves_as_resources_become_available(s):
     """Step 3. At first, Muster has resources for only half of the web servers."""
     move, back = block('--move --group=/shop "'), block("--move-back")
     plan = s.run(block("--dry-run"))
@@ -238,7 +238,7 @@ def a_group_moves_as_its_resources_do(s):
     command.kill()
     command.wait()
     s.run(back)
-    check((s.old.instances("/shop/web"), s.new.instances("/shop/web")) == (4, 0), "the way back from the middle ends at the whole size")
+    check((s.old.instances("/shop/web"), s.new.instances("/shop/web")) == (4, 0), "--move-back after an interrupted move restores all instances")
 
     command = s.begin(move)
     wait(lambda: s.old.instances("/shop/web") == 2, "half of the instances have moved again")
@@ -246,9 +246,9 @@ def a_group_moves_as_its_resources_do(s):
     s.master.restart()
     s.reserve("reserve", 2)
     s.set_share(2)
-    check("Moved here: 2 of 2." in s.end(command), "the command outlives the master, and goes on when there is room")
+    check("Moved here: 2 of 2." in s.end(command), "the move survives the master's restart and finishes when there are resources")
     check((s.old.instances("/shop/web"), s.new.instances("/shop/web")) == (0, 4), "all instances have moved")
-    check(first <= s.new.tasks(), "Muster's tasks have run on while its agents got more", first, s.new.tasks())
+    check(first <= s.new.tasks(), "Muster's tasks have kept running while its agents got more resources", first, s.new.tasks())
     pods = [c.get("/v2/pods/shop/cart::status")["instances"] for c in (s.old, s.new)]
     check([len(p) for p in pods] == [0, 1], "the pod has moved too", pods)
     ports = [c.get("/v2/apps/shop/web")["app"]["portDefinitions"][0]["port"] for c in (s.old, s.new)]
@@ -260,7 +260,7 @@ def mesos_would_remove(container):
     return any(re.fullmatch(r"/mesos-([^.]*\.)?[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(\.executor)?", name) for name in container["Names"])
 
 
-def neither_agent_removes_what_the_other_has(s):
+def neither_agent_removes_the_containers_of_the_other(s):
     s.reserve("reserve", 3)
     s.set_share(3)
     s.run(block('--move --group=/shop "').replace("/shop", "/office"))
@@ -286,18 +286,18 @@ def neither_agent_removes_what_the_other_has(s):
     s.new.wait_cpus(3, 3)
     left = cluster.docker_containers(running_only=False)
     check([c for c in left if c["Id"] == made["Id"] and mesos_would_remove(c)], "the container of Mesos stays", left)
-    check(all(place.is_dir() for place in places), "its cgroups and directories stay", places)
-    wait(lambda: s.new.tasks() == tasks, "Muster's tasks run on")
+    check(all(place.is_dir() for place in places), "the cgroups and directories of Mesos stay", places)
+    wait(lambda: s.new.tasks() == tasks, "Muster's tasks keep running")
 
 
 def an_app_with_data_moves_by_hand(s):
     """Step 4, its rollback, and the step again."""
     def start(where, work_dir, lines):
         s.run(block("muster app scale /db 1").replace("scale", f"scale --url=http://{where.ip}:{where.api}"))
-        wait(lambda: len(s.volume(work_dir).read_text().split()) == lines, "the database goes on with its data")
+        wait(lambda: len(s.volume(work_dir).read_text().split()) == lines, "the database starts with its existing data")
     stop = block("--suspended")
     text = s.run(block('--move --group=/shop "').replace("/shop", "/db"), code=1)
-    check("stay     /db: its data is in persistent volumes" in text and s.old.instances("/db") == 1, "a move leaves it running", text)
+    check("stay     /db: its data is in persistent volumes" in text and s.old.instances("/db") == 1, "a move leaves an app with persistent volumes in the old cluster", text)
     s.run(stop)
     start(s.new, "agent", 1)
     s.run("muster app scale /db 0")
@@ -324,8 +324,8 @@ def mesos_stops_and_comes_back(s):
         agent.write("etc/muster/agent.conf", block("resources=cpus:4") + "docker_name_prefix=mesos-\n")
         agent.restart()
     s.old.wait_cpus(4, 4)
-    wait(lambda: s.old.tasks() == tasks, "Muster has the usual ports and the whole hosts, and its tasks run on")
-    check({c["Id"] for c in cluster.docker_containers()} == containers, "so do the containers with the other prefix")
+    wait(lambda: s.old.tasks() == tasks, "Muster has the usual ports and the whole hosts, and its tasks keep running")
+    check({c["Id"] for c in cluster.docker_containers()} == containers, "the containers keep running after docker_name_prefix has changed")
 
     s.master.configure("etc/muster/master.conf")
     s.master.restart()
@@ -343,12 +343,12 @@ def mesos_stops_and_comes_back(s):
     check((s.old.instances("/shop/web"), s.new.instances("/shop/web")) == (4, 0), "the group is back")
 
 
-def a_cluster_moves_as_the_page_says():
+def a_cluster_is_migrated_with_the_commands_of_the_docs():
     with Site() as s:
         start_the_old_cluster(s)
-        muster_starts_beside_mesos_and_leaves_again(s)
-        a_group_moves_as_its_resources_do(s)
-        neither_agent_removes_what_the_other_has(s)
+        muster_starts_beside_mesos_and_is_rolled_back(s)
+        a_group_moves_as_resources_become_available(s)
+        neither_agent_removes_the_containers_of_the_other(s)
         an_app_with_data_moves_by_hand(s)
         mesos_stops_and_comes_back(s)
         levels = s.web_levels()
@@ -363,4 +363,4 @@ def an_agent_warns_of_the_work_dir_of_mesos():
 
 
 if __name__ == "__main__":
-    cluster.main(a_cluster_moves_as_the_page_says, an_agent_warns_of_the_work_dir_of_mesos)
+    cluster.main(a_cluster_is_migrated_with_the_commands_of_the_docs, an_agent_warns_of_the_work_dir_of_mesos)

@@ -33,7 +33,7 @@ def end(command, code):
 def wait_looks(old):
     """Wait until the command has polled Marathon twice. By then it has made a decision that is based on the current state."""
     looks = old.looks
-    wait(lambda: old.looks >= looks + 2, "the command looks again")
+    wait(lambda: old.looks >= looks + 2, "the command polls Marathon twice")
 
 
 def old_instances_end_only_for_healthy_ones():
@@ -43,18 +43,18 @@ def old_instances_end_only_for_healthy_ones():
         with Marathon({**WEB, "healthChecks": [gate]}) as old, running(User(c), *MOVE, "--json", old.url) as command:
             tasks = c.wait_running("web", 3)
             wait_looks(old)
-            check(old.scalings == [], "running is not enough", old.scalings)
+            check(old.scalings == [], "no old instance ends before a new instance is healthy", old.scalings)
             (c.dir / tasks[0]["id"]).touch()
             wait(lambda: old.scalings, "one instance is healthy")
             command.send_signal(signal.SIGINT)
             out, err = end(command, 130)
-            check(json.loads(out)["unfinished"] == ["/web"] and "Repeat the command to continue" in err, "Ctrl-C says how to go on", out, err)
+            check(json.loads(out)["unfinished"] == ["/web"] and "Repeat the command to continue" in err, "Ctrl-C prints how to continue the move", out, err)
             check(old.scalings == [2], "one instance has moved", old.scalings)
             err = User(c).error(*MOVE, "--timeout=0s", old.url, code=6)
             check("/web: " in err and "Timed out" in err, "--timeout says what the move waits for", err)
 
 
-def an_app_that_ends_at_once_replaces_nothing():
+def a_failing_app_replaces_no_old_instance():
     with Cluster(docker="") as c, Marathon({**WEB, "cmd": "sleep 0.6; exit 1"}) as old, running(User(c), "import", "--yes", "--move", "--settle=1h", old.url):
         wait(lambda: (c.app("web") or {}).get("lastTaskFailure"), "an instance has failed")
         wait_looks(old)
@@ -72,7 +72,7 @@ def a_killed_command_loses_and_adds_no_instance():
                 check(command.wait(60) == -signal.SIGKILL, f"the command dies {moment} a change", command.returncode)
             old.on_change = lambda now: None
             user.run(*words, old.url)
-            check((old.app["instances"], c.app("web")["instances"]) == sizes, "the app has its size, in one cluster", old.app, c.app("web"))
+            check((old.app["instances"], c.app("web")["instances"]) == sizes, "all instances of the app are in one cluster", old.app, c.app("web"))
 
 
 def failed_requests_are_repeated_and_refused_ones_are_not():
@@ -94,7 +94,7 @@ def a_missing_older_version_does_not_stop_a_move():
         check("copy 1 older version" in out and "Moved here: 1 of 1." in out, "the app moves", out)
 
 
-def changes_of_others_are_respected():
+def a_move_respects_deployments_scaling_and_new_definitions():
     with Cluster(docker="", resources="cpus:1.5;mem:1024;disk:100;ports:[31000-31999]") as c, Marathon(WEB) as old:
         user = User(c)
         old.deployment = "RestartApplication"
@@ -102,21 +102,21 @@ def changes_of_others_are_respected():
             wait_looks(old)
             check(c.app("web")["instances"] == 0 and old.deployment, "the move waits for a deployment")
             old.deployment = None
-            wait(lambda: old.scalings == [2], "the instance moves for which there is room")
+            wait(lambda: old.scalings == [2], "one instance moves, because Muster has resources for one only")
             wait_looks(old)
             with old.lock:
                 old.scale(3)
             check("it was scaled in the meantime" in end(command, 1)[1] and old.scalings == [2], "the move does not fight an autoscaler", old.scalings)
         with running(user, *MOVE, old.url) as command:
-            wait(lambda: old.scalings == [2, 2], "the move goes on")
+            wait(lambda: old.scalings == [2, 2], "the repeated command continues the move")
             with old.lock:
                 old.app.update(cpus=0.1, versionInfo={"lastConfigChangeAt": "2999-01-01T00:00:00.000Z"})
             check("its definition was changed" in end(command, 1)[1], "a new definition stops the move")
-        check("--replace imports the change" in user.out(*MOVE, old.url, code=1), "and the next one")
+        check("--replace imports the change" in user.out(*MOVE, old.url, code=1), "the next move is refused with a hint to --replace")
         old.deployment = "RestartApplication"
         user.run(*MOVE, "--replace", "--force", old.url)
         app = c.app("web")
-        check((app["cpus"], app["instances"], old.app["instances"]) == (0.1, 3, 0), "the new definition moves with the whole size", app)
+        check((app["cpus"], app["instances"], old.app["instances"]) == (0.1, 3, 0), "the new definition moves with all instances", app)
 
 
 def two_opposite_moves_leave_the_app_running():
@@ -150,6 +150,6 @@ def mistakes_change_nothing():
 
 
 if __name__ == "__main__":
-    cluster.main(old_instances_end_only_for_healthy_ones, an_app_that_ends_at_once_replaces_nothing, a_killed_command_loses_and_adds_no_instance,
-                 failed_requests_are_repeated_and_refused_ones_are_not, a_missing_older_version_does_not_stop_a_move, changes_of_others_are_respected,
+    cluster.main(old_instances_end_only_for_healthy_ones, a_failing_app_replaces_no_old_instance, a_killed_command_loses_and_adds_no_instance,
+                 failed_requests_are_repeated_and_refused_ones_are_not, a_missing_older_version_does_not_stop_a_move, a_move_respects_deployments_scaling_and_new_definitions,
                  two_opposite_moves_leave_the_app_running, mistakes_change_nothing)

@@ -63,17 +63,17 @@ def each_app_has_a_status_and_a_reason():
                 return row if row["status"] == status and (row.get("why") is None if why is None else why in row.get("why", "")) else None
             row = wait(is_so, f"{app_id} is {status}: {why}")
             alone = c.get("/muster/apps" + app_id)
-            check(alone["definition"]["id"] == app_id and alone["instances"] == row["instances"], "the app alone tells the same", row, alone)
+            check(alone["definition"]["id"] == app_id and alone["instances"] == row["instances"], "the view of one app agrees with its row in the list", row, alone)
         lists_can_be_filtered(c)
-        an_app_tells_all(c)
-        the_status_sums_up(c)
+        the_view_of_an_app_has_its_tasks_failures_and_deployment(c)
+        the_status_shows_leader_agents_apps_and_problems(c)
 
 
 def lists_can_be_filtered(c):
-    check(set(rows(c, "?group=/shop")) == {"/shop/big", "/shop/picky"}, "the apps of a group")
+    check(set(rows(c, "?group=/shop")) == {"/shop/big", "/shop/picky"}, "?group= lists the apps of the group")
     check(set(rows(c, "?search=BLUE")) == {"/fine"}, "labels are searched without regard to case")
     check(set(rows(c, "?search=exit+3")) == {"/broken"}, "commands are searched")
-    check(c.get("/muster/apps")["groups"] == ["/shop"], "the groups")
+    check(c.get("/muster/apps")["groups"] == ["/shop"], "the list of apps names the groups")
     status, headers, _ = raw(c.api, "/muster/apps", {"Accept-Encoding": "gzip"})
     check(status == 200 and headers["Content-Encoding"] == "gzip", "long lists are compressed", status, headers.items())
 
@@ -83,7 +83,7 @@ def changes(c, since=""):
     return answer["version"], answer["complete"], {row["id"] for row in answer["apps"]}, set(answer.get("gone", []))
 
 
-def only_changes_can_be_read():
+def a_client_can_read_only_the_changes_since_a_version():
     with Cluster(docker="") as c:
         c.accepted("POST", "/v2/apps", app("/a", "sleep 1000"))
         c.accepted("POST", "/v2/apps", app("/b", "sleep 1000", instances=0))
@@ -102,9 +102,9 @@ def only_changes_can_be_read():
         wait(collect, "nothing changes any more")
         seen.clear()
         c.accepted("PUT", "/v2/apps/b", {"instances": 1})
-        wait(lambda: collect() and "/b" in seen, "the changed app")
+        wait(lambda: collect() and "/b" in seen, "the changes include the changed app")
         c.accepted("DELETE", "/v2/apps/b")
-        wait(lambda: collect() and "/b" in lost, "the deleted app")
+        wait(lambda: collect() and "/b" in lost, "the changes list the deleted app as gone")
         check(all(changes(c, other)[1] for other in ("1", "0123-7", version + "x", version + "0")), "an unknown version gets everything")
         c.processes[0].kill()
         c.processes[0].start()
@@ -113,23 +113,23 @@ def only_changes_can_be_read():
         check(complete and apps == {"/a"}, "after a restart, the whole list comes", apps)
 
 
-def an_app_tells_all(c):
+def the_view_of_an_app_has_its_tasks_failures_and_deployment(c):
     fine = c.get("/muster/apps/fine?limit=1")
     check(fine["task_count"] == 2 and len(fine["tasks"]) == 1 and fine["cpus"] == 0.2 and fine["mem"] == 64 << 20, "tasks are paged", fine)
-    check(len(c.get("/muster/apps/fine?offset=2")["tasks"]) == 0, "behind the last page")
+    check(len(c.get("/muster/apps/fine?offset=2")["tasks"]) == 0, "an offset after the last task gives no tasks")
     broken = c.get("/muster/apps/broken")
-    check(broken["failures"][0]["message"] == "exited with status 3" and broken["failures"][0]["host"] == "127.0.0.1", "the last failure", broken)
-    check(any("delayed" in text for text in broken["waiting"]), "it says that it waits", broken["waiting"])
+    check(broken["failures"][0]["message"] == "exited with status 3" and broken["failures"][0]["host"] == "127.0.0.1", "the app shows its last failure with the host", broken)
+    check(any("delayed" in text for text in broken["waiting"]), "the failing app shows that its launch is delayed", broken["waiting"])
     sick = c.get("/muster/apps/sick")
-    check(sick["deployment"]["steps"] and sick["deployment"]["id"] == sick["deployments"][0], "the deployment", sick)
+    check(sick["deployment"]["steps"] and sick["deployment"]["id"] == sick["deployments"][0], "the app shows its deployment with the steps", sick)
 
 
-def the_status_sums_up(c):
+def the_status_shows_leader_agents_apps_and_problems(c):
     status = c.get("/muster/status")
-    check(status["leader"]["port"] == c.port and status["this"]["leads"] and status["agents"]["active"] == 1, "the leader and the agents", status)
-    check(status["apps"] == len(STATUSES) and status["instances"]["wanted"] >= 6, "the apps", status)
+    check(status["leader"]["port"] == c.port and status["this"]["leads"] and status["agents"]["active"] == 1, "the status shows the leader and the active agent", status)
+    check(status["apps"] == len(STATUSES) and status["instances"]["wanted"] >= 6, "the status counts apps and instances", status)
     check(any("/broken" in text for text in status["problems"]), "the problems name the app", status["problems"])
-    check(request(c.port, "GET", "/muster/status")[0] == 200, "it is also on the port of Mesos' API")
+    check(request(c.port, "GET", "/muster/status")[0] == 200, "/muster/status is also on the port of Mesos' API")
 
 
 def nodes_tasks_and_frameworks_are_listed():
@@ -139,27 +139,27 @@ def nodes_tasks_and_frameworks_are_listed():
         c.accepted("POST", "/v2/apps", app("/short", "exit 4", backoffSeconds=60, maxLaunchDelaySeconds=60))
         c.wait_running("a", 3)
         wait(lambda: any(t["state"] == "failed" for t in c.get("/muster/tasks?ended=true&app=/short")["tasks"]), "ended tasks are listed on request")
-        wait(lambda: not c.get("/muster/tasks?app=/short")["tasks"], "the task has ended for its node, too")
+        wait(lambda: not c.get("/muster/tasks?app=/short")["tasks"], "the ended task leaves the list of active tasks")
         task = task_of(c, "/shop/b")
         node = c.get("/muster/nodes")["nodes"][0]
-        check(node["status"] == "active" and node["tasks"] == 4 and node["total"]["mem"] == 4096 << 20, "the node", node)
-        check(abs(node["reserved"]["cpus"] - 0.4) < 1e-9, "its reserved resources", node)
-        check(len(c.get(f"/muster/nodes/{node['id']}")["task_list"]) == 4, "the tasks of the node")
+        check(node["status"] == "active" and node["tasks"] == 4 and node["total"]["mem"] == 4096 << 20, "the node has its status, task count and memory", node)
+        check(abs(node["reserved"]["cpus"] - 0.4) < 1e-9, "the node shows the CPUs that its tasks reserve", node)
+        check(len(c.get(f"/muster/nodes/{node['id']}")["task_list"]) == 4, "the view of the node lists its tasks")
         page = c.get("/muster/tasks?app=/a&limit=2")
         check(page["count"] == 3 and len(page["tasks"]) == 2, "tasks are paged", page)
         one = page["tasks"][0]
-        check(one["app"] == "/a" and one["node"] == node["id"] and one["state"] == "running" and len(one["ports"]) == 1, "a task", one)
-        check(c.get("/muster/tasks?app=/short")["count"] == 0, "but not otherwise")
+        check(one["app"] == "/a" and one["node"] == node["id"] and one["state"] == "running" and len(one["ports"]) == 1, "a listed task has its app, node, state and port", one)
+        check(c.get("/muster/tasks?app=/short")["count"] == 0, "ended tasks are not listed without ended=true")
         check(c.get("/muster/tasks?node=none")["count"] == 0, "no tasks are on an unknown node")
-        checks = wait(lambda: [r for r in c.get(f"/muster/tasks/{task}")["checks"] if "good" in r], "the results of the checks")
-        check(checks[0]["purpose"] == "health" and not checks[0]["good"] and checks[0]["why"] == "connection refused", "a failed check", checks)
+        checks = wait(lambda: [r for r in c.get(f"/muster/tasks/{task}")["checks"] if "good" in r], "the task shows the results of its checks")
+        check(checks[0]["purpose"] == "health" and not checks[0]["good"] and checks[0]["why"] == "connection refused", "a failed health check is shown with its cause", checks)
         one = c.get(f"/muster/tasks/{task}")
-        check(one["limits"]["mem"] == 32 << 20 and one["statuses"][-1]["state"] == "running" and one["app"] == "/shop/b", "the task alone", one)
+        check(one["limits"]["mem"] == 32 << 20 and one["statuses"][-1]["state"] == "running" and one["app"] == "/shop/b", "the view of one task has its limits, state and app", one)
         started = c.get("/v2/apps//shop/b/tasks")["tasks"][0]["startedAt"]
         listed = c.get("/muster/tasks?app=/shop/b")["tasks"][0]
         check(one["statuses"][-1]["at"] != started and one["started"] == listed["started"] == started, "results of health checks do not change the time of the start", one, listed, started)
         framework = c.get("/muster/frameworks")["frameworks"][0]
-        check(framework["name"] == "marathon" and framework["status"] == "active" and framework["tasks"] == 4, "the framework", framework)
+        check(framework["name"] == "marathon" and framework["status"] == "active" and framework["tasks"] == 4, "the framework has its name, status and task count", framework)
         check(c.get("/muster/status")["tasks"] == 4, "the status counts the same tasks")
 
 
@@ -176,7 +176,7 @@ def bad_requests_get_a_clear_answer():
         refused(c, "/muster/apps?search=%zz", 400, "'search' is not encoded correctly")
         refused(c, "/muster/apps?search=" + "x" * 5000, 400, "'search' is longer")
         status, _, _ = c.ask("POST", "/muster/apps", {})
-        check(status in (404, 405), "changes are not made here", status)
+        check(status in (404, 405), "POST /muster/apps is refused", status)
 
 
 # ---- the agent ----
@@ -190,11 +190,11 @@ def output_can_be_read_and_followed():
         port = c.agent_port
         whole = b"".join(b"line %d\n" % i for i in range(1, 6))
         wait(lambda: raw(port, base)[2] == whole, "all output is there")
-        wait(lambda: raw(port, base + "?stream=stderr&tail=1")[2] == b"error 5\n", "the last line of stderr")  # written after that of stdout
+        wait(lambda: raw(port, base + "?stream=stderr&tail=1")[2] == b"error 5\n", "tail=1 returns the last line of stderr")  # written after that of stdout
         status, headers, body = raw(port, base + "?tail=2")
-        check(body == b"line 4\nline 5\n" and headers["Muster-Offset"] == "21", "the last lines and their offset", body, headers.items())
-        check(headers["X-Content-Type-Options"] == "nosniff" and headers["Content-Type"].startswith("text/plain"), "it is no page", headers.items())
-        check(raw(port, base + "?offset=7&limit=7")[2] == b"line 2\n", "a part of it")
+        check(body == b"line 4\nline 5\n" and headers["Muster-Offset"] == "21", "tail=2 returns the last lines and their offset", body, headers.items())
+        check(headers["X-Content-Type-Options"] == "nosniff" and headers["Content-Type"].startswith("text/plain"), "the output is served as plain text with nosniff", headers.items())
+        check(raw(port, base + "?offset=7&limit=7")[2] == b"line 2\n", "offset and limit select a part of the output")
         refused(c, base + "?stream=x", 400, "stdout or stderr", port)
         refused(c, base + "?tail=1&offset=1", 400, "not both", port)
         refused(c, "/muster/tasks/none/output", 404, "knows no task", port)
@@ -203,9 +203,9 @@ def output_can_be_read_and_followed():
         answer = connection.getresponse()
         check(answer.readline() == b"line 5\n", "following begins with the last line")
         mark.touch()
-        check(answer.read() == b"last\n", "it ends when the task has ended and everything is sent")
+        check(answer.read() == b"last\n", "following ends when the task has ended and all output is sent")
         connection.close()
-        check(raw(port, base + "?tail=1")[2] == b"last\n", "the output of an ended task")
+        check(raw(port, base + "?tail=1")[2] == b"last\n", "the output of an ended task can be read")
 
 
 def the_sandbox_can_be_read():
@@ -214,12 +214,12 @@ def the_sandbox_can_be_read():
         c.accepted("POST", "/v2/apps", app("/files", script))
         base, port = f"/muster/tasks/{task_of(c, '/files')}", c.agent_port
         entries = wait(lambda: (lambda e: e if "done" in e else None)(
-            {e["name"]: e for e in json.loads(raw(port, base + "/files")[2])["entries"]}), "the files are there")
-        check([entries[n]["type"] for n in ("d", "out", "in", "pipe", "stdout")] == ["dir", "link", "link", "other", "file"], "their types", entries)
-        check([e["name"] for e in json.loads(raw(port, base + "/files?path=in")[2])["entries"]] == ["a b", 'x "1".html'], "a link inside")
+            {e["name"]: e for e in json.loads(raw(port, base + "/files")[2])["entries"]}), "the sandbox lists the task's files")
+        check([entries[n]["type"] for n in ("d", "out", "in", "pipe", "stdout")] == ["dir", "link", "link", "other", "file"], "each entry of the sandbox has its type", entries)
+        check([e["name"] for e in json.loads(raw(port, base + "/files?path=in")[2])["entries"]] == ["a b", 'x "1".html'], "a link inside the sandbox is followed")
         status, headers, body = raw(port, base + "/file?path=d/x+%221%22.html")
-        check(status == 200 and body == b"<script>\n" and headers["X-Content-Type-Options"] == "nosniff", "a file", status, body)
-        check(headers["Content-Disposition"] == "attachment; filename*=UTF-8''x%20%221%22.html", "it is a download", headers.items())
+        check(status == 200 and body == b"<script>\n" and headers["X-Content-Type-Options"] == "nosniff", "a file is served with its content and nosniff", status, body)
+        check(headers["Content-Disposition"] == "attachment; filename*=UTF-8''x%20%221%22.html", "a file is served as an attachment", headers.items())
         for path, status, text in (("out", 403, "leads out"), ("../" * 30 + "etc/passwd", 403, "leads out"), ("pipe", 400, "not a regular file"),
                                    ("d", 400, "is a directory"), ("none", 404, "has no 'none'"), ("", 400, "must name a file")):
             refused(c, f"{base}/file?path={path}", status, text, port)
@@ -232,9 +232,9 @@ def the_sandbox_can_be_read():
 def mesos_paths_stay_in_the_sandbox(port, sandbox):
     """Read the sandbox through Mesos' API."""
     listed = json.loads(raw(port, f"/files/browse?path={sandbox}/in")[2])
-    check([e["path"] for e in listed] == [sandbox + "/in/a b", sandbox + '/in/x "1".html'], "a directory", listed)
+    check([e["path"] for e in listed] == [sandbox + "/in/a b", sandbox + '/in/x "1".html'], "/files/browse lists a directory", listed)
     check(json.loads(raw(port, f"/files/browse?path={sandbox}/stdout")[2]) == [], "a file has no entries")
-    check(raw(port, f"/files/download?path={sandbox}/done")[0] == 200, "a download")
+    check(raw(port, f"/files/download?path={sandbox}/done")[0] == 200, "/files/download serves a file")
     for path, status in (("out", 400), ("../../../../../../..", 400), ("none", 404), ("pipe", 400), ("d", 400)):
         for verb in ("read", "download"):
             got = raw(port, f"/files/{verb}?path={sandbox}/{path}")
@@ -279,20 +279,20 @@ def programs_run_in_the_container_of_a_task():
     with Cluster(docker="") as c:
         c.accepted("POST", "/v2/apps", app("/host", "echo well > here; sleep 1000"))
         task, port = task_of(c, "/host"), c.agent_port
-        wait(lambda: Exec(port, task, ["cat", "here"]).rest()[0] == b"well\n", "it runs in the sandbox")
+        wait(lambda: Exec(port, task, ["cat", "here"]).rest()[0] == b"well\n", "the program runs in the task's sandbox")
         out, err, end = Exec(port, task, ["sh", "-c", "echo+out;echo+err+>%262;exit+7"]).rest()
-        check((out, err, end["status"]) == (b"out\n", b"err\n", 7), "both streams and the status", out, err, end)
+        check((out, err, end["status"]) == (b"out\n", b"err\n", 7), "the client gets stdout, stderr and the exit status", out, err, end)
         e = Exec(port, task, ["cat"], stdin="true")
         data = os.urandom(3_000_000)
         sender = threading.Thread(target=lambda: [e.send(0, data[at:at + 65536]) for at in range(0, len(data), 65536)] + [e.send(0)])
         sender.start()  # send from another thread, because this thread must read the output while the send blocks
-        check(e.rest()[0] == data, "much input and output")
+        check(e.rest()[0] == data, "cat returns all 3 MB of its input")
         sender.join()
         e = Exec(port, task, ["sh", "-c", "stty+size;read+x;stty+size"], tty="true", rows=40, columns=100)
         check(e.frame() == (1, b"40 100\r\n"), "a terminal has the client's size")
         e.send(3, struct.pack(">HH", 50, 120))
         e.send(0, b"go\n")
-        check(e.rest()[0] == b"go\r\n50 120\r\n", "and its new size")
+        check(e.rest()[0] == b"go\r\n50 120\r\n", "a terminal has the new size after a resize")
         e = Exec(port, task, ["sh", "-c", "echo+up;exec+sleep+1000"])
         check(e.frame() == (1, b"up\n"), "a program says that it runs")  # before that, the kill would find no program
         e.send(4)
@@ -300,8 +300,8 @@ def programs_run_in_the_container_of_a_task():
         check(end["signal"] == 9 and end["status"] == 137, "a program can be killed", end)
         e = Exec(port, task, ["sleep", "1000"])
         e.send(9, b"no such frame")
-        check(e.rest()[2] is None, "a frame without sense ends the connection")
-        check(Exec(port, "none", ["true"]).status == 404 and Exec(port, task, []).status == 400, "bad requests")
+        check(e.rest()[2] is None, "an unknown frame type ends the connection")
+        check(Exec(port, "none", ["true"]).status == 404 and Exec(port, task, []).status == 400, "an unknown task gets 404, and a missing program gets 400")
         refused(c, f"/muster/tasks/{task}/exec?arg=true", 426, "Upgrade: muster-exec", port)
 
 
@@ -309,10 +309,10 @@ def used_resources_are_measured():
     with Cluster(docker="") as c:
         c.accepted("POST", "/v2/apps", app("/busy", "while :; do :; done"))
         path = f"/muster/tasks/{task_of(c, '/busy')}/usage"
-        usage = wait(lambda: (lambda u: u if u["samples"] else None)(json.loads(raw(c.agent_port, path)[2])), "the first sample", 60)
-        check(usage["samples"][0]["cpus"] > 0 and usage["samples"][0]["mem"] > 0 and usage["limits"] == {"cpus": 0.1, "mem": 32 << 20}, "a task", usage)
+        usage = wait(lambda: (lambda u: u if u["samples"] else None)(json.loads(raw(c.agent_port, path)[2])), "the agent has a usage sample of the task", 60)
+        check(usage["samples"][0]["cpus"] > 0 and usage["samples"][0]["mem"] > 0 and usage["limits"] == {"cpus": 0.1, "mem": 32 << 20}, "the task's usage has CPU, memory and limits", usage)
         host = json.loads(raw(c.agent_port, "/muster/usage")[2])
-        check(host["samples"] and host["total"]["cpus"] == 8 and host["tasks"][0]["id"] in path, "the host with its tasks", host)
+        check(host["samples"] and host["total"]["cpus"] == 8 and host["tasks"][0]["id"] in path, "/muster/usage shows the host with its tasks", host)
         refused(c, "/muster/tasks/none/usage", 404, "knows no task", c.agent_port)
 
 
@@ -324,25 +324,25 @@ def agents_are_reached_through_the_master():
         base, node = f"/muster/tasks/{task}", c.get("/muster/nodes")["nodes"][0]["id"]
         wait(lambda: raw(c.api, base + "/output")[2] == b"<script>\n", "the output comes through the master")
         status, headers, body = raw(c.port, base + "/file?path=page.html")
-        check(status == 200 and body == b"<script>\n", "files too, on both ports", status, body)
-        check(headers["Content-Security-Policy"] == "sandbox" and headers["X-Content-Type-Options"] == "nosniff", "they are no pages", headers.items())
-        check(json.loads(raw(c.api, f"/muster/nodes/{node}/agent/state")[2])["id"] == node, "the agent's own state")
-        check(raw(c.api, f"/muster/nodes/{node}/agent/files/read?path=%2Fnone&offset=0")[0] == 404, "and its refusals")
+        check(status == 200 and body == b"<script>\n", "a file comes through the master's Mesos port", status, body)
+        check(headers["Content-Security-Policy"] == "sandbox" and headers["X-Content-Type-Options"] == "nosniff", "a file is served with a sandbox policy and nosniff", headers.items())
+        check(json.loads(raw(c.api, f"/muster/nodes/{node}/agent/state")[2])["id"] == node, "the agent's /state comes through the master")
+        check(raw(c.api, f"/muster/nodes/{node}/agent/files/read?path=%2Fnone&offset=0")[0] == 404, "the agent's 404 comes through the master")
         connection = http.client.HTTPConnection("127.0.0.1", c.api, timeout=60)
         connection.request("GET", base + "/output?follow=true")
         answer = connection.getresponse()
         check(answer.readline() == b"<script>\n", "following begins")
         check(Exec(c.api, task, ["touch", "go"]).rest()[2]["status"] == 0, "a program runs through the master")
-        check(answer.read() == b"last\n", "following goes on until the task has ended")
+        check(answer.read() == b"last\n", "following continues until the task has ended")
         connection.close()
-        check(raw(c.api, base + "/output?tail=1")[2] == b"last\n", "the output of an ended task")
+        check(raw(c.api, base + "/output?tail=1")[2] == b"last\n", "the output of an ended task can be read")
         refused(c, "/muster/tasks/none/output", 404, "No task with the id 'none'")
         refused(c, "/muster/nodes/none/agent/state", 404, "No agent with the id 'none'")
         c.processes[1].kill()
-        wait(lambda: raw(c.api, base + "/output")[0] == 503, "an agent that is away")
+        wait(lambda: raw(c.api, base + "/output")[0] == 503, "a request for a killed agent gets 503")
 
 
 if __name__ == "__main__":
     sys.dont_write_bytecode = True
-    main(each_app_has_a_status_and_a_reason, only_changes_can_be_read, nodes_tasks_and_frameworks_are_listed, bad_requests_get_a_clear_answer,
+    main(each_app_has_a_status_and_a_reason, a_client_can_read_only_the_changes_since_a_version, nodes_tasks_and_frameworks_are_listed, bad_requests_get_a_clear_answer,
          output_can_be_read_and_followed, the_sandbox_can_be_read, programs_run_in_the_container_of_a_task, used_resources_are_measured, agents_are_reached_through_the_master)

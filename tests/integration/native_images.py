@@ -99,10 +99,10 @@ def kill_supervisors(c):
 def wait_clean(c, ids):
     """Wait until no directory, mount, cgroup or process of these containers is left."""
     check(ids, "there were containers")
-    wait(lambda: not (containers(c) or mounts_below(c.dir) or cgroups_of(c) or supervisors(ids)), "nothing is left")
+    wait(lambda: not (containers(c) or mounts_below(c.dir) or cgroups_of(c) or supervisors(ids)), "no directory, mount, cgroup or process of the containers is left")
 
 
-def an_app_lives_in_its_image():
+def an_app_runs_with_the_files_and_settings_of_its_image():
     before = pathlib.Path("/proc/mounts").read_text()
     with started(User="web", WorkingDir="/srv", Entrypoint=["sh", "-c"], Env=["COLOUR=green"],
                  Cmd=["pwd; id -u; echo $COLOUR; echo own > $MESOS_SANDBOX/file; cat index.html; exec sleep 1000"]) as c:
@@ -114,7 +114,7 @@ def an_app_lives_in_its_image():
                   "gracePeriodSeconds": 1, "maxConsecutiveFailures": 1}
         c.accepted("POST", "/v2/apps", app("web", "web", container={"volumes": volumes}, healthChecks=[check_]))
         task = c.wait_running("web", 1)[0]["id"]
-        wait(lambda: c.read_sandbox(task, "stdout") == "/srv\n4321\ngreen\nfrom the image\n", "the output of the image's command")
+        wait(lambda: c.read_sandbox(task, "stdout") == "/srv\n4321\ngreen\nfrom the image\n", "the image's command runs with the image's directory, user and environment")
         check(c.read_sandbox(task, "file") == "own\n", "the container writes into its sandbox")
         wait(lambda: c.app("web")["tasksHealthy"] == 1, "the check works with the image's programs")
         look = ["task", "exec", "web", "sh", "-c", "id -u; pwd; cat /data/below/one; ls /"]
@@ -126,7 +126,7 @@ def an_app_lives_in_its_image():
         agent.start()
         wait(lambda: c.is_ready() and c.running("web"), "the agent is back")
         check(c.running("web")[0]["id"] == task, "the container has survived the agent")
-        check(muster(c, *look) == seen, "the next agent finds the same container")
+        check(muster(c, *look) == seen, "the restarted agent finds the same container")
 
         ids = containers(c)
         c.accepted("DELETE", "/v2/apps/web")
@@ -143,7 +143,7 @@ def each_container_has_its_own_layer():
             wait(lambda: c.read_sandbox(task["id"], "stdout") == "alone\n", "the container has not seen the other's file")
 
 
-def dead_processes_leave_nothing():
+def a_killed_supervisor_leaves_nothing_behind():
     with started() as c:
         agent = c.processes[1]
         c.accepted("POST", "/v2/apps", app("one", cmd="echo x > /file; exec sleep 1000"))
@@ -172,7 +172,7 @@ def containers_of_a_pod_share_memory():
             container("reader", "until [ -s /dev/shm/name ]; do sleep 0.05; done; cat /dev/shm/name > seen")]}
         c.accepted("POST", "/v2/pods", pod)
         seen = wait(lambda: (lambda found: found if len(found) == 8 else None)([p for p in files_below(c.dir, "seen") if p.read_text()]), "each reader finds the file", 60)
-        check(all(p.read_text().strip() in str(p) for p in seen), "each instance has its own", [(str(p), p.read_text()) for p in seen])
+        check(all(p.read_text().strip() in str(p) for p in seen), "each instance has its own /dev/shm", [(str(p), p.read_text()) for p in seen])
         ids = containers(c)
         c.accepted("DELETE", "/v2/pods/pair", want=(202,))
         wait_clean(c, ids)
@@ -194,5 +194,5 @@ if __name__ == "__main__":
     if not has_tools():
         print("skipped: the packages skopeo and umoci are not installed")
         sys.exit(1 if "skopeo" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    main(an_app_lives_in_its_image, each_container_has_its_own_layer, dead_processes_leave_nothing, containers_of_a_pod_share_memory,
+    main(an_app_runs_with_the_files_and_settings_of_its_image, each_container_has_its_own_layer, a_killed_supervisor_leaves_nothing_behind, containers_of_a_pod_share_memory,
          a_missing_image_is_named)

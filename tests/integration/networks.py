@@ -125,7 +125,7 @@ def a_container_has_an_address_and_names_of_its_own():
         c.wait_clean()
 
 
-def a_container_with_an_image_has_the_same():
+def a_container_with_an_image_has_its_own_address_and_names():
     with tempfile.TemporaryDirectory() as images, Networks(agent_flags=[f"--docker_registry={images}"]) as c:
         save_image(pathlib.Path(images), "box")
         c.accepted("POST", "/v2/apps", app(c, cmd="exec sleep 1000", container={"type": "MESOS", "docker": {"image": "box"}}))
@@ -133,7 +133,7 @@ def a_container_with_an_image_has_the_same():
         address = task["ipAddresses"][0]["ipAddress"]
         result = run_inside(c, task, "hostname; cat /etc/hostname /etc/hosts /etc/resolv.conf")
         lines = result.stdout.splitlines()
-        check(address.startswith("10.88.") and lines[0] == lines[1] and f"{address} {lines[0]}" in lines, "the image has the names", result)
+        check(address.startswith("10.88.") and lines[0] == lines[1] and f"{address} {lines[0]}" in lines, "a container with an image has its host name and address in /etc", result)
         c.accepted("DELETE", "/v2/apps/a")
         c.wait_gone("a")
         c.wait_clean()
@@ -146,11 +146,11 @@ def ports_of_the_host_lead_to_the_container():
         c.accepted("POST", "/v2/apps", body)
         task = c.wait_running("a", 1)[0]
         wait(lambda: answers("127.0.0.1", task["ports"][0]), "the port of the host leads to the container")
-        wait(lambda: c.app("a")["tasksHealthy"] == 1, "the check uses this port")
+        wait(lambda: c.app("a")["tasksHealthy"] == 1, "the health check succeeds through the mapped port")
         call = c.calls.read_text().splitlines()[0].split(" ", 2)
         info = json.loads(call[2])["org.apache.mesos"]["network_info"]
         check(info == {"name": "mesos-bridge", "port_mappings": [{"host_port": task["ports"][0], "container_port": 8080, "protocol": "tcp"}]},
-              "plugins for Mesos get what they need", info)
+              "CNI plugins get Mesos' network_info with the port mappings", info)
         c.accepted("DELETE", "/v2/apps/a")
         c.wait_gone("a")
         c.wait_clean()
@@ -171,7 +171,7 @@ def failures_name_the_network_and_the_plugin():
             def message():
                 return (c.app("a").get("lastTaskFailure") or {}).get("message", "")
             wait(message, f"the network '{name}' fails", 60)
-            check(f"'{name}'" in message() and reason in message(), "the message says why", name, message())
+            check(f"'{name}'" in message() and reason in message(), "the message names the network and the reason", name, message())
             c.accepted("DELETE", "/v2/apps/a")
             c.wait_gone("a")
             c.wait_clean()
@@ -208,7 +208,7 @@ def networks_survive_the_agent():
         kill(processes_with("MESOS_TASK_ID=" + task["id"]))
         agent.start()
         wait(lambda: [t for t in c.running("a") if t["id"] != task["id"]], "another task replaces the one that ended meanwhile", 60)
-        wait(lambda: len(paths(c.dir / "ipam", "*/10.88.*")) == 1, "its address is free again")
+        wait(lambda: len(paths(c.dir / "ipam", "*/10.88.*")) == 1, "the address of the ended task is free again")
 
         hold.touch()
         second = c.running("a")[0]
@@ -239,7 +239,7 @@ def the_containers_of_a_pod_share_a_network():
         c.accepted("POST", "/v2/pods", {"id": "/p", "containers": [web, client], "networks": [{"mode": "container", "name": "net"}]})
         address = wait(lambda: pod_address(c), "the pod is healthy and has an address", 60)
         wait(lambda: [p for p in files_below(c.dir, "page") if p.stat().st_size > 0], "one container reaches the other at 127.0.0.1")
-        check(answers(address, 8080), "others reach it at the address of the pod", address)
+        check(answers(address, 8080), "the web container answers at the address of the pod", address)
         check(c.calls.read_text().count("ADD") == 1, "there is one network", c.calls.read_text())
         instance = c.get("/v2/pods/p::status")["instances"][0]
         check(instance["networks"] == [{"name": "net", "addresses": [address]}], "the status names the network", instance["networks"])
@@ -254,7 +254,7 @@ def the_containers_of_a_pod_share_a_network():
         check(c.calls.read_text().count("DEL") == 1, "the network is removed once", c.calls.read_text())
 
 
-def frameworks_name_networks():
+def frameworks_can_put_tasks_and_groups_into_a_named_network():
     with Networks() as c:
         s = Scheduler(f"127.0.0.1:{c.port}")
         s.subscribe()
@@ -273,7 +273,7 @@ def frameworks_name_networks():
         def addresses():
             return sorted(p.read_text() for p in files_below(c.dir, "address") if p.stat().st_size > 0)
         found = wait(lambda: addresses() if len(addresses()) == 3 else None, "all tasks have addresses")
-        check(len(set(found)) == 2, "only the tasks of the group have the same one", found)
+        check(len(set(found)) == 2, "only the tasks of the group share an address", found)
         reported = {e["update"]["status"]["task_id"]["value"]: e["update"]["status"]["container_status"]["network_infos"][0]["ip_addresses"][0]["ip_address"]
                     for e in s.seen if e["type"] == "UPDATE" and e["update"]["status"]["state"] == "TASK_RUNNING"}
         check(sorted(reported.values()) == sorted(f.strip() for f in found), "updates show the addresses", reported, found)
@@ -285,6 +285,6 @@ if __name__ == "__main__":
     if os.geteuid() != 0 or not os.path.exists(f"{PLUGINS}/portmap"):
         print("skipped: needs root and Debian's package containernetworking-plugins")
         sys.exit(1 if "cni" in os.environ.get("MU_REQUIRE", "") else 77)
-    with_image = [a_container_with_an_image_has_the_same] if has_tools() else []
+    with_image = [a_container_with_an_image_has_its_own_address_and_names] if has_tools() else []
     main(a_container_has_an_address_and_names_of_its_own, *with_image, ports_of_the_host_lead_to_the_container,
-         failures_name_the_network_and_the_plugin, networks_survive_the_agent, the_containers_of_a_pod_share_a_network, frameworks_name_networks)
+         failures_name_the_network_and_the_plugin, networks_survive_the_agent, the_containers_of_a_pod_share_a_network, frameworks_can_put_tasks_and_groups_into_a_named_network)

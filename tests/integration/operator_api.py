@@ -18,7 +18,7 @@ def v1(port, kind, part=None, path="/api/v1", **headers):
     status, _, answer = request(port, "POST", path, call, headers)
     if status != 200 or not answer:
         return status, answer
-    check(answer["type"] == kind, "the type of the answer", answer)
+    check(answer["type"] == kind, "the answer has the type of the call", answer)
     return status, answer.get(kind.lower(), {})
 
 
@@ -49,19 +49,19 @@ def send_protobuf(port, body):
         connection.close()
 
 
-def a_master_tells_about_itself():
+def a_master_reports_its_health_version_flags_and_metrics():
     with Cluster(docker="") as c:
-        check(good(c.port, "GET_HEALTH") == {"healthy": True}, "it is healthy")
-        check(v1(c.port, "GET_HEALTH", path="/master/api/v1/")[0] == 200, "the other path, with a slash")
-        check(good(c.port, "GET_VERSION")["version_info"]["version"], "the version")
+        check(good(c.port, "GET_HEALTH") == {"healthy": True}, "GET_HEALTH reports a healthy master")
+        check(v1(c.port, "GET_HEALTH", path="/master/api/v1/")[0] == 200, "the API also answers at /master/api/v1/")
+        check(good(c.port, "GET_VERSION")["version_info"]["version"], "GET_VERSION has a version")
         flags = {f["name"]: f["value"] for f in good(c.port, "GET_FLAGS")["flags"]}
-        check(flags["port"] == str(c.port), "its flags", flags)
+        check(flags["port"] == str(c.port), "GET_FLAGS has the master's port", flags)
         metrics = {m["name"]: m["value"] for m in good(c.port, "GET_METRICS", {"timeout": {"nanoseconds": 5000000000}})["metrics"]}
-        check(metrics["master/elected"] == 1.0, "its metrics", metrics)
+        check(metrics["master/elected"] == 1.0, "GET_METRICS shows that the master is elected", metrics)
         good(c.port, "SET_LOGGING_LEVEL", {"level": 1, "duration": {"nanoseconds": 60000000000}})
-        check(good(c.port, "GET_LOGGING_LEVEL") == {"level": 1}, "the new level")
+        check(good(c.port, "GET_LOGGING_LEVEL") == {"level": 1}, "GET_LOGGING_LEVEL shows the new level")
         # GET_HEALTH in protobuf: the type is field 1, and the answer has the health in field 2.
-        check(send_protobuf(c.port, field(1, 1)) == (200, PROTOBUF, field(1, 1) + field(2, field(1, 1))), "the same in protobuf")
+        check(send_protobuf(c.port, field(1, 1)) == (200, PROTOBUF, field(1, 1) + field(2, field(1, 1))), "GET_HEALTH works in protobuf")
 
 
 def a_framework_is_torn_down():
@@ -73,55 +73,55 @@ def a_framework_is_torn_down():
                 good(c.port, "TEARDOWN", {"framework_id": named(framework)})
             else:
                 status, _, text = send_protobuf(c.port, field(1, 31) + field(16, field(1, field(1, framework.encode()))))
-                check(status == 200, "TEARDOWN in protobuf", status, text)
+                check(status == 200, "TEARDOWN works in protobuf", status, text)
             s.ended()
-        check(v1(c.port, "TEARDOWN", {"framework_id": named("nope")}) == (400, "No framework found with specified ID"), "an unknown framework")
+        check(v1(c.port, "TEARDOWN", {"framework_id": named("nope")}) == (400, "No framework found with specified ID"), "TEARDOWN of an unknown framework gets 400")
 
 
 def an_agent_is_marked_gone():
     with Cluster(docker="", two_processes=True) as c:
         _, _, state = request(c.port, "GET", "/state")
-        check(v1(c.port, "MARK_AGENT_GONE", {"agent_id": named("nope")}) == (404, "Agent 'nope' not found"), "an unknown agent")
+        check(v1(c.port, "MARK_AGENT_GONE", {"agent_id": named("nope")}) == (404, "Agent 'nope' not found"), "MARK_AGENT_GONE of an unknown agent gets 404")
         good(c.port, "MARK_AGENT_GONE", {"agent_id": named(state["slaves"][0]["id"])})
         wait(lambda: not request(c.port, "GET", "/slaves")[2]["slaves"], "the agent is gone")
 
 
-def an_answer_shows_the_cluster():
+def get_calls_show_tasks_frameworks_agents_and_roles():
     with Cluster(docker="", agent_flags=["--attributes=rack:r1"]) as c:
         c.accepted("POST", "/v2/apps", {"id": "web", "cmd": "sleep 1000", "cpus": 0.1, "mem": 32, "env": {"KEY": "not-for-operators"}})
         task = c.wait_running("web", 1)[0]["id"]
         state = good(c.port, "GET_STATE")
-        check("not-for-operators" not in str(state), "the environment of a task may hold secrets", state)
+        check("not-for-operators" not in str(state), "GET_STATE hides the environment of tasks, which may hold secrets", state)
         shown = state["get_tasks"]["tasks"][0]
-        check(shown["task_id"] == named(task) and shown["state"] == "TASK_RUNNING" and shown["statuses"], "the task", shown)
-        check(state["get_tasks"]["completed_tasks"] == [] and state["get_executors"]["executors"] == [], "empty lists are there", state)
+        check(shown["task_id"] == named(task) and shown["state"] == "TASK_RUNNING" and shown["statuses"], "GET_STATE shows the running task", shown)
+        check(state["get_tasks"]["completed_tasks"] == [] and state["get_executors"]["executors"] == [], "GET_STATE includes empty lists", state)
         framework, agent = state["get_frameworks"]["frameworks"][0], state["get_agents"]["agents"][0]
-        check(framework["framework_info"]["name"] == "marathon" and framework["active"], "the framework", framework)
-        check(agent["agent_info"]["id"] == shown["agent_id"] and agent["active"] and agent["total_resources"][0]["role"] == "*", "the agent", agent)
+        check(framework["framework_info"]["name"] == "marathon" and framework["active"], "GET_STATE shows the active framework marathon", framework)
+        check(agent["agent_info"]["id"] == shown["agent_id"] and agent["active"] and agent["total_resources"][0]["role"] == "*", "GET_STATE shows the task's agent with its resources", agent)
         for kind, member in ("GET_TASKS", "get_tasks"), ("GET_AGENTS", "get_agents"), ("GET_FRAMEWORKS", "get_frameworks"):
             check(good(c.port, kind).keys() == state[member].keys(), kind)
-        check(good(c.port, "GET_ROLES")["roles"][0]["frameworks"] == [framework["framework_info"]["id"]], "the roles")
-        check(good(c.port, "GET_MASTER")["master_info"]["port"] == c.port, "the master")
-        check(good(c.port, "GET_EXECUTORS") == {"executors": []}, "commands have no executor that anybody sees")
-        check(good(c.port, "GET_OPERATIONS") == {}, "no operation is on its way")
-        check(good(c.port, "GET_MAINTENANCE_SCHEDULE") == {"schedule": {}} and good(c.port, "GET_MAINTENANCE_STATUS") == {"status": {}}, "no maintenance")
+        check(good(c.port, "GET_ROLES")["roles"][0]["frameworks"] == [framework["framework_info"]["id"]], "GET_ROLES lists the framework in its role")
+        check(good(c.port, "GET_MASTER")["master_info"]["port"] == c.port, "GET_MASTER has the master's port")
+        check(good(c.port, "GET_EXECUTORS") == {"executors": []}, "GET_EXECUTORS lists no executor for command tasks")
+        check(good(c.port, "GET_OPERATIONS") == {}, "GET_OPERATIONS is empty")
+        check(good(c.port, "GET_MAINTENANCE_SCHEDULE") == {"schedule": {}} and good(c.port, "GET_MAINTENANCE_STATUS") == {"status": {}}, "the maintenance schedule and status are empty")
 
 
 def weights_and_quotas_are_set_and_read():
     with Cluster(docker="") as c:
         good(c.port, "UPDATE_WEIGHTS", {"weight_infos": [{"role": "eng", "weight": 2.0}]})
-        check(good(c.port, "GET_WEIGHTS") == {"weight_infos": [{"role": "eng", "weight": 2.0}]}, "the weight")
+        check(good(c.port, "GET_WEIGHTS") == {"weight_infos": [{"role": "eng", "weight": 2.0}]}, "GET_WEIGHTS shows the new weight")
         config = {"role": "eng", "guarantees": {"cpus": named(1.0)}, "limits": {"cpus": named(2.0), "mem": named(512.0)}}
         good(c.port, "UPDATE_QUOTA", {"quota_configs": [config]})
         status = good(c.port, "GET_QUOTA")["status"]
-        check(status["configs"] == [config], "the quota", status)
-        check(status["infos"] == [{"role": "eng", "guarantee": [{"name": "cpus", "type": "SCALAR", "scalar": named(1.0)}]}], "its old form", status)
+        check(status["configs"] == [config], "GET_QUOTA shows the new quota", status)
+        check(status["infos"] == [{"role": "eng", "guarantee": [{"name": "cpus", "type": "SCALAR", "scalar": named(1.0)}]}], "GET_QUOTA also has the old form, infos", status)
         good(c.port, "REMOVE_QUOTA", {"role": "eng"})
-        check(good(c.port, "GET_QUOTA") == {"status": {}}, "no quota")
-        check(v1(c.port, "REMOVE_QUOTA", {"role": "eng"})[0] == 400, "it is gone already")
+        check(good(c.port, "GET_QUOTA") == {"status": {}}, "GET_QUOTA is empty after REMOVE_QUOTA")
+        check(v1(c.port, "REMOVE_QUOTA", {"role": "eng"})[0] == 400, "a second REMOVE_QUOTA gets 400")
 
 
-def a_person_sees_and_changes_what_the_rules_allow():
+def acls_limit_what_a_principal_sees_and_changes():
     acls = {"view_frameworks": [{"principals": {"values": ["ops"]}, "users": {"type": "ANY"}}, {"principals": {"type": "ANY"}, "users": {"type": "NONE"}}],
             "teardown_frameworks": [{"principals": {"values": ["ops"]}, "framework_principals": {"type": "ANY"}},
                                     {"principals": {"type": "ANY"}, "framework_principals": {"type": "NONE"}}]}
@@ -131,8 +131,8 @@ def a_person_sees_and_changes_what_the_rules_allow():
             framework = good(c.port, "GET_FRAMEWORKS")["frameworks"][0]["framework_info"]["id"]
             ben = basic("ben", "b-secret")
             check(v1(c.port, "GET_FRAMEWORKS", **ben) == (200, {"frameworks": [], "completed_frameworks": []}), "Ben sees no framework")
-            check(v1(c.port, "TEARDOWN", {"framework_id": framework}, **ben)[0] == 403, "and may not end one")
-            check(v1(c.port, "GET_HEALTH", Authorization="Basic bm9ib2R5Ong=")[0] == 401, "a stranger")
+            check(v1(c.port, "TEARDOWN", {"framework_id": framework}, **ben)[0] == 403, "Ben may not tear down a framework")
+            check(v1(c.port, "GET_HEALTH", Authorization="Basic bm9ib2R5Ong=")[0] == 401, "an unknown user gets 401")
 
 
 def an_operation_is_listed_until_its_framework_acknowledges_it():
@@ -144,11 +144,11 @@ def an_operation_is_listed_until_its_framework_acknowledges_it():
         s.accept(offer, {"type": "RESERVE", "id": named("op"), "reserve": {"resources": [cpu]}})
         status = s.event("UPDATE_OPERATION_STATUS")["update_operation_status"]["status"]
         listed = good(c.port, "GET_OPERATIONS")["operations"]
-        check([(o["info"], o["latest_status"]) for o in listed] == [({"type": "RESERVE", "id": named("op")}, status)], "the operation", listed)
-        offers = wait(lambda: [o for f in good(c.port, "GET_FRAMEWORKS")["frameworks"] for o in f.get("offers", [])], "the next offer")
-        check([r["reservations"] for r in offers[0]["resources"] if "reservations" in r] == [cpu["reservations"]], "its reservation is dynamic", offers)
+        check([(o["info"], o["latest_status"]) for o in listed] == [({"type": "RESERVE", "id": named("op")}, status)], "GET_OPERATIONS lists the operation with its status", listed)
+        offers = wait(lambda: [o for f in good(c.port, "GET_FRAMEWORKS")["frameworks"] for o in f.get("offers", [])], "GET_FRAMEWORKS shows the next offer")
+        check([r["reservations"] for r in offers[0]["resources"] if "reservations" in r] == [cpu["reservations"]], "the offer has the dynamic reservation", offers)
         s.call("ACKNOWLEDGE_OPERATION_STATUS", agent_id=offer["agent_id"], uuid=status["uuid"]["value"], operation_id=named("op"))
-        wait(lambda: good(c.port, "GET_OPERATIONS") == {}, "the list is empty again")
+        wait(lambda: good(c.port, "GET_OPERATIONS") == {}, "GET_OPERATIONS is empty after the acknowledgement")
 
 
 def too_many_resources_are_a_bad_request():
@@ -156,14 +156,14 @@ def too_many_resources_are_a_bad_request():
         agent = request(c.port, "GET", "/slaves")[2]["slaves"][0]["id"]
         cpu = {"name": "cpus", "type": "SCALAR", "scalar": named(0.001), "reservations": [{"type": "DYNAMIC", "role": "eng"}]}
         status, text = v1(c.port, "RESERVE_RESOURCES", {"agent_id": named(agent), "resources": [cpu] * 501})
-        check(status == 400 and "More than 500 resources" in text, "501 resources", status, text)
+        check(status == 400 and "More than 500 resources" in text, "a request with 501 resources gets 400", status, text)
 
 
 def form(port, path, **fields):
     return request(port, "POST", path, urllib.parse.urlencode(fields), {"Content-Type": "application/x-www-form-urlencoded"})[::2]
 
 
-def the_old_endpoints_do_the_same():
+def the_old_http_endpoints_work_like_the_v1_calls():
     with Cluster(docker="") as c:
         def ask(method, path, body=None, want=200):
             status, _, answer = request(c.port, method, path, body)
@@ -171,21 +171,21 @@ def the_old_endpoints_do_the_same():
             return answer
 
         check((ask("GET", "/quota"), ask("GET", "/weights"), ask("GET", "/maintenance/schedule"), ask("GET", "/master/maintenance/status")) == ({}, [], {}, {}),
-              "nothing is set")
+              "quotas, weights and maintenance are empty at first")
         ask("PUT", "/weights", [{"role": "eng", "weight": 2.5}])
-        check(ask("GET", "/weights") == [{"weight": 2.5, "role": "eng"}], "the weight")
+        check(ask("GET", "/weights") == [{"weight": 2.5, "role": "eng"}], "/weights shows the new weight")
         ask("POST", "/quota", {"role": "eng", "guarantee": [{"name": "cpus", "type": "SCALAR", "scalar": named(1)}]})
-        check(ask("GET", "/quota")["configs"] == [{"role": "eng", "guarantees": {"cpus": named(1.0)}, "limits": {"cpus": named(1.0)}}], "the quota")
+        check(ask("GET", "/quota")["configs"] == [{"role": "eng", "guarantees": {"cpus": named(1.0)}, "limits": {"cpus": named(1.0)}}], "/quota shows the new quota")
         registry = ask("GET", "/registrar(1)/registry")
         check(registry["weights"] == [{"info": {"role": "eng", "weight": 2.5}}] and registry["quota_configs"][0]["limits"] == {"cpus": named(1.0)} and
-              len(registry["slaves"]["slaves"]) == 1, "the registry", registry)
+              len(registry["slaves"]["slaves"]) == 1, "the registry shows the weight, the quota and the agent", registry)
         ask("DELETE", "/quota/eng")
         ask("DELETE", "/quota/eng", want=400)
         machine = {"hostname": "other", "ip": "10.0.0.9"}
         ask("POST", "/machine/down", [machine], want=400)
         windows = {"windows": [{"machine_ids": [machine], "unavailability": {"start": {"nanoseconds": 1}, "duration": {"nanoseconds": 60000000000}}}]}
         ask("POST", "/maintenance/schedule", windows)
-        check(ask("GET", "/maintenance/schedule") == windows, "the schedule")
+        check(ask("GET", "/maintenance/schedule") == windows, "/maintenance/schedule shows the new schedule")
         ask("POST", "/machine/down", [machine])
         check(ask("GET", "/maintenance/status") == {"down_machines": [machine]}, "the machine is down")
         ask("POST", "/machine/up", [machine])
@@ -197,21 +197,21 @@ def the_old_endpoints_do_the_same():
         check(form(c.port, "/reserve", slaveId=agent, resources=reserved) == (202, ""), "/reserve")
         wait(lambda: "eng" in request(c.port, "GET", "/slaves")[2]["slaves"][0]["reserved_resources"], "the cpu is reserved")
         check(form(c.port, "/unreserve", slaveId=agent, resources=reserved) == (202, ""), "/unreserve")
-        check(form(c.port, "/reserve", resources=reserved) == (400, "Missing 'slaveId' query parameter in the request body"), "no agent")
-        check(form(c.port, "/teardown") == (400, "Missing 'frameworkId' query parameter in the request body"), "no framework")
+        check(form(c.port, "/reserve", resources=reserved) == (400, "Missing 'slaveId' query parameter in the request body"), "/reserve without slaveId gets 400")
+        check(form(c.port, "/teardown") == (400, "Missing 'frameworkId' query parameter in the request body"), "/teardown without frameworkId gets 400")
         s = Scheduler(f"127.0.0.1:{c.port}")
         check(form(c.port, "/master/teardown", frameworkId=s.subscribe()["subscribed"]["framework_id"]["value"]) == (200, ""), "/teardown")
         s.ended()
 
-        check(ask("GET", "/logging/toggle") == 0, "the logging level")
+        check(ask("GET", "/logging/toggle") == 0, "the logging level is 0 at first")
         ask("GET", "/logging/toggle?level=1", want=400)
         ask("GET", "/logging/toggle?level=1&duration=10mins")
-        check(ask("GET", "/logging/toggle") == 1, "it is raised")
+        check(ask("GET", "/logging/toggle") == 1, "/logging/toggle raises the logging level")
         stats = ask("GET", "/stats.json")
-        check(stats["activated_slaves"] == 1 and stats["elected"] == 1 and "master/elected" in stats, "the numbers of old", stats)
+        check(stats["activated_slaves"] == 1 and stats["elected"] == 1 and "master/elected" in stats, "/stats.json has the old and the new metric names", stats)
 
 
 if __name__ == "__main__":
-    main(the_old_endpoints_do_the_same, an_operation_is_listed_until_its_framework_acknowledges_it,
-         an_answer_shows_the_cluster, weights_and_quotas_are_set_and_read, a_person_sees_and_changes_what_the_rules_allow,
-         a_master_tells_about_itself, a_framework_is_torn_down, an_agent_is_marked_gone, too_many_resources_are_a_bad_request)
+    main(the_old_http_endpoints_work_like_the_v1_calls, an_operation_is_listed_until_its_framework_acknowledges_it,
+         get_calls_show_tasks_frameworks_agents_and_roles, weights_and_quotas_are_set_and_read, acls_limit_what_a_principal_sees_and_changes,
+         a_master_reports_its_health_version_flags_and_metrics, a_framework_is_torn_down, an_agent_is_marked_gone, too_many_resources_are_a_bad_request)

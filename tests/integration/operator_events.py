@@ -39,17 +39,17 @@ class Events:
                 return event[kind.lower()]
 
 
-def a_subscriber_hears_of_each_change():
+def a_subscriber_gets_an_event_for_each_change():
     with Cluster(docker="", two_processes=True) as c:
         events = Events(c.port)
-        check(events.first["type"] == "SUBSCRIBED", "the first event", events.first)
+        check(events.first["type"] == "SUBSCRIBED", "the first event is SUBSCRIBED", events.first)
         state = events.first["subscribed"]["get_state"]
-        check(len(state["get_agents"]["agents"]) == 1 and state["get_tasks"]["tasks"] == [], "the snapshot", state)
+        check(len(state["get_agents"]["agents"]) == 1 and state["get_tasks"]["tasks"] == [], "the snapshot has one agent and no tasks", state)
         s = Scheduler(f"127.0.0.1:{c.port}", name="watched")
         s.subscribe()
         framework = events.next()
-        check(framework["type"] == "FRAMEWORK_ADDED", "the next event", framework)
-        check(framework["framework_added"]["framework"]["framework_info"]["name"] == "watched", "the framework", framework)
+        check(framework["type"] == "FRAMEWORK_ADDED", "a new framework causes FRAMEWORK_ADDED", framework)
+        check(framework["framework_added"]["framework"]["framework_info"]["name"] == "watched", "FRAMEWORK_ADDED has the framework's name", framework)
         s.launch("one")
         s.state("one", "TASK_RUNNING")
         check(events.next()["task_added"]["task"]["task_id"] == named("one"), "TASK_ADDED")
@@ -67,21 +67,21 @@ def a_subscriber_hears_of_each_change():
             pass
 
 
-def the_oldest_stream_makes_room():
+def the_oldest_stream_is_closed_at_the_subscriber_limit():
     with Cluster(docker="", flags=["--max_operator_event_stream_subscribers=1"]) as c:
         first = Events(c.port)
         second = Events(c.port)
-        check(first.next() is None, "the first subscriber has to leave")
+        check(first.next() is None, "the first subscriber's stream is closed")
         Scheduler(f"127.0.0.1:{c.port}").subscribe()
-        check(second.next()["type"] == "FRAMEWORK_ADDED", "the second one stays")
+        check(second.next()["type"] == "FRAMEWORK_ADDED", "the second subscriber still gets events")
         metrics = {m["name"]: m["value"] for m in good(c.port, "GET_METRICS", {})["metrics"]}
-        check(metrics["master/operator_event_stream_subscribers"] == 1, "one subscriber")
+        check(metrics["master/operator_event_stream_subscribers"] == 1, "the metric counts one subscriber")
         second.connection.close()
         second.answer.close()
-        wait(lambda: {m["name"]: m["value"] for m in good(c.port, "GET_METRICS", {})["metrics"]}["master/operator_event_stream_subscribers"] == 0, "nobody is left")
+        wait(lambda: {m["name"]: m["value"] for m in good(c.port, "GET_METRICS", {})["metrics"]}["master/operator_event_stream_subscribers"] == 0, "the metric counts no subscriber")
 
 
-def a_subscriber_hears_only_what_it_may_see():
+def a_subscriber_gets_only_the_events_that_acls_allow():
     acls = {"view_frameworks": [{"principals": {"values": ["ops"]}, "users": {"type": "ANY"}}, {"principals": {"type": "ANY"}, "users": {"type": "NONE"}}]}
     with files(users="ops o-secret\nben b-secret\n", acls=json.dumps(acls)) as f, signed_in("ops", "o-secret"):
         with Cluster(docker="", flags=["--authenticate_http_readwrite", f"--credentials={f['users']}", f"--http_credentials={f['users']}",
@@ -92,8 +92,8 @@ def a_subscriber_hears_only_what_it_may_see():
             c.wait_running("web", 1)
             good(c.port, "MARK_AGENT_GONE", {"agent_id": ben.first["subscribed"]["get_state"]["get_agents"]["agents"][0]["agent_info"]["id"]})
             event = ben.next()
-            check(event["type"] == "AGENT_REMOVED", "Ben hears nothing of the task", event)
+            check(event["type"] == "AGENT_REMOVED", "Ben gets no event about the task", event)
 
 
 if __name__ == "__main__":
-    main(a_subscriber_hears_of_each_change, the_oldest_stream_makes_room, a_subscriber_hears_only_what_it_may_see)
+    main(a_subscriber_gets_an_event_for_each_change, the_oldest_stream_is_closed_at_the_subscriber_limit, a_subscriber_gets_only_the_events_that_acls_allow)

@@ -21,7 +21,7 @@ def agents(c):
     return {one["pid"].split(":")[-1]: one for one in state["slaves"] if one["active"]}
 
 
-def an_agent_finds_the_master_that_answers_and_reads_json():
+def an_agent_skips_a_dead_master_and_reads_resources_from_json():
     with Cluster(docker="", two_processes=True) as c:
         nobody, port = free_ports(2)
         path = c.dir / "resources.json"
@@ -29,8 +29,8 @@ def an_agent_finds_the_master_that_answers_and_reads_json():
         second = agent(c, "second", port, f"--resources={path}", master=f"127.0.0.1:{nobody},127.0.0.1:{c.port}").start()
         c.processes.append(second)
         there = wait(lambda: agents(c).get(str(port)), "the agent is registered")
-        check(there["resources"]["cpus"] == 3 and there["resources"]["mem"] == 512, "it offers what the file says", there["resources"])
-        check(there["resources"]["ports"] == "[31000-31009]", "and its ports", there["resources"])
+        check(there["resources"]["cpus"] == 3 and there["resources"]["mem"] == 512, "the agent offers the CPUs and memory of the file", there["resources"])
+        check(there["resources"]["ports"] == "[31000-31009]", "the agent offers the ports of the file", there["resources"])
 
 
 def idle_processes_do_without_large_libraries():
@@ -45,7 +45,7 @@ def idle_processes_do_without_large_libraries():
         for process in c.processes:
             maps = pathlib.Path(f"/proc/{process.popen.pid}/maps").read_text()
             loaded = {name for name in ("libcurl", "libssl", "libcrypto") if name in maps}
-            check(not loaded, f"{process.args[0]} has not loaded them", loaded)
+            check(not loaded, f"{process.args[0]} has not loaded libcurl or OpenSSL", loaded)
 
 
 def tasks_with(marker):
@@ -60,7 +60,7 @@ def tasks_with(marker):
     return found
 
 
-def a_retired_agent_gives_its_tasks_to_others():
+def the_tasks_of_a_retired_agent_are_replaced_on_another_agent():
     """The task needs a second to stop. Its replacement must not start before it has ended."""
     with Cluster(docker="", two_processes=True) as c:
         first, marker = c.processes[1], f"marker-{c.port}"
@@ -69,7 +69,7 @@ def a_retired_agent_gives_its_tasks_to_others():
         old = c.wait_running("one", 1)[0]["id"]
         port = free_ports(1)[0]
         c.processes.append(agent(c, "second", port, "--resources=cpus:1;mem:512").start())
-        wait(lambda: len(agents(c)) == 2, "two agents are there")
+        wait(lambda: len(agents(c)) == 2, "two agents are registered")
         first.popen.send_signal(signal.SIGUSR1)
         most = 0
 
@@ -79,9 +79,9 @@ def a_retired_agent_gives_its_tasks_to_others():
             most = max(most, len(tasks_with(marker)))
             return running and running[0]["id"] != old
         wait(is_replaced, "the task runs on the other agent")
-        check(most == 1, "it never ran twice", most)
-        check(first.popen.wait(60) == 0, "the agent has ended well")
-        check(list(agents(c)) == [str(port)], "the master has forgotten it", agents(c))
+        check(most == 1, "the old and the new task never ran at the same time", most)
+        check(first.popen.wait(60) == 0, "the retired agent exits with status 0")
+        check(list(agents(c)) == [str(port)], "the master no longer lists the retired agent as active", agents(c))
 
 
 def tasks_may_run_as_the_agents_own_user():
@@ -90,10 +90,10 @@ def tasks_may_run_as_the_agents_own_user():
             c.dir.chmod(0o755)  # so that the task's user can reach the sandbox
             c.accepted("POST", "/v2/apps", {"id": "who", "cpus": 0.1, "mem": 32, "user": "nobody", "cmd": "id -un > who; exec sleep 1000"})
             task = c.wait_running("who", 1)[0]["id"]
-            wait(lambda: c.read_sandbox(task, "who").strip() == user, f"with {flags} it runs as {user}")
+            wait(lambda: c.read_sandbox(task, "who").strip() == user, f"with {flags} the task runs as {user}")
 
 
-def docker_tasks_get_the_agents_time_to_stop():
+def docker_stop_timeout_is_the_grace_period_of_docker_tasks():
     """The task ignores SIGTERM, and its app names no grace period. The default is 3 s."""
     if not cluster.DOCKER_SOCKET:
         return
@@ -102,14 +102,14 @@ def docker_tasks_get_the_agents_time_to_stop():
         c.accepted("POST", "/v2/apps", {"id": "slow", "cpus": 0.1, "mem": 32, "container": {"type": "DOCKER", "docker": {"image": "busybox"}},
                                         "cmd": f"trap '' TERM; : {marker}; while :; do sleep 0.1; done"})
         c.wait_running("slow", 1, 60)
-        wait(lambda: cluster.processes_with(marker), "its process is there")
+        wait(lambda: cluster.processes_with(marker), "the task's process runs")
         begin = time.monotonic()
         c.accepted("DELETE", "/v2/apps/slow")
-        wait(lambda: not cluster.processes_with(marker), "it is killed")
+        wait(lambda: not cluster.processes_with(marker), "the task is killed")
         took = time.monotonic() - begin
-        check(took > 5, "it had 6 s to stop", took)
+        check(took > 5, "the task had 6 s to stop", took)
 
 
 if __name__ == "__main__":
-    cluster.main(an_agent_finds_the_master_that_answers_and_reads_json, idle_processes_do_without_large_libraries, a_retired_agent_gives_its_tasks_to_others,
-                 tasks_may_run_as_the_agents_own_user, docker_tasks_get_the_agents_time_to_stop)
+    cluster.main(an_agent_skips_a_dead_master_and_reads_resources_from_json, idle_processes_do_without_large_libraries, the_tasks_of_a_retired_agent_are_replaced_on_another_agent,
+                 tasks_may_run_as_the_agents_own_user, docker_stop_timeout_is_the_grace_period_of_docker_tasks)

@@ -44,7 +44,7 @@ def fail(c):
     (c.dir / "pipe").write_text("now\n")
 
 
-def a_pod_lives_through_failures_and_upgrades():
+def a_pod_survives_failures_upgrades_and_restarts():
     with Cluster(two_processes=True, docker="") as c:
         master, agent = c.processes
         os.mkfifo(c.dir / "pipe")
@@ -79,15 +79,15 @@ def a_pod_lives_through_failures_and_upgrades():
         wait(lambda: c.ask("GET", "/v2/pods/pair")[0] == 404 and not processes_with("GREETING="), "the pod is gone", 60)
 
 
-def a_container_has_an_image():
+def a_container_of_a_pod_can_have_an_image():
     with tempfile.TemporaryDirectory() as images, Cluster(two_processes=True, docker="", agent_flags=[f"--docker_registry={images}"]) as c:
         save_image(pathlib.Path(images), "box")
         body = pod(c)
         body["containers"][0].update(image={"kind": "DOCKER", "id": "box"}, volumeMounts=[{"name": "data", "mountPath": "/data"}],
                                      exec={"command": {"shell": "cat /srv/index.html > /data/greeting; exec sleep 1000"}})
         c.accepted("POST", "/v2/pods", body)
-        check(seen(c, wait_other(c, None)) == "from the image", "the other container sees its file")
+        check(seen(c, wait_other(c, None)) == "from the image", "the reader sees the file that the writer copied from its image")
 
 
 if __name__ == "__main__":
-    main(a_pod_lives_through_failures_and_upgrades, *([a_container_has_an_image] if has_tools() else []))
+    main(a_pod_survives_failures_upgrades_and_restarts, *([a_container_of_a_pod_can_have_an_image] if has_tools() else []))

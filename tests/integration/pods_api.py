@@ -31,14 +31,14 @@ def wait_stable(c, instances):
     return wait(stable, f"the pod is stable with {instances} instances", 60)
 
 
-def containers_share_a_volume_and_serve_users():
+def a_pod_is_created_used_scaled_and_deleted():
     with Cluster(docker=False) as c, events(c, "pod_created_event", "pod_deleted_event") as seen:
-        check(c.ask("HEAD", "/v2/pods")[0] == 200, "clients see that there are pods")
+        check(c.ask("HEAD", "/v2/pods")[0] == 200, "HEAD /v2/pods answers 200")
         status, headers, pod = c.ask("POST", "/v2/pods", POD)
         check(status == 201 and pod["id"] == "/shop/web" and headers["Marathon-Deployment-Id"], "the pod is created", status, pod)
         instance = wait_stable(c, 1)["instances"][0]
         web, log = instance["containers"]
-        check([web["name"], web["status"], log["name"], log["status"]] == ["web", "TASK_RUNNING", "log", "TASK_RUNNING"], "both run", instance)
+        check([web["name"], web["status"], log["name"], log["status"]] == ["web", "TASK_RUNNING", "log", "TASK_RUNNING"], "both containers run", instance)
         answer = request(web["endpoints"][0]["allocatedHostPort"], "GET", "/greeting")
         check(answer[2] == "hello\n", "the endpoint serves what is in the volume", answer)
         user = User(c)
@@ -56,15 +56,15 @@ def containers_share_a_volume_and_serve_users():
         wait(lambda: [e["eventType"] for e in seen] == ["pod_created_event", "pod_deleted_event"], "both events have come")
 
 
-def a_failed_container_says_why():
+def a_failed_container_of_a_pod_is_reported_with_its_exit_status():
     with Cluster(docker=False) as c:
         broken = {"name": "bad", "resources": RESOURCES, "exec": {"command": {"shell": "echo no database >&2; exit 3"}}}
         good = {"name": "good", "resources": RESOURCES, "exec": {"command": {"shell": "sleep 1000"}}}
         c.accepted("POST", "/v2/pods", {"id": "/pair", "containers": [broken, good]})
         failure = wait(lambda: c.get("/muster/apps/pair")["failures"], "the pod fails")[0]
         check(failure["task"].endswith(".bad") and "status 3" in failure["message"], "the failure names the container", failure)
-        check("no database" in User(c).error("task", "logs", failure["task"]), "its output can be read")
-        wait(lambda: status_of(c, "/pair")["status"] == "DEGRADED", "the pod is degraded, but for the moments when all of it runs")
+        check("no database" in User(c).error("task", "logs", failure["task"]), "the output of the failed container can be read")
+        wait(lambda: status_of(c, "/pair")["status"] == "DEGRADED", "the pod's status is DEGRADED")
 
 
 def groups_contain_pods_and_apps():
@@ -74,7 +74,7 @@ def groups_contain_pods_and_apps():
         c.accepted("PUT", "/v2/groups/shop", {"apps": [app], "pods": [pod]})
         c.wait_quiet()
         group = c.get("/v2/groups/shop")
-        check([a["id"] for a in group["apps"]] == ["/shop/db"] and [p["id"] for p in group["pods"]] == ["/shop/web"], "the group has both", group)
+        check([a["id"] for a in group["apps"]] == ["/shop/db"] and [p["id"] for p in group["pods"]] == ["/shop/web"], "the group has the app and the pod", group)
         status, _, error = c.ask("POST", "/v2/apps", {**app, "id": "/shop/web"})
         check(status == 409 and "A pod" in error["message"], "an app cannot take the id of a pod", status, error)
         status, _, error = c.ask("POST", "/v2/pods", {**pod, "id": "/shop/db"})
@@ -91,8 +91,8 @@ def groups_contain_pods_and_apps():
         check(c.get("/v2/pods") == [], "a deleted group takes its pods with it")
         check("create   /shop/web (0 instances)" in user.out("import", "--yes", backup), "an import shows what it creates")
         check([{**p, "version": ""} for p in c.get("/v2/pods")] == [{**p, "version": ""} for p in before], "the pods are back")
-        check("nothing to import" in user.out("import", "--yes", backup), "once")
+        check("nothing to import" in user.out("import", "--yes", backup), "a repeated import has nothing to copy")
 
 
 if __name__ == "__main__":
-    cluster.main(containers_share_a_volume_and_serve_users, a_failed_container_says_why, groups_contain_pods_and_apps)
+    cluster.main(a_pod_is_created_used_scaled_and_deleted, a_failed_container_of_a_pod_is_reported_with_its_exit_status, groups_contain_pods_and_apps)

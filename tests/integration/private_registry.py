@@ -50,7 +50,7 @@ def check_no_secret(c):
         places[path] = json.dumps(c.get(path))
     for secret in (PASSWORD, login(PASSWORD)["auth"], "wrong password", login("wrong password")["auth"]):
         found = [place for place, text in places.items() if secret in text]
-        check(not found, f"{secret!r} is a secret", found)
+        check(not found, f"no log or API answer contains {secret!r}", found)
 
 
 def an_app_brings_the_credentials_of_its_image():
@@ -64,13 +64,13 @@ def an_app_brings_the_credentials_of_its_image():
         private = r.image("private")
         post(c, "none", private)
         text = failure_of(c, "none")
-        check(private in text and "no basic auth credentials" in text, "the engine's words", text)
+        check(private in text and "no basic auth credentials" in text, "the failure quotes the engine's error", text)
         post(c, "bad", private, bad)
         text = failure_of(c, "bad")
-        check("unauthorized" in text and "(credentials of .docker/config.json)" in text, "which credentials were refused", text)
+        check("unauthorized" in text and "(credentials of .docker/config.json)" in text, "the failure names the source of the refused credentials", text)
         post(c, "helper", private, helper)
         text = failure_of(c, "helper")
-        check("docker-credential-desktop" in text, "the program that would be needed", text)
+        check("docker-credential-desktop" in text, "the failure names the credential helper that would be needed", text)
 
         post(c, "good", private, good)
         c.wait_running("good", 1, 60)
@@ -80,11 +80,11 @@ def an_app_brings_the_credentials_of_its_image():
         post(c, "there", private)  # as with Mesos: every app may use an image that the engine already has
         c.wait_running("there", 1)
         post(c, "forced", private, forcePullImage=True)  # but a forced pull needs credentials
-        check("no basic auth credentials" in failure_of(c, "forced"), "the registry decides", failure_of(c, "forced"))
+        check("no basic auth credentials" in failure_of(c, "forced"), "a forced pull without credentials is refused", failure_of(c, "forced"))
         check_no_secret(c)
 
 
-def the_agents_credentials_are_for_apps_without():
+def apps_without_credentials_use_the_agents_docker_config():
     with EngineRegistry() as r:
         config = r.dir / "config.json"
         config.write_text(json.dumps({"auths": {r.host: login("wrong password")}}))
@@ -92,7 +92,7 @@ def the_agents_credentials_are_for_apps_without():
             image = r.image("agent")
             post(c, "early", image)
             text = failure_of(c, "early")
-            check("(credentials of --docker_config)" in text, "which credentials were refused", text)
+            check("(credentials of --docker_config)" in text, "the failure names the source of the refused credentials", text)
             config.write_text(json.dumps({"auths": {r.host: login(PASSWORD)}}))
             post(c, "late", image)  # the file is read for each pull
             c.wait_running("late", 1, 60)
@@ -103,7 +103,7 @@ def the_agents_credentials_are_for_apps_without():
                 post(c, "app", image)
                 c.wait_running("app", 1, 60)
                 flags = request(c.agent_port, "GET", "/flags")[2]["flags"]
-                check(flags["docker_config"] == "***", "that the flag is given can be seen", flags)
+                check(flags["docker_config"] == "***", "/flags shows --docker_config with a hidden value", flags)
                 check_no_secret(c)
 
 
@@ -111,4 +111,4 @@ if __name__ == "__main__":
     if not cluster.DOCKER_SOCKET or not shutil.which("docker-registry"):
         print("docker-registry or an engine is missing")
         sys.exit(1 if "docker" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    cluster.main(an_app_brings_the_credentials_of_its_image, the_agents_credentials_are_for_apps_without)
+    cluster.main(an_app_brings_the_credentials_of_its_image, apps_without_credentials_use_the_agents_docker_config)

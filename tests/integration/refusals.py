@@ -17,13 +17,13 @@ def refused(c, body, status, *texts, method="POST", path="/v2/apps", headers=Non
     got, answer_headers, answer = c.ask(method, path, body, headers=headers)
     shown = json.dumps(answer)
     check(got == status, f"{method} {path} {str(body)[:120]} is refused with {status}", got, shown[:400])
-    check(isinstance(answer, dict) and isinstance(answer.get("message"), str) and answer["message"], "Marathon's error shape", shown)
-    check("application/json" in answer_headers.get("Content-Type", ""), "as JSON", answer_headers)
+    check(isinstance(answer, dict) and isinstance(answer.get("message"), str) and answer["message"], "the error is an object with a message, as in Marathon", shown)
+    check("application/json" in answer_headers.get("Content-Type", ""), "the error has the content type application/json", answer_headers)
     for text in texts:
         check(text in shown, f"the answer names {text!r}", shown)
 
 
-def bad_apps_are_refused_by_name_and_change_nothing():
+def bad_apps_are_refused_with_the_field_and_change_nothing():
     with Cluster(docker="") as c:
         c.accepted("POST", "/v2/apps", GOOD)
         c.wait_running("good", 1)
@@ -61,7 +61,7 @@ def bad_apps_are_refused_by_name_and_change_nothing():
         c.accepted("DELETE", "/v2/apps/unknown-fields")
         c.wait_gone("unknown-fields")
         check([a["id"] for a in c.get("/v2/apps")["apps"]] == [a["id"] for a in before], "nothing has changed", c.get("/v2/apps"))
-        check(len(c.running("good")) == 1, "and the good one runs on")
+        check(len(c.running("good")) == 1, "the valid app keeps running")
 
 
 def a_body_of_100_mb_is_refused_unread():
@@ -69,34 +69,34 @@ def a_body_of_100_mb_is_refused_unread():
         with socket.create_connection(("127.0.0.1", c.api), timeout=60) as s:
             s.sendall(b"POST /v2/apps HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 104857600\r\n\r\n")
             answer = s.recv(4096)
-            check(answer.startswith(b"HTTP/1.1 413"), "413 before the body was sent", answer)
+            check(answer.startswith(b"HTTP/1.1 413"), "the answer 413 comes before the body is sent", answer)
         c.accepted("POST", "/v2/apps", {**GOOD, "instances": 0})
 
 
-def failures_of_tasks_say_why():
+def failed_and_waiting_tasks_are_reported_with_the_reason():
     with Cluster() as c:
         slow = {"cpus": 0.1, "mem": 32, "backoffSeconds": 600}
         c.accepted("POST", "/v2/apps", {**slow, "id": "no-command", "cmd": "/no/such/program"})
-        failure = wait(lambda: c.app("no-command").get("lastTaskFailure"), "the shell's end is reported")
-        check("127" in failure["message"], "with its status", failure)
+        failure = wait(lambda: c.app("no-command").get("lastTaskFailure"), "a command that is not found is reported")
+        check("127" in failure["message"], "the failure has the shell's exit status 127", failure)
         c.accepted("POST", "/v2/apps", {**slow, "id": "no-program", "args": ["/no/such/program"]})
         failure = wait(lambda: c.app("no-program").get("lastTaskFailure"), "a failed exec is reported")
-        check("/no/such/program" in failure["message"] and "No such file" in failure["message"].replace("no such file", "No such file"), "by name", failure)
+        check("/no/such/program" in failure["message"] and "No such file" in failure["message"].replace("no such file", "No such file"), "the failure names the missing program", failure)
         c.accepted("POST", "/v2/apps", {**slow, "id": "bad-user", "cmd": "true", "user": "nobody-of-that-name"})
         failure = wait(lambda: c.app("bad-user").get("lastTaskFailure"), "an unknown user is reported")
-        check("nobody-of-that-name" in failure["message"], "by name", failure)
+        check("nobody-of-that-name" in failure["message"], "the failure names the unknown user", failure)
         c.accepted("POST", "/v2/apps", {**slow, "id": "bad-uri", "cmd": "true", "uris": ["file:///no/such/file"]})
         failure = wait(lambda: c.app("bad-uri").get("lastTaskFailure"), "a failed fetch is reported")
-        check("file:///no/such/file" in failure["message"], "by name", failure)
+        check("file:///no/such/file" in failure["message"], "the failure names the URI", failure)
         if cluster.DOCKER_SOCKET:
             c.accepted("POST", "/v2/apps", {**slow, "id": "no-image", "cmd": "true", "container": {"type": "DOCKER", "docker": {"image": "no/such-image:1"}}})
             failure = wait(lambda: c.app("no-image").get("lastTaskFailure"), "a missing image is reported", 60)
-            check("no/such-image:1" in failure["message"], "by name", failure)
+            check("no/such-image:1" in failure["message"], "the failure names the missing image", failure)
         c.accepted("POST", "/v2/apps", {**GOOD, "id": "too-big", "cpus": 1000})
-        queue = wait(lambda: [q for q in c.get("/v2/queue")["queue"] if q["app"]["id"] == "/too-big"], "what waits is listed")
+        queue = wait(lambda: [q for q in c.get("/v2/queue")["queue"] if q["app"]["id"] == "/too-big"], "the queue lists the waiting app")
         reasons = wait(lambda: [r for q in c.get("/v2/queue")["queue"] if q["app"]["id"] == "/too-big"
-                                for r in q["processedOffersSummary"]["rejectSummaryLastOffers"] if r["declined"]], "with the reason", 30)
-        check(reasons[0]["reason"] == "InsufficientCpus", "the right one", reasons, queue)
+                                for r in q["processedOffersSummary"]["rejectSummaryLastOffers"] if r["declined"]], "the queue has a reason for the declined offers", 30)
+        check(reasons[0]["reason"] == "InsufficientCpus", "the reason is InsufficientCpus", reasons, queue)
 
 
 def a_second_process_on_the_same_work_dir_is_refused():
@@ -105,18 +105,18 @@ def a_second_process_on_the_same_work_dir_is_refused():
         second = subprocess.run([cluster.MUSTER, "local", "--ip=127.0.0.1", f"--port={port}", f"--marathon_port={api}", f"--agent_port={agent}",
                                  f"--work_dir={c.dir}/work", "--containerizers=mesos"], capture_output=True, text=True, timeout=60)
         check(second.returncode != 0, "the second process ends", second.returncode)
-        check("work" in second.stderr and ("another" in second.stderr or "in use" in second.stderr), "and says why", second.stderr[-800:])
+        check("work" in second.stderr and ("another" in second.stderr or "in use" in second.stderr), "the second process reports that the work_dir is in use", second.stderr[-800:])
         c.accepted("POST", "/v2/apps", GOOD)
         c.wait_running("good", 1)
 
 
 def run_and_fail(*flags):
     done = subprocess.run([cluster.MUSTER, "local", "--containerizers=mesos", *flags], capture_output=True, text=True, timeout=60)
-    check(done.returncode == 1, "exit status 1", done.returncode, done.stderr[-600:])
+    check(done.returncode == 1, "muster local exits with status 1", done.returncode, done.stderr[-600:])
     return done.stderr
 
 
-def what_cannot_start_says_why():
+def a_failed_start_of_muster_names_the_cause():
     port, api, agent = cluster.free_ports(3)
     ports = [f"--port={port}", f"--marathon_port={api}", f"--agent_port={agent}"]
     with socket.socket() as taken:
@@ -124,23 +124,23 @@ def what_cannot_start_says_why():
         taken.listen()
         with tempfile.TemporaryDirectory() as work:
             text = run_and_fail(*ports, f"--work_dir={work}")
-            check(f"127.0.0.1:{port}" in text and "in use" in text, "a port that is taken", text[-400:])
+            check(f"127.0.0.1:{port}" in text and "in use" in text, "the error names the port that is in use", text[-400:])
     text = run_and_fail(*ports, "--work_dir=/proc/none")
-    check("/proc/none" in text, "a work_dir that cannot be made", text[-400:])
+    check("/proc/none" in text, "the error names the work_dir that cannot be created", text[-400:])
     with tempfile.NamedTemporaryFile() as file:
         text = run_and_fail(*ports, f"--work_dir={file.name}/x")
-        check(file.name in text, "a work_dir below a file", text[-400:])
+        check(file.name in text, "the error names the work_dir that is below a file", text[-400:])
     text = run_and_fail("--no_such_flag=1")
-    check("no_such_flag" in text, "an unknown flag", text)
+    check("no_such_flag" in text, "the error names the unknown flag", text)
     text = run_and_fail("--resource=cpus:1")
     check("resources" in text, "the nearest flag is named", text)
     text = run_and_fail(*ports, "--resources=cpus:-1")
-    check("cpus" in text, "bad resources", text[-400:])
+    check("cpus" in text, "the error names the invalid resource", text[-400:])
     text = run_and_fail(*ports, "--registry=nosuch")
-    check("nosuch" in text, "a plugin that is not there", text[-400:])
+    check("nosuch" in text, "the error names the missing plugin", text[-400:])
 
 
-def a_full_disk_stops_new_work_and_leaves_what_runs():
+def a_full_disk_stops_changes_and_keeps_running_tasks():
     if os.geteuid() != 0:
         raise cluster.Failed("needs root, to mount a small file system")
     directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-full-"))
@@ -161,17 +161,17 @@ def a_full_disk_stops_new_work_and_leaves_what_runs():
                 status, _, answer = c.ask("POST", "/v2/apps", {**GOOD, "id": f"more-{i}", "instances": 0, "labels": {"x": "y" * 4000}})
                 statuses.add(status)
                 if status not in (200, 201):
-                    check(status >= 500 and isinstance(answer, dict) and answer.get("message"), "a full disk is told", status, answer)
+                    check(status >= 500 and isinstance(answer, dict) and answer.get("message"), "a change on a full disk gets a 5xx with a message", status, answer)
                     break
-            check(statuses - {200, 201}, "the disk is full at last", statuses)
+            check(statuses - {200, 201}, "a change fails when the disk is full", statuses)
             check(cluster.processes_with("MESOS_TASK_ID=" + task["id"]), "the running task is left alone")
             (directory / "filler").unlink()
-            wait(lambda: c.ask("POST", "/v2/apps", {**GOOD, "id": "room-again", "instances": 0})[0] in (201, 409), "it goes on when there is room")
+            wait(lambda: c.ask("POST", "/v2/apps", {**GOOD, "id": "room-again", "instances": 0})[0] in (201, 409), "changes are accepted again when space is free")
             c.processes[0].kill()
             c.processes[0].start()
             c.wait_ready()
-            check(c.app("room-again") is not None, "what was acknowledged then is kept")
-            check([t["id"] for t in c.wait_running("good", 1)] == [task["id"]], "and is taken over when there is room again")
+            check(c.app("room-again") is not None, "the app that was created after the full disk survives a restart")
+            check([t["id"] for t in c.wait_running("good", 1)] == [task["id"]], "the running task is taken over after the restart")
             c.accepted("POST", "/v2/apps", {**GOOD, "id": "after"})
             c.wait_running("after", 1)
             c.accepted("DELETE", "/v2/apps/room-again")
@@ -198,7 +198,7 @@ def says_full(text):
     return "journal cannot be written (No space left" in text or "the disk of --work_dir is full" in text
 
 
-def an_agent_with_a_full_disk_fails_new_tasks_by_name():
+def an_agent_with_a_full_disk_fails_new_tasks_with_the_reason():
     if os.geteuid() != 0:
         raise cluster.Failed("needs root, to mount a small file system")
     c = Cluster(docker="", two_processes=True)
@@ -213,20 +213,20 @@ def an_agent_with_a_full_disk_fails_new_tasks_by_name():
             for app in ("first", "second"):  # the first launch discovers the full disk, and the agent refuses the second
                 c.accepted("POST", "/v2/apps", {**GOOD, "id": app, "backoffSeconds": 1})
                 failure = wait(lambda: c.app(app).get("lastTaskFailure"), "a task that cannot be journalled ends")
-                check(says_full(failure["message"]), "and says why", failure)
-                check(app != "first" or "journal cannot be written" in failure["message"], "the first one finds out", failure)
+                check(says_full(failure["message"]), "the task's failure names the full disk", failure)
+                check(app != "first" or "journal cannot be written" in failure["message"], "the first failure says that the journal cannot be written", failure)
             check(cluster.processes_with("MESOS_TASK_ID=" + task["id"]), "the running task is left alone")
             status, _, text = request(c.agent_port, "GET", "/health")
-            check(status == 503 and says_full(str(text)), "the agent says that it is unwell", status, text)
+            check(status == 503 and says_full(str(text)), "the agent's /health answers 503 and names the full disk", status, text)
             (directory / "filler").unlink()
             for app in ("first", "second"):  # the agent recovers without a restart
                 c.wait_running(app, 1)
-            check(request(c.agent_port, "GET", "/health")[0] == 200, "it is well again")
+            check(request(c.agent_port, "GET", "/health")[0] == 200, "the agent's /health answers 200 when space is free")
             c.processes[1].kill()
             c.processes[1].start()
             for app in ("first", "second"):
                 c.wait_running(app, 1)
-            check([t["id"] for t in c.wait_running("good", 1)] == [task["id"]], "and is taken over when there is room again")
+            check([t["id"] for t in c.wait_running("good", 1)] == [task["id"]], "the running task is taken over after the restart")
             for app in ("good", "first", "second"):
                 c.accepted("DELETE", f"/v2/apps/{app}")
                 c.wait_gone(app)
@@ -236,6 +236,6 @@ def an_agent_with_a_full_disk_fails_new_tasks_by_name():
 
 
 if __name__ == "__main__":
-    cluster.main(bad_apps_are_refused_by_name_and_change_nothing, a_body_of_100_mb_is_refused_unread, failures_of_tasks_say_why,
-                 a_second_process_on_the_same_work_dir_is_refused, what_cannot_start_says_why, a_full_disk_stops_new_work_and_leaves_what_runs,
-                 an_agent_with_a_full_disk_fails_new_tasks_by_name)
+    cluster.main(bad_apps_are_refused_with_the_field_and_change_nothing, a_body_of_100_mb_is_refused_unread, failed_and_waiting_tasks_are_reported_with_the_reason,
+                 a_second_process_on_the_same_work_dir_is_refused, a_failed_start_of_muster_names_the_cause, a_full_disk_stops_changes_and_keeps_running_tasks,
+                 an_agent_with_a_full_disk_fails_new_tasks_with_the_reason)

@@ -18,7 +18,7 @@ def frameworks(c):
     return {f["id"]: f for f in state["frameworks"]} if status == 200 else {}
 
 
-def the_same_task_survives_everybody():
+def a_task_survives_kills_of_scheduler_master_and_agent():
     story = STORY if cluster.DOCKER_SOCKET else {k: v for k, v in STORY.items() if k != "container"}
     with Cluster(two_processes=True) as c, Scheduler(f"127.0.0.1:{c.port}", "--framework_name=teams") as s:
         s.create(story)
@@ -30,7 +30,7 @@ def the_same_task_survives_everybody():
             process.kill()
             process.start()
             wait(lambda: s.running("ubuntu"), "the scheduler knows the task", 60)
-            wait(lambda: frameworks(c).get(framework, {}).get("active") and len(frameworks(c)[framework]["tasks"]) == 1, "all are connected again", 60)
+            wait(lambda: frameworks(c).get(framework, {}).get("active") and len(frameworks(c)[framework]["tasks"]) == 1, "the master shows the framework as active with its task", 60)
             check(s.running("ubuntu") == before, "the same task runs", before, s.running("ubuntu"))
         check(s.change("PUT", "/v2/apps/ubuntu", {"instances": 3})[0] == 200, "the app is scaled")
         s.wait_running(3, "ubuntu")
@@ -40,16 +40,16 @@ def the_same_task_survives_everybody():
         wait(lambda: not frameworks(c)[framework]["tasks"], "no task is left")
 
 
-def the_agent_makes_the_health_checks():
+def the_agent_runs_the_health_checks():
     with Cluster(two_processes=True, docker="") as c, Scheduler(f"127.0.0.1:{c.port}") as s:
         s.create(SERVED)
         wait(lambda: s.ask("GET", "/v2/apps/web")[2]["app"]["tasksHealthy"] == 1, "the task is healthy", 60)
         _, _, state = request(c.agent_port, "GET", "/state")
         (task,) = [t for f in state["frameworks"] for e in f["executors"] for t in e["tasks"]]
-        check(task["statuses"][-1].get("healthy") is True, "the agent knows it", task)
+        check(task["statuses"][-1].get("healthy") is True, "the agent's /state shows the task as healthy", task)
         (result,) = s.running("web")[0]["healthCheckResults"]
         check(result["alive"] and result["firstSuccess"], "the scheduler has the times of the check", result)
 
 
 if __name__ == "__main__":
-    main(the_same_task_survives_everybody, the_agent_makes_the_health_checks)
+    main(a_task_survives_kills_of_scheduler_master_and_agent, the_agent_runs_the_health_checks)

@@ -28,7 +28,7 @@ def apps(c):
     return sorted(a["id"] for a in c.get("/v2/apps")["apps"])
 
 
-def a_master_keeps_its_apps():
+def a_master_keeps_its_apps_when_its_work_dir_is_deleted():
     with Cluster(docker="", two_processes=True) as c:
         master = c.processes[0]
         create(c, "before")
@@ -42,7 +42,7 @@ def a_master_keeps_its_apps():
         wait(lambda: all((c.dir / "master/replicated_log" / f"{name}.log").exists() for name in ("apps", "master")), "the logs are back")
 
 
-def an_agent_runs_tasks_and_knows_them_after_a_restart():
+def an_agent_whose_work_dir_was_deleted_runs_and_recovers_new_tasks():
     with Cluster(docker="", two_processes=True) as c:
         remove_tree(c.dir / "agent")
         create(c, "after")
@@ -50,7 +50,7 @@ def an_agent_runs_tasks_and_knows_them_after_a_restart():
         c.processes[1].kill()
         c.processes[1].start()
         c.wait_ready()
-        check([t["id"] for t in c.wait_running("after", 1)] == [task], "the same task runs on")
+        check([t["id"] for t in c.wait_running("after", 1)] == [task], "the same task runs after the agent's restart")
 
 
 def changes_are_refused_while_another_file_is_in_the_place_of_the_log():
@@ -63,10 +63,10 @@ def changes_are_refused_while_another_file_is_in_the_place_of_the_log():
         refusal = create(c, "refused", want=(503,))
         check("another file" in refusal["message"], "the answer names the cause", refusal)
         status, _, why = request(c.port, "GET", "/health")
-        check(status == 503 and "another file" in why, "/health says so, too", status, why)
-        check(apps(c) == ["/before"], "reading goes on", apps(c))
+        check(status == 503 and "another file" in why, "/health answers 503 and names the cause", status, why)
+        check(apps(c) == ["/before"], "apps can still be read", apps(c))
         check(log.read_text() == "another", "the other file is left alone")
 
 
-cluster.main(a_master_keeps_its_apps, an_agent_runs_tasks_and_knows_them_after_a_restart,
+cluster.main(a_master_keeps_its_apps_when_its_work_dir_is_deleted, an_agent_whose_work_dir_was_deleted_runs_and_recovers_new_tasks,
              changes_are_refused_while_another_file_is_in_the_place_of_the_log)

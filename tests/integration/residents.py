@@ -34,7 +34,7 @@ class Volumes:
         """Check that every number that was ever seen is still there."""
         found = self.all()
         for name in self.seen.keys() - self.wiped:
-            check(name in found, "a volume is lost", name, self.seen[name])
+            check(name in found, "no volume is lost", name, self.seen[name])
         for name, path in found.items():
             if name in self.wiped:
                 continue
@@ -94,7 +94,7 @@ class Story:
         self.hurt()
         text, _ = drain.communicate(timeout=60)
         check(drain.returncode == 0, "the host is drained", text)
-        check(agent not in [t["slaveId"] for t in self.c.tasks("db")], "no task is there")
+        check(agent not in [t["slaveId"] for t in self.c.tasks("db")], "no task is left on the drained host")
         self.volumes.look()
         self.muster("node", "undrain", agent)
 
@@ -131,16 +131,16 @@ class Story:
             check(len(set(used)) == self.instances, "each instance has its own volume", used)
             check(not self.volumes.wiped & set(used), "no instance has a wiped volume", used)
             before = dict(self.volumes.seen)
-            wait(lambda: self.volumes.look() or all(self.volumes.seen.get(v, 0) > before.get(v, 0) for v in used), "each instance goes on with its file")
+            wait(lambda: self.volumes.look() or all(self.volumes.seen.get(v, 0) > before.get(v, 0) for v in used), "each instance keeps appending to its file")
         shown = self.muster("app", "show", "db")
-        check(all(f"used by {t['id']}" in shown for t in self.c.tasks("db")), "a user sees who uses the volumes", shown)
+        check(all(f"used by {t['id']}" in shown for t in self.c.tasks("db")), "app show names the task that uses each volume", shown)
         self.ends()
 
     def ends(self):
         self.command("DELETE", "/v2/apps/db?force=true")
         leader = self.c.wait_leader()
         wait(lambda: self.volumes.all() == {}, "no volume is left")
-        wait(lambda: not cluster.paths(self.c.dir, "agent*/volumes/destroyed/*"), "their data is removed")
+        wait(lambda: not cluster.paths(self.c.dir, "agent*/volumes/destroyed/*"), "the data of the destroyed volumes is removed")
         wait(lambda: all(s["reserved_resources"] == {} for s in self.c.state(leader)["slaves"]), "nothing is reserved")
 
 

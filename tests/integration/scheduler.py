@@ -107,24 +107,24 @@ def the_task_is_what_marathon_would_send():
         (task,) = wait(master.running, "Mesos has the task")
         docker = task["container"]["docker"]
         port = docker["port_mappings"][0]["host_port"]
-        check(task["command"]["shell"] is False and task["command"]["arguments"] == ["-v", "x"] and "value" not in task["command"], "the command", task["command"])
+        check(task["command"]["shell"] is False and task["command"]["arguments"] == ["-v", "x"] and "value" not in task["command"], "the task has arguments and no shell", task["command"])
         env = {v["name"]: v["value"] for v in task["command"]["environment"]["variables"]}
-        check((env["A"], env["MARATHON_APP_ID"], env["PORT0"]) == ("b", "/web", str(port)), "the environment", env)
-        check(task["command"]["uris"][0]["value"] == "http://127.0.0.1:1/x.tgz", "the files", task["command"])
-        check((docker["image"], docker["network"], docker["port_mappings"][0]["container_port"]) == ("busybox", "BRIDGE", 80), "the container", docker)
-        check(task["container"]["volumes"] == [{"container_path": "/d", "host_path": "/tmp", "mode": "RO"}], "the volumes", task["container"])
-        check(task["labels"]["labels"] == [{"key": "team", "value": "blue"}], "the labels", task["labels"])
-        check(task["kill_policy"]["grace_period"]["nanoseconds"] == 7 * 10**9, "the time to stop", task["kill_policy"])
-        check(task["discovery"]["ports"]["ports"][0]["number"] == port, "the discovery", task["discovery"])
+        check((env["A"], env["MARATHON_APP_ID"], env["PORT0"]) == ("b", "/web", str(port)), "the task has the app's environment, MARATHON_APP_ID and PORT0", env)
+        check(task["command"]["uris"][0]["value"] == "http://127.0.0.1:1/x.tgz", "the task has the app's URI", task["command"])
+        check((docker["image"], docker["network"], docker["port_mappings"][0]["container_port"]) == ("busybox", "BRIDGE", 80), "the task has the app's image, network and port", docker)
+        check(task["container"]["volumes"] == [{"container_path": "/d", "host_path": "/tmp", "mode": "RO"}], "the task has the app's volume", task["container"])
+        check(task["labels"]["labels"] == [{"key": "team", "value": "blue"}], "the task has the app's labels", task["labels"])
+        check(task["kill_policy"]["grace_period"]["nanoseconds"] == 7 * 10**9, "the task's kill policy has the app's grace period", task["kill_policy"])
+        check(task["discovery"]["ports"]["ports"][0]["number"] == port, "the task's discovery info has the host port", task["discovery"])
         health = task["health_check"]
-        check((health["type"], health["command"]["value"], health["grace_period_seconds"]) == ("COMMAND", "true", 9.0), "the health check", health)
+        check((health["type"], health["command"]["value"], health["grace_period_seconds"]) == ("COMMAND", "true", 9.0), "the task has the app's health check", health)
         app = s.ask("GET", "/v2/apps/web")[2]["app"]
         check(app["tasksHealthy"] == 0, "the health is not known yet", app)
         master.end_task(task["task_id"]["value"], "TASK_RUNNING", healthy=True, reason="REASON_TASK_HEALTH_CHECK_STATUS_UPDATED")
-        wait(lambda: s.ask("GET", "/v2/apps/web")[2]["app"]["tasksHealthy"] == 1, "Mesos says that the task is healthy")
+        wait(lambda: s.ask("GET", "/v2/apps/web")[2]["app"]["tasksHealthy"] == 1, "the app counts the task as healthy after Mesos' update")
 
 
-def a_bad_day_of_the_master_stops_no_task():
+def faults_of_the_master_stop_no_task():
     stack, master, s = start(heartbeat_s=0.3)
     with stack:
         s.create(APP)
@@ -136,10 +136,10 @@ def a_bad_day_of_the_master_stops_no_task():
                 wait(lambda count=count: len(master.calls_of("SUBSCRIBE")) > count and master.stream, "the scheduler subscribes again")
         count = len(master.calls_of("SUBSCRIBE"))
         master.is_mute = True
-        wait(lambda: len(master.calls_of("SUBSCRIBE")) > count, "a master that is silent is left")
+        wait(lambda: len(master.calls_of("SUBSCRIBE")) > count, "the scheduler subscribes again when heartbeats stop")
         master.is_mute = False
         check([t["id"] for t in s.wait_running(1)] == [task["id"]], "the same task runs")
-        check(len(master.frameworks) == 1 and s.framework() in master.frameworks, "it is the same framework")
+        check(len(master.frameworks) == 1 and s.framework() in master.frameworks, "the framework keeps its id over all faults")
         master.end_task(task["id"], "TASK_LOST", reason="REASON_AGENT_REMOVED", message="the agent is gone")
         wait(lambda: [t for t in s.running() if t["id"] != task["id"]], "a lost task is replaced")
 
@@ -155,7 +155,7 @@ def a_launch_without_an_answer_is_neither_lost_nor_doubled():
             wait(lambda: [t["task_id"]["value"] for t in master.running()] == [t["id"] for t in s.running()], f"one task runs when the launch was {fate}")
 
 
-def a_master_that_refuses_is_asked_ever_more_rarely():
+def the_scheduler_backs_off_when_the_master_refuses_it():
     stack, master, s = start()
     with stack:
         wait(lambda: master.stream, "the scheduler is connected")
@@ -164,10 +164,10 @@ def a_master_that_refuses_is_asked_ever_more_rarely():
         master.end_stream()
         wait(lambda: len(master.calls_of("SUBSCRIBE")) >= 6, "the scheduler tries again")
         time.sleep(1)
-        check(len(master.calls_of("SUBSCRIBE")) < 10, "it pauses", len(master.calls_of("SUBSCRIBE")))
-        check("Not authorized to register" in s.log(), "the log says why")
+        check(len(master.calls_of("SUBSCRIBE")) < 10, "the scheduler pauses between its attempts", len(master.calls_of("SUBSCRIBE")))
+        check("Not authorized to register" in s.log(), "the log has the master's reason for the refusal")
         master.refusal = None
-        wait(lambda: master.stream, "it is connected when the master lets it in")
+        wait(lambda: master.stream, "the scheduler connects when the master accepts it again")
 
 
 def the_leader_is_found_among_the_masters():
@@ -182,7 +182,7 @@ def the_leader_is_found_among_the_masters():
             s.wait_running(1)
 
 
-def a_removed_framework_begins_anew():
+def a_removed_framework_subscribes_with_a_new_id():
     stack, master, s = start()
     with stack:
         s.create(APP)
@@ -191,7 +191,7 @@ def a_removed_framework_begins_anew():
         master.remove_framework()
         wait(lambda: s.framework() not in (None, old), "the scheduler gets a new framework id")
         check(s.wait_running(1)[0]["id"] != task["id"], "the app runs again")
-        check("Framework has been removed" in s.log(), "the log says why")
+        check("Framework has been removed" in s.log(), "the log says that the framework was removed")
 
 
 def the_scheduler_signs_in():
@@ -203,7 +203,7 @@ def the_scheduler_signs_in():
         with stack:
             (info,) = wait(lambda: list(master.frameworks.values()), "the scheduler is let in")
             check(info["principal"] == "marathon", "the framework has its principal", info)
-            check("geheim" not in s.log() and "geheim" not in json.dumps(s.ask("GET", "/v2/info")[2]), "nobody sees the secret")
+            check("geheim" not in s.log() and "geheim" not in json.dumps(s.ask("GET", "/v2/info")[2]), "neither the log nor /v2/info shows the secret")
 
 
 class Health(http.server.BaseHTTPRequestHandler):
@@ -230,11 +230,11 @@ def the_scheduler_checks_health_over_the_network():
             s.restart()
             wait(lambda: s.running(), "the scheduler is back")
             check([t["id"] for t in s.running()] == [task["id"]], "the same task runs")
-            wait(lambda: s.ask("GET", "/v2/apps/web")[2]["app"]["tasksHealthy"] == 1, "it is still healthy")
+            wait(lambda: s.ask("GET", "/v2/apps/web")[2]["app"]["tasksHealthy"] == 1, "the task is still healthy after the scheduler's restart")
             Health.status = 500
             wait(lambda: task["id"] not in [t["id"] for t in s.running()], "a task that fails its check is replaced")
             (kill,) = master.calls_of("KILL")
-            check(kill["kill"]["task_id"]["value"] == task["id"], "Mesos was asked to kill it", kill)
+            check(kill["kill"]["task_id"]["value"] == task["id"], "Mesos was asked to kill the unhealthy task", kill)
         finally:
             Health.status = 200
             server.shutdown()
@@ -242,6 +242,6 @@ def the_scheduler_checks_health_over_the_network():
 
 
 if __name__ == "__main__":
-    main(an_app_runs_and_survives_the_scheduler, the_task_is_what_marathon_would_send, a_bad_day_of_the_master_stops_no_task,
-         a_launch_without_an_answer_is_neither_lost_nor_doubled, a_master_that_refuses_is_asked_ever_more_rarely,
-         the_leader_is_found_among_the_masters, a_removed_framework_begins_anew, the_scheduler_signs_in, the_scheduler_checks_health_over_the_network)
+    main(an_app_runs_and_survives_the_scheduler, the_task_is_what_marathon_would_send, faults_of_the_master_stop_no_task,
+         a_launch_without_an_answer_is_neither_lost_nor_doubled, the_scheduler_backs_off_when_the_master_refuses_it,
+         the_leader_is_found_among_the_masters, a_removed_framework_subscribes_with_a_new_id, the_scheduler_signs_in, the_scheduler_checks_health_over_the_network)

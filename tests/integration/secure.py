@@ -65,20 +65,20 @@ def ask(port, path, ca, user=None, method="GET", body=None):
         return answer.status, "" if path == "/v2/events" and answer.status == 200 else answer.read().decode()
 
 
-def stranger_sees_nothing(ca):
+def requests_without_a_valid_password_are_refused(ca):
     for port, paths in PORTS.items():
         for path in paths:
             status, text = ask(port, path, ca)
-            check(status == (200 if path in OPEN else 401), f"{path} on {port} without a password", status, text)
+            check(status == (200 if path in OPEN else 401), f"{path} on {port} needs a password unless it is an open path", status, text)
             status, text = ask(port, path, ca, ("admin", "guess"))
-            check(status in ((200,) if path in OPEN else (401, 429)), f"{path} on {port} with a wrong password", status, text)
+            check(status in ((200,) if path in OPEN else (401, 429)), f"{path} on {port} refuses a wrong password unless it is an open path", status, text)
         status, text = ask(port, "/v2/apps", ca, method="POST", body='{"id": "/x", "cmd": "true"}')
-        check(status == 401, f"a change on {port} without a password", status, text)
+        check(status == 401, f"a change on {port} without a password gets 401", status, text)
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", 8080, timeout=60)) as plain:
         plain.request("GET", "/v2/apps")
         answer = plain.getresponse()
         text = answer.read().decode()
-        check(answer.status == 400 and "https" in text, "a request without TLS", answer.status, text)
+        check(answer.status == 400 and "https" in text, "a request without TLS gets 400 and a hint to https", answer.status, text)
 
 
 def agent_cannot_control_the_cluster(worker, ca, task):
@@ -86,14 +86,14 @@ def agent_cannot_control_the_cluster(worker, ca, task):
     member = json.loads((worker.dir / "config/secure/member.json").read_text())["credentials"][0]
     user = (member["principal"], member["secret"])
     status, text = ask(8080, "/v2/apps", ca, user, "POST", '{"id": "/theft", "cmd": "true"}')
-    check(status == 403, "an agent creates an app", status, text)
+    check(status == 403, "an agent's credential cannot create an app", status, text)
     for port, paths in PORTS.items():
         for path in paths:
             status, text = ask(port, path, ca, user)
-            check(status == (200 if path in OPEN else 403), f"an agent reads {path} on {port}", status, text)
+            check(status == (200 if path in OPEN else 403), f"an agent's credential cannot read {path} on {port} unless it is an open path", status, text)
     for path in f"/muster/tasks/{task}/output", f"/muster/tasks/{task}/exec?arg=id":
         status, text = ask(5051, path, ca, user)
-        check(status == 403, f"an agent reads {path} of another", status, text)
+        check(status == 403, f"an agent's credential cannot use {path} on an agent", status, text)
     check(not (worker.dir / "config/secure/ca.key").exists(), "the agent has no key of the authority")
 
 
@@ -109,7 +109,7 @@ def broken_init_leaves_nothing_open(root):
     finally:
         master.stop()
     blocker.unlink()
-    check("password" in host.configure("init"), "the next attempt works")
+    check("password" in host.configure("init"), "the next muster init works")
 
 
 def only_the_authority_of_the_token_is_trusted(root, ca, token):
@@ -162,18 +162,18 @@ def main():
         wait(lambda: "200" if port_answers(5050, ca) else None, "the master answers")
 
         token = json.loads(m1.configure("agent", "token", "worker", "--json"))["token"]
-        check("muster agent join https://" in m1.configure("agent", "token", "other"), "the command for the host")
+        check("muster agent join https://" in m1.configure("agent", "token", "other"), "agent token prints the join command for the new host")
         join = ("agent", "join", "https://127.0.0.1:5050", token)
         wrong = token[:-1] + ("0" if token[-1] != "0" else "1")
-        check("does not belong" in worker.configure(*join[:3], wrong, code=1), "a token of another cluster")
+        check("does not belong" in worker.configure(*join[:3], wrong, code=1), "a token of another cluster is refused")
         only_the_authority_of_the_token_is_trusted(root, ca, token)
-        check("--port" in worker.configure(*join[:2], "https://127.0.0.1:8080", token, code=1), "the port of the app scheduler")
+        check("--port" in worker.configure(*join[:2], "https://127.0.0.1:8080", token, code=1), "a join at Marathon's port is refused with a hint to --port")
         worker.configure(*join[:2], "127.0.0.1/", token)
-        check("master=127.0.0.1:5050" in (worker.dir / "config/agent.conf").read_text().splitlines(), "the address that has answered")
+        check("master=127.0.0.1:5050" in (worker.dir / "config/agent.conf").read_text().splitlines(), "agent.conf has the master address that answered")
         late = Host(root, "late")
-        check("USER:PASSWORD@" in late.run("status", "--url=https://127.0.0.1:8080", f"--ca={ca}", code=1), "how to sign in")
+        check("USER:PASSWORD@" in late.run("status", "--url=https://127.0.0.1:8080", f"--ca={ca}", code=1), "a command without a password prints how to sign in")
         text = late.run("run", "--url=https://127.0.0.1:8080", "true", code=3)
-        check("certificate" in text and "may have" not in text, "a change is not sent to an unknown server, and the user can be sure of that", text)
+        check("certificate" in text and "may have" not in text, "a change for an untrusted server fails, and the error leaves no doubt that it was not made", text)
         check("not valid" in late.configure(*join, code=1), "a token works once")
         processes.append(worker.process("agent", "--resources=cpus:2;mem:512;disk:1000;ports:[31000-31100]",
                                         f"--cgroups_root={root.name}", "--containerizers=mesos"))
@@ -181,8 +181,8 @@ def main():
         wait(lambda: len(json.loads(m1.run("node", "list", "--json"))["nodes"]) == 1, "the agent has joined")
         m1.run("run", "--name", "clock", "while :; do date; sleep 0.2; done")
         wait(lambda: "20" in m1.run("app", "logs", "clock"), "the output comes from the agent")
-        check("hello" in m1.run("task", "exec", "clock", "echo", "hello"), "a command in the container")
-        stranger_sees_nothing(ca)
+        check("hello" in m1.run("task", "exec", "clock", "echo", "hello"), "task exec runs a command in the container")
+        requests_without_a_valid_password_are_refused(ca)
         agent_cannot_control_the_cluster(worker, ca, json.loads(m1.run("task", "list", "--json"))["tasks"][0]["id"])
         m1.run("app", "delete", "clock")
         wait(lambda: json.loads(m1.run("task", "list", "--json")) in ([], {"tasks": []}), "the task has ended")

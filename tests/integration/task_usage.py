@@ -12,7 +12,7 @@ def metrics(port):
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
     connection.request("GET", "/metrics/prometheus")
     answer = connection.getresponse()
-    check(answer.status == 200 and answer.headers["Content-Type"] == "text/plain; version=0.0.4; charset=utf-8", "the format has its type", answer.status)
+    check(answer.status == 200 and answer.headers["Content-Type"] == "text/plain; version=0.0.4; charset=utf-8", "the metrics have Prometheus' content type", answer.status)
     found, typed = {}, []
     for line in answer.read().decode().splitlines():
         if line.startswith("# TYPE "):
@@ -35,14 +35,14 @@ def usage_of_a_busy_task_is_seen_everywhere():
             row = c.get("/muster/apps/busy")
             return row if row.get("cpus_used", 0) > 0 else None
         row = wait(used, "the master knows what the app uses", 90, 0.5)
-        check(row["mem_used"] > 0, "its memory too", row)
-        check(c.get("/muster/nodes")["nodes"][0]["used"]["cpus"] > 0, "and what the tasks of the agent use")
+        check(row["mem_used"] > 0, "the master knows the app's memory usage", row)
+        check(c.get("/muster/nodes")["nodes"][0]["used"]["cpus"] > 0, "the master knows the CPU usage of the agent's tasks")
         samples = c.get(f"/muster/tasks/{task}/usage")["samples"]
-        check(samples and samples[-1]["cpus"] > 0 and samples[-1]["mem"] > 0 and samples[-1]["processes"] > 0, "the last hour of the task", samples)
+        check(samples and samples[-1]["cpus"] > 0 and samples[-1]["mem"] > 0 and samples[-1]["processes"] > 0, "the task's usage samples have CPU, memory and processes", samples)
         found = metrics(c.port)
-        check(found['muster_app_cpus_used{app="/busy"}'] > 0 and found['muster_app_tasks_running{app="/busy"}'] == 1, "Prometheus gets the app", found)
-        check(any(name.startswith("muster_agent_cpus_used{") and value > 0 for name, value in found.items()), "and the agent", found)
-        check(metrics(c.api)['muster_app_tasks_running{app="/busy"}'] == 1, "Marathon's port has them too")
+        check(found['muster_app_cpus_used{app="/busy"}'] > 0 and found['muster_app_tasks_running{app="/busy"}'] == 1, "the Prometheus metrics have the app's CPU usage and task count", found)
+        check(any(name.startswith("muster_agent_cpus_used{") and value > 0 for name, value in found.items()), "the Prometheus metrics have the agent's CPU usage", found)
+        check(metrics(c.api)['muster_app_tasks_running{app="/busy"}'] == 1, "Marathon's port also serves the Prometheus metrics")
 
 
 if __name__ == "__main__":

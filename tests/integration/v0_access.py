@@ -28,25 +28,25 @@ def closed(*flags, **kw):
 @contextlib.contextmanager
 def joe(c, **more):
     with Driver(c.port, **more) as d:
-        check(d.sign_in("joe", "j-secret") == PASSED, "the right secret passes")
+        check(d.sign_in("joe", "j-secret") == PASSED, "a sign-in with the right secret succeeds")
         yield d
 
 
 def only_a_driver_with_the_right_secret_registers():
     with closed("--no-authenticate_frameworks") as c:
         with Driver(c.port, principal="joe") as d:
-            check(d.register() == f"Framework at 127.0.0.1:{d.process.port} is not authenticated", "a name alone is not enough", d.error)
+            check(d.register() == f"Framework at 127.0.0.1:{d.process.port} is not authenticated", "a principal without a sign-in cannot register", d.error)
         with Driver(c.port) as d:
             for name, secret in ("joe", "a-secret"), ("nobody", "-"):
                 check(d.sign_in(name, secret) == FAILED, "a wrong secret fails", name)
             logged(c, "principal=nobody")
-            check("not authenticated" in d.register(), "and gives no pass", d.error)
+            check("not authenticated" in d.register(), "a driver cannot register after a failed sign-in", d.error)
         with joe(c, principal="ann") as d:
             check("does not match" in d.register(), "a driver cannot take another principal", d.error)
         with joe(c) as d, joe(c) as e:
             check(d.challenge != e.challenge, "each challenge is new")
             check(d.register() is None and framework(c, d)["principal"] == "joe", "the framework gets the principal", d.error)
-            check(list(frameworks(c)) == [d.info["id"]["value"]], "the others have left nothing behind")
+            check(list(frameworks(c)) == [d.info["id"]["value"]], "the refused drivers have left no framework behind")
             with Driver(c.port, id=d.info["id"]) as thief:
                 thief.sign_in("ann", "a-secret")
                 check("principal" in thief.register(), "another principal cannot take over", thief.error)
@@ -54,16 +54,16 @@ def only_a_driver_with_the_right_secret_registers():
             d.launch("custom", executor=EXECUTOR)
             d.state("custom", "TASK_RUNNING")
             (agent, address), = d.agent_addresses.items()
-            check(address == "", "the offer names no agent", address)
+            check(address == "", "the offer has no address of the agent", address)
             d.send_data({"value": agent}, "echo", b"hello")
             back = d.until(lambda: next((m for m in d.seen if m.kind == "ExecutorToFrameworkMessage"), None), "the echo")
-            check((back.sender, back.body["data"], d.error) == (d.master, b"hello", None), "it comes from the master", back)
+            check((back.sender, back.body["data"], d.error) == (d.master, b"hello", None), "the executor's answer comes through the master", back)
         with Driver(c.port, ip="127.0.0.9") as d:
             results = [d.sign_in("ann", f"guess {n}") for n in range(20)]
             check(results[0] == FAILED and "AuthenticationErrorMessage" in results and PASSED not in results, "guesses are slowed down", results)
 
 
-def the_address_of_a_driver_is_no_password():
+def a_message_that_only_claims_a_drivers_address_is_dropped():
     with closed() as c, joe(c) as d, Driver(c.port, ip="127.0.0.2") as far, Driver(c.port) as near:
         d.register()
         ids = {"framework_id": d.info["id"]}
@@ -75,16 +75,16 @@ def the_address_of_a_driver_is_no_password():
                 stranger.process.send(d.master, "Call", call, sender=d.process.address)
         wait(lambda: metric(c, "v0/messages_dropped") == dropped + 6, "the master drops all messages")
         d.catch_up()
-        check(d.error is None and list(frameworks(c)) == [d.info["id"]["value"]] and framework(c, d)["active"], "the framework goes on", d.error)
-        check(d.process.address not in c.processes[0].log.read_text(), "the log does not tell the address")
+        check(d.error is None and list(frameworks(c)) == [d.info["id"]["value"]] and framework(c, d)["active"], "the framework stays active and gets no error", d.error)
+        check(d.process.address not in c.processes[0].log.read_text(), "the log does not contain the driver's address")
 
         # A sign-in is valid only for messages from the IP address that has signed in.
         with joe(c) as e:
             far.process.send(e.master, "Call", calls[2], sender=e.process.address)
-            check("not authenticated" in e.until(lambda: e.error, "an error"), "a stranger cannot use the pass", e.error)
+            check("not authenticated" in e.until(lambda: e.error, "an error"), "a sign-in is not valid for another IP address", e.error)
 
 
-def the_rules_and_the_rate_limits_hold():
+def acls_and_rate_limits_apply_to_drivers():
     acls = {"register_frameworks": [{**only("joe"), "roles": {"values": ["batch"]}}, {**NOBODY, "roles": ANY}, {"principals": ANY, "roles": {"type": "NONE"}}],
             "run_tasks": [{**only("joe"), "users": {"type": "NONE"}}]}
     rates = {"limits": [{"principal": "joe", "qps": 100, "capacity": 1}]}
@@ -101,7 +101,7 @@ def the_rules_and_the_rate_limits_hold():
             connection, = d.process.links.values()
             connection.sendall(b"".join(libprocess.request(d.process.address, d.master, "Call", call) for call in calls))
             d.state(names[-1], "TASK_LOST")
-            check(list(d.states)[1:] == names, "all calls count, in their order", list(d.states))
+            check(list(d.states)[1:] == names, "all calls over the limit are handled in their order", list(d.states))
             logged(c, "some are delayed because of --rate_limits")
 
 
@@ -112,23 +112,23 @@ def a_restarted_master_asks_a_driver_to_sign_in_again():
         c.processes[0].kill()
         c.processes[0].start()
         check(d.until(lambda: d.error, "an error").startswith("Framework disconnected"), "the driver learns of the restart", d.error)
-        check(not frameworks(c), "the file is no way around the sign-in")
+        check(not frameworks(c), "the file of drivers restores no framework without a sign-in")
 
 
-def a_credential_is_welcome_where_none_is_needed():
+def a_master_without_credentials_accepts_a_sign_in_unless_it_demands_one():
     with Cluster(docker=False) as c, joe(c) as d:
         check(d.register() is None, "the driver registers", d.error)
     with Cluster(docker=False, flags=["--authenticate"]) as c, Driver(c.port) as d:
-        check(d.sign_in("joe", "j-secret") == FAILED and "not authenticated" in d.register(), "without credentials, the flag keeps all drivers out", d.error)
+        check(d.sign_in("joe", "j-secret") == FAILED and "not authenticated" in d.register(), "--authenticate without --credentials refuses all drivers", d.error)
 
 
-def the_master_makes_few_connections_for_strangers():
+def the_master_limits_its_connections_to_unauthenticated_drivers():
     with closed() as c, Driver(c.port) as d:
         helper = d.process.address_of(AUTHENTICATEE)
         for _ in range(200):
             d.process.send(d.master, "AuthenticateMessage", {"pid": d.process.address}, sender=helper)
         wait(lambda: metric(c, "v0/messages_received") == 200, "the master has all messages")
-        check(metric(c, "v0/messages_dropped") >= 1, "it has not connected for each")
+        check(metric(c, "v0/messages_dropped") >= 1, "the master drops some of the sign-in requests")
         logged(c, "too many drivers of this host register at this moment")
 
 
@@ -154,6 +154,7 @@ def with_tls_both_directions_are_encrypted():
 
 
 if __name__ == "__main__":
-    main(only_a_driver_with_the_right_secret_registers, the_address_of_a_driver_is_no_password, the_rules_and_the_rate_limits_hold,
-         a_restarted_master_asks_a_driver_to_sign_in_again, a_credential_is_welcome_where_none_is_needed, the_master_makes_few_connections_for_strangers,
+    main(only_a_driver_with_the_right_secret_registers, a_message_that_only_claims_a_drivers_address_is_dropped, acls_and_rate_limits_apply_to_drivers,
+         a_restarted_master_asks_a_driver_to_sign_in_again, a_master_without_credentials_accepts_a_sign_in_unless_it_demands_one,
+         the_master_limits_its_connections_to_unauthenticated_drivers,
          with_tls_both_directions_are_encrypted)

@@ -164,7 +164,7 @@ CONVERSATIONS = {
         *knows_both("b"), *echoes("b"),
         *stops("b"),
     ],
-    "a second scheduler takes over, and the last words of the first stop nothing": [
+    "a second scheduler takes over, and later calls of the first are dropped": [
         *runs_both("a"),
         ("b", "starts"), comes_back("b", force=True), error("a", "Framework failed over"), registered("b"), offered("b", "$offer2"),
         ("a", "sends", *DEACTIVATE), call("a", "TEARDOWN"), ("a", "sees", "dropped", 2), ("a", "dies"),
@@ -178,7 +178,7 @@ CONVERSATIONS = {
         ("a", "has_no", "ResourceOffersMessage"),
         ("a", "dies"), ("a", "sees", "removed"),
     ],
-    "a scheduler dies, and nobody comes back": [
+    "a scheduler dies, and its framework is removed after the failover timeout": [
         *begins("a", failover_timeout=0.5), launches("a", COMMAND), *reaches("a", "command", "TASK_STARTING", "TASK_RUNNING"),
         ("a", "dies"), ("a", "sees", "removed"),
     ],
@@ -186,7 +186,7 @@ CONVERSATIONS = {
         *begins("a"), subscribes("a"), registered("a"), ("a", "has_no", "RescindResourceOfferMessage"),
         *stops("a"),
     ],
-    "a driver that has lost sight of its master subscribes again": [
+    "a driver subscribes again without force": [
         *begins("a"), comes_back("a", force=False),
         ("a", "gets", "RescindResourceOfferMessage", {"offer_id": "$offer"}), registered("a", "FrameworkReregisteredMessage"), offered("a", "$offer2"),
         ("b", "starts"), comes_back("b", force=False), error("b", "Framework failed over"), ("a", "has_no", "FrameworkErrorMessage"),

@@ -103,7 +103,7 @@ class Play:
             d.states.clear()
             d.call("RECONCILE")
             return all(d.until(lambda: d.states.get(name), f"the state of {name}")[-1] == "TASK_RUNNING" for name in names)
-        wait(are_running, "the tasks run on")
+        wait(are_running, "reconciliation reports the tasks as running")
 
     def dies(self, who):
         self.drivers[who].process.close()
@@ -120,7 +120,7 @@ class Play:
               "dropped": lambda: metric(c, "v0/messages_dropped") == self.dropped + count}[what], what)
 
 
-def the_conversations_go_as_with_mesos():
+def the_master_answers_as_in_the_recorded_conversations_with_mesos():
     with Cluster(docker=False, two_processes=True, flags=["--allocation_interval=50ms"]) as c:
         for name, steps in CONVERSATIONS.items():
             with contextlib.ExitStack() as stack:
@@ -156,7 +156,7 @@ def bad_messages_change_nothing():
         for body in bad:
             d.process.send(d.master, "Call", body)
         d.catch_up()
-        check(metric(c, "v0/messages_dropped") == dropped + len(bad), "the master counts each one")
+        check(metric(c, "v0/messages_dropped") == dropped + len(bad), "the master counts each bad message as dropped")
 
         teardown = encode("Call", {**ids, "type": "TEARDOWN"})
         whole = libprocess.request(me, d.master, "Call", teardown)
@@ -171,13 +171,13 @@ def bad_messages_change_nothing():
                              (404, whole.replace(b"/master/", b"/other/"))):
             check(status_of(c.port, data) == status, "the request is refused", status, data[:200])
         d.catch_up()
-        check(d.error is None and "never" not in d.states and offer["id"]["value"] in d.offers, "the driver notices nothing", d.seen)
-        check([t["state"] for t in framework(c, d)["tasks"]] == ["TASK_RUNNING"], "the task runs on")
+        check(d.error is None and "never" not in d.states and offer["id"]["value"] in d.offers, "the driver gets no error and no update, and keeps its offer", d.seen)
+        check([t["state"] for t in framework(c, d)["tasks"]] == ["TASK_RUNNING"], "the task keeps running")
 
         # Either header names the sender.
         for header in b"User-Agent", b"Libprocess-From":
             kill = libprocess.request(me, d.master, "Call", encode("Call", {**ids, "type": "KILL", "kill": {"task_id": {"value": "unknown"}}}))
-            check(status_of(c.port, kill.replace(header, b"X-Other")) == 202, "one header is enough", header)
+            check(status_of(c.port, kill.replace(header, b"X-Other")) == 202, "User-Agent or Libprocess-From alone names the sender", header)
             d.until(lambda: d.states.pop("unknown", None), "an answer")
 
 
@@ -190,16 +190,16 @@ def an_unreachable_driver_changes_nothing_and_is_in_the_log():
         logged(c, "the master cannot reach a driver at the address that it names")
         logged(c, f"driver=127.0.0.1:{port}")
         d.catch_up()
-        check(d.error is None and framework(c, d)["connected"], "it has replaced nobody", d.error)
+        check(d.error is None and framework(c, d)["connected"], "the unreachable driver has not replaced the connected driver", d.error)
 
 
 def the_master_answers_under_the_address_that_the_driver_uses():
     """A driver ignores messages whose sender is not the address that it uses for the master. This host has many loopback addresses."""
     with Cluster(docker=False, two_processes=True, flags=["--advertise_ip=127.0.0.7"]) as c, Driver(c.port) as d:
-        check(d.register() is None and d.seen[0].body["master_info"]["pid"] != d.master, "the master calls itself otherwise", d.seen)
+        check(d.register() is None and d.seen[0].body["master_info"]["pid"] != d.master, "the driver registers although the master advertises another address", d.seen)
 
 
-def other_endings_reach_the_driver():
+def teardowns_failovers_and_updates_of_a_framework_work_with_a_driver():
     with Cluster(docker=False) as c:
         with Driver(c.port) as d:
             d.register()
@@ -211,7 +211,7 @@ def other_endings_reach_the_driver():
             s.subscribe()
             check(d.until(lambda: d.error, "an error") == "Framework failed over", "a scheduler of the v1 API takes over", d.error)
             d.force = True
-            check(d.register() is None and s.event("ERROR")["error"]["message"] == "Framework failed over", "and the other way round")
+            check(d.register() is None and s.event("ERROR")["error"]["message"] == "Framework failed over", "a driver takes over from a scheduler of the v1 API")
             d.call("UPDATE_FRAMEWORK", framework_info={**d.info, "name": "renamed"})
             wait(lambda: framework(c, d)["name"] == "renamed", "the framework has its new name")
             d.call("UPDATE_FRAMEWORK", framework_info={**d.info, "user": "nobody"})
@@ -222,7 +222,7 @@ def other_endings_reach_the_driver():
             with connect(c.port) as s:
                 calls = [{"type": "REVIVE"}] * 100 + [{"type": "TEARDOWN"}]
                 s.sendall(b"".join(libprocess.request(d.process.address, d.master, "Call", encode("Call", {**x, "framework_id": d.info["id"]})) for x in calls))
-            wait(lambda: framework(c, d) is None, "its TEARDOWN counts")
+            wait(lambda: framework(c, d) is None, "a TEARDOWN is handled although the driver has closed the connection")
 
 
 def without_the_plugin_there_are_no_routes():
@@ -245,7 +245,7 @@ def starts(c, name):
 
 def wait_in_book(c, framework_id):
     book = c.dir / "master" / f"drivers-{c.port}.journal"
-    wait(lambda: book.exists() and framework_id.encode() in book.read_bytes(), "the master has written down the driver")
+    wait(lambda: book.exists() and framework_id.encode() in book.read_bytes(), "the master has stored the driver in its journal")
 
 
 @contextlib.contextmanager
@@ -256,7 +256,7 @@ def frozen(process):
     process.kill()
 
 
-def a_driver_with_a_fixed_master_goes_on_after_its_restart():
+def a_driver_with_a_fixed_master_continues_after_the_masters_restart():
     with Cluster(docker=False, two_processes=True) as c, Driver(c.port, failover_timeout=0) as d:
         master = c.processes[0]
         d.register()
@@ -287,10 +287,10 @@ def a_driver_with_a_fixed_master_goes_on_after_its_restart():
         d.state("lost", "TASK_LOST")
         wait(lambda: starts(c, "first"), "the first task has written its line")
         check((starts(c, "first"), starts(c, "lost")) == (1, 0), "no task runs twice")
-        check(d.error is None and list(frameworks(c)) == [d.info["id"]["value"]], "it is the same framework", d.error)
+        check(d.error is None and list(frameworks(c)) == [d.info["id"]["value"]], "the framework keeps its id and gets no error", d.error)
 
 
-def a_driver_goes_on_when_its_master_is_elected_again():
+def a_driver_continues_when_its_master_is_elected_again():
     with Cluster(docker=False, two_processes=True) as c, Driver(c.port, failover_timeout=0) as d:
         d.register()
         d.launch("stays")
@@ -301,7 +301,7 @@ def a_driver_goes_on_when_its_master_is_elected_again():
         c.wait_ready()
         d.call("KILL", task_id={"value": "stays"})
         d.state("stays", "TASK_KILLED")
-        check(d.error is None and "TASK_LOST" not in d.states["stays"], "the driver has noticed nothing", d.error, d.states)
+        check(d.error is None and "TASK_LOST" not in d.states["stays"], "the driver gets no error and no TASK_LOST", d.error, d.states)
 
 
 def a_restarted_master_brings_back_no_framework_that_has_gone():
@@ -309,7 +309,7 @@ def a_restarted_master_brings_back_no_framework_that_has_gone():
         for d in stopped, dead, replaced:
             d.register()
         stopped.call("TEARDOWN")
-        wait(lambda: framework(c, stopped) is None, "the first one is gone")
+        wait(lambda: framework(c, stopped) is None, "the framework that sent TEARDOWN is gone")
         c.processes[0].stop()
         dead.process.close()
         replaced.process.names = {"scheduler-of-another-program"}
@@ -317,7 +317,7 @@ def a_restarted_master_brings_back_no_framework_that_has_gone():
         c.wait_ready()
         logged(c, "driver has not come back")
         wait(lambda: not (framework(c, replaced) or {"connected": True})["connected"], "the master notices that the port has another owner")
-        check(list(frameworks(c)) == [replaced.info["id"]["value"]], "the others stay away", frameworks(c))
+        check(list(frameworks(c)) == [replaced.info["id"]["value"]], "the frameworks of the stopped and the dead driver are not restored", frameworks(c))
 
 
 @contextlib.contextmanager
@@ -336,7 +336,7 @@ def stalled_book(c):
         yield
 
 
-def a_restarted_master_takes_back_no_driver_that_has_got_an_error():
+def a_replaced_driver_gets_no_error_before_its_replacement_is_on_disk():
     """A driver that has received an error may still send TEARDOWN, which would end the tasks of its successor."""
     with Cluster(docker=False, two_processes=True) as c, Driver(c.port) as old:
         master = c.processes[0]
@@ -350,10 +350,10 @@ def a_restarted_master_takes_back_no_driver_that_has_got_an_error():
         c.wait_ready()
         now = request(c.port, "GET", "/state")[2]["id"]
         old.until(lambda: any(name.startswith(now) for name in old.offers), "an offer of the new master")
-        check(old.error is None, "the driver has not heard of a successor", old.error)
+        check(old.error is None, "the old driver has got no error about a failover", old.error)
 
 
-def a_master_that_has_lost_its_file_sends_an_error():
+def a_master_with_a_damaged_file_of_drivers_sends_the_driver_an_error():
     with Cluster(docker=False, two_processes=True, flags=["--driver_reregister_timeout=100ms"]) as c, Driver(c.port) as d:
         d.register()
         d.launch("stays")
@@ -405,12 +405,13 @@ def connections_schedulers_and_agents_die_and_each_task_runs_once():
             # The agent leaves the cluster.
             agent.popen.send_signal(signal.SIGUSR1)
             lost = e.until(lambda: next((m for m in e.seen if m.kind == "LostSlaveMessage"), None), "the loss of the agent")
-            check(lost.body == {"slave_id": old["slave_id"]}, "it names the agent", lost)
+            check(lost.body == {"slave_id": old["slave_id"]}, "LostSlaveMessage names the agent", lost)
 
 
 if __name__ == "__main__":
-    main(the_conversations_go_as_with_mesos, bad_messages_change_nothing, an_unreachable_driver_changes_nothing_and_is_in_the_log, other_endings_reach_the_driver,
-         the_master_answers_under_the_address_that_the_driver_uses, without_the_plugin_there_are_no_routes, a_driver_with_a_fixed_master_goes_on_after_its_restart,
-         a_restarted_master_brings_back_no_framework_that_has_gone, a_driver_goes_on_when_its_master_is_elected_again,
-         a_restarted_master_takes_back_no_driver_that_has_got_an_error, a_master_that_has_lost_its_file_sends_an_error,
+    main(the_master_answers_as_in_the_recorded_conversations_with_mesos, bad_messages_change_nothing, an_unreachable_driver_changes_nothing_and_is_in_the_log,
+         teardowns_failovers_and_updates_of_a_framework_work_with_a_driver,
+         the_master_answers_under_the_address_that_the_driver_uses, without_the_plugin_there_are_no_routes, a_driver_with_a_fixed_master_continues_after_the_masters_restart,
+         a_restarted_master_brings_back_no_framework_that_has_gone, a_driver_continues_when_its_master_is_elected_again,
+         a_replaced_driver_gets_no_error_before_its_replacement_is_on_disk, a_master_with_a_damaged_file_of_drivers_sends_the_driver_an_error,
          connections_schedulers_and_agents_die_and_each_task_runs_once)

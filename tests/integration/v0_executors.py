@@ -15,8 +15,8 @@ def an_executor_runs_tasks_until_its_framework_ends():
     with stage() as s:
         s.launch("a", data=b"for the task")
         status = s.history("a", "TASK_RUNNING")
-        check((base64.b64decode(status["data"]), status["message"], status["source"]) == (b"for the task", "by python", "SOURCE_EXECUTOR"), "the status", status)
-        check(status["executor_id"] == {"value": "x"} and status["agent_id"] == s.agent_id and "container_status" in status, "the agent completes it", status)
+        check((base64.b64decode(status["data"]), status["message"], status["source"]) == (b"for the task", "by python", "SOURCE_EXECUTOR"), "the executor's status arrives unchanged", status)
+        check(status["executor_id"] == {"value": "x"} and status["agent_id"] == s.agent_id and "container_status" in status, "the agent adds ids and container status to the update", status)
         s.launch("short", data=b"finish")
         s.history("short", "TASK_RUNNING", "TASK_FINISHED")
         for data in (b"hello", b"", bytes(range(256)) * 4096):
@@ -26,8 +26,8 @@ def an_executor_runs_tasks_until_its_framework_ends():
         s.history("a", "TASK_RUNNING", "TASK_KILLED")
         s.scheduler.call("TEARDOWN")
         wait(lambda: "ShutdownExecutorMessage" in s.file("x", "stdout"), "the executor is asked to end")
-        wait(lambda: cluster.cgroups_of(s.cluster) == [], "its container is gone")
-        check("cannot reach" not in s.log() and "dropped" not in s.log(), "the agent has no complaint")
+        wait(lambda: cluster.cgroups_of(s.cluster) == [], "the executor's container is gone")
+        check("cannot reach" not in s.log() and "dropped" not in s.log(), "the agent logs no unreachable executor and no dropped message")
 
 
 def the_messages_have_what_a_driver_needs():
@@ -37,27 +37,27 @@ def the_messages_have_what_a_driver_needs():
         wanted = {"MESOS_SLAVE_PID": own, "MESOS_SLAVE_ID": s.agent_id["value"], "MESOS_FRAMEWORK_ID": framework["value"], "MESOS_EXECUTOR_ID": "x",
                   "MESOS_DIRECTORY": p.env["PWD"], "MESOS_CHECKPOINT": "1", "MESOS_RECOVERY_TIMEOUT": "900secs", "MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD": "5secs",
                   "LIBPROCESS_IP": "127.0.0.1", "LIBPROCESS_PORT": "0"}
-        check(wanted.items() <= p.env.items(), "the environment", p.env)
+        check(wanted.items() <= p.env.items(), "the executor's environment has the variables that a driver needs", p.env)
         p.register()
         m = p.expect("ExecutorRegisteredMessage")
-        check(m.sender == own and (m.body["framework_id"], m.body["slave_id"]) == (framework, s.agent_id), "the ids", m)
-        check(m.body["executor_info"]["data"] == b"for the executor" and m.body["executor_info"]["framework_id"] == framework, "the executor", m)
-        check(m.body["framework_info"]["name"] == "example" and m.body["slave_info"]["hostname"] == "127.0.0.1", "the framework and the agent", m)
+        check(m.sender == own and (m.body["framework_id"], m.body["slave_id"]) == (framework, s.agent_id), "ExecutorRegisteredMessage has the right sender and ids", m)
+        check(m.body["executor_info"]["data"] == b"for the executor" and m.body["executor_info"]["framework_id"] == framework, "ExecutorRegisteredMessage has the ExecutorInfo", m)
+        check(m.body["framework_info"]["name"] == "example" and m.body["slave_info"]["hostname"] == "127.0.0.1", "ExecutorRegisteredMessage has the FrameworkInfo and the SlaveInfo", m)
         m = p.expect("RunTaskMessage")
-        check(m.body["framework"]["id"] == framework and m.body["task"]["name"] == "a" and m.body["pid"], "the task", m)
+        check(m.body["framework"]["id"] == framework and m.body["task"]["name"] == "a" and m.body["pid"], "RunTaskMessage has the framework, the task and a pid", m)
         # The agent acknowledges an update before the scheduler does.
         s.scheduler.acknowledges = False
         p.update("a", "TASK_RUNNING")
         key, = p.updates
-        check(p.expect(ACK).body == {"slave_id": s.agent_id, "framework_id": framework, "task_id": {"value": "a"}, "uuid": key}, "the acknowledgement")
+        check(p.expect(ACK).body == {"slave_id": s.agent_id, "framework_id": framework, "task_id": {"value": "a"}, "uuid": key}, "the acknowledgement has the ids and the update's uuid")
         check(base64.b64decode(s.history("a", "TASK_RUNNING")["uuid"]) == key, "the scheduler gets the same uuid")
         policy = {"grace_period": {"nanoseconds": 7000000000}}
         s.scheduler.call("KILL", task_id={"value": "a"}, kill_policy=policy)
-        check(p.expect("KillTaskMessage").body == {"framework_id": framework, "task_id": {"value": "a"}, "kill_policy": policy}, "the kill")
+        check(p.expect("KillTaskMessage").body == {"framework_id": framework, "task_id": {"value": "a"}, "kill_policy": policy}, "KillTaskMessage has the ids and the kill policy")
         s.tell(b"data")
-        check(p.expect("FrameworkToExecutorMessage").body == {**p.ids, "slave_id": s.agent_id, "data": b"data"}, "the framework's message")
+        check(p.expect("FrameworkToExecutorMessage").body == {**p.ids, "slave_id": s.agent_id, "data": b"data"}, "FrameworkToExecutorMessage has the ids and the data")
         s.scheduler.call("SHUTDOWN", executor_id={"value": "x"}, agent_id=s.agent_id)
-        check(p.expect("ShutdownExecutorMessage").body == {}, "the order to end")
+        check(p.expect("ShutdownExecutorMessage").body == {}, "ShutdownExecutorMessage is empty")
 
 
 def the_exit_of_an_executor_fails_its_tasks():
@@ -66,12 +66,12 @@ def the_exit_of_an_executor_fails_its_tasks():
         s.history("a", "TASK_RUNNING")
         s.tell(b"exit 3")
         status = s.history("a", "TASK_RUNNING", "TASK_FAILED")
-        check((status["reason"], status["source"], status["message"]) == ("REASON_EXECUTOR_TERMINATED", "SOURCE_AGENT", "Executor terminated"), "why", status)
+        check((status["reason"], status["source"], status["message"]) == ("REASON_EXECUTOR_TERMINATED", "SOURCE_AGENT", "Executor terminated"), "the reason is the executor's exit", status)
         failure = s.scheduler.until(lambda: next((e["failure"] for e in s.scheduler.seen if e["type"] == "FAILURE"), None), "the exit is reported")
-        check(failure["status"] == 768, "with its status", failure)
+        check(failure["status"] == 768, "FAILURE has the executor's exit status", failure)
 
 
-def the_last_updates_of_an_executor_count():
+def updates_sent_just_before_an_executors_exit_are_delivered():
     """The agent finds the exit and the updates at the same time, and its acknowledgements cannot be delivered."""
     with stage() as s:
         names = [f"t{i}" for i in range(8)]
@@ -85,7 +85,7 @@ def the_last_updates_of_an_executor_count():
             friend.send(s.file("x", "address"), "FrameworkToExecutorMessage", {**ids, "data": b"finish all"})
             check(friend.receive().kind == "exited", "the executor exits")
             friend.close()
-            wait(lambda: not cluster.processes_with(f"MESOS_FRAMEWORK_ID={s.scheduler.info['id']['value']}"), "its processes are gone")
+            wait(lambda: not cluster.processes_with(f"MESOS_FRAMEWORK_ID={s.scheduler.info['id']['value']}"), "the executor's processes are gone")
         finally:
             s.agent.popen.send_signal(signal.SIGCONT)
         for name in names:
@@ -168,8 +168,8 @@ def a_restart_of_the_agent_loses_and_doubles_nothing():
         p.tell(b"read up to here")
         check(s.heard() == b"read up to here", "the agent has read the update")
         p.come_back()
-        check(p.expect(ACK).body["task_id"] == {"value": "unconfirmed"}, "the lost answer comes again")
-        check(p.expect("KillTaskMessage").body["task_id"] == {"value": "killed"}, "the kill comes again")
+        check(p.expect(ACK).body["task_id"] == {"value": "unconfirmed"}, "the agent repeats the lost acknowledgement")
+        check(p.expect("KillTaskMessage").body["task_id"] == {"value": "killed"}, "the agent repeats the lost kill")
         while p.updates:
             p.expect(ACK)
         s.history("ended", "TASK_STARTING", "TASK_RUNNING", "TASK_FINISHED")
@@ -194,10 +194,10 @@ def the_agent_may_die_in_each_step_of_a_registration():
         s.launch("b", command=PUPPET)
         p.expect("RunTaskMessage")
         s.restart_agent()  # before the first update
-        check(p.take().kind == "ReconnectExecutorMessage", "the agent calls")
+        check(p.take().kind == "ReconnectExecutorMessage", "the restarted agent sends ReconnectExecutorMessage")
         s.restart_agent()  # before the answer to ReconnectExecutorMessage
         p.expect("ReconnectExecutorMessage")
-        check(p.take().kind == "ExecutorReregisteredMessage", "the agent confirms")
+        check(p.take().kind == "ExecutorReregisteredMessage", "the agent sends ExecutorReregisteredMessage")
         s.restart_agent()  # before the executor has handled the confirmation
         p.come_back()
         p.update("b", "TASK_FINISHED")
@@ -215,10 +215,10 @@ def a_broken_connection_is_repaired():
             s.launch(name, command=PUPPET)
             p.expect("RunTaskMessage")
         s.scheduler.until(lambda: len(s.updates("a")) == 3, "both updates arrive")
-        check([u.get("message") for u in s.updates("a")] == [None, "b", "c"] and not s.updates("b"), "nothing else has happened", s.scheduler.states)
+        check([u.get("message") for u in s.updates("a")] == [None, "b", "c"] and not s.updates("b"), "each update arrives once, and task b has no update", s.scheduler.states)
 
 
-def a_repeated_update_is_acknowledged_when_the_driver_listens():
+def a_repeated_update_is_acknowledged_after_the_reregistration():
     """After a reconnection, a driver ignores acknowledgements until the agent has sent ExecutorReregisteredMessage."""
     with stage() as s:
         p = s.running_puppet("a")
@@ -226,28 +226,28 @@ def a_repeated_update_is_acknowledged_when_the_driver_listens():
         check(p.take().kind == ACK, "the acknowledgement gets lost")
         p.hang_up()
         before = p.come_back()
-        check(before == [], "the confirmation comes first", before)
+        check(before == [], "ExecutorReregisteredMessage comes before all other messages", before)
         p.expect(ACK)
         check(not p.updates, "the driver will not repeat the update again", p.updates)
 
 
-def an_executor_that_does_not_answer_the_call_is_ended():
+def an_executor_that_does_not_reregister_is_ended():
     with stage() as s:
         p = s.running_puppet("a")
         p.process.close()
         s.agent.args = [a for a in s.agent.args if "reregistration" not in a] + ["--executor_reregistration_timeout=100ms"]
         s.restart_agent()
-        check(s.history("a", "TASK_RUNNING", "TASK_GONE")["reason"] == "REASON_EXECUTOR_REREGISTRATION_TIMEOUT", "the reason")
+        check(s.history("a", "TASK_RUNNING", "TASK_GONE")["reason"] == "REASON_EXECUTOR_REREGISTRATION_TIMEOUT", "the task is gone because its executor did not register again")
 
 
-def an_address_that_nobody_can_reach_is_logged():
+def an_unreachable_executor_address_is_logged():
     with stage() as s:
         p = s.puppet("a")
         port, = cluster.free_ports(1)
         p.process.send(p.agent, "RegisterExecutorMessage", p.ids, sender=f"executor(1)@127.0.0.1:{port}")
         s.logged("the agent cannot reach an executor at the address that it announces")
         line = next(line for line in s.log().splitlines() if "cannot reach" in line)
-        check(all(part in line for part in ("executor=x", f"address=127.0.0.1:{port}", "refused", "LIBPROCESS_IP")), "the line says what to do", line)
+        check(all(part in line for part in ("executor=x", f"address=127.0.0.1:{port}", "refused", "LIBPROCESS_IP")), "the log line names the executor, the address and LIBPROCESS_IP", line)
         # The task has waited, so a corrected driver still gets it.
         p.register()
         p.expect("ExecutorRegisteredMessage", "RunTaskMessage")
@@ -255,8 +255,8 @@ def an_address_that_nobody_can_reach_is_logged():
 
 if __name__ == "__main__":
     cluster.main(an_executor_runs_tasks_until_its_framework_ends, the_messages_have_what_a_driver_needs, the_exit_of_an_executor_fails_its_tasks,
-                 the_last_updates_of_an_executor_count, an_exit_does_not_overtake_an_update,
+                 updates_sent_just_before_an_executors_exit_are_delivered, an_exit_does_not_overtake_an_update,
                  executors_survive_their_agent_and_their_master, an_executor_that_ends_with_its_agent_is_reported,
                  a_restart_of_the_agent_loses_and_doubles_nothing, the_agent_may_die_in_each_step_of_a_registration, a_broken_connection_is_repaired,
-                 a_repeated_update_is_acknowledged_when_the_driver_listens,
-                 an_executor_that_does_not_answer_the_call_is_ended, an_address_that_nobody_can_reach_is_logged)
+                 a_repeated_update_is_acknowledged_after_the_reregistration,
+                 an_executor_that_does_not_reregister_is_ended, an_unreachable_executor_address_is_logged)

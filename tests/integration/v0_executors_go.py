@@ -17,7 +17,7 @@ def converse(s, program):
     s.launch("a", "b", command=command)
     for name in "ab":
         s.history(name, "TASK_RUNNING")
-    wait(lambda: "registered: for the executor, test, 127.0.0.1" in s.file("x", "stdout"), "the executor knows who it is")
+    wait(lambda: "registered: for the executor, test, 127.0.0.1" in s.file("x", "stdout"), "the executor gets its data, its framework's name and the agent's host")
     s.tell(b"finish a")
     check(s.heard() == b"finish a", "the message comes back")
     # This driver gives up after two failed requests, and the test makes one fail on purpose below. So the request that carried the echo must not fail too. Once

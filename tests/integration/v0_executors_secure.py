@@ -41,7 +41,7 @@ def is_untouched(s, p, task):
     s.history(task, "TASK_RUNNING", "TASK_FINISHED")
 
 
-def only_the_registered_address_speaks_for_an_executor():
+def messages_of_an_executor_are_accepted_only_from_its_address():
     with stage() as s:
         p, other = s.running_puppet("a"), s.running_puppet("b", executor="y")
         for kind, body in [*claims(p, "a"), ("RegisterExecutorMessage", p.ids), ("FrameworkToExecutorMessage", {**p.ids, "slave_id": p.agent_id, "data": b"forged"})]:
@@ -80,7 +80,7 @@ def the_agent_connects_only_to_the_host_of_the_sender():
                 check(False, "the agent does not connect for an executor that it does not have")
 
 
-def an_executor_cannot_send_its_tasks_into_another_one():
+def an_executor_cannot_register_with_the_port_of_another_executor():
     with stage() as s:
         victim, p = s.running_puppet("a"), s.puppet("b", executor="y")
         for address in (victim.process.address, f"other@127.0.1.1:{victim.process.port}"):
@@ -104,7 +104,7 @@ def each_executor_needs_its_own_key_if_the_agent_asks_for_passwords():
         s.restart_agent()
         old.come_back()
         p = s.puppet("a")
-        check(len({plain, old.agent, p.agent}) == 3, "each executor has a name for the agent of its own", old.agent, p.agent)
+        check(len({plain, old.agent, p.agent}) == 3, "each executor addresses the agent by a different name", old.agent, p.agent)
         thief = Driver(p.env)
         for name in (plain, old.agent):
             post(s, name, "RegisterExecutorMessage", p.ids, thief.process.address)
@@ -126,7 +126,7 @@ def each_executor_needs_its_own_key_if_the_agent_asks_for_passwords():
         call = {"type": "MESSAGE", **p.ids, "message": {"data": ""}}
         check(request(port, "POST", f"/{name}/api/v1/executor", call)[0] == 401, "the v1 API needs the token")
         token = {"Authorization": "Bearer " + p.env["MESOS_EXECUTOR_AUTHENTICATION_TOKEN"]}
-        check(request(port, "POST", f"/{name}/api/v1/executor", call, token)[0] == 202, "the v1 API works under that name")
+        check(request(port, "POST", f"/{name}/api/v1/executor", call, token)[0] == 202, "the v1 API works with the token under the executor's name for the agent")
         check(request(port, "POST", f"/{name}/api/v1", {"type": "PRUNE_IMAGES"})[0] == 401, "the operator API needs a password")
         s.logged("the key of this executor is missing")
         key = name.split("-")[1]
@@ -177,7 +177,7 @@ def malformed_messages_change_nothing():
         connection.close()
 
 
-def an_oversized_message_costs_the_executor_nothing_else():
+def an_executor_reconnects_after_an_oversized_message():
     """The server ends the connection, and the driver then waits for ReconnectExecutorMessage."""
     with stage() as s:
         p = s.running_puppet("a")
@@ -210,7 +210,7 @@ def both_directions_use_tls():
                 post(s, p.agent, "RegisterExecutorMessage", p.ids, f"executor(1)@127.0.0.1:{listener.getsockname()[1]}")
                 listener.settimeout(60)
                 with listener.accept()[0] as connection:
-                    check(connection.recv(2) == b"\x16\x03", "the agent begins with a handshake")
+                    check(connection.recv(2) == b"\x16\x03", "the agent begins with a TLS handshake")
             wait(lambda: "cannot reach an executor" in s.log(), "the log names the executor without TLS")
 
 
@@ -222,8 +222,8 @@ def an_agent_without_the_plugin_does_not_speak_the_protocol():
 
 
 if __name__ == "__main__":
-    cluster.main(only_the_registered_address_speaks_for_an_executor, the_agent_connects_only_to_the_host_of_the_sender,
-                 an_executor_cannot_send_its_tasks_into_another_one, each_executor_needs_its_own_key_if_the_agent_asks_for_passwords,
+    cluster.main(messages_of_an_executor_are_accepted_only_from_its_address, the_agent_connects_only_to_the_host_of_the_sender,
+                 an_executor_cannot_register_with_the_port_of_another_executor, each_executor_needs_its_own_key_if_the_agent_asks_for_passwords,
                  an_executor_of_the_v1_api_cannot_be_taken_over,
-                 malformed_messages_change_nothing, an_oversized_message_costs_the_executor_nothing_else, both_directions_use_tls,
+                 malformed_messages_change_nothing, an_executor_reconnects_after_an_oversized_message, both_directions_use_tls,
                  an_agent_without_the_plugin_does_not_speak_the_protocol)

@@ -74,7 +74,7 @@ def messages_need_no_master():
     with running() as (c, d, agent_id):
         check(echo(d, agent_id, bytes(range(256)) * 4096) == "slave(1)", "the agent delivers the answer")
         c.processes[0].kill()
-        check(echo(d, agent_id, b"") == "slave(1)", "also without a master")
+        check(echo(d, agent_id, b"") == "slave(1)", "the agent delivers the answer while the master is dead")
 
 
 def messages_follow_the_scheduler_that_takes_over():
@@ -106,7 +106,7 @@ def the_agent_takes_no_data_directly_if_frameworks_sign_in():
 def an_agent_with_passwords_takes_data_only_from_the_host_of_the_scheduler():
     with files(users="ann secret\n") as f, running(f"--http_credentials={f['users']}", "--authenticate_http_readwrite") as (c, d, agent_id):
         post(c, d, agent_id, source="127.0.0.2")
-        check(echo(d, agent_id, b"hello") == "slave(1)", "the scheduler itself gets through, and learns no key")
+        check(echo(d, agent_id, b"hello") == "slave(1)", "the scheduler's own data is delivered, and the answer's sender has no key")
         logged(c, "does not come from the host of the scheduler")
 
 

@@ -64,7 +64,7 @@ class Mixed:
     def post(self, definition):
         def accepted():
             status, _, value = self.ask("POST", "/v2/apps", definition)
-            check(status not in (400, 409, 422), "the definition is taken", status, value)
+            check(status not in (400, 409, 422), "the definition is accepted", status, value)
             return status == 201
         wait(accepted, f"{definition['id']} is posted")
 
@@ -86,10 +86,10 @@ class Mixed:
         wait(back, f"the agent is back with {wanted}")
 
     def scale_works(self, name):
-        wait(lambda: self.ask("PUT", f"/v2/apps/{name}", {"instances": 2})[0] == 200, "scaling is taken")
+        wait(lambda: self.ask("PUT", f"/v2/apps/{name}", {"instances": 2})[0] == 200, "scaling is accepted")
         self.wait_running(name, 2)
         wait(lambda: self.ask("GET", "/v2/deployments")[2] == [], "scaling is done")
-        wait(lambda: self.ask("PUT", f"/v2/apps/{name}", {"instances": 1})[0] == 200, "scaling back is taken")
+        wait(lambda: self.ask("PUT", f"/v2/apps/{name}", {"instances": 1})[0] == 200, "scaling back is accepted")
         self.wait_running(name, 1)
         wait(lambda: self.ask("GET", "/v2/deployments")[2] == [], "scaling back is done")
 
@@ -111,20 +111,20 @@ def a_new_master_leads_an_old_agent_which_is_then_upgraded():
         c.post(CHECKED)
         checked = c.wait_running("checked")
         wait(lambda: c.ask("GET", "/v2/deployments")[2] == [], "the deployment ends without checks")
-        check(c.healthy("checked") == 0, "nobody has checked it", c.healthy("checked"))
+        check(c.healthy("checked") == 0, "no task counts as healthy on the old agent", c.healthy("checked"))
         c.agent.run(cluster.MUSTER)
         c.wait_back({"plain": plain, "checked": checked})
         wait(lambda: c.healthy("checked") == 1, "the upgraded agent checks the task that the old one launched")
 
 
-def an_old_master_leads_again_and_keeps_what_it_does_not_know():
+def a_downgraded_master_keeps_unknown_members_of_definitions():
     with Mixed() as c:
         c.master.run(cluster.MUSTER)
         c.agent.run(cluster.MUSTER)
         c.post(PLAIN)
         c.post(CHECKED)
         tasks = {"plain": c.wait_running("plain"), "checked": c.wait_running("checked")}
-        wait(lambda: c.healthy("checked") == 1, "it is healthy")
+        wait(lambda: c.healthy("checked") == 1, "the checked app is healthy")
         c.master.run(OLD)
         c.wait_back(tasks)
         c.scale_works("plain")
@@ -132,8 +132,8 @@ def an_old_master_leads_again_and_keeps_what_it_does_not_know():
         c.master.run(cluster.MUSTER)
         c.wait_back(tasks)
         app = c.ask("GET", "/v2/apps/checked")[2]["app"]
-        check(app["healthChecks"][0]["command"] == {"value": "test -e well"}, "the definition is whole", app)
-        wait(lambda: c.healthy("checked") == 1, "its health is known again")
+        check(app["healthChecks"][0]["command"] == {"value": "test -e well"}, "the definition still has its health check", app)
+        wait(lambda: c.healthy("checked") == 1, "the checked app is healthy again after the upgrade")
 
 
 def plugins_that_were_compiled_for_the_old_version_work():
@@ -150,10 +150,10 @@ def plugins_that_were_compiled_for_the_old_version_work():
         c.wait_running("plain")
         c.scale_works("plain")
         listed = subprocess.run([cluster.MUSTER, plugins, "--list_plugins"], capture_output=True, text=True, check=True).stdout
-        check("api_marathon 0.1.0 (ABI 0.1)" in listed and "containerizer_mesos 0.1.0 (ABI 0.1)" in listed, "they are the old ones", listed)
+        check("api_marathon 0.1.0 (ABI 0.1)" in listed and "containerizer_mesos 0.1.0 (ABI 0.1)" in listed, "--list_plugins shows the plugins of the old version", listed)
 
 
-def an_old_agent_is_not_asked_to_connect():
+def an_old_agent_is_not_asked_to_open_a_channel():
     """An old agent would close its link, because it does not know the message OPEN_CHANNEL."""
     with Mixed() as c:
         c.master.run(cluster.MUSTER, f"--plugin_dir={os.environ['MUSTER_TEST_PLUGINS']}", "--api=mesos,marathon,tunnel")
@@ -165,7 +165,7 @@ def an_old_agent_is_not_asked_to_connect():
             agent = next(s["id"] for s in request(c.port, "GET", "/slaves")[2]["slaves"])
             return request(c.port, "GET", f"/tunnel/{agent}", **kw)
         status, _, text = ask()
-        check(status == 501 and "upgrade" in text, "the client learns why", status, text)
+        check(status == 501 and "upgrade" in text, "the client gets 501 with a hint to upgrade the agent", status, text)
         c.scale_works("plain")
         check("disconnected" not in c.master.log.read_text(), "the agent has kept its link")
         plain = c.running("plain")
@@ -173,7 +173,7 @@ def an_old_agent_is_not_asked_to_connect():
         c.wait_back({"plain": plain})
         try:
             ask(timeout=2)
-            check(False, "the agent waits for a request")
+            check(False, "the channel to the upgraded agent opens and waits for a request")
         except TimeoutError:
             pass  # connected: the agent's server sends nothing before it gets a request
 
@@ -185,19 +185,19 @@ def an_old_master_stops_pods_and_keeps_their_definitions():
         c.post(PLAIN)
         plain = c.wait_running("plain")
         pod = {"id": "/pod", "containers": [{"name": "one", "exec": {"command": {"shell": "exec sleep 1000"}}, "resources": {"cpus": 0.1, "mem": 16}}]}
-        check(c.ask("POST", "/v2/pods", pod)[0] == 201, "the pod is taken")
+        check(c.ask("POST", "/v2/pods", pod)[0] == 201, "the pod is accepted")
 
         def containers():
             return cluster.processes_with("MARATHON_CONTAINER_ID=one")
         first = wait(containers, "the pod runs")
         c.master.run(OLD)
-        wait(lambda: not containers(), "the old master stops it", 60)
+        wait(lambda: not containers(), "the old master stops the pod", 60)
         c.wait_back({"plain": plain})
         c.master.run(cluster.MUSTER)
-        check(wait(containers, "the new master starts it again", 60) != first, "it is another instance")
+        check(wait(containers, "the new master starts the pod again", 60) != first, "the restarted pod has new processes")
         c.wait_back({"plain": plain})
 
 
-cluster.main(a_new_master_leads_an_old_agent_which_is_then_upgraded, an_old_master_leads_again_and_keeps_what_it_does_not_know,
-             plugins_that_were_compiled_for_the_old_version_work, an_old_agent_is_not_asked_to_connect,
+cluster.main(a_new_master_leads_an_old_agent_which_is_then_upgraded, a_downgraded_master_keeps_unknown_members_of_definitions,
+             plugins_that_were_compiled_for_the_old_version_work, an_old_agent_is_not_asked_to_open_a_channel,
              an_old_master_stops_pods_and_keeps_their_definitions)

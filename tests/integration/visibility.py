@@ -89,7 +89,7 @@ def reads(c, name, word):
     return found
 
 
-def nobody_finds_a_trace_of_others():
+def no_answer_reveals_the_apps_of_another_team():
     with company() as c:
         check(len(reads(c, "ops", "team-b")) > 10, "the operator sees both teams")
         check(len(reads(c, "ann", "team-a")) > 10, "Ann sees her own team")
@@ -97,10 +97,10 @@ def nobody_finds_a_trace_of_others():
             found = reads(c, name, "team-b")
             check(not found, f"{name} sees nothing of team b", found)
         for path in "/v2/apps/team-b/web", "/v2/groups/team-b", "/muster/apps/team-b/web", f"/muster/tasks/{c.tasks['b']}", f"/muster/tasks/{c.tasks['b']}/output":
-            check(c.ask("ann", "GET", path)[0] == 404, "a hidden thing looks like none", path)
+            check(c.ask("ann", "GET", path)[0] == 404, "a hidden app, group or task gets 404", path)
 
 
-def people_change_only_what_they_may():
+def users_can_change_only_what_the_acls_allow():
     with company() as c:
         own, other = c.tasks["a"], c.tasks["b"]
         for name, method, path, body, wanted in (
@@ -117,7 +117,7 @@ def people_change_only_what_they_may():
             check(status == wanted, f"{name}: {method} {path}", status, text)
         upgrade = {"Connection": "Upgrade", "Upgrade": "muster-exec", **basic("ben", "ben-secret")}
         status, _, text = request(c.cluster.agent_port, "GET", f"/muster/tasks/{own}/exec?arg=id", headers=upgrade)
-        check(status == 403, "Ben runs a program at the agent's own port", status, text)
+        check(status == 403, "Ben may not run a program through the agent's own port", status, text)
 
         def output():
             status, text = c.ask("ben", "GET", f"/muster/tasks/{own}/output")
@@ -140,12 +140,12 @@ def events_are_only_about_visible_apps():
             text = ""
             while "deployment_success" not in text:
                 line = stream.readline().decode()
-                check(line, "the stream goes on until the deployment of her team has ended", text)
+                check(line, "the stream stays open until the deployment of Eva's team has ended", text)
                 text += line
-            check("/team-a/web" in text and "team-b" not in text, "the events", text)
+            check("/team-a/web" in text and "team-b" not in text, "Eva's events are about team a only", text)
         finally:
             connection.close()
 
 
 if __name__ == "__main__":
-    main(nobody_finds_a_trace_of_others, people_change_only_what_they_may, events_are_only_about_visible_apps)
+    main(no_answer_reveals_the_apps_of_another_team, users_can_change_only_what_the_acls_allow, events_are_only_about_visible_apps)

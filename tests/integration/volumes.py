@@ -60,7 +60,7 @@ def runs(s, name, command):
     s.state(name, "TASK_FINISHED")
 
 
-def a_volume_outlives_everything():
+def a_volume_survives_its_task_and_restarts_of_agent_and_master():
     with Cluster(two_processes=True, docker="") as c:
         master, agent = c.processes
         data = c.dir / "agent/volumes/roles/db/data-1/log"
@@ -73,7 +73,7 @@ def a_volume_outlives_everything():
         check(data.read_text() == "one\n", "the task has written to its volume")
 
         agent.kill()
-        s.until(lambda: not s.offers, "the offers of the agent end")
+        s.until(lambda: not s.offers, "the agent's offers are rescinded")
         agent.start()
         runs(s, "second", "grep one data/log && echo two >> data/log")
 
@@ -83,14 +83,14 @@ def a_volume_outlives_everything():
         s.subscribe()
         runs(s, "third", "grep two data/log && echo three >> data/log")
         _, _, state = request(c.port, "GET", "/slaves")
-        check(state["slaves"][0]["reserved_resources"]["db"]["disk"] == 300, "the reservation in /slaves", state)
+        check(state["slaves"][0]["reserved_resources"]["db"]["disk"] == 300, "/slaves shows the reservation", state)
         _, _, state = request(c.port, "GET", "/state")
         roles = {t["role"] for f in state["frameworks"] for t in f["completed_tasks"]}
-        check(roles == {"db"}, "the role of the tasks in /state", roles)
+        check(roles == {"db"}, "/state shows the role of the tasks", roles)
 
         # An operator takes the disk away, and gives it back.
         agent.stop()
-        s.until(lambda: not s.offers, "the offers of the agent end")
+        s.until(lambda: not s.offers, "the agent's offers are rescinded")
         flags, told = agent.args, agent.log.stat().st_size
         agent.args = [a.replace("disk:10000", "disk:50") for a in flags]
         agent.start()
@@ -102,7 +102,7 @@ def a_volume_outlives_everything():
         runs(s, "fourth", "grep three data/log")
 
         # The resources of the last task come in an offer of their own.
-        s.until(lambda: sum(r["scalar"]["value"] for o in s.offers.values() for r in o["resources"] if r["name"] == "disk") == 10000, "all offers")
+        s.until(lambda: sum(r["scalar"]["value"] for o in s.offers.values() for r in o["resources"] if r["name"] == "disk") == 10000, "offers with all 10000 MB of disk")
         offers = [{"value": x} for x in s.offers]
         s.offers.clear()
         s.call("ACCEPT", offer_ids=offers, operations=[DESTROY, UNRESERVE], filters={"refuse_seconds": 0})
@@ -110,7 +110,7 @@ def a_volume_outlives_everything():
         finished(s, "unreserve")
         check(not data.parent.exists(), "the data is gone")
         offer_with(s, lambda r: is_free_disk(r) and r["scalar"]["value"] == 10000)
-        wait(lambda: c.is_ready(), "the cluster is well")
+        wait(lambda: c.is_ready(), "the cluster is ready")
 
 
 def everything(s):
@@ -127,7 +127,7 @@ def last_state(s, operation):
     return next((x["state"] for x in reversed(statuses) if x["operation_id"]["value"] == operation), None)
 
 
-def an_agent_that_dies_at_any_moment_keeps_its_word():
+def volume_operations_stay_consistent_when_the_agent_is_killed():
     rng = random.Random(int(os.environ.get("MUSTER_TEST_SEED", "15")))
     with Cluster(two_processes=True, docker="") as c:
         agent = c.processes[1]
@@ -137,7 +137,7 @@ def an_agent_that_dies_at_any_moment_keeps_its_word():
         def crash():
             time.sleep(rng.random() * 0.03)
             agent.kill()
-            s.until(lambda: not s.offers, "the offers of the agent end")
+            s.until(lambda: not s.offers, "the agent's offers are rescinded")
             agent.start()
 
         def accept(*operations):
@@ -176,7 +176,7 @@ def an_agent_that_dies_at_any_moment_keeps_its_word():
                 s.until(lambda: last_state(s, f"destroy{i}") not in (None, "OPERATION_PENDING"), f"the end of destroy{i}")
                 _, disks = everything(s)
                 gone = last_state(s, f"destroy{i}") == "OPERATION_FINISHED"
-                check(gone != any(is_volume(r) for r in disks) and gone != data.parent.exists(), f"round {i}: the volume is gone or not",
+                check(gone != any(is_volume(r) for r in disks) and gone != data.parent.exists(), f"round {i}: the state of DESTROY, the offer and the disk agree",
                       last_state(s, f"destroy{i}"), data.parent.exists(), disks)
             clean()
 
@@ -216,13 +216,13 @@ def use_mounted_disk(root):
         s.accept(offer, {"type": "RESERVE", "id": {"value": "part"}, "reserve": {"resources": [part]}},
                  {"type": "RESERVE", "reserve": {"resources": [reserved]}}, {"type": "CREATE", "create": {"volumes": [volume]}}, run)
         s.state("first", "TASK_FINISHED")
-        check(last_state(s, "part") == "OPERATION_ERROR", "nobody gets a part of the disk", s.seen)
-        check(os.listdir(root) == ["log"], "the volume is the disk", os.listdir(root))
+        check(last_state(s, "part") == "OPERATION_ERROR", "a part of a MOUNT disk cannot be reserved", s.seen)
+        check(os.listdir(root) == ["log"], "the volume is the root of the mounted disk", os.listdir(root))
         s.accept(offer_with(s, is_volume), {**DESTROY, "destroy": {"volumes": [volume]}})
         finished(s, "destroy")
         check(os.listdir(root) == [] and os.path.ismount(root), "the disk stays, and is empty", os.listdir(root))
 
 
 if __name__ == "__main__":
-    main(a_volume_outlives_everything, an_agent_that_dies_at_any_moment_keeps_its_word,
+    main(a_volume_survives_its_task_and_restarts_of_agent_and_master, volume_operations_stay_consistent_when_the_agent_is_killed,
          *([a_docker_task_gets_its_volume, a_mounted_disk_is_one_volume] if DOCKER_SOCKET else []))

@@ -41,7 +41,7 @@ def a_master_runs_apps_as_an_ordinary_user():
         give(c.dir / "master")
         c.processes[0].prefix = AS_NOBODY
         with c:
-            check(user_of(c.processes[0]) == NOBODY.pw_uid, "the master is nobody")
+            check(user_of(c.processes[0]) == NOBODY.pw_uid, "the master runs as the user nobody")
             c.accepted("POST", "/v2/apps", APP)
             c.wait_running("one", 1)
             c.accepted("DELETE", "/v2/apps/one")
@@ -49,7 +49,7 @@ def a_master_runs_apps_as_an_ordinary_user():
         print(f"     {name}", flush=True)
 
 
-def a_master_that_was_root_goes_on_as_an_ordinary_user():
+def a_master_that_was_root_can_restart_as_an_ordinary_user():
     with Cluster(["--registry=replicated_log"], docker="", two_processes=True) as c:
         c.dir.chmod(0o755)
         master = c.processes[0]
@@ -58,8 +58,8 @@ def a_master_that_was_root_goes_on_as_an_ordinary_user():
         master.stop()
         master.prefix = AS_NOBODY
         master.start()
-        check(master.popen.wait(60) == 1, "the files of root are not for nobody")
-        check(f"directory '{c.dir}/master' cannot be written to: Permission denied" in master.log.read_text(), "the log says why")
+        check(master.popen.wait(60) == 1, "a master of the user nobody exits if root owns its files")
+        check(f"directory '{c.dir}/master' cannot be written to: Permission denied" in master.log.read_text(), "the log names the directory that cannot be written")
         give(c.dir / "master")
         master.start()
         c.wait_ready()
@@ -88,10 +88,10 @@ def the_service_gives_up_root_if_the_user_can_read_all_files():
                                   check=True)
             return done.stdout.split()[0], done.stdout, done.stderr
         user, shown, told = start(f"--ssl_key_file={secure}/host.key", f"--zk=file://{root}/etc/muster/zk", "--quorum=1")
-        check((user, told) == (str(NOBODY.pw_uid), ""), "it runs as the user", shown, told)
-        check("CapEff:\t0000000000000400" in shown and "NoNewPrivs:\t1" in shown, "with the right to use low ports", shown)
-        check(shown.endswith(f"--zk=file://{root}/etc/muster/zk --quorum=1\n"), "and with all flags", shown)
-        check({(state / "log").owner(), (secure / "host.key").owner(), (root / "etc/muster/zk").owner()} == {"nobody", "root"}, "the files are adapted")
+        check((user, told) == (str(NOBODY.pw_uid), ""), "the program runs as MUSTER_USER", shown, told)
+        check("CapEff:\t0000000000000400" in shown and "NoNewPrivs:\t1" in shown, "the program has only CAP_NET_BIND_SERVICE, and no_new_privs", shown)
+        check(shown.endswith(f"--zk=file://{root}/etc/muster/zk --quorum=1\n"), "the program gets all flags", shown)
+        check({(state / "log").owner(), (secure / "host.key").owner(), (root / "etc/muster/zk").owner()} == {"nobody", "root"}, "some files belong to the user, and others to root")
         (secure / "host.key").unlink()
         (secure / "host.key").symlink_to(root / "elsewhere")
         (state / "log").chmod(0)
@@ -101,7 +101,7 @@ def the_service_gives_up_root_if_the_user_can_read_all_files():
         for flags, variables, path in (([f"--credentials={root}/elsewhere"], {}, "elsewhere"), ([f"--credentials=file://{root}/value"], {}, "elsewhere"),
                                        ([], {"MARATHON_HTTP_CREDENTIALS": f"file://{root}/elsewhere"}, "elsewhere"), ([f"--log_dir={root}"], {}, "")):
             user, shown, told = start(*flags, **variables)
-            check(user == "0" and "the master runs as root: the user 'nobody' may not " in told and str(root / path) in told, "root, if need be", shown, told)
+            check(user == "0" and "the master runs as root: the user 'nobody' may not " in told and str(root / path) in told, "the master stays root if the user lacks access", shown, told)
         check((root / "elsewhere").stat().st_mode & 0o777 == 0o600, "files elsewhere stay as they are")
 
 
@@ -109,5 +109,5 @@ if __name__ == "__main__":
     if subprocess.run([*AS_NOBODY, "test", "-x", os.path.abspath(cluster.MUSTER)], check=False).returncode != 0:
         print(f"skipped: the user 'nobody' may not execute {cluster.MUSTER}")
         sys.exit(77)
-    cluster.main(a_master_runs_apps_as_an_ordinary_user, a_master_that_was_root_goes_on_as_an_ordinary_user,
+    cluster.main(a_master_runs_apps_as_an_ordinary_user, a_master_that_was_root_can_restart_as_an_ordinary_user,
                  the_service_gives_up_root_if_the_user_can_read_all_files)

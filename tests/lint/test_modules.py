@@ -12,8 +12,8 @@ CIRCLE = {"core/x/a.c": "int a_use(void)\n{\n    return b_use();\n}\n",
           "core/x/deep/b.c": "int b_use(void)\n{\n    return a_use();\n}\n"}
 CASES = {
     "two files that call each other": (CIRCLE, "depend on each other"),
-    "a variable counts, too": ({**CIRCLE, "core/x/a.c": "const struct ops a_use = {\n    .go = b_use,\n};\n"}, "depend on each other"),
-    "one direction": ({**CIRCLE, "core/x/a.c": "int a_use(void)\n{\n    return 1;\n}\n"}, None),
+    "a cycle through a variable": ({**CIRCLE, "core/x/a.c": "const struct ops a_use = {\n    .go = b_use,\n};\n"}, "depend on each other"),
+    "a dependency in one direction only": ({**CIRCLE, "core/x/a.c": "int a_use(void)\n{\n    return 1;\n}\n"}, None),
     "a name in a comment": ({**CIRCLE, "core/x/a.c": "/* b_use */\nint a_use(void)\n{\n    return 1;\n}\n"}, None),
     "a static function of the same name": (
         {**CIRCLE, "core/x/a.c": "static int b_use(void)\n{\n    return 1;\n}\nint a_use(void)\n{\n    return b_use();\n}\n"}, None),

@@ -40,17 +40,19 @@ static void check_order(struct world *w, uint64_t position, const struct paxos_v
     }
     struct token *t = &w->tokens.v[token - 1];
     if (t->position != 0 && t->position != position) {
-        world_fail(w, "batch %" PRIu64 " is at %" PRIu64 " and at %" PRIu64, token,
-                   t->position, position);
+        world_fail(
+            w, "batch %" PRIu64 " is at position %" PRIu64 " and at position %" PRIu64,
+            token, t->position, position);
     }
     if (t->refused) {
-        world_fail(w, "batch %" PRIu64 " was refused and is at %" PRIu64, token,
-                   position);
+        world_fail(
+            w, "batch %" PRIu64 " was refused, but is in the log at position %" PRIu64,
+            token, position);
     }
     if (position <= t->after) {
         world_fail(w,
-                   "batch %" PRIu64 " is at %" PRIu64 " and was sent after %" PRIu64
-                   " was acknowledged",
+                   "batch %" PRIu64 " is at position %" PRIu64
+                   ", but was sent after position %" PRIu64 " was acknowledged",
                    token, position, t->after);
     }
     t->position = position;
@@ -71,7 +73,7 @@ static void check_fenced(struct world *w, uint64_t position)
         if (r->epoch > epoch && position > r->committed) {
             world_fail(w,
                        "batch %" PRIu64 " of epoch %" PRIu64
-                       " changes the map at %" PRIu64 ", and epoch %" PRIu64
+                       " changes the map at position %" PRIu64 ", and epoch %" PRIu64
                        " had already begun to lead at position %" PRIu64,
                        token, epoch, position, r->epoch, r->committed);
         }
@@ -108,8 +110,8 @@ static void check_value(struct world *w, size_t k, uint64_t position)
         c->epoch = epoch_at(w, position, v);
         check_order(w, position, v);
     } else if (!paxos_value_equal(c->value, v)) {
-        world_fail(w, "position %" PRIu64 " has two values, one of them at %zu", position,
-                   k);
+        world_fail(w, "position %" PRIu64 " has two values, one of them on node %zu",
+                   position, k);
     }
 }
 
@@ -118,8 +120,10 @@ void check_node(struct world *w, size_t k)
     struct node *n = &w->nodes[k];
     const struct paxos *p = n->p;
     if (p->committed < n->seen && p->failed == 0 && n->up && n->seen <= p->noted) {
-        world_fail(w, "%zu went back from %" PRIu64 " to %" PRIu64, k, n->seen,
-                   p->committed);
+        world_fail(w,
+                   "the committed position of node %zu went back from %" PRIu64
+                   " to %" PRIu64,
+                   k, n->seen, p->committed);
     }
     if (p->committed == n->seen) {
         return;
@@ -137,8 +141,10 @@ void check_node(struct world *w, size_t k)
     if (c->state == 0) {
         c->state = hash;
     } else if (c->state != hash) {
-        world_fail(w, "the map of %zu at %" PRIu64 " is not that of the others", k,
-                   p->committed);
+        world_fail(w,
+                   "the map of node %zu at position %" PRIu64
+                   " differs from the map of another node",
+                   k, p->committed);
     }
     check_fenced(w, p->committed);
 }
@@ -171,20 +177,20 @@ void check_acked(struct world *w, uint64_t token)
 {
     struct token *t = &w->tokens.v[token - 1];
     if (t->position == 0) {
-        world_fail(w, "batch %" PRIu64 " was acknowledged and is nowhere", token);
+        world_fail(w, "batch %" PRIu64 " was acknowledged, but is not in the log", token);
         return;
     }
     if (at(w, t->position)->epoch > t->epoch) {
         world_fail(w,
-                   "batch %" PRIu64 " of epoch %" PRIu64 " was acknowledged, and epoch "
-                   "%" PRIu64 " had begun before it: no map takes it",
+                   "batch %" PRIu64 " of epoch %" PRIu64 " was acknowledged, but epoch "
+                   "%" PRIu64 " had begun before it, so no replica applies the batch",
                    token, t->epoch, at(w, t->position)->epoch);
     }
     for (size_t i = 0; i < w->reigns.count; i++) {
         const struct reign *r = &w->reigns.v[i];
         if (r->epoch > t->epoch && t->position > r->committed) {
             world_fail(w,
-                       "epoch %" PRIu64 " wrote %" PRIu64 " after epoch %" PRIu64
+                       "epoch %" PRIu64 " wrote position %" PRIu64 " after epoch %" PRIu64
                        " had begun to lead at position %" PRIu64,
                        t->epoch, t->position, r->epoch, r->committed);
         }
@@ -200,8 +206,8 @@ static void fail_waiting(struct world *w, size_t k, size_t voting)
     struct mu_buf why;
     mu_buf_init(&why, 1024);
     paxos_explain(p, &why);
-    world_fail(w, "%zu of %zu vote in the end; %zu is %s: %s", voting, w->members, k,
-               paxos_status_name(p->status), mu_buf_str(&why));
+    world_fail(w, "%zu of %zu members vote at the end of the run; node %zu is %s: %s",
+               voting, w->members, k, paxos_status_name(p->status), mu_buf_str(&why));
     mu_buf_release(&why);
 }
 
@@ -221,7 +227,9 @@ void check_end(struct world *w)
     }
     const struct paxos_members *members = faults_members(w);
     if (members == NULL || members->count != w->members || members->quorum != w->quorum) {
-        world_fail(w, "the log is for %u masters in the end, and there are %zu",
+        world_fail(w,
+                   "the log's members or quorum are wrong at the end of the run: %u "
+                   "members, %zu masters",
                    members == NULL ? 0 : members->count, w->members);
     }
     for (size_t k = 0; k < w->count && voting != w->members; k++) {
@@ -230,12 +238,14 @@ void check_end(struct world *w)
         }
     }
     if (!led) {
-        world_fail(w, "nobody leads in the end");
+        world_fail(w, "no node leads at the end of the run");
     }
     for (size_t k = 0; k < w->count; k++) {
         if (w->nodes[k].up && w->nodes[k].p->committed != committed) {
-            world_fail(w, "%zu is left at %" PRIu64 ", others are at %" PRIu64, k,
-                       w->nodes[k].p->committed, committed);
+            world_fail(w,
+                       "at the end of the run, node %zu is at position %" PRIu64
+                       ", but another node is at position %" PRIu64,
+                       k, w->nodes[k].p->committed, committed);
         }
     }
     if (committed < w->highest_acked) {
@@ -248,7 +258,8 @@ void check_end(struct world *w)
 void check_disaster(struct world *w, size_t reigns_before, size_t acked_before)
 {
     if (w->reigns.count != reigns_before || w->acked != acked_before) {
-        world_fail(w, "a log goes on without the quorum that has lost its disks");
+        world_fail(w,
+                   "a node led or acknowledged a batch after a quorum of disks was lost");
     }
     for (size_t k = 0; k < w->count; k++) {
         struct mu_buf why;
@@ -257,7 +268,7 @@ void check_disaster(struct world *w, size_t reigns_before, size_t acked_before)
             paxos_explain(w->nodes[k].p, &why);
         }
         if (w->nodes[k].up && why.len == 0) {
-            world_fail(w, "%zu does not say what it waits for", k);
+            world_fail(w, "node %zu does not report what it waits for", k);
         }
         mu_buf_release(&why);
     }

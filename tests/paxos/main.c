@@ -53,7 +53,7 @@ void client_done(struct world *w, uint64_t token, int status)
         t->refused = true;
         w->refused++;
         if (t->position != 0) {
-            world_fail(w, "batch %" PRIu64 " is refused and was chosen", token);
+            world_fail(w, "batch %" PRIu64 " is refused, although it was chosen", token);
         }
     } else {
         w->unknown++;
@@ -202,11 +202,11 @@ static int run_many(uint64_t from, uint64_t to, bool once)
     }
     printf("seeds %" PRIu64 "..%" PRIu64 " passed%s: %" PRIu64 " events, %" PRIu64
            " acknowledged batches, %" PRIu64 " refused, %" PRIu64
-           " with unknown outcome, %" PRIu64 " reigns, %" PRIu64 " crashes, %" PRIu64
+           " with unknown outcome, %" PRIu64 " leaderships, %" PRIu64 " crashes, %" PRIu64
            " cuts, %" PRIu64 " disks lost, %" PRIu64 " of them damaged, %" PRIu64
            " torn writes, %" PRIu64 " maps taken over, %" PRIu64
            " steps with new members, %" PRIu64 " logs that could not begin, %" PRIu64
-           " quorums of disks lost, %" PRIu64 " times another number of masters\n",
+           " quorums of disks lost, %" PRIu64 " changes of the number of masters\n",
            from, to, once ? "" : ", each twice", events, acked, refused, unknown, reigns,
            crashes, cuts, disks, damaged, torn, maps, members, anew, disasters, resized);
     return 0;

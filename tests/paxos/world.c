@@ -343,7 +343,8 @@ static void on_entry(void *arg, const void *data, size_t len)
     struct replay *r = arg;
     struct mu_error err;
     if (paxos_replay(r->w->nodes[r->k].p, data, len, &err) < 0) {
-        world_fail(r->w, "the journal of %zu: entry %zu: %s", r->k, r->count, err.text);
+        world_fail(r->w, "the journal of node %zu: the replica refuses entry %zu: %s",
+                   r->k, r->count, err.text);
     }
     rlog_survey_add(&r->survey, r->count, data, len);
     r->count++;
@@ -358,8 +359,8 @@ static bool replay(struct world *w, size_t k)
     rlog_survey_init(&r.survey);
     int rc = disk_read(&n->disk, on_entry, &r, &err);
     if (r.survey.status < 0) {
-        world_fail(w, "the journal of %zu: muster log refuses entry %" PRIu64 ": %s", k,
-                   r.survey.bad_offset, r.survey.why.text);
+        world_fail(w, "the journal of node %zu: muster log refuses entry %" PRIu64 ": %s",
+                   k, r.survey.bad_offset, r.survey.why.text);
     }
     rlog_survey_release(&r.survey);
     if (rc < 0) {

@@ -161,8 +161,8 @@ def check_runs(muster, plugins, work_dir, env):
     it. The app must still exist after a restart."""
     with running(muster, plugins, work_dir, env) as ask:
         body = ask("/oot")
-        expect("cpus:0.5" in body and "mem:64" in body, "the plugin answers", body)
-        expect(retried(ask) == "/sleeper", "the app is taken", "")
+        expect("cpus:0.5" in body and "mem:64" in body, "GET /oot returns the value of --oot_resources", body)
+        expect(retried(ask) == "/sleeper", "the API plugin returns the id of the new app", "")
         first = running_task(ask)
         wait_for_output(work_dir)
     with running(muster, plugins, work_dir, env) as ask:
@@ -176,7 +176,7 @@ def retried(ask):
         try:
             return ask("/oot/apps/sleeper", b"echo started; exec sleep 1000")
         except urllib.error.HTTPError as error:
-            expect(error.code == 503 and time.monotonic() < end, "the app is taken", error.read().decode())
+            expect(error.code == 503 and time.monotonic() < end, "the master accepts the app", error.read().decode())
             time.sleep(0.02)
 
 

@@ -599,7 +599,7 @@ static void apply(struct sim *s, size_t i, struct agent_effect *fx)
         compact(s, i);
         break;
     case AGENT_FX_SHUTDOWN:
-        sim_fail(s, "agent %zu is told to end: %s", i, fx->text);
+        sim_fail(s, "agent %zu shuts down unexpectedly: %s", i, fx->text);
         break;
     case AGENT_FX_LOG:
         sim_note(s, "agent %zu: %s", i, fx->text);

@@ -45,7 +45,8 @@ static void check_forgotten(struct sim *s, size_t k, const char *task)
                     !sim_apart(s, k, SIM_AGENT(i)) &&
                     s->now.mono_ms - n->conn.opened_at >= SETTLED_MS;
     if (is_there || (s->faults.partition == 0 && s->faults.pair_cut == 0)) {
-        sim_fail(s, "master %zu forgets task %s, which runs on agent %zu", k, task, i);
+        sim_fail(s, "master %zu deletes the record of task %s, which runs on agent %zu",
+                 k, task, i);
     }
 }
 
@@ -101,7 +102,7 @@ void sim_check_stop(struct sim *s, const struct container *c, const char *how)
         return;
     }
     if (mu_omap_get(&s->asked_to_stop, c->task.s) == NULL) {
-        sim_fail(s, "the running container of %s gets %s and nobody asked for that",
+        sim_fail(s, "the running container of %s gets %s, but no scheduler has sent KILL",
                  c->task.s, how);
     } else if (!may_stop(s, c)) {
         sim_fail(s,
@@ -119,8 +120,9 @@ void sim_check_acknowledged(struct sim *s, const struct app_truth *t)
     const struct mu_buf *value = mu_omap_get(&s->shared[1].map, key);
     if (value == NULL || !t->want_exists) {
         if ((value != NULL) != t->want_exists) {
-            sim_fail(s, "%s was acknowledged as %s, the registry has it %s", t->id,
-                     t->want_exists ? "there" : "gone", value != NULL ? "there" : "not");
+            sim_fail(s, "app %s was acknowledged as %s, but in the registry it is %s",
+                     t->id, t->want_exists ? "present" : "deleted",
+                     value != NULL ? "present" : "missing");
         }
         return;
     }
@@ -132,8 +134,10 @@ void sim_check_acknowledged(struct sim *s, const struct app_truth *t)
     }
     if (rec.app->instances != t->want_instances ||
         strcmp(sim_app_cmd(rec.app), t->want_cmd) != 0) {
-        sim_fail(s, "%s: %u of '%s' was acknowledged, the registry has %u of '%s'", t->id,
-                 t->want_instances, t->want_cmd, rec.app->instances,
+        sim_fail(s,
+                 "app %s: %u instances of '%s' were acknowledged, but the registry has "
+                 "%u of '%s'",
+                 t->id, t->want_instances, t->want_cmd, rec.app->instances,
                  sim_app_cmd(rec.app));
     }
     scheduler_record_release(&rec);
@@ -143,8 +147,9 @@ void sim_check_leaves(struct sim *s, size_t i, uint64_t epoch)
 {
     const struct agent_node *n = &s->agents[i];
     if (epoch < n->newest_epoch && s->now.mono_ms - n->newest_at < OLD_LEADER_MS) {
-        sim_fail(s, "agent %zu stays with epoch %llu after it has seen %llu", i,
-                 (unsigned long long)epoch, (unsigned long long)n->newest_epoch);
+        sim_fail(s,
+                 "agent %zu accepts a leader of epoch %llu after it has seen epoch %llu",
+                 i, (unsigned long long)epoch, (unsigned long long)n->newest_epoch);
     }
 }
 
@@ -209,7 +214,7 @@ void sim_check_room(struct sim *s, size_t i)
         mu_resources_release(&needs);
     }
     if (status < 0) {
-        sim_fail(s, "the tasks on agent %zu use more than it has", i);
+        sim_fail(s, "the tasks on agent %zu use more resources than the agent has", i);
     }
     mu_resources_release(&left);
 }
@@ -289,7 +294,8 @@ static void check_master(struct sim *s, size_t k)
         (void)master_query(n->master, MU_Q_AGENTS, NULL, check_row, &u);
     }
     if (u.over) {
-        sim_fail(s, "more is booked on an agent than it has");
+        sim_fail(s,
+                 "the master counts more used resources on an agent than the agent has");
     }
     n->is_changed = false;
 }
@@ -394,7 +400,9 @@ check_app(struct sim *s, const struct scheduler *scheduler, const struct app_tru
                     (!e.found || (e.instances == t->maybe_instances &&
                                   strcmp(e.cmd, t->maybe_cmd) == 0));
     if (!as_told && !as_maybe) {
-        sim_fail(s, "app %s: %s with %u of '%s', but %s with %u of '%s' was acknowledged",
+        sim_fail(s,
+                 "app %s is %s with %u instances of '%s', but was acknowledged as %s "
+                 "with %u of '%s'",
                  t->id, e.found ? "there" : "gone", e.instances, e.cmd,
                  t->exists ? "there" : "gone", t->instances, t->cmd);
     }
@@ -402,7 +410,8 @@ check_app(struct sim *s, const struct scheduler *scheduler, const struct app_tru
     if (e.found && (!is_complete || e.staged != 0)) {
         (void)scheduler_query(scheduler, &s->now, MU_Q_QUEUE, NULL, take_reason, &e);
         sim_fail(s,
-                 "app %s: %u instances are wanted, %u run, %u are staged; it waits: %s",
+                 "app %s: %u instances are wanted, %u run, %u are staged; the app waits "
+                 "for: %s",
                  t->id, e.instances, e.running, e.staged, e.waiting);
     }
     if (e.found && e.is_checked && e.healthy != e.running) {
@@ -453,8 +462,9 @@ static void take_local_task(void *arg, const void *data)
     if (!row->completed) {
         l->tasks++;
         if (row->state != MU_TASK_RUNNING) {
-            sim_fail(l->s, "task %s on agent %zu is left as %s", row->info->id.s,
-                     l->agent, mu_task_state_name((enum mu_task_state)row->state));
+            sim_fail(l->s, "task %s on agent %zu is still %s at the end of the run",
+                     row->info->id.s, l->agent,
+                     mu_task_state_name((enum mu_task_state)row->state));
         }
     }
 }
@@ -493,7 +503,7 @@ void sim_check_end(struct sim *s)
 {
     size_t k = sim_ready(s);
     if (k == MASTERS_MAX) {
-        sim_fail(s, "no leader is ready");
+        sim_fail(s, "no leader accepts commands at the end of the run");
         return;
     }
     const struct scheduler *scheduler = s->masters[k].scheduler;

@@ -118,8 +118,10 @@ static void check_refusals(struct sim *s, uint64_t epoch, const struct mu_offer 
             forget(s, i - 1);
         } else if (r->epoch == epoch && strcmp(r->agent.s, o->agent_id.s) == 0 &&
                    mu_resources_contains(&r->what, &o->resources)) {
-            sim_fail(s, "offer %s repeats what was refused for another %llu ms", o->id.s,
-                     (unsigned long long)(r->until - s->now.mono_ms));
+            sim_fail(s,
+                     "offer %s contains declined resources, although their refusal lasts "
+                     "another %llu ms",
+                     o->id.s, (unsigned long long)(r->until - s->now.mono_ms));
         }
     }
 }

@@ -47,7 +47,9 @@ static void take_task(void *arg, const void *data)
     bool has_version = row->app->version_ms == row->version_ms;
     if (x->is_healthy && !is_healthy && x->master != look->master &&
         row->state == MU_TASK_RUNNING && lasted > SHOWN_FOR_MS && has_version) {
-        sim_fail(s, "task %s was healthy for %llu ms, and a new leader does not show it",
+        sim_fail(s,
+                 "task %s was healthy for %llu ms, but a new leader does not show it as "
+                 "healthy",
                  row->id, (unsigned long long)lasted);
     }
     if (x->is_healthy != is_healthy) {
@@ -164,7 +166,9 @@ void sim_check_ends(struct sim *s, size_t k, const struct scheduler_effect *comm
     (void)scheduler_query(scheduler, &s->now, MU_Q_APPS, app_id, take_limits, &c);
     (void)scheduler_query(scheduler, &s->now, MU_Q_APP_TASKS, app_id, count_healthy, &c);
     if (c.is_simple && c.healthy < c.least) {
-        sim_fail(s, "a healthy instance of %s is stopped: %u are left, %u must be",
+        sim_fail(s,
+                 "a healthy instance of %s is stopped: %u healthy instances are left, "
+                 "but %u are required",
                  app_id, c.healthy, c.least);
     }
 }
@@ -229,7 +233,7 @@ static void check_replacement(struct sim *s,
     if (!failed && !is_new && !is_void && !agents_leave &&
         !user_acts(t, t->replaced_ms)) {
         sim_fail(s,
-                 "%s is replaced for its health, and the last replacement is not "
+                 "unhealthy task %s is replaced, but the last replacement is not "
                  "healthy yet",
                  row->id);
     }

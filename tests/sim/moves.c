@@ -42,6 +42,7 @@ void sim_check_moves(struct sim *s, size_t k, const char *host)
     (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_APP_TASKS, NULL,
                           take_left, &left);
     if (left.why[0] != '\0') {
-        sim_fail(s, "%s is not drained, although there is room: %s", host, left.why);
+        sim_fail(s, "%s is not drained, although its task fits on another agent: %s",
+                 host, left.why);
     }
 }

@@ -151,7 +151,9 @@ static void check_home(struct sim *s, const struct scheduler_home_record *h, boo
         mu_omap_put(&s->may_go, h->id.s, s);
     } else if (h->is_given_up && mu_omap_get(&s->may_go, h->id.s) == NULL &&
                has_volume(s, h->id.s, true)) {
-        sim_fail(s, "%s gives up the data of home %s, and nobody asked for that",
+        sim_fail(s,
+                 "%s gives up the data of home %s, but no user has deleted the app or "
+                 "wiped the instance",
                  h->app_id, h->id.s);
     }
     if (is_new && !h->is_given_up && !is_deleted) {
@@ -170,7 +172,9 @@ void sim_check_home_change(struct sim *s, const char *key, const struct mu_buf *
     const char *home = strchr(key, '/') + 1;
     if (value->data == NULL) {
         if (needs_record(s, home)) {
-            sim_fail(s, "the record of home %s goes before its volumes", home);
+            sim_fail(s,
+                     "the record of home %s is deleted before its volumes are destroyed",
+                     home);
         }
         return;
     }
@@ -189,7 +193,10 @@ void sim_check_home_change(struct sim *s, const char *key, const struct mu_buf *
 void sim_check_destroyed(struct sim *s, const char *volume_id, const struct sim_volume *v)
 {
     if (v->has_data && mu_omap_get(&s->may_go, home_of(volume_id)) == NULL) {
-        sim_fail(s, "volume %s is destroyed, and nobody asked for that", volume_id);
+        sim_fail(s,
+                 "volume %s is destroyed, but no user has deleted the app or wiped the "
+                 "instance",
+                 volume_id);
     }
 }
 
@@ -205,8 +212,8 @@ static void check_use(struct sim *s, size_t i, const struct container *c, const 
         const struct container *other = s->agents[i].containers.v[k];
         for (size_t r = 0; other != c && other->running && r < other->needs.count; r++) {
             if (strstr(other->needs.v[r].role, id) != NULL) {
-                sim_fail(s, "tasks %s and %s use volume %s", c->task.s, other->task.s,
-                         id);
+                sim_fail(s, "tasks %s and %s use volume %s at the same time", c->task.s,
+                         other->task.s, id);
             }
         }
     }
@@ -214,8 +221,9 @@ static void check_use(struct sim *s, size_t i, const struct container *c, const 
     struct scheduler_record rec;
     if (read_record(s, "tasks", c->task.s, &rec)) {
         if (strcmp(rec.task->home_id.s, home_of(id)) != 0) {
-            sim_fail(s, "task %s of home %s uses volume %s", c->task.s,
-                     rec.task->home_id.s, id);
+            sim_fail(s,
+                     "task %s of home %s uses volume %s, which belongs to another home",
+                     c->task.s, rec.task->home_id.s, id);
         }
         scheduler_record_release(&rec);
     }
@@ -234,7 +242,8 @@ void sim_check_volumes(struct sim *s, size_t i, const struct container *c)
         resource_details_release(&d);
     }
     if (strncmp(c->task.s, "db0.", 4) == 0 && volumes != s->seed % 2 + 1) {
-        sim_fail(s, "task %s starts with %zu volumes", c->task.s, volumes);
+        sim_fail(s, "task %s starts with the wrong number of volumes: %zu", c->task.s,
+                 volumes);
     }
 }
 
@@ -276,7 +285,8 @@ static void take_agent(void *arg, const void *data)
     for (size_t i = 0; i < row->total_detailed->count; i++) {
         const char *role = row->total_detailed->v[i].role;
         if (reservation_is_dynamic(role) && !has_owner(o->s, role)) {
-            sim_fail(o->s, "%s still has the reservation '%.300s'", row->hostname, role);
+            sim_fail(o->s, "%s still has a reservation that belongs to no home: '%.300s'",
+                     row->hostname, role);
         }
     }
 }
@@ -299,7 +309,8 @@ void sim_check_homes(struct sim *s, size_t k)
     for (size_t i = 0; i < s->agent_count; i++) {
         mu_omap_foreach (e, &s->agents[i].volumes) {
             if (!has_owner(s, home_of(e->key))) {
-                sim_fail(s, "agent %zu still has volume %s", i, e->key);
+                sim_fail(s, "agent %zu still has volume %s, which belongs to no home", i,
+                         e->key);
             }
         }
     }

@@ -234,7 +234,8 @@ static void take_update(struct sim *s, struct sim_rival *r, const struct mu_msg 
              mu_task_state_name((enum mu_task_state)u->state), u->message);
     struct sim_rival_task *t = find_task(r, u->task_id.s);
     if (t == NULL) {
-        sim_fail(s, "a framework hears of task %s, which is not its own", u->task_id.s);
+        sim_fail(s, "a framework gets an update for task %s, which is not its own",
+                 u->task_id.s);
         return;
     }
     if (!MU_ID_EMPTY(u->uuid) && is_active(s) && mu_prng_chance(&s->prng, FORGETS_PPM)) {
@@ -244,7 +245,7 @@ static void take_update(struct sim *s, struct sim_rival *r, const struct mu_msg 
      * while the agent is away. The task may come back after such an update. */
     bool is_sure = !MU_ID_EMPTY(u->uuid) || u->state == MU_TASK_ERROR;
     if (t->is_over && is_sure && !mu_task_state_is_terminal(u->state)) {
-        sim_fail(s, "task %s is %s after its end", t->id,
+        sim_fail(s, "task %s is reported as %s after a terminal state", t->id,
                  mu_task_state_name((enum mu_task_state)u->state));
     }
     if (!t->is_over) {
@@ -436,7 +437,8 @@ static void on_settled(struct sim *s, struct event *e)
         double pending = 0;
         agent_metrics(s->agents[i].a, take_pending, &pending);
         if (pending != 0) {
-            sim_fail(s, "agent %zu has not repeated %.0f updates", i, pending);
+            sim_fail(s, "agent %zu still has %.0f updates that are not acknowledged", i,
+                     pending);
         }
     }
     for (size_t i = 0; i < s->rival_count; i++) {

@@ -614,9 +614,9 @@ static int run_many(uint64_t from, uint64_t to, bool once)
            " crashes, %" PRIu64 " cut connections, %" PRIu64 " failovers, %" PRIu64
            " frozen masters, %" PRIu64 " cut masters, %" PRIu64 " cut agents, %" PRIu64
            " cut pairs, %" PRIu64 " sessions that ended early, %" PRIu64
-           " silent leaders, %" PRIu64 " commands by a standby, %" PRIu64
-           " fenced batches, %" PRIu64 " lost outcomes, %" PRIu64
-           " replaced for their health\n",
+           " silent leaders, %" PRIu64 " commands passed on by a standby, %" PRIu64
+           " fenced batches, %" PRIu64 " commits with unknown outcome, %" PRIu64
+           " unhealthy instances replaced\n",
            from, to, once ? "" : ", each twice", events, acknowledged, starts, crashes,
            cuts, failovers, freezes, master_cuts, partitions, pair_cuts, early, silent,
            passed_on, fenced, unknown, replaced);

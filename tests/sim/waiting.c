@@ -286,7 +286,8 @@ static void check_app(struct sim *s, struct app_waits *w, size_t waiting)
     w->count = waiting;
     if (waiting > 0 && s->now.mono_ms - w->since[0] > START_WITHIN_MS) {
         sim_fail(
-            s, "an instance of %s is ready and there is room, but it waits for %llu ms",
+            s,
+            "an instance of %s is ready and fits on an agent, but has waited for %llu ms",
             s->apps[w - s->waits].id, (unsigned long long)(s->now.mono_ms - w->since[0]));
     }
 }

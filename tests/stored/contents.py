@@ -39,9 +39,9 @@ VOLATILE = {"tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "ta
 def accepted(port, method, path, body):
     def answered():
         status, _, value = request(port, method, path, body)
-        check(status not in (400, 404, 409, 422), f"{method} {path} is taken", status, value)
+        check(status not in (400, 404, 409, 422), f"{method} {path} is not refused", status, value)
         return status in (200, 201)
-    wait(answered, f"{method} {path} is answered")
+    wait(answered, f"{method} {path} succeeds")
 
 
 def get(port, path):

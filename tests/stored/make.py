@@ -74,7 +74,7 @@ def fill(api, newer):
 
 
 def write_lines(file, parts):
-    """JSON with a line for each thing, so that people can read and compare it."""
+    """Write JSON with one line for each item, so that people can read and compare it."""
     def lines(value, depth):
         if depth == 0 or not isinstance(value, dict) or not value:
             return json.dumps(value, ensure_ascii=False, sort_keys=True)

@@ -48,7 +48,7 @@ class Host:
 
     def wait_up(self, api=MASTER_PORTS[0][1]):
         def up():
-            check(any(p.alive() for p in self.processes), "a process runs")
+            check(any(p.alive() for p in self.processes), "at least one started process is still running")
             return is_up(api)
         wait(up, "a master leads")
 
@@ -78,23 +78,23 @@ def compare(h, port=MASTER_PORTS[0][0], api=MASTER_PORTS[0][1]):
     # The apps' registry may be read before that of the agents.
     got = {"agents": wait(lambda: agents(port), "the master has read its agents"), **read(api)}
     wrong = list(differences({k: v for k, v in h.expected.items() if k != "flags"}, got))
-    check(not wrong, "everything is there as it was", *wrong[:20])
+    check(not wrong, "the master reports all data of expected.json unchanged", *wrong[:20])
     for kind in ("agents", "apps", "deployments", "tasks"):
         more = set(got[kind]) - set(h.expected[kind]) - {NEW["id"]}
-        check(not more, f"there are no other {kind}", more)
+        check(not more, f"the master has no {kind} beyond expected.json", more)
     return NEW["id"] in got["apps"]
 
 
 def opens_changes_and_opens_again(h, restart):
     h.wait_up()
-    check(not compare(h), "nothing is new yet")
+    check(not compare(h), "the app /new does not exist before it is created")
     accepted(MASTER_PORTS[0][1], "POST", "/v2/apps", NEW)
     restart()
     h.wait_up()
-    check(compare(h), "the new app is there, too")
+    check(compare(h), "the app /new still exists after the restart")
 
 
-def a_master_alone(stored):
+def a_single_master_reads_and_changes_the_old_log(stored):
     with host(stored / "one") as h:
         h.copy("master")
         m = h.master()
@@ -105,10 +105,10 @@ def a_master_alone(stored):
         opens_changes_and_opens_again(h, restart)
 
 
-def torn_tails(stored):
+def master_and_agent_start_with_torn_journals(stored):
     """Simulate a crash during the last write of each file. One run cuts the seal that closes a journal, and the other cuts an unacknowledged record."""
     def cut_seal(data):
-        check(data[-SEAL_SIZE:].startswith(SEAL), "the file was closed in order")
+        check(data[-SEAL_SIZE:].startswith(SEAL), "the stored journal ends with a seal")
         return data[:-SEAL_SIZE // 2]
 
     def half_a_record(data):
@@ -131,10 +131,10 @@ def wait_agent(h):
     """The agent has come back under its old id."""
     def back():
         return [a["id"] for a in request(MASTER_PORTS[0][0], "GET", "/slaves")[2]["slaves"] if a["active"]]
-    check(wait(back, "the agent is back") == list(h.expected["agents"]), "it has its old id", back())
+    check(wait(back, "the agent is back") == list(h.expected["agents"]), "the agent registers with its old id", back())
 
 
-def an_agent(stored):
+def an_agent_keeps_its_id_and_replaces_the_old_tasks(stored):
     """The agent's stored tasks ended with their host. The agent reports their end, runs their replacements, and keeps the replacements over a restart."""
     with host(stored / "one") as h:
         h.copy("master")
@@ -150,14 +150,14 @@ def an_agent(stored):
             return running if len(running) == 2 and not set(running) & set(h.expected["tasks"]) else None
         tasks = wait(replaced, "the tasks are replaced")
         state = json.dumps(request(MASTER_PORTS[0][0], "GET", "/state")[2])
-        check(not [t for t in h.expected["tasks"] if t not in state], "the master has heard of all old tasks")
+        check(not [t for t in h.expected["tasks"] if t not in state], "the master's /state lists all old tasks")
         a.stop()
         a.start()
         wait_agent(h)
-        check(wait(replaced, "the tasks run") == tasks, "they are the same")
+        check(wait(replaced, "the tasks run") == tasks, "the same tasks run after the agent's restart")
 
 
-def three_masters(stored):
+def three_masters_read_and_change_the_old_log(stored):
     with host(stored / "three") as h:
         zk = ZooKeepers().url(f"/{h.dir.name}")
         masters = []
@@ -171,12 +171,12 @@ def three_masters(stored):
             for m in masters[1:]:  # any two masters together have all acknowledged changes
                 m.start()
         h.wait_up()
-        check(not compare(h, leading_port()), "nothing is new yet")
+        check(not compare(h, leading_port()), "the app /new does not exist before it is created")
         accepted(MASTER_PORTS[0][1], "POST", "/v2/apps", NEW)
         restart()
         api = MASTER_PORTS[1][1]
         h.wait_up(api)
-        check(compare(h, leading_port(api), api), "the new app is there, too")
+        check(compare(h, leading_port(api), api), "the app /new still exists after the restart")
 
 
 def leading_port(api=MASTER_PORTS[0][1]):
@@ -188,7 +188,7 @@ def depth(path):
     return path.count("/")
 
 
-def the_registry_in_zookeeper(stored):
+def a_master_reads_and_changes_the_old_zk_registry(stored):
     with host(stored / "zk") as h:
         zk, path = ZooKeepers(), f"/{h.dir.name}"
         zk.create(path)
@@ -206,7 +206,9 @@ def the_registry_in_zookeeper(stored):
 
 def tests():
     for stored in SETS:
-        for test in (a_master_alone, torn_tails, an_agent, three_masters, the_registry_in_zookeeper):
+        for test in (a_single_master_reads_and_changes_the_old_log, master_and_agent_start_with_torn_journals,
+                     an_agent_keeps_its_id_and_replaces_the_old_tasks, three_masters_read_and_change_the_old_log,
+                     a_master_reads_and_changes_the_old_zk_registry):
             def run(test=test, stored=stored):
                 test(stored)
             run.__name__ = f"{test.__name__}_of_{stored.name}"

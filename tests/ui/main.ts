@@ -65,7 +65,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("cell", { name: "Running" }).nth(2).waitFor();
   }],
 
-  ["an older version comes back", async ({ page }) => {
+  ["an app is rolled back to an older version", async ({ page }) => {
     await page.getByRole("button", { name: /^Go back to the version/ }).first().click();
     await page.getByRole("dialog").getByText("instances").waitFor();
     await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
@@ -107,14 +107,14 @@ const tests: Tests<Cluster> = [
     await page.getByRole("link", { name: "pair", exact: true }).waitFor({ state: "detached" });
   }],
 
-  ["a failing app says why", async ({ cluster, page }) => {
+  ["a failing app shows its exit status and its output", async ({ cluster, page }) => {
     await cluster.ask("POST", "/v2/apps", { id: "/broken", cmd: "echo no database here >&2; exit 3", cpus: 0.1, mem: 32 });
     await page.goto(`${cluster.url}/ui/apps/broken`);
     await page.locator(".notice", { hasText: "exited with status 3" }).waitFor();
     await page.locator(".failures .log", { hasText: "no database here" }).first().waitFor();
   }],
 
-  ["an app that no host can take says why", async ({ cluster, page }) => {
+  ["an app that no host can take shows the missing resource", async ({ cluster, page }) => {
     await cluster.ask("POST", "/v2/apps", { id: "/huge", cmd: "sleep 1000", cpus: 0.1, mem: 99999999 });
     await page.goto(`${cluster.url}/ui/`);
     await page.getByRole("row", { name: /huge.*Waiting.*memory/ }).waitFor();
@@ -186,7 +186,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("heading", { name: "clock" }).waitFor();
   }],
 
-  ["the page goes on when the master comes back", async ({ cluster, page }) => {
+  ["the page reconnects when the master comes back", async ({ cluster, page }) => {
     await cluster.kill();
     await page.getByText("No master has answered").waitFor();
     await cluster.start();
@@ -202,7 +202,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("cell", { name: "/shop/clock" }).waitFor();
   }],
 
-  ["a host is drained, and says what its tasks wait for", async ({ page }) => {
+  ["a host is drained, and the page shows what its tasks wait for", async ({ page }) => {
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await page.getByText(/is being drained: \d+ tasks? left/).waitFor();
@@ -328,7 +328,7 @@ const tests: Tests<Cluster> = [
     }
   }],
 
-  ["the picture of many hosts says what its squares show", async ({ cluster, page }) => {
+  ["the squares in the picture of many hosts have accessible labels", async ({ cluster, page }) => {
     const { nodes } = (await cluster.ask("GET", "/muster/nodes")) as { nodes: object[] };
     const host = (n: number) => ({ ...nodes[0], id: `id-${n}`, hostname: `host-${n}`, total: { cpus: 4, mem: 1000 }, reserved: { cpus: 3, mem: 100 } });
     await page.route(/\/muster\/nodes/, (route) => route.fulfill({ json: { nodes: Array.from({ length: 13 }, (_, n) => host(n)) } }));
@@ -350,7 +350,7 @@ const tests: Tests<Cluster> = [
       (await news).on("framereceived", () => (hasNews = true));
       /* Repeat the change, because the first change may happen before the socket is
        * open. */
-      await until("news come through the proxy", async () => {
+      await until("live updates come through the proxy", async () => {
         await cluster.ask("PUT", "/v2/apps/news", { cmd: "true", instances: 0, labels: { at: String(Date.now()) } });
         return hasNews;
       });
@@ -415,7 +415,7 @@ async function testPage<C extends Cluster>(cluster: C, all: Tests<C>): Promise<n
     for (const [name, test] of all) {
       try {
         await test({ cluster, page });
-        assert.deepEqual(complaints.splice(0), [], "the browser complains");
+        assert.deepEqual(complaints.splice(0), [], "the browser reported errors");
         console.log(`ok    ${name}`);
       } catch (error) {
         failed++;
@@ -460,7 +460,7 @@ async function testFailover(): Promise<number> {
     await page.getByRole("link", { name: "Apps", exact: true }).click();
     await page.getByRole("link", { name: "clock" }).click();
     await page.getByRole("log").getByText("good morning").waitFor();
-    console.log("ok    the page shows all masters, and goes on with the new leader without a new sign-in");
+    console.log("ok    the page shows all masters, and uses the new leader without a new sign-in");
     return 0;
   } finally {
     await browser.close();

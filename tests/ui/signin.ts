@@ -82,7 +82,7 @@ export async function useTerminal(page: Page): Promise<void> {
 }
 
 export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) => Promise<void>][] = [
-  ["a wrong password is refused in words, and guesses have to wait", async ({ cluster, page }) => {
+  ["a wrong password gets a message, and repeated guesses are throttled", async ({ cluster, page }) => {
     await cluster.ask("POST", "/v2/apps", { id: "/clock", cmd: "echo good morning; while sleep 60; do date; done", cpus: 0.1, mem: 32 });
     await page.goto(`${cluster.url}/ui/apps/clock`);
     await signIn(page, "guest", "wrong");
@@ -91,7 +91,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
      * machine, the next guess may arrive after this delay. So keep guessing, because the
      * delay grows with each wrong guess. */
     let guesses = 0;
-    await until("guesses have to wait", async () => {
+    await until("a repeated guess gets 429", async () => {
       const answer = page.waitForResponse((one) => one.request().method() === "POST" && one.url().endsWith("/muster/session"));
       await signIn(page, "guest", `wrong ${guesses++}`);
       return (await answer).status() === 429;
@@ -114,7 +114,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.goto(`${cluster.url}/ui/create`);
     let hasNews = false;
     (await news).on("framereceived", () => (hasNews = true));
-    await until("news come", async () => {
+    await until("live updates arrive", async () => {
       await cluster.ask("PUT", "/v2/apps/news", { cmd: "true", instances: 0, labels: { at: String(Date.now()) } });
       return hasNews;
     });

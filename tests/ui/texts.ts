@@ -25,7 +25,7 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(withChanges(first, changes), { version: "2", apps: [app("/b", { instances: 5 }), app("/c")] });
     assert.equal(withChanges(first, { version: "1", complete: false, apps: [], gone: [] }), first);
     assert.deepEqual(withChanges(first, { version: "x", complete: true, apps: [app("/d")] }).apps, [app("/d")]);
-    assert.deepEqual(withChanges(first, { apps: [app("/e")] }), { version: undefined, apps: [app("/e")] }, "an older master");
+    assert.deepEqual(withChanges(first, { apps: [app("/e")] }), { version: undefined, apps: [app("/e")] }, "the answer of an older master, without a version, replaces the list");
   }],
   ["numbers, sizes and times are short", () => {
     assert.deepEqual([0.954, 1.25, 14.4, 512].map(number), ["0.95", "1.3", "14", "512"]);
@@ -38,7 +38,7 @@ export const texts: [string, () => void][] = [
     assert.equal(webAddress("https://a.example/x"), "https://a.example/x");
     for (const text of ["javascript:alert(1)", "data:text/html,x", " https://a", "//a", "http://", ""]) assert.equal(webAddress(text), null, text);
   }],
-  ["names of tasks are short, and sentences keep them", () => {
+  ["task names are shortened, and are not capitalised in a sentence", () => {
     assert.equal(shortTask("shop_cart.c10e5010-fdf5-11f1-a767-5f119268649c"), "cart.68649c");
     assert.equal(shortTask("other"), "other");
     assert.equal(sentence("step 1 of 2: waits"), "Step 1 of 2: waits.");
@@ -63,7 +63,7 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(spansOf("\x1b[38;5;1ma\x1b[1;48;2;0;31;0;32mb"), [{ text: "a", style: "" }, { text: "b", style: "b c2" }]);
     assert.deepEqual(spansOf("10 %\r90 %\r"), [{ text: "90 %", style: "" }]);
   }],
-  ["two versions differ in words", () => {
+  ["the differences between two versions are listed by member", () => {
     const before = { id: "/a", mem: 32, env: { A: "1" }, labels: {}, container: { docker: { image: "a:1" } }, version: "x" };
     const after = { id: "/a", mem: 32, env: { A: "1", B: "2" }, container: { docker: { image: "a:2" } }, version: "y" };
     const found = differences(before, after);
@@ -99,7 +99,7 @@ export const texts: [string, () => void][] = [
     const bridge = (port: object) => ({ container: { type: "DOCKER", portMappings: [port] } });
     assert.deepEqual(cloned({ id: "/a", ...bridge({ containerPort: 80, hostPort: 0, servicePort: 10001 }) }), { id: "a-copy", ...bridge({ containerPort: 80, hostPort: 0 }) });
   }],
-  ["a check tells only what is known about its past", () => {
+  ["the history of a health check shows only the known times", () => {
     const [first, later, last] = [1, 2, 3].map((minute) => `2026-01-01T00:0${minute}:00.000Z`);
     const past = (more: object) => {
       const { words, at } = historyOf({ purpose: "health", protocol: "http", ...more });
@@ -110,12 +110,12 @@ export const texts: [string, () => void][] = [
     assert.equal(past({ good: true, first_success: first, last_failure: later, last_success: last }), `last failed ${later}`);
     assert.equal(past({ good: false, first_success: first, last_success: later, last_failure: last }), `last passed ${later}`);
   }],
-  ["problems are found at their fields", () => {
+  ["validation errors are matched to their fields", () => {
     const problems = ["/cpus", "/healthChecks(0)/path", "/env/A", "/cpusX", "/"].map((path) => ({ path, text: "wrong" }));
     const at = (path: string) => problemsAt(problems, path).map((p) => p.path);
     assert.deepEqual([at("cpus"), at("healthChecks"), at("env"), at("mem")], [["/cpus"], ["/healthChecks(0)/path"], ["/env/A"], []]);
   }],
-  ["problems disappear when their member changes", () => {
+  ["validation errors disappear when their member changes", () => {
     const problems = ["/id", "/healthChecks(0)/path", "/"].map((path) => ({ path, text: "wrong" }));
     const sent = { id: "A", healthChecks: [{ path: "x" }] };
     assert.deepEqual(openProblems(problems, sent, { ...sent }), problems);
@@ -133,7 +133,7 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(ids("", ["/shop"]), ["/z", "[/shop]", "[/shop/eu]", "/shop/eu/c"]);
     assert.deepEqual(ids("status", []), ["/shop/a", "/shop/b", "/shop/eu/c", "/z"]);
   }],
-  ["names are in the order in which people count", () => {
+  ["names are sorted in natural order, and counts have thousands separators", () => {
     const names = ["a", "a-b", "a.b", "a1", "a2-x", "a02-y", "a9", "a10", "a10b", "a123456789012345678901", "aa", "b"];
     assert.deepEqual(sortedBy([...names].reverse(), (name) => name), names);
     assert.deepEqual([0, 12, 999, 1_000, 10_000, 1_234_567].map(whole), ["0", "12", "999", "1,000", "10,000", "1,234,567"]);

@@ -90,7 +90,7 @@ static void everything_is_allowed_by_default(void **state)
     acls_destroy(a);
 }
 
-static void mistakes_are_refused_with_their_place(void **state)
+static void invalid_rules_are_refused_with_line_and_column(void **state)
 {
     (void)state;
     static const struct {
@@ -156,7 +156,7 @@ int main(void)
         cmocka_unit_test(the_first_rule_that_matches_decides),
         cmocka_unit_test(one_allowed_object_is_enough_to_ask_for_a_list),
         cmocka_unit_test(everything_is_allowed_by_default),
-        cmocka_unit_test(mistakes_are_refused_with_their_place),
+        cmocka_unit_test(invalid_rules_are_refused_with_line_and_column),
         cmocka_unit_test(one_hidden_object_denies_the_right_to_see_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@ static struct credentials *parse(const char *text)
     return c;
 }
 
-static void all_forms_of_mesos_are_read(void **state)
+static void all_credentials_file_formats_of_mesos_are_read(void **state)
 {
     (void)state;
     static const char *const texts[] = {
@@ -76,7 +76,7 @@ static void errors_name_the_line_and_no_secret(void **state)
     }
 }
 
-static void only_the_own_secret_fits(void **state)
+static void a_principal_is_accepted_only_with_its_own_secret(void **state)
 {
     (void)state;
     struct credentials *c = parse("ann one\nbob two");
@@ -131,9 +131,9 @@ static void a_new_secret_changes_only_its_own_session_key(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_forms_of_mesos_are_read),
+        cmocka_unit_test(all_credentials_file_formats_of_mesos_are_read),
         cmocka_unit_test(errors_name_the_line_and_no_secret),
-        cmocka_unit_test(only_the_own_secret_fits),
+        cmocka_unit_test(a_principal_is_accepted_only_with_its_own_secret),
         cmocka_unit_test(a_pair_is_split_at_the_first_colon),
         cmocka_unit_test(a_new_secret_changes_only_its_own_session_key),
     };

@@ -186,7 +186,7 @@ static struct answer as(const struct fixture *f,
     return a;
 }
 
-static void only_the_right_password_lets_in(void **state)
+static void only_the_right_password_is_accepted(void **state)
 {
     (void)state;
     struct fixture f = open_gate(NULL);
@@ -229,7 +229,7 @@ static void scripts_of_a_page_get_no_challenge(void **state)
     close_gate(&f);
 }
 
-static void guesses_have_to_wait(void **state)
+static void after_five_wrong_passwords_a_client_has_to_wait(void **state)
 {
     (void)state;
     struct fixture f = open_gate(NULL);
@@ -251,7 +251,7 @@ static void guesses_have_to_wait(void **state)
     close_gate(&f);
 }
 
-static void bearer_tokens_and_sessions_let_in(void **state)
+static void bearer_tokens_and_session_cookies_are_accepted(void **state)
 {
     (void)state;
     struct fixture f = open_gate(NULL);
@@ -301,7 +301,7 @@ static void bearer_tokens_and_sessions_let_in(void **state)
     close_gate(&f);
 }
 
-static void the_rules_of_acls_decide(void **state)
+static void the_gate_refuses_actions_that_the_acls_do_not_allow(void **state)
 {
     (void)state;
     static const struct {
@@ -365,7 +365,7 @@ static void a_rule_for_an_endpoint_holds_for_all_its_paths(void **state)
     close_gate(&f);
 }
 
-static void too_many_requests_wait_and_members_never_do(void **state)
+static void the_rate_limit_refuses_users_but_not_masters_or_agents(void **state)
 {
     (void)state;
     struct fixture f =
@@ -441,7 +441,7 @@ static void an_executor_may_only_call_its_agent(void **state)
     close_gate(&f);
 }
 
-static void changes_and_refusals_leave_a_line(void **state)
+static void changes_and_refusals_are_written_to_the_audit_log(void **state)
 {
     (void)state;
     struct fixture f = open_gate(NULL);
@@ -467,7 +467,7 @@ static void changes_and_refusals_leave_a_line(void **state)
     close_gate(&f);
 }
 
-static void a_refusal_names_the_one_who_has_signed_in(void **state)
+static void the_audit_line_of_a_refusal_names_the_signed_in_principal(void **state)
 {
     (void)state;
     struct fixture f = open_gate(rules);
@@ -486,7 +486,7 @@ static void a_refusal_names_the_one_who_has_signed_in(void **state)
     close_gate(&f);
 }
 
-static void an_address_has_no_port(void **state)
+static void sender_address_drops_the_port_and_cuts_ipv6_to_its_prefix(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
@@ -505,18 +505,18 @@ static void an_address_has_no_port(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_right_password_lets_in),
+        cmocka_unit_test(only_the_right_password_is_accepted),
         cmocka_unit_test(scripts_of_a_page_get_no_challenge),
-        cmocka_unit_test(guesses_have_to_wait),
-        cmocka_unit_test(bearer_tokens_and_sessions_let_in),
-        cmocka_unit_test(the_rules_of_acls_decide),
+        cmocka_unit_test(after_five_wrong_passwords_a_client_has_to_wait),
+        cmocka_unit_test(bearer_tokens_and_session_cookies_are_accepted),
+        cmocka_unit_test(the_gate_refuses_actions_that_the_acls_do_not_allow),
         cmocka_unit_test(a_rule_for_an_endpoint_holds_for_all_its_paths),
-        cmocka_unit_test(too_many_requests_wait_and_members_never_do),
+        cmocka_unit_test(the_rate_limit_refuses_users_but_not_masters_or_agents),
         cmocka_unit_test(requests_on_the_connection_to_the_leader_may_do_everything),
         cmocka_unit_test(an_executor_may_only_call_its_agent),
-        cmocka_unit_test(changes_and_refusals_leave_a_line),
-        cmocka_unit_test(a_refusal_names_the_one_who_has_signed_in),
-        cmocka_unit_test(an_address_has_no_port),
+        cmocka_unit_test(changes_and_refusals_are_written_to_the_audit_log),
+        cmocka_unit_test(the_audit_line_of_a_refusal_names_the_signed_in_principal),
+        cmocka_unit_test(sender_address_drops_the_port_and_cuts_ipv6_to_its_prefix),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,7 +31,7 @@ static bool may_register(const char *rules, const char *principal, const char *r
     return may;
 }
 
-static void frameworks_need_the_rights_of_operators_by_default(void **state)
+static void register_frameworks_falls_back_to_the_change_cluster_rules(void **state)
 {
     (void)state;
     static const char rules[] = "{" AGENTS_CHANGE_NOTHING "}";
@@ -41,7 +41,7 @@ static void frameworks_need_the_rights_of_operators_by_default(void **state)
 
 /* An older `muster init` wrote files that have no rules for these actions. In that case,
  * the rules of "change_cluster" decide. */
-static void operators_need_the_rights_for_the_cluster_by_default(void **state)
+static void operator_actions_fall_back_to_the_change_cluster_rules(void **state)
 {
     static const enum mu_action actions[] = {
         MU_ACTION_TEARDOWN_FRAMEWORKS, MU_ACTION_CHANGE_QUOTAS,
@@ -65,7 +65,7 @@ static void operators_need_the_rights_for_the_cluster_by_default(void **state)
     acls_destroy(ruled);
 }
 
-static void rules_for_frameworks_decide_alone(void **state)
+static void register_frameworks_rules_override_the_change_cluster_rules(void **state)
 {
     (void)state;
     static const char rules[] = "{" AGENTS_CHANGE_NOTHING
@@ -80,7 +80,7 @@ static void rules_for_frameworks_decide_alone(void **state)
 
 /* An older `muster init` wrote files that have no rules for viewing roles. In that case,
  * the rules of "view_cluster" decide. */
-static void who_may_not_see_the_cluster_sees_no_roles(void **state)
+static void view_roles_falls_back_to_the_view_cluster_rules(void **state)
 {
     (void)state;
     struct acls *acls =
@@ -96,10 +96,10 @@ static void who_may_not_see_the_cluster_sees_no_roles(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(frameworks_need_the_rights_of_operators_by_default),
-        cmocka_unit_test(operators_need_the_rights_for_the_cluster_by_default),
-        cmocka_unit_test(rules_for_frameworks_decide_alone),
-        cmocka_unit_test(who_may_not_see_the_cluster_sees_no_roles),
+        cmocka_unit_test(register_frameworks_falls_back_to_the_change_cluster_rules),
+        cmocka_unit_test(operator_actions_fall_back_to_the_change_cluster_rules),
+        cmocka_unit_test(register_frameworks_rules_override_the_change_cluster_rules),
+        cmocka_unit_test(view_roles_falls_back_to_the_view_cluster_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,7 +50,7 @@ static void after_a_burst_a_principal_is_limited_to_its_rate(void **state)
     rate_limits_destroy(r);
 }
 
-static void one_principal_takes_nothing_from_another(void **state)
+static void listed_principals_have_own_limits_and_unlisted_ones_share_one(void **state)
 {
     (void)state;
     struct rate_limits *r =
@@ -99,7 +99,7 @@ static void a_refusal_is_marked_for_the_log_once_a_minute(void **state)
     rate_limits_destroy(r);
 }
 
-static void mistakes_are_named(void **state)
+static void invalid_rate_limits_are_refused_with_a_reason(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
@@ -134,10 +134,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(after_a_burst_a_principal_is_limited_to_its_rate),
-        cmocka_unit_test(one_principal_takes_nothing_from_another),
+        cmocka_unit_test(listed_principals_have_own_limits_and_unlisted_ones_share_one),
         cmocka_unit_test(without_a_default_only_listed_principals_have_a_limit),
         cmocka_unit_test(a_refusal_is_marked_for_the_log_once_a_minute),
-        cmocka_unit_test(mistakes_are_named),
+        cmocka_unit_test(invalid_rate_limits_are_refused_with_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -93,7 +93,7 @@ static void many_addresses_cannot_lock_a_person_out(void **state)
     throttle_destroy(t);
 }
 
-static void a_flood_of_names_does_not_push_out_a_busy_address(void **state)
+static void a_flood_of_new_names_does_not_evict_a_throttled_address(void **state)
 {
     (void)state;
     struct throttle *t = throttle_create(1);
@@ -126,7 +126,7 @@ int main(void)
         cmocka_unit_test(a_repeated_secret_counts_once),
         cmocka_unit_test(one_address_cannot_try_all_names),
         cmocka_unit_test(many_addresses_cannot_lock_a_person_out),
-        cmocka_unit_test(a_flood_of_names_does_not_push_out_a_busy_address),
+        cmocka_unit_test(a_flood_of_new_names_does_not_evict_a_throttled_address),
     };
     return cmocka_run_group_tests(tests, start, NULL);
 }

@@ -21,7 +21,7 @@ static int check(const char *text, const char *key, int64_t now, bool *out_is_fo
     return status;
 }
 
-static void what_is_written_is_read(void **state)
+static void a_token_is_read_back_and_checked_for_time_and_key(void **state)
 {
     (void)state;
     char name[] = "ann \"\xc3\xa4\"";
@@ -164,7 +164,7 @@ static int start(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_written_is_read),
+        cmocka_unit_test(a_token_is_read_back_and_checked_for_time_and_key),
         cmocka_unit_test(the_example_of_the_rfc_is_read),
         cmocka_unit_test(only_hs256_and_known_claims_are_accepted),
         cmocka_unit_test(a_change_of_any_character_is_noticed),

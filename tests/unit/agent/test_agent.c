@@ -62,7 +62,7 @@ static void an_unanswered_registration_is_repeated_with_growing_waits(void **sta
     assert_in_range(in_ten_minutes, 10, 60);
 }
 
-static void a_silent_master_is_given_up(void **state)
+static void the_agent_reconnects_when_the_master_is_silent(void **state)
 {
     (void)state;
     world_pass(&w, 75000);
@@ -144,7 +144,7 @@ static void a_task_id_may_be_used_again_when_its_task_is_over(void **state)
     assert_int_equal(rows_of("t").live, 1);
 }
 
-static void a_task_id_waits_for_the_removal_of_its_container(void **state)
+static void a_task_id_cannot_be_reused_until_its_container_is_removed(void **state)
 {
     (void)state;
     world_run(&w, "t", SMALL);
@@ -164,7 +164,7 @@ static void a_task_id_waits_for_the_removal_of_its_container(void **state)
     assert_int_equal(w.containers.count, 2);
 }
 
-static void a_task_is_told_about_itself(void **state)
+static void a_task_gets_the_mesos_environment_variables(void **state)
 {
     (void)state;
     world_run(&w, "t", SMALL);
@@ -193,14 +193,14 @@ expect_end(int wait_status, bool oom, const char *want_states, const char *want_
     assert_string_equal(world_last_status(&w, "t")->reason, want_reason);
 }
 
-static void a_non_zero_exit_is_failed(void **state)
+static void a_non_zero_exit_is_reported_as_task_failed(void **state)
 {
     (void)state;
     expect_end(1 << 8, false, "TASK_RUNNING TASK_FAILED",
                "REASON_COMMAND_EXECUTOR_FAILED");
 }
 
-static void an_out_of_memory_end_says_so(void **state)
+static void an_out_of_memory_kill_is_reported_with_the_memory_limit_reason(void **state)
 {
     (void)state;
     expect_end(SIGKILL, true, "TASK_RUNNING TASK_FAILED",
@@ -236,7 +236,7 @@ static void a_duplicate_run_starts_nothing_twice(void **state)
     assert_int_equal(world_container(&w, "t")->starts, 1);
 }
 
-static void what_does_not_fit_is_refused_with_the_reason(void **state)
+static void a_task_that_does_not_fit_is_refused_with_the_reason(void **state)
 {
     (void)state;
     world_run(&w, "big", "cpus:3;mem:64");
@@ -251,7 +251,7 @@ static void what_does_not_fit_is_refused_with_the_reason(void **state)
     assert_non_null(world_container(&w, "third"));
 }
 
-static void what_no_containerizer_takes_fails_with_the_reason(void **state)
+static void a_task_that_no_containerizer_accepts_fails_with_the_reason(void **state)
 {
     (void)state;
     w.choose_status = MU_E_UNSUPPORTED;
@@ -288,7 +288,7 @@ the_containerizer_is_chosen_again_if_the_record_of_the_failure_was_lost(void **s
     assert_true(world_container(&w, "t")->running);
 }
 
-static void a_failed_launch_tells_why(void **state)
+static void a_failed_launch_is_reported_with_its_error(void **state)
 {
     (void)state;
     w.launch_status = -ENOENT;
@@ -301,7 +301,7 @@ static void a_failed_launch_tells_why(void **state)
     assert_int_equal(world_live_tasks(&w), 0);
 }
 
-static void a_failed_fetch_tells_why(void **state)
+static void a_failed_fetch_is_reported_with_its_error(void **state)
 {
     (void)state;
     w.prepare_status = -ENOENT;
@@ -311,7 +311,7 @@ static void a_failed_fetch_tells_why(void **state)
     assert_non_null(strstr(world_last_status(&w, "t")->message, "fetch 'x'"));
 }
 
-static void a_slow_launch_is_told_as_starting(void **state)
+static void a_slow_launch_is_reported_as_task_starting(void **state)
 {
     (void)state;
     w.is_slow = true;
@@ -340,7 +340,7 @@ static void an_update_is_sent_again_until_it_is_acknowledged(void **state)
     assert_int_equal(world_count_sent(&w, MU_MSG_STATUS_UPDATE), 3);
 }
 
-static void only_the_oldest_update_is_outstanding(void **state)
+static void the_next_update_waits_until_the_previous_update_is_acknowledged(void **state)
 {
     (void)state;
     w.acknowledges = false;
@@ -384,7 +384,8 @@ static void updates_wait_for_the_master_and_go_out_at_reregistration(void **stat
                      MU_TASK_FINISHED);
 }
 
-static void a_kill_is_term_then_destruction_after_the_grace(void **state)
+static void
+a_kill_sends_sigterm_and_destroys_the_container_after_the_grace_period(void **state)
 {
     (void)state;
     w.ignores_term = true;
@@ -405,7 +406,7 @@ static void a_kill_is_term_then_destruction_after_the_grace(void **state)
     assert_int_equal(world_live_tasks(&w), 0);
 }
 
-static void a_polite_container_ends_within_its_grace(void **state)
+static void a_container_that_obeys_sigterm_ends_within_its_grace_period(void **state)
 {
     (void)state;
     world_run(&w, "t", SMALL);
@@ -440,7 +441,7 @@ static void a_kill_does_not_wait_for_a_slow_fetch(void **state)
     assert_int_equal(world_live_tasks(&w), 0);
 }
 
-static void a_kill_during_the_launch_destroys_it(void **state)
+static void a_kill_during_the_launch_destroys_the_container(void **state)
 {
     (void)state;
     w.is_slow = true;
@@ -478,7 +479,7 @@ static void a_container_that_cannot_be_removed_is_tried_again(void **state)
     assert_int_equal(world_live_tasks(&w), 0);
 }
 
-static void tasks_that_only_the_master_knows_are_reported(void **state)
+static void tasks_that_only_the_master_knows_are_reported_as_gone(void **state)
 {
     (void)state;
     struct mu_msg m;
@@ -494,7 +495,7 @@ static void tasks_that_only_the_master_knows_are_reported(void **state)
     assert_string_equal(world_last_status(&w, "ghost")->reason, "REASON_RECONCILIATION");
 }
 
-static void a_sandbox_is_removed_after_its_delay_and_over_a_restart(void **state)
+static void a_sandbox_is_removed_after_its_delay_even_if_the_agent_restarts(void **state)
 {
     (void)state;
     world_run(&w, "t", SMALL);
@@ -554,7 +555,8 @@ static void a_running_container_is_taken_over(void **state)
     assert_string_equal(world_states(&w, "t", states, sizeof(states)), "TASK_RUNNING");
 }
 
-static void an_end_while_the_agent_was_away_is_reported_as_it_was(void **state)
+static void
+a_task_that_failed_while_the_agent_was_down_is_reported_as_failed(void **state)
 {
     (void)state;
     world_run(&w, "t", SMALL);
@@ -569,7 +571,7 @@ static void an_end_while_the_agent_was_away_is_reported_as_it_was(void **state)
     assert_int_equal(world_live_tasks(&w), 0);
 }
 
-static void a_kill_goes_on_after_a_restart(void **state)
+static void a_kill_continues_after_a_restart(void **state)
 {
     (void)state;
     w.ignores_term = true;
@@ -654,7 +656,9 @@ after_any_crash_a_task_starts_at_most_once_and_its_end_is_reported(void **state)
             }
             if (c != NULL &&
                 !mu_task_state_is_terminal(world_last_status(&w, "t")->state)) {
-                fail_msg("variant %d steps %zu: its end was not told", variant, steps);
+                fail_msg(
+                    "variant %d steps %zu: the agent did not report a terminal state",
+                    variant, steps);
             }
             world_release(&w);
         }
@@ -696,7 +700,7 @@ static void a_snapshot_replays_to_the_same_state(void **state)
     assert_int_equal(world_live_tasks(&w), 1);
 }
 
-static void the_masters_shutdown_is_passed_on(void **state)
+static void a_shutdown_message_of_the_master_stops_the_agent(void **state)
 {
     (void)state;
     struct mu_msg m;
@@ -736,41 +740,41 @@ int main(void)
         cmocka_unit_test(state_tables_are_sound),
         T(a_new_agent_registers_and_keeps_its_id_over_a_restart),
         T(an_unanswered_registration_is_repeated_with_growing_waits),
-        T(a_silent_master_is_given_up),
+        T(the_agent_reconnects_when_the_master_is_silent),
         T(a_ping_is_answered_and_keeps_the_link),
         T(a_task_runs_ends_and_is_forgotten),
-        T(a_task_is_told_about_itself),
+        T(a_task_gets_the_mesos_environment_variables),
         T(a_task_id_may_be_used_again_when_its_task_is_over),
-        T(a_task_id_waits_for_the_removal_of_its_container),
-        T(a_non_zero_exit_is_failed),
-        T(an_out_of_memory_end_says_so),
+        T(a_task_id_cannot_be_reused_until_its_container_is_removed),
+        T(a_non_zero_exit_is_reported_as_task_failed),
+        T(an_out_of_memory_kill_is_reported_with_the_memory_limit_reason),
         T(nothing_is_started_before_its_record_is_durable),
         T(a_duplicate_run_starts_nothing_twice),
-        T(what_does_not_fit_is_refused_with_the_reason),
-        T(what_no_containerizer_takes_fails_with_the_reason),
+        T(a_task_that_does_not_fit_is_refused_with_the_reason),
+        T(a_task_that_no_containerizer_accepts_fails_with_the_reason),
         T(the_containerizer_is_chosen_again_if_the_record_of_the_failure_was_lost),
-        T(a_failed_launch_tells_why),
-        T(a_failed_fetch_tells_why),
-        T(a_slow_launch_is_told_as_starting),
+        T(a_failed_launch_is_reported_with_its_error),
+        T(a_failed_fetch_is_reported_with_its_error),
+        T(a_slow_launch_is_reported_as_task_starting),
         T(an_update_is_sent_again_until_it_is_acknowledged),
-        T(only_the_oldest_update_is_outstanding),
+        T(the_next_update_waits_until_the_previous_update_is_acknowledged),
         T(updates_wait_for_the_master_and_go_out_at_reregistration),
-        T(a_kill_is_term_then_destruction_after_the_grace),
-        T(a_polite_container_ends_within_its_grace),
+        T(a_kill_sends_sigterm_and_destroys_the_container_after_the_grace_period),
+        T(a_container_that_obeys_sigterm_ends_within_its_grace_period),
         T(a_kill_before_the_start_starts_nothing),
         T(a_kill_does_not_wait_for_a_slow_fetch),
-        T(a_kill_during_the_launch_destroys_it),
+        T(a_kill_during_the_launch_destroys_the_container),
         T(a_kill_of_an_unknown_task_is_answered),
         T(a_container_that_cannot_be_removed_is_tried_again),
-        T(tasks_that_only_the_master_knows_are_reported),
-        T(a_sandbox_is_removed_after_its_delay_and_over_a_restart),
+        T(tasks_that_only_the_master_knows_are_reported_as_gone),
+        T(a_sandbox_is_removed_after_its_delay_even_if_the_agent_restarts),
         T(sandboxes_move_with_the_work_dir),
         T(a_running_container_is_taken_over),
-        T(an_end_while_the_agent_was_away_is_reported_as_it_was),
-        T(a_kill_goes_on_after_a_restart),
+        T(a_task_that_failed_while_the_agent_was_down_is_reported_as_failed),
+        T(a_kill_continues_after_a_restart),
         T(after_any_crash_a_task_starts_at_most_once_and_its_end_is_reported),
         T(a_snapshot_replays_to_the_same_state),
-        T(the_masters_shutdown_is_passed_on),
+        T(a_shutdown_message_of_the_master_stops_the_agent),
         T(a_message_of_an_old_link_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

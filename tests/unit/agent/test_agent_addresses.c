@@ -152,7 +152,7 @@ static void start_with_a_task(void)
     assert_string_equal(told(), "RUN_TASK:a");
 }
 
-static void tasks_wait_until_the_journal_has_the_address(void **state)
+static void tasks_wait_until_the_journal_has_the_executors_address(void **state)
 {
     (void)state;
     run("a", NULL, "");
@@ -162,7 +162,7 @@ static void tasks_wait_until_the_journal_has_the_address(void **state)
     assert_string_equal(told(), "RUN_TASK:a");
 }
 
-static void a_restarted_agent_calls_the_executor(void **state)
+static void a_restarted_agent_contacts_the_executor_at_its_address(void **state)
 {
     (void)state;
     start_with_a_task();
@@ -173,7 +173,7 @@ static void a_restarted_agent_calls_the_executor(void **state)
     assert_string_equal(w.recalled, EXECUTOR);
 }
 
-static void an_ended_executor_is_not_called(void **state)
+static void a_restarted_agent_does_not_contact_an_executor_that_has_ended(void **state)
 {
     (void)state;
     start_with_a_task();
@@ -237,7 +237,7 @@ static void a_task_group_fails_with_a_reason(void **state)
     assert_string_equal(world_last_status(&w, "b")->reason, "REASON_TASK_GROUP_INVALID");
 }
 
-static void messages_follow_the_scheduler(void **state)
+static void executor_messages_go_to_the_schedulers_current_address(void **state)
 {
     (void)state;
     start_with_a_task();
@@ -255,7 +255,7 @@ static void messages_follow_the_scheduler(void **state)
     assert_string_equal(way_of_a_message(), FIRST);
 }
 
-static void an_older_master_makes_the_address_invalid(void **state)
+static void executor_messages_go_through_a_master_that_lacks_v0_support(void **state)
 {
     (void)state;
     start_with_a_task();
@@ -264,7 +264,7 @@ static void an_older_master_makes_the_address_invalid(void **state)
     assert_string_equal(way_of_a_message(), "master");
 }
 
-static void the_master_hears_which_address_the_agent_has(void **state)
+static void a_reregistration_contains_the_schedulers_address(void **state)
 {
     (void)state;
     start_with_a_task();
@@ -284,16 +284,16 @@ static void the_master_hears_which_address_the_agent_has(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(tasks_wait_until_the_journal_has_the_address),
-        TEST(a_restarted_agent_calls_the_executor),
-        TEST(an_ended_executor_is_not_called),
+        TEST(tasks_wait_until_the_journal_has_the_executors_address),
+        TEST(a_restarted_agent_contacts_the_executor_at_its_address),
+        TEST(a_restarted_agent_does_not_contact_an_executor_that_has_ended),
         TEST(an_executor_can_change_over_to_the_v1_api),
         TEST(the_address_is_stored_in_an_ack_record_that_older_versions_ignore),
         TEST(a_dropped_task_that_runs_after_all_is_killed),
         TEST(a_task_group_fails_with_a_reason),
-        TEST(messages_follow_the_scheduler),
-        TEST(an_older_master_makes_the_address_invalid),
-        TEST(the_master_hears_which_address_the_agent_has),
+        TEST(executor_messages_go_to_the_schedulers_current_address),
+        TEST(executor_messages_go_through_a_master_that_lacks_v0_support),
+        TEST(a_reregistration_contains_the_schedulers_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

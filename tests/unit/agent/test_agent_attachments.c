@@ -110,14 +110,14 @@ static void assert_told(const char *task, const char *states)
 
 /* ---- tests ---- */
 
-static void the_states_form_a_table(void **state)
+static void the_table_of_attachment_states_is_valid(void **state)
 {
     struct mu_error err;
     (void)state;
     assert_int_equal(mu_sm_check(&agent_attachment_states, &err), 0);
 }
 
-static void a_volume_is_there_as_long_as_its_task(void **state)
+static void a_volume_is_attached_only_while_its_task_runs(void **state)
 {
     (void)state;
     start("a", false);
@@ -133,7 +133,7 @@ static void a_volume_is_there_as_long_as_its_task(void **state)
 }
 
 /* The agent dies after each possible number of events. */
-static void a_crash_before_the_task_runs_loses_no_volume(void **state)
+static void a_crash_before_the_task_runs_leaks_no_attachment(void **state)
 {
     (void)state;
     for (unsigned steps = 0; steps < 20; steps++) {
@@ -161,7 +161,7 @@ static void a_crash_before_the_task_runs_loses_no_volume(void **state)
     }
 }
 
-static void a_crash_after_the_end_of_the_task_loses_no_volume(void **state)
+static void a_crash_after_the_end_of_the_task_leaks_no_attachment(void **state)
 {
     (void)state;
     for (unsigned steps = 0; steps < 20; steps++) {
@@ -183,7 +183,7 @@ static void a_crash_after_the_end_of_the_task_loses_no_volume(void **state)
     }
 }
 
-static void a_restarted_agent_leaves_the_volumes_of_running_tasks(void **state)
+static void a_restarted_agent_keeps_the_volumes_of_running_tasks_attached(void **state)
 {
     (void)state;
     start("a", false);
@@ -229,7 +229,7 @@ static void a_task_that_waits_can_be_killed(void **state)
     assert_int_equal(storage.detaches, 0);
 }
 
-static void a_kill_waits_for_the_program(void **state)
+static void a_kill_waits_for_the_answer_of_the_volume_program(void **state)
 {
     (void)state;
     storage.is_silent = true;
@@ -246,7 +246,7 @@ static void a_kill_waits_for_the_program(void **state)
     assert_null(world_container(&w, "a"));
 }
 
-static void a_failure_is_told_with_the_reason_of_the_program(void **state)
+static void a_failed_attach_is_reported_with_the_error_of_the_volume_program(void **state)
 {
     /* In the second case, the program cannot even detach. */
     static const int detach_status[] = {0, -EIO};
@@ -269,7 +269,7 @@ static void a_failure_is_told_with_the_reason_of_the_program(void **state)
     }
 }
 
-static void the_end_is_a_secret_until_the_volume_is_detached(void **state)
+static void the_end_of_a_task_is_not_reported_until_its_volume_is_detached(void **state)
 {
     (void)state;
     start("a", false);
@@ -331,7 +331,7 @@ static void tasks_that_do_not_share_take_turns(void **state)
     assert_int_equal(storage.attaches, 1);
 }
 
-static void nothing_is_attached_that_the_journal_does_not_have(void **state)
+static void a_volume_is_not_attached_if_its_journal_record_fails(void **state)
 {
     (void)state;
     start("a", false);
@@ -363,7 +363,7 @@ static void a_snapshot_has_the_volumes(void **state)
     assert_false(storage.is_here);
 }
 
-static void an_agent_without_a_program_refuses_the_task(void **state)
+static void an_agent_without_a_volume_program_refuses_the_task(void **state)
 {
     (void)state;
     world_crash(&w);
@@ -393,21 +393,21 @@ static void an_agent_that_leaves_detaches_first(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_states_form_a_table),
-        TEST(a_volume_is_there_as_long_as_its_task),
-        TEST(a_crash_before_the_task_runs_loses_no_volume),
-        TEST(a_crash_after_the_end_of_the_task_loses_no_volume),
-        TEST(a_restarted_agent_leaves_the_volumes_of_running_tasks),
+        cmocka_unit_test(the_table_of_attachment_states_is_valid),
+        TEST(a_volume_is_attached_only_while_its_task_runs),
+        TEST(a_crash_before_the_task_runs_leaks_no_attachment),
+        TEST(a_crash_after_the_end_of_the_task_leaks_no_attachment),
+        TEST(a_restarted_agent_keeps_the_volumes_of_running_tasks_attached),
         TEST(a_task_waits_while_another_host_has_the_volume),
         TEST(a_task_that_waits_can_be_killed),
-        TEST(a_kill_waits_for_the_program),
-        TEST(a_failure_is_told_with_the_reason_of_the_program),
-        TEST(the_end_is_a_secret_until_the_volume_is_detached),
+        TEST(a_kill_waits_for_the_answer_of_the_volume_program),
+        TEST(a_failed_attach_is_reported_with_the_error_of_the_volume_program),
+        TEST(the_end_of_a_task_is_not_reported_until_its_volume_is_detached),
         TEST(tasks_that_share_a_volume_use_one_attachment),
         TEST(tasks_that_do_not_share_take_turns),
-        TEST(nothing_is_attached_that_the_journal_does_not_have),
+        TEST(a_volume_is_not_attached_if_its_journal_record_fails),
         TEST(a_snapshot_has_the_volumes),
-        TEST(an_agent_without_a_program_refuses_the_task),
+        TEST(an_agent_without_a_volume_program_refuses_the_task),
         TEST(an_agent_that_leaves_detaches_first),
     };
     return cmocka_run_group_tests_name("attachments", tests, NULL, NULL);

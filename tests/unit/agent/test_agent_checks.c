@@ -61,7 +61,8 @@ static const struct mu_msg *last(void)
     return world_last_sent(&w, MU_MSG_STATUS_UPDATE);
 }
 
-static void a_change_of_health_is_kept_and_further_failures_are_told_once(void **state)
+static void
+a_health_change_has_a_uuid_and_further_failures_are_sent_without_one(void **state)
 {
     (void)state;
     (void)add_check(MU_CHECK_HEALTH);
@@ -93,7 +94,7 @@ static void a_change_of_health_is_kept_and_further_failures_are_told_once(void *
     assert_int_equal(world_count_sent(&w, MU_MSG_STATUS_UPDATE), told);
 }
 
-static void a_readiness_check_is_told_when_it_succeeds(void **state)
+static void a_readiness_check_is_reported_and_stops_when_it_succeeds(void **state)
 {
     (void)state;
     (void)add_check(MU_CHECK_READINESS);
@@ -109,7 +110,8 @@ static void a_readiness_check_is_told_when_it_succeeds(void **state)
     assert_int_equal(w.probes.count, 0);
 }
 
-static void a_master_that_cannot_do_checks_gets_no_word_without_a_uuid(void **state)
+static void
+a_master_without_support_for_checks_gets_no_update_without_a_uuid(void **state)
 {
     (void)state;
     w.master_abilities = 0;
@@ -151,7 +153,7 @@ static void checks_end_with_the_task(void **state)
     assert_int_equal(world_live_tasks(&w), 0);
 }
 
-static void an_attempt_goes_where_a_client_of_the_task_would(void **state)
+static void a_probe_uses_the_address_that_a_client_of_the_task_would_use(void **state)
 {
     static const struct {
         uint32_t network;
@@ -215,7 +217,7 @@ static void a_restarted_agent_knows_the_health_of_its_tasks(void **state)
     assert_int_equal(last()->results.v[0].failures, 1);
 }
 
-static void the_grace_goes_on_after_a_restart(void **state)
+static void the_grace_period_continues_after_a_restart(void **state)
 {
     (void)state;
     add_check(MU_CHECK_HEALTH)->grace_ms = 100000;
@@ -252,7 +254,7 @@ static void pass_with_answers(uint64_t seconds, bool is_ready)
 
 /* The snapshot contains only the latest update of the task, which a readiness check
  * caused. The restarted agent must still know when the task started. */
-static void a_snapshot_knows_since_when_the_task_runs(void **state)
+static void a_snapshot_keeps_the_start_time_of_the_task(void **state)
 {
     (void)state;
     add_check(MU_CHECK_HEALTH)->grace_ms = 100000;
@@ -297,7 +299,8 @@ static void expect_nothing_grew(double pending)
     assert_true(w.journal.count < 5000);
 }
 
-static void weeks_of_changing_health_leave_nothing_behind(void **state)
+static void
+thousands_of_health_changes_do_not_fill_the_journal_or_the_memory(void **state)
 {
     (void)state;
     (void)add_check(MU_CHECK_HEALTH);
@@ -312,7 +315,7 @@ static void weeks_of_changing_health_leave_nothing_behind(void **state)
     assert_int_equal(r->results.v[0].failures, 1);
 }
 
-static void a_master_that_was_away_for_weeks_gets_the_newest_health(void **state)
+static void a_master_that_missed_many_health_changes_gets_only_the_newest(void **state)
 {
     (void)state;
     (void)add_check(MU_CHECK_HEALTH);
@@ -333,7 +336,7 @@ static void a_master_that_was_away_for_weeks_gets_the_newest_health(void **state
     expect_nothing_grew(0);
 }
 
-static void the_first_running_is_not_replaced_by_a_word_on_health(void **state)
+static void the_first_task_running_update_is_not_replaced_by_a_health_update(void **state)
 {
     (void)state;
     (void)add_check(MU_CHECK_HEALTH);
@@ -364,7 +367,7 @@ static void set_checks(const char *task)
     world_settle(&w);
 }
 
-static void a_task_that_was_launched_without_checks_gets_them(void **state)
+static void set_checks_adds_checks_to_a_task_that_was_launched_without_any(void **state)
 {
     (void)state;
     world_run(&w, "t", SMALL);
@@ -411,19 +414,19 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(a_change_of_health_is_kept_and_further_failures_are_told_once),
-        T(a_readiness_check_is_told_when_it_succeeds),
-        T(a_master_that_cannot_do_checks_gets_no_word_without_a_uuid),
+        T(a_health_change_has_a_uuid_and_further_failures_are_sent_without_one),
+        T(a_readiness_check_is_reported_and_stops_when_it_succeeds),
+        T(a_master_without_support_for_checks_gets_no_update_without_a_uuid),
         T(checks_end_with_the_kill),
         T(checks_end_with_the_task),
-        T(an_attempt_goes_where_a_client_of_the_task_would),
+        T(a_probe_uses_the_address_that_a_client_of_the_task_would_use),
         T(a_restarted_agent_knows_the_health_of_its_tasks),
-        T(the_grace_goes_on_after_a_restart),
-        T(a_snapshot_knows_since_when_the_task_runs),
-        T(weeks_of_changing_health_leave_nothing_behind),
-        T(a_master_that_was_away_for_weeks_gets_the_newest_health),
-        T(the_first_running_is_not_replaced_by_a_word_on_health),
-        T(a_task_that_was_launched_without_checks_gets_them),
+        T(the_grace_period_continues_after_a_restart),
+        T(a_snapshot_keeps_the_start_time_of_the_task),
+        T(thousands_of_health_changes_do_not_fill_the_journal_or_the_memory),
+        T(a_master_that_missed_many_health_changes_gets_only_the_newest),
+        T(the_first_task_running_update_is_not_replaced_by_a_health_update),
+        T(set_checks_adds_checks_to_a_task_that_was_launched_without_any),
         T(checks_that_were_set_are_in_the_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -73,7 +73,7 @@ static void wait_connected(unsigned ms)
     }
 }
 
-static void a_full_disk_loses_its_oldest_sandboxes_and_no_more_than_it_must(void **state)
+static void a_full_disk_removes_only_as_many_old_sandboxes_as_needed(void **state)
 {
     (void)state;
     end_tasks("t", 6);
@@ -90,7 +90,7 @@ static void a_full_disk_loses_its_oldest_sandboxes_and_no_more_than_it_must(void
     assert_null(unwell());
 }
 
-static void a_disk_that_is_half_full_halves_the_age_that_sandboxes_reach(void **state)
+static void a_half_full_disk_lowers_the_age_limit_of_sandboxes(void **state)
 {
     (void)state;
     w.sandbox_bytes = 0;
@@ -104,7 +104,7 @@ static void a_disk_that_is_half_full_halves_the_age_that_sandboxes_reach(void **
     assert_int_equal(w.removed.count, 1);
 }
 
-static void inodes_can_run_out_too(void **state)
+static void a_disk_with_too_few_free_inodes_counts_as_full(void **state)
 {
     (void)state;
     end_tasks("t", 1);
@@ -116,7 +116,7 @@ static void inodes_can_run_out_too(void **state)
     assert_non_null(strstr(unwell(), "10 files are free"));
 }
 
-static void a_launch_that_finds_no_room_is_not_the_last_to_know(void **state)
+static void a_launch_that_fails_with_enospc_removes_sandboxes_at_once(void **state)
 {
     (void)state;
     end_tasks("t", 1);
@@ -134,7 +134,8 @@ static void a_launch_that_finds_no_room_is_not_the_last_to_know(void **state)
     assert_int_equal(world_last_status(&w, "y")->state, MU_TASK_RUNNING);
 }
 
-static void an_agent_without_room_says_so_and_leaves_the_offers_until_it_has(void **state)
+static void
+an_agent_reports_a_full_disk_and_offers_nothing_until_space_is_free(void **state)
 {
     (void)state;
     world_run(&w, "old", SMALL);
@@ -160,7 +161,8 @@ static void an_agent_without_room_says_so_and_leaves_the_offers_until_it_has(voi
                          0);
 }
 
-static void room_is_noticed_soon_after_a_removal_that_gave_none(void **state)
+static void
+free_space_is_checked_again_soon_after_a_removal_that_freed_nothing(void **state)
 {
     (void)state;
     w.sandbox_bytes = 0;
@@ -178,8 +180,7 @@ static void room_is_noticed_soon_after_a_removal_that_gave_none(void **state)
     assert_null(unwell());
 }
 
-static void
-a_sandbox_that_cannot_be_removed_is_tried_again_and_survives_a_crash(void **state)
+static void a_failed_removal_of_a_sandbox_is_tried_again_after_a_crash(void **state)
 {
     (void)state;
     w.remove_status = -EBUSY;
@@ -202,13 +203,13 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(a_full_disk_loses_its_oldest_sandboxes_and_no_more_than_it_must),
-        T(a_disk_that_is_half_full_halves_the_age_that_sandboxes_reach),
-        T(inodes_can_run_out_too),
-        T(a_launch_that_finds_no_room_is_not_the_last_to_know),
-        T(an_agent_without_room_says_so_and_leaves_the_offers_until_it_has),
-        T(room_is_noticed_soon_after_a_removal_that_gave_none),
-        T(a_sandbox_that_cannot_be_removed_is_tried_again_and_survives_a_crash),
+        T(a_full_disk_removes_only_as_many_old_sandboxes_as_needed),
+        T(a_half_full_disk_lowers_the_age_limit_of_sandboxes),
+        T(a_disk_with_too_few_free_inodes_counts_as_full),
+        T(a_launch_that_fails_with_enospc_removes_sandboxes_at_once),
+        T(an_agent_reports_a_full_disk_and_offers_nothing_until_space_is_free),
+        T(free_space_is_checked_again_soon_after_a_removal_that_freed_nothing),
+        T(a_failed_removal_of_a_sandbox_is_tried_again_after_a_crash),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

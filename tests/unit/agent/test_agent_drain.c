@@ -56,7 +56,7 @@ static uint32_t shown(void)
     return state;
 }
 
-static void killed_tasks_have_the_reason(void **state)
+static void tasks_killed_by_a_drain_have_the_reason_agent_draining(void **state)
 {
     (void)state;
     char states[128];
@@ -70,7 +70,7 @@ static void killed_tasks_have_the_reason(void **state)
     assert_string_equal(world_last_status(&w, "t")->reason, "REASON_AGENT_DRAINING");
 }
 
-static void frameworks_learn_that_the_agent_will_be_gone(void **state)
+static void a_drain_with_mark_gone_reports_task_gone_by_operator(void **state)
 {
     (void)state;
     char states[128];
@@ -110,9 +110,10 @@ static void a_registration_ends_draining_until_the_master_orders_it_again(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(killed_tasks_have_the_reason, setup, teardown),
-        cmocka_unit_test_setup_teardown(frameworks_learn_that_the_agent_will_be_gone,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            tasks_killed_by_a_drain_have_the_reason_agent_draining, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_drain_with_mark_gone_reports_task_gone_by_operator, setup, teardown),
         cmocka_unit_test_setup_teardown(new_tasks_are_refused_until_draining_is_over,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(

@@ -143,7 +143,7 @@ static void tasks_wait_until_their_executor_subscribes(void **state)
     assert_string_equal(told(), "RUN_TASK:c");
 }
 
-static void an_executor_is_told_the_role_of_its_first_task(void **state)
+static void an_executor_gets_the_role_of_its_first_task_in_its_environment(void **state)
 {
     (void)state;
     run_as("web", "a", NULL);
@@ -359,7 +359,8 @@ static void an_executor_survives_a_restart_of_the_agent(void **state)
     assert_int_equal(world_last_sent(&w, MU_MSG_REREGISTER)->executor_count, 1);
 }
 
-static void an_executor_that_does_not_come_back_is_ended(void **state)
+static void
+an_executor_that_does_not_subscribe_after_an_agent_restart_is_ended(void **state)
 {
     (void)state;
     run("a", NULL);
@@ -427,7 +428,7 @@ static void a_group_for_a_custom_executor_is_delivered_as_one(void **state)
     assert_string_equal(told(), "RUN_GROUP:a");
 }
 
-static void a_message_goes_both_ways(void **state)
+static void messages_pass_between_framework_and_executor_in_both_directions(void **state)
 {
     (void)state;
     run("a", NULL);
@@ -476,7 +477,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_table_of_states_is_sound),
         TEST(tasks_wait_until_their_executor_subscribes),
-        TEST(an_executor_is_told_the_role_of_its_first_task),
+        TEST(an_executor_gets_the_role_of_its_first_task_in_its_environment),
         TEST(an_update_is_stored_confirmed_and_passed_on),
         TEST(a_task_ends_although_many_updates_wait),
         TEST(an_update_is_confirmed_only_when_the_journal_has_it),
@@ -486,11 +487,11 @@ int main(void)
         TEST(a_kill_is_passed_on_and_repeated_after_a_restart),
         TEST(a_shutdown_ends_the_executor_after_its_grace_period),
         TEST(an_executor_survives_a_restart_of_the_agent),
-        TEST(an_executor_that_does_not_come_back_is_ended),
+        TEST(an_executor_that_does_not_subscribe_after_an_agent_restart_is_ended),
         TEST(an_executor_that_ended_while_the_agent_was_away_is_noticed),
         TEST(a_crash_at_any_moment_loses_and_repeats_nothing),
         TEST(a_group_for_a_custom_executor_is_delivered_as_one),
-        TEST(a_message_goes_both_ways),
+        TEST(messages_pass_between_framework_and_executor_in_both_directions),
         TEST(a_container_is_known_until_it_is_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -79,7 +79,7 @@ static void the_tasks_of_a_group_have_containers_of_their_own(void **state)
     assert_string_equal(strstr(sandbox, "/tasks/"), "/tasks/a");
 }
 
-static void no_task_starts_before_all_are_prepared(void **state)
+static void no_task_of_a_group_starts_if_the_preparation_fails(void **state)
 {
     (void)state;
     w.prepare_status = -EIO;
@@ -107,7 +107,7 @@ static void a_failed_task_ends_the_others_of_its_group(void **state)
     assert_int_equal(world_count_sent(&w, MU_MSG_EXECUTOR_EXITED), 0);
 }
 
-static void a_finished_task_leaves_the_others_alone(void **state)
+static void a_finished_task_does_not_end_the_other_tasks_of_its_group(void **state)
 {
     (void)state;
     run_group("a", "b");
@@ -151,7 +151,7 @@ static void a_group_survives_a_crash_at_any_moment(void **state)
     }
 }
 
-static void an_executor_that_has_ended_stays_away_after_a_restart(void **state)
+static void an_executor_that_has_ended_is_not_reported_again_after_a_restart(void **state)
 {
     (void)state;
     run_group("a", "b");
@@ -184,7 +184,7 @@ static void docker_containers_are_refused(void **state)
     assert_string_equal(world_last_status(&w, "a")->reason, "REASON_TASK_INVALID");
 }
 
-static void a_task_ends_after_its_longest_time(void **state)
+static void a_task_fails_after_its_max_completion_time(void **state)
 {
     (void)state;
     struct mu_task_info *t = world_task("a", "cpus:0.5");
@@ -201,7 +201,7 @@ static void a_task_ends_after_its_longest_time(void **state)
                         "REASON_MAX_COMPLETION_TIME_REACHED");
 }
 
-static void frameworks_of_mesos_see_the_start_and_the_health_check(void **state)
+static void mesos_frameworks_get_task_starting_and_health_check_updates(void **state)
 {
     (void)state;
     struct mu_task_info *t = world_task("a", "cpus:0.5");
@@ -231,14 +231,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_tasks_of_a_group_have_containers_of_their_own),
-        TEST(no_task_starts_before_all_are_prepared),
+        TEST(no_task_of_a_group_starts_if_the_preparation_fails),
         TEST(a_failed_task_ends_the_others_of_its_group),
-        TEST(a_finished_task_leaves_the_others_alone),
+        TEST(a_finished_task_does_not_end_the_other_tasks_of_its_group),
         TEST(a_group_survives_a_crash_at_any_moment),
-        TEST(an_executor_that_has_ended_stays_away_after_a_restart),
+        TEST(an_executor_that_has_ended_is_not_reported_again_after_a_restart),
         TEST(docker_containers_are_refused),
-        TEST(a_task_ends_after_its_longest_time),
-        TEST(frameworks_of_mesos_see_the_start_and_the_health_check),
+        TEST(a_task_fails_after_its_max_completion_time),
+        TEST(mesos_frameworks_get_task_starting_and_health_check_updates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static void a_full_disk_stops_new_tasks_and_leaves_running_ones(void **state)
+static void a_full_disk_fails_new_tasks_and_keeps_running_tasks(void **state)
 {
     (void)state;
     world_run(&w, "old", SMALL);
@@ -81,7 +81,7 @@ static double journal_failed_metric(void)
     return value;
 }
 
-static void an_agent_whose_journal_fails_is_unwell_until_it_can_write_again(void **state)
+static void an_agent_reports_a_failed_journal_until_it_can_write_again(void **state)
 {
     (void)state;
     world_run(&w, "old", SMALL);
@@ -181,8 +181,8 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(a_full_disk_stops_new_tasks_and_leaves_running_ones),
-        T(an_agent_whose_journal_fails_is_unwell_until_it_can_write_again),
+        T(a_full_disk_fails_new_tasks_and_keeps_running_tasks),
+        T(an_agent_reports_a_failed_journal_until_it_can_write_again),
         T(a_snapshot_repairs_only_the_writes_that_failed_before_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -57,7 +57,7 @@ static void progress_for(unsigned seconds)
     }
 }
 
-static void the_master_hears_of_progress_in_time(void **state)
+static void each_progress_report_arrives_within_the_announced_interval(void **state)
 {
     (void)state;
     const struct mu_msg *last = NULL;
@@ -77,7 +77,7 @@ static void the_master_hears_of_progress_in_time(void **state)
     assert_string_equal(last->statuses[0].uuid.s, "");
 }
 
-static void a_launch_that_stands_still_is_told_once(void **state)
+static void a_launch_without_progress_is_reported_once(void **state)
 {
     (void)state;
     const struct mu_msg *last = NULL;
@@ -96,7 +96,7 @@ static void the_progress_of_a_fast_launch_is_not_polled(void **state)
     assert_int_equal(w.looks, 0);
 }
 
-static void older_masters_are_told_nothing_new(void **state)
+static void older_masters_get_no_progress_reports(void **state)
 {
     (void)state;
     const struct mu_msg *last = NULL;
@@ -135,7 +135,7 @@ static void a_restarted_agent_repeats_the_launch_and_reports_progress(void **sta
     assert_true(reports(&last) > before);
 }
 
-static void a_killed_task_does_not_go_on_downloading(void **state)
+static void a_kill_cancels_the_download_of_the_task(void **state)
 {
     (void)state;
     world_pass(&w, 5000);
@@ -152,13 +152,13 @@ static void a_killed_task_does_not_go_on_downloading(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(the_master_hears_of_progress_in_time),
-        T(a_launch_that_stands_still_is_told_once),
+        T(each_progress_report_arrives_within_the_announced_interval),
+        T(a_launch_without_progress_is_reported_once),
         T(the_progress_of_a_fast_launch_is_not_polled),
-        T(older_masters_are_told_nothing_new),
+        T(older_masters_get_no_progress_reports),
         T(a_new_master_soon_gets_a_progress_report),
         T(a_restarted_agent_repeats_the_launch_and_reports_progress),
-        T(a_killed_task_does_not_go_on_downloading),
+        T(a_kill_cancels_the_download_of_the_task),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -118,7 +118,7 @@ static void make_volume(void)
     world_settle(&w);
 }
 
-static void a_volume_outlives_the_agent(void **state)
+static void a_volume_survives_a_crash_of_the_agent(void **state)
 {
     (void)state;
     make_volume();
@@ -134,7 +134,7 @@ static void a_volume_outlives_the_agent(void **state)
     assert_int_equal(registered("*"), 700);
 }
 
-static void an_end_is_reported_until_it_is_acknowledged(void **state)
+static void a_finished_operation_is_reported_until_it_is_acknowledged(void **state)
 {
     (void)state;
     order(1, MU_OPERATION_RESERVE, RESERVED, 300);
@@ -157,7 +157,7 @@ static void an_end_is_reported_until_it_is_acknowledged(void **state)
     assert_int_equal(registered(RESERVED), 300);
 }
 
-static void an_older_master_gets_no_reports(void **state)
+static void an_older_master_gets_no_operation_status_updates(void **state)
 {
     (void)state;
     order(1, MU_OPERATION_RESERVE, RESERVED, 300);
@@ -191,7 +191,7 @@ static void a_volume_in_use_is_not_destroyed(void **state)
     assert_null(world_volume(&w, VOLUME));
 }
 
-static void a_new_size_outlives_the_agent(void **state)
+static void the_new_size_of_a_volume_survives_a_crash_of_the_agent(void **state)
 {
     (void)state;
     make_volume();
@@ -209,7 +209,7 @@ static void a_new_size_outlives_the_agent(void **state)
     assert_int_equal(registered(RESERVED), 180);
 }
 
-static void what_does_not_fit_is_refused(void **state)
+static void an_operation_that_needs_missing_resources_fails(void **state)
 {
     (void)state;
     order(1, MU_OPERATION_RESERVE, RESERVED, 1001);
@@ -231,7 +231,7 @@ static void an_operation_that_comes_twice_counts_once(void **state)
     assert_int_equal(registered(RESERVED), 300);
 }
 
-static void without_a_directory_there_is_no_volume(void **state)
+static void create_fails_if_the_directory_of_the_volume_cannot_be_created(void **state)
 {
     (void)state;
     w.volume_status = -ENOSPC;
@@ -369,7 +369,7 @@ static void a_removal_that_starts_again_spares_the_new_volume(void **state)
     assert_int_equal(world_volume(&w, VOLUME)->data, 2);
 }
 
-static void a_snapshot_contains_everything(void **state)
+static void a_snapshot_contains_volumes_and_unacknowledged_operations(void **state)
 {
     (void)state;
     make_volume();
@@ -386,7 +386,7 @@ static void a_snapshot_contains_everything(void **state)
     assert_int_equal(state_of(2), MU_OPERATION_FINISHED);
 }
 
-static void a_smaller_disk_names_the_volume(void **state)
+static void a_disk_that_is_too_small_for_the_reservations_is_an_error(void **state)
 {
     (void)state;
     make_volume();
@@ -405,21 +405,21 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(a_volume_outlives_the_agent),
-        T(an_end_is_reported_until_it_is_acknowledged),
-        T(an_older_master_gets_no_reports),
+        T(a_volume_survives_a_crash_of_the_agent),
+        T(a_finished_operation_is_reported_until_it_is_acknowledged),
+        T(an_older_master_gets_no_operation_status_updates),
         T(a_volume_in_use_is_not_destroyed),
-        T(a_new_size_outlives_the_agent),
-        T(what_does_not_fit_is_refused),
+        T(the_new_size_of_a_volume_survives_a_crash_of_the_agent),
+        T(an_operation_that_needs_missing_resources_fails),
         T(an_operation_that_comes_twice_counts_once),
-        T(without_a_directory_there_is_no_volume),
+        T(create_fails_if_the_directory_of_the_volume_cannot_be_created),
         T(a_removal_that_fails_is_tried_again),
         T(a_late_removal_spares_a_new_volume),
         T(nothing_changes_while_the_journal_fails),
         T(a_crash_at_any_point_keeps_the_data_of_a_new_volume),
         T(a_removal_that_starts_again_spares_the_new_volume),
-        T(a_snapshot_contains_everything),
-        T(a_smaller_disk_names_the_volume),
+        T(a_snapshot_contains_volumes_and_unacknowledged_operations),
+        T(a_disk_that_is_too_small_for_the_reservations_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

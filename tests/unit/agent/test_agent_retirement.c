@@ -47,7 +47,7 @@ static void retire_and_dial(void)
     assert_int_equal(world_last_sent(&w, MU_MSG_REREGISTER)->agent->resources.count, 0);
 }
 
-static void its_tasks_end_then_the_master_forgets_it(void **state)
+static void a_retiring_agent_kills_its_tasks_and_then_unregisters(void **state)
 {
     (void)state;
     char states[128];
@@ -64,7 +64,7 @@ static void its_tasks_end_then_the_master_forgets_it(void **state)
     assert_int_equal(w.shutdowns, 1);
 }
 
-static void its_next_start_is_a_new_agent(void **state)
+static void a_retired_agent_registers_as_a_new_agent_at_its_next_start(void **state)
 {
     (void)state;
     retire_and_dial();
@@ -80,7 +80,7 @@ static void its_next_start_is_a_new_agent(void **state)
     assert_true(world_last_sent(&w, MU_MSG_REGISTER)->agent->resources.count > 0);
 }
 
-static void a_task_that_comes_late_may_go_elsewhere_at_once(void **state)
+static void a_retiring_agent_refuses_a_new_task_with_reason_invalid_offers(void **state)
 {
     (void)state;
     w.ignores_term = true;
@@ -91,7 +91,7 @@ static void a_task_that_comes_late_may_go_elsewhere_at_once(void **state)
     assert_string_equal(world_last_status(&w, "late")->reason, "REASON_INVALID_OFFERS");
 }
 
-static void it_retires_without_a_master(void **state)
+static void an_agent_retires_without_a_master(void **state)
 {
     (void)state;
     w.has_master = false;
@@ -104,7 +104,7 @@ static void it_retires_without_a_master(void **state)
     assert_int_equal(world_count_sent(&w, MU_MSG_UNREGISTER), 0);
 }
 
-static void a_framework_that_is_gone_does_not_hold_it_up(void **state)
+static void an_agent_retires_although_its_updates_are_not_acknowledged(void **state)
 {
     (void)state;
     w.acknowledges = false;
@@ -156,11 +156,11 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_replaced_master_cannot_expel_an_agent, setup,
                                         teardown),
-        T(its_tasks_end_then_the_master_forgets_it),
-        T(its_next_start_is_a_new_agent),
-        T(a_task_that_comes_late_may_go_elsewhere_at_once),
-        T(it_retires_without_a_master),
-        T(a_framework_that_is_gone_does_not_hold_it_up),
+        T(a_retiring_agent_kills_its_tasks_and_then_unregisters),
+        T(a_retired_agent_registers_as_a_new_agent_at_its_next_start),
+        T(a_retiring_agent_refuses_a_new_task_with_reason_invalid_offers),
+        T(an_agent_retires_without_a_master),
+        T(an_agent_retires_although_its_updates_are_not_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -99,7 +99,7 @@ static enum check_news answer(const struct mu_probe *p, char c)
 
 /* `news` has one letter for each outcome: '.' nothing new, 'c' counted, 'R' ready, 'H'
  * the health has changed. */
-static void what_counts_and_what_is_news(void **state)
+static void probe_outcomes_are_counted_and_changes_are_reported(void **state)
 {
     static const struct {
         const char *name, *outcomes, *news;
@@ -108,28 +108,30 @@ static void what_counts_and_what_is_news(void **state)
         bool ignore_1xx;
         uint32_t failures;
     } cases[] = {
-        {"a success makes it healthy, once", "ggg", "H..", MU_CHECK_HEALTH, 0, 0, false,
-         0},
+        {"only the first success reports the task as healthy", "ggg", "H..",
+         MU_CHECK_HEALTH, 0, 0, false, 0},
         {"each failure counts", "bbb", "Hcc", MU_CHECK_HEALTH, 0, 0, false, 3},
         {"a success resets the count of failures", "gbbgb", "HHcHH", MU_CHECK_HEALTH, 0,
          0, false, 1},
-        {"nothing counts in the grace, but each new cause is told", "bbeeb", "c.c.c",
-         MU_CHECK_HEALTH, 60000, 0, false, 0},
-        {"the grace ends", "bbbbb", "c..Hc", MU_CHECK_HEALTH, 15000, 0, false, 2},
-        {"the first success ends the grace", "bgb", "cHH", MU_CHECK_HEALTH, 60000, 0,
-         false, 1},
-        {"the grace began with the task", "bb", "Hc", MU_CHECK_HEALTH, 60000, 60000,
-         false, 2},
+        {"failures in the grace period do not count, but each new cause is reported",
+         "bbeeb", "c.c.c", MU_CHECK_HEALTH, 60000, 0, false, 0},
+        {"failures count after the grace period", "bbbbb", "c..Hc", MU_CHECK_HEALTH,
+         15000, 0, false, 2},
+        {"the first success ends the grace period", "bgb", "cHH", MU_CHECK_HEALTH, 60000,
+         0, false, 1},
+        {"the grace period is measured from the start of the task", "bb", "Hc",
+         MU_CHECK_HEALTH, 60000, 60000, false, 2},
         {"an informational answer is a failure", "gi", "HH", MU_CHECK_HEALTH, 0, 0, false,
          1},
-        {"or it is ignored", "gibi", "H.H.", MU_CHECK_HEALTH, 0, 0, true, 1},
-        {"a deadline counts like a refusal", "gtt", "HHc", MU_CHECK_HEALTH, 0, 0, false,
-         2},
+        {"with ignore_1xx, an informational answer is ignored", "gibi", "H.H.",
+         MU_CHECK_HEALTH, 0, 0, true, 1},
+        {"a timeout counts as a failure", "gtt", "HHc", MU_CHECK_HEALTH, 0, 0, false, 2},
         {"a probe that could not be started does not count", "ngnnbnb", ".H..H.c",
          MU_CHECK_HEALTH, 0, 0, false, 2},
-        {"ready once", "bbeeg", "c.c.R", MU_CHECK_READINESS, 0, 0, false, 0},
-        {"a general check tells each change", "ggebbg", "c.cc.c", MU_CHECK_GENERAL, 0, 0,
-         false, 0},
+        {"a readiness check reports ready at its first success", "bbeeg", "c.c.R",
+         MU_CHECK_READINESS, 0, 0, false, 0},
+        {"a general check reports each change", "ggebbg", "c.cc.c", MU_CHECK_GENERAL, 0,
+         0, false, 0},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         (void)setup(state);
@@ -154,7 +156,7 @@ static void what_counts_and_what_is_news(void **state)
     (void)setup(state);
 }
 
-static void the_cause_is_for_people(void **state)
+static void a_failed_probe_has_a_readable_cause(void **state)
 {
     static const struct {
         uint32_t protocol;
@@ -197,7 +199,7 @@ static void the_cause_is_for_people(void **state)
     (void)setup(state);
 }
 
-static void only_the_listed_answers_are_good(void **state)
+static void only_the_listed_http_statuses_count_as_success(void **state)
 {
     (void)state;
     struct mu_checks list = {0};
@@ -220,7 +222,7 @@ static void only_the_listed_answers_are_good(void **state)
     assert_int_equal(checks_deadline_ms(&plan), MU_NEVER_MS);
 }
 
-static void all_health_checks_decide_together(void **state)
+static void a_task_is_healthy_only_if_all_its_health_checks_succeed(void **state)
 {
     static const struct {
         const char *outcomes; /* one for each check; '-': no result yet */
@@ -248,7 +250,8 @@ static void all_health_checks_decide_together(void **state)
         }
         struct check_health h = checks_health(&checks);
         if (h.is_known != cases[i].is_known || h.is_good != cases[i].is_good) {
-            fail_msg("%s: %d %d", cases[i].outcomes, h.is_known, h.is_good);
+            fail_msg("outcomes '%s': is_known=%d is_good=%d", cases[i].outcomes,
+                     h.is_known, h.is_good);
         }
         (void)teardown(state);
     }
@@ -257,7 +260,7 @@ static void all_health_checks_decide_together(void **state)
 
 /* ---- when probes run ---- */
 
-static void attempts_are_an_interval_apart(void **state)
+static void probes_are_one_interval_apart(void **state)
 {
     (void)state;
     struct mu_checks list = {0};
@@ -345,7 +348,8 @@ static void only_checks_inside_the_task_wait_for_their_delay(void **state)
         start(&list, cases[i].age_ms);
         uint64_t wait = checks_deadline_ms(&plan) - now.mono_ms;
         if (wait < cases[i].min_ms || wait > cases[i].max_ms) {
-            fail_msg("case %zu: %llu", i, (unsigned long long)wait);
+            fail_msg("case %zu: the first probe is due after %llu ms", i,
+                     (unsigned long long)wait);
         }
         (void)teardown(state);
     }
@@ -376,7 +380,7 @@ static void checks_that_start_together_spread_over_the_interval(void **state)
 
 /* ---- restarts, other lists ---- */
 
-static void a_check_goes_on_after_a_restart(void **state)
+static void a_check_continues_with_its_results_after_a_restart(void **state)
 {
     (void)state;
     struct mu_checks list = {0};
@@ -408,7 +412,7 @@ static void count_forgotten(void *arg, uint64_t token)
     ++*(unsigned *)arg;
 }
 
-static void an_outcome_after_the_stop_changes_nothing(void **state)
+static void a_probe_outcome_is_ignored_after_the_checks_were_stopped(void **state)
 {
     (void)state;
     struct mu_checks list = {0};
@@ -429,7 +433,7 @@ static void an_outcome_after_the_stop_changes_nothing(void **state)
     assert_false(checks.results.v[1].is_known);
 }
 
-static void a_check_that_stays_keeps_its_result(void **state)
+static void an_unchanged_check_keeps_its_result_in_a_new_list_of_checks(void **state)
 {
     (void)state;
     struct mu_checks list = {0};
@@ -451,18 +455,18 @@ int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(what_counts_and_what_is_news),
-        TEST(the_cause_is_for_people),
-        TEST(only_the_listed_answers_are_good),
-        TEST(all_health_checks_decide_together),
-        TEST(attempts_are_an_interval_apart),
+        TEST(probe_outcomes_are_counted_and_changes_are_reported),
+        TEST(a_failed_probe_has_a_readable_cause),
+        TEST(only_the_listed_http_statuses_count_as_success),
+        TEST(a_task_is_healthy_only_if_all_its_health_checks_succeed),
+        TEST(probes_are_one_interval_apart),
         TEST(probes_never_overlap_and_missed_probes_are_skipped),
         TEST(a_jump_of_the_wall_clock_changes_no_schedule_and_no_grace),
         TEST(only_checks_inside_the_task_wait_for_their_delay),
         TEST(checks_that_start_together_spread_over_the_interval),
-        TEST(a_check_goes_on_after_a_restart),
-        TEST(an_outcome_after_the_stop_changes_nothing),
-        TEST(a_check_that_stays_keeps_its_result),
+        TEST(a_check_continues_with_its_results_after_a_restart),
+        TEST(a_probe_outcome_is_ignored_after_the_checks_were_stopped),
+        TEST(an_unchanged_check_keeps_its_result_in_a_new_list_of_checks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -247,7 +247,8 @@ static void forget_probe(struct world *w, uint64_t token)
             return;
         }
     }
-    fail_msg("probe %llu is not under way", (unsigned long long)token);
+    fail_msg("the agent cancelled probe %llu, which is not running",
+             (unsigned long long)token);
 }
 
 static void remove_sandbox(struct world *w, const char *sandbox)

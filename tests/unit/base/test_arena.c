@@ -6,7 +6,7 @@
 
 #include "base/arena.h"
 
-static void allocations_are_aligned_and_apart(void **state)
+static void allocations_are_aligned_and_do_not_overlap(void **state)
 {
     (void)state;
     struct mu_arena a;
@@ -27,7 +27,7 @@ static void allocations_are_aligned_and_apart(void **state)
     assert_null(a.blocks);
 }
 
-static void big_requests_get_blocks_of_their_own(void **state)
+static void a_big_allocation_does_not_overwrite_earlier_ones(void **state)
 {
     (void)state;
     struct mu_arena a = {0};
@@ -53,7 +53,7 @@ static void reset_keeps_one_block(void **state)
     mu_arena_release(&a);
 }
 
-static void texts(void **state)
+static void strdup_memdup_and_printf_return_terminated_strings(void **state)
 {
     (void)state;
     struct mu_arena a = {0};
@@ -66,10 +66,10 @@ static void texts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(allocations_are_aligned_and_apart),
-        cmocka_unit_test(big_requests_get_blocks_of_their_own),
+        cmocka_unit_test(allocations_are_aligned_and_do_not_overlap),
+        cmocka_unit_test(a_big_allocation_does_not_overwrite_earlier_ones),
         cmocka_unit_test(reset_keeps_one_block),
-        cmocka_unit_test(texts),
+        cmocka_unit_test(strdup_memdup_and_printf_return_terminated_strings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,7 +35,7 @@ static void both_forms_are_written_and_read(void **state)
     }
 }
 
-static void each_value_has_one_text(void **state)
+static void malformed_and_non_canonical_base64_is_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -57,7 +57,7 @@ static void each_value_has_one_text(void **state)
     }
 }
 
-static void a_long_text_does_not_fit(void **state)
+static void decoding_fails_if_the_buffer_is_too_small(void **state)
 {
     (void)state;
     struct mu_buf b;
@@ -70,8 +70,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_forms_are_written_and_read),
-        cmocka_unit_test(each_value_has_one_text),
-        cmocka_unit_test(a_long_text_does_not_fit),
+        cmocka_unit_test(malformed_and_non_canonical_base64_is_refused),
+        cmocka_unit_test(decoding_fails_if_the_buffer_is_too_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,7 @@ static void text_is_always_terminated_and_never_a_null_pointer(void **state)
     assert_null(b.data);
 }
 
-static void append_past_max_changes_nothing_and_sticks(void **state)
+static void after_an_overflow_appending_fails_until_the_buffer_is_cleared(void **state)
 {
     (void)state;
     struct mu_buf b;
@@ -120,7 +120,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(text_is_always_terminated_and_never_a_null_pointer),
-        cmocka_unit_test(append_past_max_changes_nothing_and_sticks),
+        cmocka_unit_test(after_an_overflow_appending_fails_until_the_buffer_is_cleared),
         cmocka_unit_test(printf_of_any_length),
         cmocka_unit_test(reserve_gives_room_that_stays_terminated),
         cmocka_unit_test(consume_drops_from_the_front),

@@ -24,7 +24,7 @@ static void failing_assert_prints_place_and_expression_and_aborts(void **state)
     assert_non_null(strstr(text, "assertion failed: 'two == 3'"));
 }
 
-static void holding_assert_does_nothing(void **state)
+static void passing_assert_does_not_abort(void **state)
 {
     (void)state;
     int three = 3;
@@ -72,7 +72,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(failing_assert_prints_place_and_expression_and_aborts),
-        cmocka_unit_test(holding_assert_does_nothing),
+        cmocka_unit_test(passing_assert_does_not_abort),
         cmocka_unit_test(the_macro_mu_never_prints_its_reason),
         cmocka_unit_test(hook_gets_the_text_once_even_if_it_fails_itself),
     };

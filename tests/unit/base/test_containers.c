@@ -273,7 +273,7 @@ static void heap_pops_equal_keys_first_in_first_out(void **state)
     mu_heap_release(&h);
 }
 
-static void heap_orders_by_given_ties(void **state)
+static void heap_orders_equal_keys_by_the_given_tie_breaker(void **state)
 {
     (void)state;
     struct mu_heap h = {0};
@@ -327,7 +327,7 @@ int main(void)
         cmocka_unit_test(omap_stays_shallow_when_filled_in_order),
         cmocka_unit_test(omap_bounds_find_prefixes),
         cmocka_unit_test(heap_pops_equal_keys_first_in_first_out),
-        cmocka_unit_test(heap_orders_by_given_ties),
+        cmocka_unit_test(heap_orders_equal_keys_by_the_given_tie_breaker),
         cmocka_unit_test(heap_agrees_with_a_model_under_random_use),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -69,7 +69,7 @@ static void cut_keeps_utf8_characters_whole(void **state)
     assert_string_equal(err.text + 246, "x...");
 }
 
-static void strerror_knows_ours_and_errno(void **state)
+static void strerror_knows_muster_codes_and_errno_codes(void **state)
 {
     (void)state;
     assert_string_equal(mu_strerror(0), "success");
@@ -89,7 +89,7 @@ int main(void)
         cmocka_unit_test(text_is_one_line),
         cmocka_unit_test(long_text_is_cut_with_dots),
         cmocka_unit_test(cut_keeps_utf8_characters_whole),
-        cmocka_unit_test(strerror_knows_ours_and_errno),
+        cmocka_unit_test(strerror_knows_muster_codes_and_errno_codes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ static void crc32c_matches_rfc_3720(void **state)
     assert_int_equal(mu_crc32c(0, bytes, 32), 0x46dd794eu);
 }
 
-static void crc32c_goes_on_from_a_part(void **state)
+static void crc32c_can_be_computed_in_parts(void **state)
 {
     (void)state;
     uint32_t part = mu_crc32c(0, "12345", 5);
@@ -100,7 +100,7 @@ static void bounded_numbers_stay_inside_and_reach_the_ends(void **state)
     assert_true(mu_prng_range(&p, UINT64_MAX, UINT64_MAX) == UINT64_MAX);
 }
 
-static void chance_of_none_and_all(void **state)
+static void prng_chance_is_true_with_the_given_probability(void **state)
 {
     (void)state;
     struct mu_prng p;
@@ -118,14 +118,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(crc32c_matches_rfc_3720),
-        cmocka_unit_test(crc32c_goes_on_from_a_part),
+        cmocka_unit_test(crc32c_can_be_computed_in_parts),
         cmocka_unit_test(siphash_matches_the_paper),
         cmocka_unit_test(hash64_depends_on_the_seed),
         cmocka_unit_test(splitmix64_matches_the_reference),
         cmocka_unit_test(xoshiro_matches_the_reference),
         cmocka_unit_test(same_seed_gives_the_same_numbers),
         cmocka_unit_test(bounded_numbers_stay_inside_and_reach_the_ends),
-        cmocka_unit_test(chance_of_none_and_all),
+        cmocka_unit_test(prng_chance_is_true_with_the_given_probability),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

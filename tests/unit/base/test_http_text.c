@@ -58,7 +58,7 @@ static void decode_needs_room_for_the_nul(void **state)
     assert_string_equal(out, "ABC");
 }
 
-static void query_values_by_name_and_number(void **state)
+static void query_values_are_found_by_name_and_index(void **state)
 {
     (void)state;
     const char *q = "a=1&b=x%20y+z&a=2&flag&empty=&%61=3&&=noname&c=p=q";
@@ -82,7 +82,7 @@ static void query_values_by_name_and_number(void **state)
     assert_int_equal(mu_http_query_get("", "a", 0, out, sizeof(out)), MU_E_NOT_FOUND);
 }
 
-static void query_errors(void **state)
+static void query_get_fails_for_bad_escapes_and_too_long_values(void **state)
 {
     (void)state;
     char out[4];
@@ -91,7 +91,7 @@ static void query_errors(void **state)
     assert_int_equal(mu_http_query_get("%zz=1", "a", 0, out, 4), MU_E_NOT_FOUND);
 }
 
-static void status_phrases(void **state)
+static void status_codes_have_their_reason_phrases(void **state)
 {
     (void)state;
     assert_string_equal(mu_http_status_text(200), "OK");
@@ -107,9 +107,9 @@ int main(void)
         cmocka_unit_test(decode_escapes),
         cmocka_unit_test(decode_refuses_bad_escapes_and_nul),
         cmocka_unit_test(decode_needs_room_for_the_nul),
-        cmocka_unit_test(query_values_by_name_and_number),
-        cmocka_unit_test(query_errors),
-        cmocka_unit_test(status_phrases),
+        cmocka_unit_test(query_values_are_found_by_name_and_index),
+        cmocka_unit_test(query_get_fails_for_bad_escapes_and_too_long_values),
+        cmocka_unit_test(status_codes_have_their_reason_phrases),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@
 
 #include "dies.h"
 
-static void commas_and_colons_come_by_themselves(void **state)
+static void the_writer_adds_commas_and_colons(void **state)
 {
     (void)state;
     struct mu_buf b;
@@ -176,7 +176,7 @@ static void utf8_validity(void **state)
     }
 }
 
-static void only_a_cut_sequence_is_taken_off(void **state)
+static void utf8_whole_drops_only_an_incomplete_last_character(void **state)
 {
     (void)state;
     static const struct {
@@ -322,7 +322,7 @@ static void misuse_aborts(void **state)
     mu_buf_release(&b);
 }
 
-static void full_buffer_shows_in_its_flag(void **state)
+static void too_much_output_sets_the_overflow_flag_of_the_buffer(void **state)
 {
     (void)state;
     struct mu_buf b;
@@ -339,17 +339,17 @@ static void full_buffer_shows_in_its_flag(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(commas_and_colons_come_by_themselves),
+        cmocka_unit_test(the_writer_adds_commas_and_colons),
         cmocka_unit_test(strings_are_escaped),
         cmocka_unit_test(escapes_are_found_at_every_place),
         cmocka_unit_test(random_bytes_become_valid_utf8),
         cmocka_unit_test(utf8_validity),
-        cmocka_unit_test(only_a_cut_sequence_is_taken_off),
+        cmocka_unit_test(utf8_whole_drops_only_an_incomplete_last_character),
         cmocka_unit_test(milli_numbers_are_exact),
         cmocka_unit_test(doubles_are_shortest_and_read_back),
         cmocka_unit_test(nesting_goes_64_deep),
         cmocka_unit_test(misuse_aborts),
-        cmocka_unit_test(full_buffer_shows_in_its_flag),
+        cmocka_unit_test(too_much_output_sets_the_overflow_flag_of_the_buffer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

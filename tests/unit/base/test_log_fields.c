@@ -62,7 +62,7 @@ fake_log(const struct mu_host *h, int level, const char *message, const char *fm
     va_end(ap);
 }
 
-static void the_log_gets_what_went_into_the_line(void **state)
+static void the_log_gets_the_original_message_and_values_of_a_line(void **state)
 {
     (void)state;
     struct fake_log f = {.host.log = fake_log};
@@ -83,7 +83,7 @@ int main(void)
         cmocka_unit_test(a_line_has_a_message_and_pairs),
         cmocka_unit_test(a_line_without_pairs_is_a_message),
         cmocka_unit_test(a_value_cannot_pose_as_a_pair_or_a_number),
-        cmocka_unit_test(the_log_gets_what_went_into_the_line),
+        cmocka_unit_test(the_log_gets_the_original_message_and_values_of_a_line),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -70,7 +70,7 @@ static void double_takes_decimal_forms_only(void **state)
     }
 }
 
-static void rates(void **state)
+static void rates_are_parsed_and_invalid_ones_refused(void **state)
 {
     (void)state;
     uint32_t count = 0;
@@ -93,7 +93,7 @@ static void rates(void **state)
     }
 }
 
-static void percentages(void **state)
+static void percentages_from_0_to_100_are_parsed(void **state)
 {
     (void)state;
     uint32_t ppm = 0;
@@ -114,7 +114,7 @@ static void percentages(void **state)
     }
 }
 
-static void shares(void **state)
+static void shares_from_0_to_1_are_parsed(void **state)
 {
     (void)state;
     uint32_t ppm = 0;
@@ -129,7 +129,7 @@ static void shares(void **state)
     }
 }
 
-static void durations(void **state)
+static void durations_are_parsed_and_invalid_ones_refused(void **state)
 {
     (void)state;
     const struct {
@@ -172,7 +172,7 @@ static void durations(void **state)
     }
 }
 
-static void sizes(void **state)
+static void byte_sizes_are_parsed_and_invalid_ones_refused(void **state)
 {
     (void)state;
     const struct {
@@ -206,11 +206,11 @@ int main(void)
         cmocka_unit_test(i64_takes_whole_numbers_only),
         cmocka_unit_test(u64_takes_digits_only),
         cmocka_unit_test(double_takes_decimal_forms_only),
-        cmocka_unit_test(rates),
-        cmocka_unit_test(percentages),
-        cmocka_unit_test(shares),
-        cmocka_unit_test(durations),
-        cmocka_unit_test(sizes),
+        cmocka_unit_test(rates_are_parsed_and_invalid_ones_refused),
+        cmocka_unit_test(percentages_from_0_to_100_are_parsed),
+        cmocka_unit_test(shares_from_0_to_1_are_parsed),
+        cmocka_unit_test(durations_are_parsed_and_invalid_ones_refused),
+        cmocka_unit_test(byte_sizes_are_parsed_and_invalid_ones_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

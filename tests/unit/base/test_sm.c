@@ -17,7 +17,7 @@ static const struct mu_sm_state door[COUNT] = {
 };
 static const struct mu_sm door_sm = {"door", door, COUNT};
 
-static void listed_moves_are_made(void **state)
+static void only_moves_in_the_table_are_allowed(void **state)
 {
     (void)state;
     assert_int_equal(mu_sm_move(&door_sm, IDLE, BUSY), BUSY);
@@ -35,7 +35,7 @@ static void bad_move(void *arg)
     (void)mu_sm_move(&door_sm, DONE, IDLE);
 }
 
-static void other_moves_abort_and_name_both_states(void **state)
+static void a_move_not_in_the_table_aborts_and_names_both_states(void **state)
 {
     (void)state;
     char text[256];
@@ -86,8 +86,8 @@ static void print_lists_states_and_moves(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(listed_moves_are_made),
-        cmocka_unit_test(other_moves_abort_and_name_both_states),
+        cmocka_unit_test(only_moves_in_the_table_are_allowed),
+        cmocka_unit_test(a_move_not_in_the_table_aborts_and_names_both_states),
         cmocka_unit_test(check_finds_each_fault),
         cmocka_unit_test(print_lists_states_and_moves),
     };

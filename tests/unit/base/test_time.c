@@ -29,7 +29,7 @@ static void format_known_moments(void **state)
     }
 }
 
-static void extreme_moments_fit(void **state)
+static void the_smallest_and_largest_times_are_formatted_in_full(void **state)
 {
     (void)state;
     char text[MU_TIME_TEXT];
@@ -64,7 +64,7 @@ static void parse_accepts_iso_8601(void **state)
     }
 }
 
-static void parse_refuses_what_is_no_time(void **state)
+static void parse_refuses_invalid_times(void **state)
 {
     (void)state;
     const char *bad[] = {
@@ -120,9 +120,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(format_known_moments),
-        cmocka_unit_test(extreme_moments_fit),
+        cmocka_unit_test(the_smallest_and_largest_times_are_formatted_in_full),
         cmocka_unit_test(parse_accepts_iso_8601),
-        cmocka_unit_test(parse_refuses_what_is_no_time),
+        cmocka_unit_test(parse_refuses_invalid_times),
         cmocka_unit_test(format_and_parse_agree),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,7 +27,7 @@ static int parse(const char *command,
     return cli_arguments_parse(c, argc, argv, out, err);
 }
 
-static void options_may_come_before_and_behind_the_words(void **state)
+static void options_may_come_before_and_after_positional_arguments(void **state)
 {
     (void)state;
     static const char *const argv[] = {"--json", "web", "--url", "m1",  "cpus=1",
@@ -43,7 +43,7 @@ static void options_may_come_before_and_behind_the_words(void **state)
     cli_arguments_release(&a);
 }
 
-static void letters_can_be_joined_with_a_value(void **state)
+static void short_options_can_be_combined_and_end_with_a_value(void **state)
 {
     (void)state;
     static const char *const argv[] = {"-dn3", "redis", NULL};
@@ -55,7 +55,7 @@ static void letters_can_be_joined_with_a_value(void **state)
     cli_arguments_release(&a);
 }
 
-static void options_of_a_program_are_not_ours(void **state)
+static void options_after_the_program_name_are_passed_to_the_program(void **state)
 {
     (void)state;
     static const char *const argv[] = {"-n", "2",      "busybox:1", "ls",
@@ -146,7 +146,7 @@ static void option_letters_are_unique_in_each_command(void **state)
 
 /* ---- addresses ---- */
 
-static void addresses_get_what_they_lack(void **state)
+static void a_bare_host_name_gets_the_default_scheme_and_port(void **state)
 {
     (void)state;
     static const struct {
@@ -185,7 +185,7 @@ static void several_addresses_have_commas_between_them(void **state)
     cli_addresses_release(&a);
 }
 
-static void wrong_addresses_are_refused_without_their_password(void **state)
+static void the_error_for_a_wrong_address_does_not_show_the_password(void **state)
 {
     (void)state;
     static const char *const cases[] = {"",           " , ",       "ftp://u:secret@m1",
@@ -203,16 +203,16 @@ static void wrong_addresses_are_refused_without_their_password(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(options_may_come_before_and_behind_the_words),
-        cmocka_unit_test(letters_can_be_joined_with_a_value),
-        cmocka_unit_test(options_of_a_program_are_not_ours),
+        cmocka_unit_test(options_may_come_before_and_after_positional_arguments),
+        cmocka_unit_test(short_options_can_be_combined_and_end_with_a_value),
+        cmocka_unit_test(options_after_the_program_name_are_passed_to_the_program),
         cmocka_unit_test(two_hyphens_pass_an_option_to_the_program),
         cmocka_unit_test(mistakes_are_refused_with_a_hint),
         cmocka_unit_test(help_needs_no_other_argument),
         cmocka_unit_test(option_letters_are_unique_in_each_command),
-        cmocka_unit_test(addresses_get_what_they_lack),
+        cmocka_unit_test(a_bare_host_name_gets_the_default_scheme_and_port),
         cmocka_unit_test(several_addresses_have_commas_between_them),
-        cmocka_unit_test(wrong_addresses_are_refused_without_their_password),
+        cmocka_unit_test(the_error_for_a_wrong_address_does_not_show_the_password),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

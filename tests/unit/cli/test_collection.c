@@ -71,7 +71,7 @@ static void lists_and_single_apps_are_collections_too(void **state)
     }
 }
 
-static void other_json_is_refused(void **state)
+static void json_that_is_not_an_app_a_list_or_a_group_is_refused(void **state)
 {
     (void)state;
     static const char *const cases[] = {"{}", "{'message':'x'}", "[{'cmd':'x'}]", "[1]",
@@ -86,7 +86,7 @@ static void other_json_is_refused(void **state)
     }
 }
 
-static void an_export_has_no_state_and_no_member_twice(void **state)
+static void an_export_omits_runtime_state_and_redundant_members(void **state)
 {
     (void)state;
     json_t *root =
@@ -117,7 +117,7 @@ static void notes_name_the_apps_that_they_concern(void **state)
 
 /* If a master does not have Muster's own API, the command builds its table rows from the
  * answers of Marathon's API. */
-static void an_app_of_marathon_becomes_a_row(void **state)
+static void the_status_of_a_table_row_is_derived_from_marathons_app_json(void **state)
 {
     (void)state;
     static const struct {
@@ -144,10 +144,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(groups_become_a_list_with_absolute_ids),
         cmocka_unit_test(lists_and_single_apps_are_collections_too),
-        cmocka_unit_test(other_json_is_refused),
-        cmocka_unit_test(an_export_has_no_state_and_no_member_twice),
+        cmocka_unit_test(json_that_is_not_an_app_a_list_or_a_group_is_refused),
+        cmocka_unit_test(an_export_omits_runtime_state_and_redundant_members),
         cmocka_unit_test(notes_name_the_apps_that_they_concern),
-        cmocka_unit_test(an_app_of_marathon_becomes_a_row),
+        cmocka_unit_test(the_status_of_a_table_row_is_derived_from_marathons_app_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

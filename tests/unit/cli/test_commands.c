@@ -135,7 +135,7 @@ static void events_cannot_control_the_terminal(void **state)
     assert_string_equal(out, "{\"a\":\"\\u007f\\u009b2J\",\"b\":0.1}\n");
 }
 
-static void the_status_of_an_older_master_has_its_leader(void **state)
+static void status_shows_the_leader_of_a_master_without_musters_api(void **state)
 {
     (void)state;
     static const struct answer answers[] = {
@@ -173,7 +173,7 @@ static void the_status_names_each_master(void **state)
                                 "Away         m4:5050\n"));
 }
 
-static void an_app_shows_where_its_volumes_are(void **state)
+static void app_show_lists_the_host_and_state_of_volumes(void **state)
 {
     (void)state;
     static const struct answer answers[] = {
@@ -195,7 +195,7 @@ static void an_app_shows_where_its_volumes_are(void **state)
 
 #define OUTPUT(task) "/muster/tasks/" task "/output?stream=stdout"
 
-static void a_lost_stream_ends_its_line_and_its_colour(void **state)
+static void logs_end_the_line_and_reset_the_colour_when_a_stream_breaks(void **state)
 {
     (void)state;
     static const struct answer answers[] = {
@@ -212,7 +212,7 @@ static void a_lost_stream_ends_its_line_and_its_colour(void **state)
     assert_string_equal(out, "web.1 | \x1b[31mred\x1b[0m\nweb.2 | plain\n");
 }
 
-static void logs_have_the_tasks_of_all_pages(void **state)
+static void logs_include_the_tasks_from_all_pages_of_the_task_list(void **state)
 {
     (void)state;
     static const struct answer answers[] = {
@@ -236,11 +236,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(events_cannot_control_the_terminal),
-        cmocka_unit_test(the_status_of_an_older_master_has_its_leader),
+        cmocka_unit_test(status_shows_the_leader_of_a_master_without_musters_api),
         cmocka_unit_test(the_status_names_each_master),
-        cmocka_unit_test(an_app_shows_where_its_volumes_are),
-        cmocka_unit_test(a_lost_stream_ends_its_line_and_its_colour),
-        cmocka_unit_test(logs_have_the_tasks_of_all_pages),
+        cmocka_unit_test(app_show_lists_the_host_and_state_of_volumes),
+        cmocka_unit_test(logs_end_the_line_and_reset_the_colour_when_a_stream_breaks),
+        cmocka_unit_test(logs_include_the_tasks_from_all_pages_of_the_task_list),
     };
     return cmocka_run_group_tests_name("cli_commands", tests, NULL, NULL);
 }

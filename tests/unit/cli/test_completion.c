@@ -42,7 +42,7 @@ static void check_words(const char *const *words, enum cli_kind kind, const char
     mu_buf_release(&out);
 }
 
-static void commands_come_from_the_table(void **state)
+static void command_names_are_completed(void **state)
 {
     (void)state;
     check_words((const char *const[]){"muster", "a", NULL}, CLI_NOTHING, "app agent ");
@@ -51,7 +51,7 @@ static void commands_come_from_the_table(void **state)
     check_words((const char *const[]){"muster", "nothing", "", NULL}, CLI_NOTHING, "");
 }
 
-static void arguments_are_what_the_command_takes(void **state)
+static void arguments_are_completed_by_the_kind_that_the_command_expects(void **state)
 {
     (void)state;
     static const struct {
@@ -107,7 +107,7 @@ static void options_may_come_before_the_command(void **state)
     }
 }
 
-static void names_come_from_the_address_that_is_typed(void **state)
+static void completion_finds_the_url_option_in_the_typed_line(void **state)
 {
     (void)state;
     static const struct {
@@ -177,10 +177,10 @@ static void every_shell_has_a_script(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(commands_come_from_the_table),
-        cmocka_unit_test(arguments_are_what_the_command_takes),
+        cmocka_unit_test(command_names_are_completed),
+        cmocka_unit_test(arguments_are_completed_by_the_kind_that_the_command_expects),
         cmocka_unit_test(options_may_come_before_the_command),
-        cmocka_unit_test(names_come_from_the_address_that_is_typed),
+        cmocka_unit_test(completion_finds_the_url_option_in_the_typed_line),
         cmocka_unit_test(any_line_can_be_completed),
         cmocka_unit_test(every_shell_has_a_script),
     };

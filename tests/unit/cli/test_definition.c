@@ -52,7 +52,7 @@ static json_t *run_of(const char *const *argv)
     return app;
 }
 
-static void run_tells_images_from_commands(void **state)
+static void run_builds_an_app_from_an_image_or_a_command(void **state)
 {
     (void)state;
     static const struct {
@@ -92,7 +92,7 @@ static void run_tells_images_from_commands(void **state)
     }
 }
 
-static void run_refuses_what_it_cannot_mean(void **state)
+static void run_refuses_invalid_and_conflicting_options(void **state)
 {
     (void)state;
     static const struct {
@@ -118,7 +118,7 @@ static void run_refuses_what_it_cannot_mean(void **state)
     }
 }
 
-static void set_changes_members_and_keeps_their_neighbours(void **state)
+static void set_changes_a_member_and_keeps_the_rest_of_its_object(void **state)
 {
     (void)state;
     json_t *current = json_pack("{s:{s:s, s:{s:s, s:b}}, s:{s:s, s:s}}", "container",
@@ -155,7 +155,7 @@ static void set_changes_members_and_keeps_their_neighbours(void **state)
     json_decref(current);
 }
 
-static void set_refuses_arguments_without_a_value(void **state)
+static void set_refuses_arguments_without_a_name_or_a_valid_value(void **state)
 {
     (void)state;
     json_t *change = json_object();
@@ -190,10 +190,10 @@ static void set_refuses_members_that_apps_do_not_have(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(run_tells_images_from_commands),
-        cmocka_unit_test(run_refuses_what_it_cannot_mean),
-        cmocka_unit_test(set_changes_members_and_keeps_their_neighbours),
-        cmocka_unit_test(set_refuses_arguments_without_a_value),
+        cmocka_unit_test(run_builds_an_app_from_an_image_or_a_command),
+        cmocka_unit_test(run_refuses_invalid_and_conflicting_options),
+        cmocka_unit_test(set_changes_a_member_and_keeps_the_rest_of_its_object),
+        cmocka_unit_test(set_refuses_arguments_without_a_name_or_a_valid_value),
         cmocka_unit_test(set_refuses_members_that_apps_do_not_have),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

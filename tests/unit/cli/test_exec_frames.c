@@ -31,7 +31,7 @@ static void a_frame_is_read_when_its_last_byte_is_there(void **state)
     mu_buf_release(&all);
 }
 
-static void a_size_is_in_network_order(void **state)
+static void a_terminal_size_is_sent_in_network_byte_order(void **state)
 {
     (void)state;
     struct mu_buf out;
@@ -59,7 +59,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_frame_is_read_when_its_last_byte_is_there),
-        cmocka_unit_test(a_size_is_in_network_order),
+        cmocka_unit_test(a_terminal_size_is_sent_in_network_byte_order),
         cmocka_unit_test(frames_that_are_too_long_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

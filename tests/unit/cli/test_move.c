@@ -25,7 +25,7 @@ static json_t *parse(const char *text)
     return json;
 }
 
-static void each_state_has_its_step(void **state)
+static void the_next_step_of_a_move_follows_from_the_state_of_both_clusters(void **state)
 {
     (void)state;
     /* A side is the app's state in one cluster: {instances, active, up, not_up,
@@ -66,7 +66,8 @@ static struct cli_move_side side_of(int64_t number)
     return s;
 }
 
-static void no_step_costs_capacity_whichever_instances_are_killed(void **state)
+static void
+shrinking_the_source_keeps_capacity_whichever_instances_are_killed(void **state)
 {
     (void)state;
     size_t shrinks = 0;
@@ -99,7 +100,7 @@ static void no_step_costs_capacity_whichever_instances_are_killed(void **state)
     "}]}, 'instances': [{'status': '" status                                             \
     "', 'containers': [{'name': 'c', 'conditions': [" health "]}]}]}"
 
-static void only_confirmed_instances_are_up(void **state)
+static void only_running_healthy_and_ready_instances_count_as_up(void **state)
 {
     (void)state;
     static const struct {
@@ -150,7 +151,7 @@ static void a_missing_instance_count_is_not_read_as_zero(void **state)
     json_decref(answer);
 }
 
-static void an_instance_settles_while_it_stays_up(void **state)
+static void an_instance_is_settled_after_it_stays_up_long_enough(void **state)
 {
     (void)state;
     static const struct {
@@ -204,7 +205,7 @@ static void read_collection(const char *text, struct cli_collection *out)
 
 #define CHANGED(year) "'versionInfo': {'lastConfigChangeAt': '" year "'}"
 
-static void some_apps_stay(void **state)
+static void apps_that_cannot_move_stay_with_a_reason(void **state)
 {
     (void)state;
     static const struct {
@@ -270,13 +271,14 @@ static void a_group_does_not_select_ids_that_only_begin_with_its_name(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_state_has_its_step),
-        cmocka_unit_test(no_step_costs_capacity_whichever_instances_are_killed),
-        cmocka_unit_test(only_confirmed_instances_are_up),
+        cmocka_unit_test(the_next_step_of_a_move_follows_from_the_state_of_both_clusters),
+        cmocka_unit_test(
+            shrinking_the_source_keeps_capacity_whichever_instances_are_killed),
+        cmocka_unit_test(only_running_healthy_and_ready_instances_count_as_up),
         cmocka_unit_test(a_missing_instance_count_is_not_read_as_zero),
-        cmocka_unit_test(an_instance_settles_while_it_stays_up),
+        cmocka_unit_test(an_instance_is_settled_after_it_stays_up_long_enough),
         cmocka_unit_test(a_move_replaces_only_deployments_that_scale_its_apps),
-        cmocka_unit_test(some_apps_stay),
+        cmocka_unit_test(apps_that_cannot_move_stay_with_a_reason),
         cmocka_unit_test(a_group_does_not_select_ids_that_only_begin_with_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

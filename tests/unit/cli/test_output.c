@@ -36,7 +36,7 @@ static void control_characters_become_visible(void **state)
     }
 }
 
-static void json_stays_json(void **state)
+static void control_characters_in_json_become_json_escapes(void **state)
 {
     (void)state;
     struct mu_buf out;
@@ -63,7 +63,7 @@ static void check_filter(const char *text, const char *wanted)
     }
 }
 
-static void output_keeps_lines_and_colours_only(void **state)
+static void task_output_is_escaped_except_for_newlines_tabs_and_colours(void **state)
 {
     (void)state;
     check_filter("a\tb\r\nc\n", "a\tb\nc\n");
@@ -134,7 +134,7 @@ static void colours_do_not_change_the_widths(void **state)
                 "/\xc3\xa4\xe6\x97\xa5   1  x\\ny\n");
 }
 
-static void amounts_are_short(void **state)
+static void sizes_cpus_and_ages_are_printed_in_a_short_form(void **state)
 {
     (void)state;
     char out[CLI_AMOUNT_TEXT];
@@ -151,7 +151,7 @@ static void amounts_are_short(void **state)
     assert_string_equal(cli_format_age("", now_ms, out), "");
 }
 
-static void events_are_told_once(void **state)
+static void each_event_is_printed_as_a_line_unless_it_is_redundant(void **state)
 {
     (void)state;
     static const struct {
@@ -198,13 +198,13 @@ int main(void)
     (void)setlocale(LC_CTYPE, "C.UTF-8"); /* as cli_run() does */
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(control_characters_become_visible),
-        cmocka_unit_test(json_stays_json),
-        cmocka_unit_test(output_keeps_lines_and_colours_only),
+        cmocka_unit_test(control_characters_in_json_become_json_escapes),
+        cmocka_unit_test(task_output_is_escaped_except_for_newlines_tabs_and_colours),
         cmocka_unit_test(tables_align_their_columns),
         cmocka_unit_test(tables_fit_the_terminal),
         cmocka_unit_test(colours_do_not_change_the_widths),
-        cmocka_unit_test(amounts_are_short),
-        cmocka_unit_test(events_are_told_once),
+        cmocka_unit_test(sizes_cpus_and_ages_are_printed_in_a_short_form),
+        cmocka_unit_test(each_event_is_printed_as_a_line_unless_it_is_redundant),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

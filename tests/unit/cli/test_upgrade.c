@@ -113,7 +113,7 @@ static void a_program_may_leave_its_input_unread_for_any_time(void **state)
     stop(&m);
 }
 
-static void the_request_has_the_user_of_the_url(void **state)
+static void credentials_in_the_url_are_sent_as_basic_authorization(void **state)
 {
     (void)state;
     static const struct {
@@ -140,7 +140,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_program_may_leave_its_input_unread_for_any_time),
-        cmocka_unit_test(the_request_has_the_user_of_the_url),
+        cmocka_unit_test(credentials_in_the_url_are_sent_as_basic_authorization),
     };
     return cmocka_run_group_tests_name("cli_upgrade", tests, NULL, NULL);
 }

@@ -299,7 +299,7 @@ static void a_cut_message_is_refused_at_every_byte(void **state)
     mu_msg_release(&m);
 }
 
-static void bad_messages_are_refused_by_name(void **state)
+static void the_error_for_a_bad_message_names_the_wrong_member(void **state)
 {
     (void)state;
     static const struct {
@@ -341,7 +341,7 @@ static void bad_messages_are_refused_by_name(void **state)
     }
 }
 
-static void an_unknown_type_is_no_message(void **state)
+static void a_message_of_an_unknown_type_decodes_as_type_none(void **state)
 {
     (void)state;
     static const char json[] = "{\"type\":\"FROM_THE_FUTURE\",\"task_id\":7}";
@@ -432,7 +432,7 @@ static void a_message_that_was_cut_within_a_character_can_be_read(void **state)
 }
 
 /* Older versions know only the name, the role and the value of a resource. */
-static void the_details_of_a_resource_are_apart_from_its_role(void **state)
+static void reservation_details_are_encoded_separately_from_the_role(void **state)
 {
     (void)state;
     struct mu_resources in = {0}, out = {0};
@@ -460,7 +460,7 @@ static void the_details_of_a_resource_are_apart_from_its_role(void **state)
 
 /* Muster of commit 9420823 refuses a journal with record types that it does not know. So
  * a record of checks has the type of an older record. */
-static void a_record_of_checks_looks_like_an_old_one(void **state)
+static void a_record_of_checks_has_a_type_that_older_versions_know(void **state)
 {
     (void)state;
     struct agent_record r = {.type = AGENT_REC_CHECKS};
@@ -475,7 +475,8 @@ static void a_record_of_checks_looks_like_an_old_one(void **state)
     agent_record_release(&r);
 }
 
-static void a_journal_record_of_no_type_is_refused(void **state)
+static void
+a_journal_record_with_an_unknown_type_or_a_missing_task_is_refused(void **state)
 {
     (void)state;
     struct agent_record r;
@@ -515,14 +516,15 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_message_type_reads_back_the_same),
         cmocka_unit_test(a_cut_message_is_refused_at_every_byte),
-        cmocka_unit_test(bad_messages_are_refused_by_name),
-        cmocka_unit_test(an_unknown_type_is_no_message),
+        cmocka_unit_test(the_error_for_a_bad_message_names_the_wrong_member),
+        cmocka_unit_test(a_message_of_an_unknown_type_decodes_as_type_none),
         cmocka_unit_test(an_unknown_member_is_ignored),
         cmocka_unit_test(agent_records_read_back_the_same),
         cmocka_unit_test(a_message_that_was_cut_within_a_character_can_be_read),
-        cmocka_unit_test(the_details_of_a_resource_are_apart_from_its_role),
-        cmocka_unit_test(a_record_of_checks_looks_like_an_old_one),
-        cmocka_unit_test(a_journal_record_of_no_type_is_refused),
+        cmocka_unit_test(reservation_details_are_encoded_separately_from_the_role),
+        cmocka_unit_test(a_record_of_checks_has_a_type_that_older_versions_know),
+        cmocka_unit_test(
+            a_journal_record_with_an_unknown_type_or_a_missing_task_is_refused),
         cmocka_unit_test(master_records_read_back_the_same),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

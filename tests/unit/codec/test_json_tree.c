@@ -255,7 +255,7 @@ static void a_name_that_is_given_twice_is_refused_in_any_object(void **state)
     }
 }
 
-static void absent_values_have_no_content(void **state)
+static void accessors_return_null_or_zero_for_missing_values_and_wrong_types(void **state)
 {
     (void)state;
     struct mu_jv *v = mu_jv_parse("[\"a\",7,1.5,{\"k\":[]}]", 20);
@@ -284,7 +284,8 @@ int main(void)
         cmocka_unit_test(damaged_texts_are_read_as_by_jansson),
         cmocka_unit_test(the_nesting_limit_is_the_same_as_in_jansson),
         cmocka_unit_test(a_name_that_is_given_twice_is_refused_in_any_object),
-        cmocka_unit_test(absent_values_have_no_content),
+        cmocka_unit_test(
+            accessors_return_null_or_zero_for_missing_values_and_wrong_types),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

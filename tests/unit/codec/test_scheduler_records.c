@@ -195,7 +195,8 @@ static void scheduler_records_read_back_the_same(void **state)
 
 /* An older master does not know volumes, and must not run the app without them. Such a
  * master skips a record that has no `id`, so the encoder writes no `id`. */
-static void an_app_with_volumes_is_no_app_to_an_older_master(void **state)
+static void
+the_record_of_an_app_with_volumes_has_no_id_so_older_masters_skip_it(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -229,7 +230,7 @@ static void an_app_with_volumes_is_no_app_to_an_older_master(void **state)
 /* A master of commit 9420823 passes `extra` on to its clients unchanged. So `extra` has
  * the form of Marathon's API. Such a master may also replace a secret variable by a plain
  * value, and then the decoder uses the plain value. */
-static void an_older_master_can_show_what_extra_holds(void **state)
+static void the_extra_member_has_the_form_of_marathons_api_for_older_masters(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -269,7 +270,7 @@ static void an_older_master_can_show_what_extra_holds(void **state)
     mu_buf_release(&out);
 }
 
-static void a_foreign_registry_key_is_refused(void **state)
+static void an_unknown_registry_key_or_an_empty_app_record_is_refused(void **state)
 {
     (void)state;
     struct scheduler_record r;
@@ -283,9 +284,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(scheduler_records_read_back_the_same),
-        cmocka_unit_test(an_app_with_volumes_is_no_app_to_an_older_master),
-        cmocka_unit_test(an_older_master_can_show_what_extra_holds),
-        cmocka_unit_test(a_foreign_registry_key_is_refused),
+        cmocka_unit_test(
+            the_record_of_an_app_with_volumes_has_no_id_so_older_masters_skip_it),
+        cmocka_unit_test(
+            the_extra_member_has_the_form_of_marathons_api_for_older_masters),
+        cmocka_unit_test(an_unknown_registry_key_or_an_empty_app_record_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -139,7 +139,7 @@ static void a_slow_client_gets_large_pieces_whole(void **state)
     mu_buf_release(&x.got);
 }
 
-static void an_answer_that_fails_is_cut(void **state)
+static void an_error_in_a_later_piece_aborts_the_answer(void **state)
 {
     (void)state;
     static const size_t lengths[] = {LARGE, 1};
@@ -155,7 +155,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_client_gets_large_pieces_whole),
-        cmocka_unit_test(an_answer_that_fails_is_cut),
+        cmocka_unit_test(an_error_in_a_later_piece_aborts_the_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,7 @@ static void each(const struct mu_host *h,
     cb(arg, "1.of.counter", 0.5);
 }
 
-static void names_of_the_host_become_valid(void **state)
+static void metric_names_become_valid_prometheus_names(void **state)
 {
     (void)state;
     const struct mu_host host = {.metrics_each = each, .may = may};
@@ -89,7 +89,7 @@ static void frameworks_and_roles_become_labels(void **state)
     mu_buf_release(&out);
 }
 
-static void text_in_labels_stays_text(void **state)
+static void special_characters_in_labels_are_escaped(void **state)
 {
     (void)state;
     const struct plug_prom_label labels[] = {{"app", "/a"},
@@ -109,9 +109,9 @@ static void text_in_labels_stays_text(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_of_the_host_become_valid),
+        cmocka_unit_test(metric_names_become_valid_prometheus_names),
         cmocka_unit_test(frameworks_and_roles_become_labels),
-        cmocka_unit_test(text_in_labels_stays_text),
+        cmocka_unit_test(special_characters_in_labels_are_escaped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -271,7 +271,7 @@ static void all_bytes_pass_in_order_at_any_speed(void **state)
 
 #define GUARD "X-Guard: on\r\n"
 
-static void each_answer_of_a_guarded_target_gets_the_header_lines(void **state)
+static void the_lines_of_answer_head_are_added_to_each_answer(void **state)
 {
     static const char answer[] = "HTTP/1.1 200 OK\r\nA: b\r\n\r\nbody";
     (void)state;
@@ -291,7 +291,7 @@ static void each_answer_of_a_guarded_target_gets_the_header_lines(void **state)
     }
 }
 
-static void a_guarded_target_cannot_get_around_the_header_lines(void **state)
+static void an_answer_that_would_bypass_answer_head_gives_502(void **state)
 {
     static const char *const answers[] = {
         "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\n",
@@ -322,7 +322,7 @@ static void a_guarded_target_cannot_get_around_the_header_lines(void **state)
     close_rig(&r);
 }
 
-static void a_guarded_target_can_change_the_protocol(void **state)
+static void a_requested_protocol_upgrade_passes_although_answer_head_is_set(void **state)
 {
     static const struct mu_http_header headers[] = {{"Connection", "Upgrade"},
                                                     {"Upgrade", "muster-exec"}};
@@ -340,7 +340,7 @@ static void a_guarded_target_can_change_the_protocol(void **state)
     close_rig(&r);
 }
 
-static void a_path_can_lose_its_first_segments(void **state)
+static void path_after_removes_the_first_segments_of_a_path(void **state)
 {
     (void)state;
     assert_string_equal(plug_relay_path_after("/a/b/c%20d/", 2), "/c%20d/");
@@ -359,10 +359,10 @@ int main(void)
         cmocka_unit_test(a_client_that_leaves_early_ends_the_relay),
         cmocka_unit_test(stop_ends_every_relay),
         cmocka_unit_test(all_bytes_pass_in_order_at_any_speed),
-        cmocka_unit_test(each_answer_of_a_guarded_target_gets_the_header_lines),
-        cmocka_unit_test(a_guarded_target_cannot_get_around_the_header_lines),
-        cmocka_unit_test(a_guarded_target_can_change_the_protocol),
-        cmocka_unit_test(a_path_can_lose_its_first_segments),
+        cmocka_unit_test(the_lines_of_answer_head_are_added_to_each_answer),
+        cmocka_unit_test(an_answer_that_would_bypass_answer_head_gives_502),
+        cmocka_unit_test(a_requested_protocol_upgrade_passes_although_answer_head_is_set),
+        cmocka_unit_test(path_after_removes_the_first_segments_of_a_path),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

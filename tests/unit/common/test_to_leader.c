@@ -77,7 +77,7 @@ static void close_rig(struct rig *r)
     relay_kit_close(&r->kit);
 }
 
-static void the_leader_answers_itself(void **state)
+static void the_leader_answers_a_request_without_forwarding_it(void **state)
 {
     (void)state;
     struct rig r;
@@ -148,7 +148,7 @@ static void a_request_waits_until_this_master_leads(void **state)
     close_rig(&r);
 }
 
-static void many_requests_go_on_in_their_order(void **state)
+static void waiting_requests_are_answered_in_order_and_in_batches(void **state)
 {
     (void)state;
     enum { COUNT = 200 };
@@ -174,7 +174,7 @@ static void many_requests_go_on_in_their_order(void **state)
     close_rig(&r);
 }
 
-static void the_wait_ends_with_503(void **state)
+static void a_request_gets_503_if_no_master_leads_in_time(void **state)
 {
     (void)state;
     struct rig r;
@@ -228,7 +228,7 @@ static void a_waiting_client_may_leave(void **state)
     close_rig(&r);
 }
 
-static void stop_answers_all_that_wait(void **state)
+static void stop_answers_all_waiting_requests_with_503(void **state)
 {
     (void)state;
     for (int has_leader = 0; has_leader < 2; has_leader++) {
@@ -245,16 +245,16 @@ static void stop_answers_all_that_wait(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_leader_answers_itself),
+        cmocka_unit_test(the_leader_answers_a_request_without_forwarding_it),
         cmocka_unit_test(a_standby_passes_requests_to_the_same_port),
         cmocka_unit_test(a_request_waits_for_the_next_leader),
         cmocka_unit_test(a_request_waits_until_this_master_leads),
-        cmocka_unit_test(many_requests_go_on_in_their_order),
-        cmocka_unit_test(the_wait_ends_with_503),
+        cmocka_unit_test(waiting_requests_are_answered_in_order_and_in_batches),
+        cmocka_unit_test(a_request_gets_503_if_no_master_leads_in_time),
         cmocka_unit_test(a_request_that_may_have_arrived_is_not_repeated),
         cmocka_unit_test(two_standbys_do_not_pass_a_request_back_and_forth),
         cmocka_unit_test(a_waiting_client_may_leave),
-        cmocka_unit_test(stop_answers_all_that_wait),
+        cmocka_unit_test(stop_answers_all_waiting_requests_with_503),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,7 +60,7 @@ static void check_part(void *arg, const void *row)
     assert_string_equal(d->waiting_for, arg);
 }
 
-static void a_deployment_is_shown_without_the_apps_of_others(void **state)
+static void a_deployment_is_shown_without_the_apps_of_other_teams(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
@@ -84,7 +84,7 @@ static void never(void *arg, const void *row)
     fail();
 }
 
-static void a_deployment_of_others_is_not_shown(void **state)
+static void a_deployment_of_another_team_is_not_shown(void **state)
 {
     (void)state;
     struct mu_deployment_row before = deployment;
@@ -191,7 +191,7 @@ static int sees(const char *principal, const struct mu_event *ev)
     return count;
 }
 
-static void events_of_others_are_not_shown(void **state)
+static void events_of_other_teams_are_not_shown(void **state)
 {
     (void)state;
     static const char uuid[] = ".2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11";
@@ -259,7 +259,7 @@ static void count_resources(void *arg, const void *row)
     assert_null(a->used_detailed);
 }
 
-static void reservations_of_others_are_not_shown(void **state)
+static void reservations_of_other_teams_are_not_shown(void **state)
 {
     (void)state;
     static const struct mu_core agents = {.struct_size = sizeof(agents),
@@ -276,7 +276,7 @@ static void reservations_of_others_are_not_shown(void **state)
 
 /* ---- tasks of this agent ---- */
 
-static void a_hidden_task_cannot_be_used(void **state)
+static void the_sandbox_of_a_hidden_task_cannot_be_accessed(void **state)
 {
     (void)state;
     static const struct {
@@ -351,13 +351,13 @@ static void the_id_of_a_container_names_its_pod(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_deployment_is_shown_without_the_apps_of_others),
-        cmocka_unit_test(a_deployment_of_others_is_not_shown),
+        cmocka_unit_test(a_deployment_is_shown_without_the_apps_of_other_teams),
+        cmocka_unit_test(a_deployment_of_another_team_is_not_shown),
         cmocka_unit_test(a_view_that_cannot_be_filtered_by_rows_is_refused),
         cmocka_unit_test(metrics_do_not_name_hidden_frameworks_and_roles),
-        cmocka_unit_test(events_of_others_are_not_shown),
-        cmocka_unit_test(reservations_of_others_are_not_shown),
-        cmocka_unit_test(a_hidden_task_cannot_be_used),
+        cmocka_unit_test(events_of_other_teams_are_not_shown),
+        cmocka_unit_test(reservations_of_other_teams_are_not_shown),
+        cmocka_unit_test(the_sandbox_of_a_hidden_task_cannot_be_accessed),
         cmocka_unit_test(the_id_of_a_task_names_its_app),
         cmocka_unit_test(the_id_of_a_container_names_its_pod),
     };

@@ -239,7 +239,7 @@ struct mu_http_call *fake_take(struct fake_host *f, const char *wanted)
             print_error("pending: %s%s\n", call->text,
                         call->is_cancelled ? " (cancelled)" : "");
         }
-        fail_msg("nobody asked '%s'", wanted);
+        fail_msg("the code under test did not send the request '%s'", wanted);
         abort(); /* fail_msg() does not return */
     }
     return call;

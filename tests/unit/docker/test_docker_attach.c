@@ -135,7 +135,7 @@ static void wait_ended(struct fixture *x)
     assert_true(test_host_run_until(x->th, &x->has_ended, TEST_LIMIT_MS));
 }
 
-static void streams_may_begin_at_any_byte(void **state)
+static void the_head_of_the_answer_and_the_output_may_be_split_at_every_byte(void **state)
 {
     static const char answer[] = UPGRADED "first";
     const size_t len = sizeof(answer) - 1;
@@ -153,7 +153,7 @@ static void streams_may_begin_at_any_byte(void **state)
     assert_string_equal(mu_buf_str(&x->data), "first, second");
 }
 
-static void an_engine_that_cannot_upgrade_streams_all_the_same(void **state)
+static void output_also_arrives_if_the_engine_answers_200_instead_of_101(void **state)
 {
     static const char answer[] = "HTTP/1.1 200 OK\r\n\r\nx";
     struct fixture *x = *state;
@@ -202,7 +202,7 @@ static void an_invalid_http_answer_gives_an_unknown_outcome(void **state)
     }
 }
 
-static void without_an_engine_nothing_was_sent(void **state)
+static void a_missing_engine_socket_gives_the_outcome_unreached(void **state)
 {
     struct fixture *x = *state;
     dkr_attach_start(x->attach, "/no/such/socket", PATH, false);
@@ -244,7 +244,7 @@ static void input_waits_for_the_answer_and_is_bounded(void **state)
     assert_string_equal(mu_buf_str(&x->data), "out"); /* output still arrives */
 }
 
-static void a_pause_holds_the_engine_up(void **state)
+static void a_pause_blocks_the_output_of_the_engine_and_loses_nothing(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *piece = mu_xcalloc(65536, 1);
@@ -272,13 +272,13 @@ static void a_pause_holds_the_engine_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(streams_may_begin_at_any_byte),
-        TEST(an_engine_that_cannot_upgrade_streams_all_the_same),
+        TEST(the_head_of_the_answer_and_the_output_may_be_split_at_every_byte),
+        TEST(output_also_arrives_if_the_engine_answers_200_instead_of_101),
         TEST(a_refusal_is_read_to_its_end),
         TEST(an_invalid_http_answer_gives_an_unknown_outcome),
-        TEST(without_an_engine_nothing_was_sent),
+        TEST(a_missing_engine_socket_gives_the_outcome_unreached),
         TEST(input_waits_for_the_answer_and_is_bounded),
-        TEST(a_pause_holds_the_engine_up),
+        TEST(a_pause_blocks_the_output_of_the_engine_and_loses_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,7 @@ static void versions_become_numbers(void **state)
     assert_true(DECODE(dkr_decode_version, "{\"ApiVersion\":", &v, &err) < 0);
 }
 
-static void a_running_container_is_understood(void **state)
+static void a_running_container_is_decoded(void **state)
 {
     struct dkr_inspect c;
     struct mu_error err;
@@ -76,7 +76,7 @@ static void an_ended_container_keeps_its_status_and_reason(void **state)
     assert_string_equal(c.ip, "");
 }
 
-static void a_container_that_was_never_started_is_seen_as_such(void **state)
+static void a_zero_start_time_means_that_the_container_never_started(void **state)
 {
     struct dkr_inspect c;
     struct mu_error err;
@@ -91,7 +91,7 @@ static void a_container_that_was_never_started_is_seen_as_such(void **state)
     assert_true(DECODE(dkr_decode_inspect, "{\"State\":{}}", "/w", &c, &err) < 0);
 }
 
-static void the_old_address_serves_when_there_is_no_other(void **state)
+static void the_address_falls_back_to_the_legacy_field_or_to_ipv6(void **state)
 {
     struct dkr_inspect c;
     struct mu_error err;
@@ -149,7 +149,7 @@ static void a_list_keeps_ids_labels_and_state(void **state)
     assert_true(DECODE(dkr_decode_list, "{}", &list, &err) < 0);
 }
 
-static void figures_come_from_either_kind_of_control_group(void **state)
+static void usage_is_decoded_for_cgroup_v1_and_v2(void **state)
 {
     struct mu_container_usage u;
     struct mu_error err;
@@ -191,7 +191,7 @@ static void figures_come_from_either_kind_of_control_group(void **state)
     assert_true(DECODE(dkr_decode_usage, "{}", &u, &err) < 0);
 }
 
-static void pull_records_tell_progress_and_errors(void **state)
+static void progress_and_errors_are_decoded_from_pull_records(void **state)
 {
     struct dkr_pull_record r;
     struct mu_error err;
@@ -220,7 +220,7 @@ static void pull_records_tell_progress_and_errors(void **state)
     assert_string_equal(r.error, "no reason given");
 }
 
-static void errors_are_the_engines_words_in_one_line(void **state)
+static void an_error_text_is_the_engines_message_on_one_line(void **state)
 {
     static const char *const cases[][2] = {
         {"{\"message\":\"No such image: x:latest\"}", "No such image: x:latest"},
@@ -237,7 +237,7 @@ static void errors_are_the_engines_words_in_one_line(void **state)
     }
 }
 
-static void long_messages_are_cut_at_a_character(void **state)
+static void long_messages_are_cut_at_a_character_boundary(void **state)
 {
     char body[2000];
     char text[DKR_TEXT_SIZE];
@@ -265,16 +265,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(versions_become_numbers),
-        cmocka_unit_test(a_running_container_is_understood),
+        cmocka_unit_test(a_running_container_is_decoded),
         cmocka_unit_test(an_ended_container_keeps_its_status_and_reason),
-        cmocka_unit_test(a_container_that_was_never_started_is_seen_as_such),
-        cmocka_unit_test(the_old_address_serves_when_there_is_no_other),
+        cmocka_unit_test(a_zero_start_time_means_that_the_container_never_started),
+        cmocka_unit_test(the_address_falls_back_to_the_legacy_field_or_to_ipv6),
         cmocka_unit_test(the_wait_gives_a_status_or_an_error),
         cmocka_unit_test(a_list_keeps_ids_labels_and_state),
-        cmocka_unit_test(figures_come_from_either_kind_of_control_group),
-        cmocka_unit_test(pull_records_tell_progress_and_errors),
-        cmocka_unit_test(errors_are_the_engines_words_in_one_line),
-        cmocka_unit_test(long_messages_are_cut_at_a_character),
+        cmocka_unit_test(usage_is_decoded_for_cgroup_v1_and_v2),
+        cmocka_unit_test(progress_and_errors_are_decoded_from_pull_records),
+        cmocka_unit_test(an_error_text_is_the_engines_message_on_one_line),
+        cmocka_unit_test(long_messages_are_cut_at_a_character_boundary),
         cmocka_unit_test(a_label_filter_is_escaped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

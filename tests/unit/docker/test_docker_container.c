@@ -115,7 +115,7 @@ static void a_missing_image_is_pulled(void **state)
     assert_string_equal(the(&s, DKR_FX_LAUNCHED)->text, "No such image: x");
 }
 
-static void an_image_that_cannot_be_had_fails_the_launch(void **state)
+static void an_image_that_cannot_be_pulled_fails_the_launch(void **state)
 {
     struct story s;
     (void)state;
@@ -140,7 +140,7 @@ static void a_forced_pull_comes_before_the_create(void **state)
     expect(&s, DKR_CREATE, DKR_FX_CREATE);
 }
 
-static void our_own_leftover_of_the_name_is_removed(void **state)
+static void an_old_container_of_this_agent_with_the_same_name_is_removed(void **state)
 {
     struct story s;
     (void)state;
@@ -153,7 +153,8 @@ static void our_own_leftover_of_the_name_is_removed(void **state)
     expect(&s, DKR_CREATE, DKR_FX_CREATE);
 }
 
-static void a_name_whose_holder_is_not_seen_is_tried_again_for_a_while(void **state)
+static void
+create_is_retried_if_the_name_is_in_use_but_no_container_is_found(void **state)
 {
     struct story s;
     int tries = 0;
@@ -175,7 +176,7 @@ static void a_name_whose_holder_is_not_seen_is_tried_again_for_a_while(void **st
     assert_string_equal(the(&s, DKR_FX_LAUNCHED)->text, "in use");
 }
 
-static void a_foreign_container_of_the_name_is_left_alone(void **state)
+static void a_foreign_container_with_the_same_name_is_not_removed(void **state)
 {
     struct story s;
     (void)state;
@@ -202,7 +203,7 @@ static void a_start_that_is_refused_removes_the_container_first(void **state)
     assert_null(effect(&s, DKR_FX_EXITED));
 }
 
-static void a_create_without_an_answer_is_looked_for_before_giving_up(void **state)
+static void destroy_after_an_unanswered_create_finds_the_container_by_name(void **state)
 {
     struct story s;
     (void)state;
@@ -268,7 +269,7 @@ static void a_create_under_way_is_not_cancelled_by_destroy(void **state)
     expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
 }
 
-static void an_engine_that_is_away_fails_the_launch_after_some_tries(void **state)
+static void an_unreachable_engine_fails_the_launch_after_some_tries(void **state)
 {
     struct story s;
     (void)state;
@@ -286,7 +287,7 @@ static void an_engine_that_is_away_fails_the_launch_after_some_tries(void **stat
     assert_string_equal(the(&s, DKR_FX_LAUNCHED)->text, "no answer");
 }
 
-static void a_broken_wait_is_no_end(void **state)
+static void a_failed_wait_request_does_not_count_as_an_exit(void **state)
 {
     struct story s;
     (void)state;
@@ -304,7 +305,7 @@ static void a_broken_wait_is_no_end(void **state)
     expect(&s, DKR_RUNNING, DKR_FX_WAIT);
 }
 
-static void a_container_removed_by_others_has_ended(void **state)
+static void an_externally_removed_container_is_reported_as_exited(void **state)
 {
     struct story s;
     (void)state;
@@ -318,7 +319,7 @@ static void a_container_removed_by_others_has_ended(void **state)
     expect(&s, DKR_GONE, DKR_FX_DESTROYED);
 }
 
-static void a_container_removed_by_others_after_the_wait_keeps_its_status(void **state)
+static void a_container_removed_externally_after_its_exit_keeps_its_status(void **state)
 {
     struct story s;
     (void)state;
@@ -331,7 +332,7 @@ static void a_container_removed_by_others_after_the_wait_keeps_its_status(void *
     assert_string_equal(how->message, "Container exited with status 137 (signal 9)");
 }
 
-static void a_container_that_someone_starts_again_runs_on(void **state)
+static void an_externally_restarted_container_counts_as_running(void **state)
 {
     struct story s;
     (void)state;
@@ -341,7 +342,7 @@ static void a_container_that_someone_starts_again_runs_on(void **state)
     expect(&s, DKR_RUNNING, DKR_FX_WAIT);
 }
 
-static void a_kernel_kill_for_memory_is_told(void **state)
+static void an_oom_kill_is_reported(void **state)
 {
     struct story s;
     struct dkr_found oom = ended;
@@ -359,7 +360,8 @@ static void a_kernel_kill_for_memory_is_told(void **state)
         "Memory limit exceeded: Container exited with status 137 (signal 9)");
 }
 
-static void a_killed_child_is_no_kill_of_a_container_that_succeeds(void **state)
+static void
+an_oom_kill_of_a_child_is_not_reported_if_the_container_exits_with_0(void **state)
 {
     struct story s;
     struct dkr_found oom = ended;
@@ -390,7 +392,7 @@ static void destroy_kills_reports_and_removes(void **state)
     expect(&s, DKR_GONE, DKR_FX_DESTROYED);
 }
 
-static void an_end_before_destroy_is_no_kill(void **state)
+static void an_exit_before_destroy_is_not_reported_as_killed(void **state)
 {
     struct story s;
     (void)state;
@@ -424,7 +426,7 @@ static void a_container_that_survives_kills_is_removed_by_force(void **state)
     assert_non_null(effect(&s, DKR_FX_DESTROYED));
 }
 
-static void an_engine_without_answer_is_helped_by_a_signal_to_the_pid(void **state)
+static void destroy_signals_the_pid_directly_if_the_engine_does_not_answer(void **state)
 {
     struct story s;
     bool was_signalled = false;
@@ -485,7 +487,8 @@ static void an_ended_container_is_reported_after_its_last_output(void **state)
     assert_null(effect(&s, DKR_FX_EXITED));
 }
 
-static void a_launch_that_the_agent_did_not_live_to_see_is_taken_over(void **state)
+static void
+a_container_whose_launch_was_not_answered_before_a_crash_is_taken_over(void **state)
 {
     struct story s;
     (void)state;
@@ -498,7 +501,7 @@ static void a_launch_that_the_agent_did_not_live_to_see_is_taken_over(void **sta
     assert_non_null(the(&s, DKR_FX_RECOVERED)->exit);
 }
 
-static void a_container_that_was_created_only_is_removed(void **state)
+static void recovery_removes_a_container_that_was_created_but_never_started(void **state)
 {
     struct story s;
     (void)state;
@@ -525,7 +528,7 @@ static void a_missing_container_was_lost_or_never_started(void **state)
     assert_null(the(&s, DKR_FX_RECOVERED)->exit);
 }
 
-static void recovery_does_not_wait_for_an_engine_that_is_away(void **state)
+static void recovery_does_not_wait_for_an_unreachable_engine(void **state)
 {
     struct story s;
     (void)state;
@@ -561,34 +564,37 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_container_runs_ends_and_is_removed),
         cmocka_unit_test(a_missing_image_is_pulled),
-        cmocka_unit_test(an_image_that_cannot_be_had_fails_the_launch),
+        cmocka_unit_test(an_image_that_cannot_be_pulled_fails_the_launch),
         cmocka_unit_test(a_forced_pull_comes_before_the_create),
-        cmocka_unit_test(our_own_leftover_of_the_name_is_removed),
-        cmocka_unit_test(a_name_whose_holder_is_not_seen_is_tried_again_for_a_while),
-        cmocka_unit_test(a_foreign_container_of_the_name_is_left_alone),
+        cmocka_unit_test(an_old_container_of_this_agent_with_the_same_name_is_removed),
+        cmocka_unit_test(
+            create_is_retried_if_the_name_is_in_use_but_no_container_is_found),
+        cmocka_unit_test(a_foreign_container_with_the_same_name_is_not_removed),
         cmocka_unit_test(a_start_that_is_refused_removes_the_container_first),
-        cmocka_unit_test(a_create_without_an_answer_is_looked_for_before_giving_up),
+        cmocka_unit_test(destroy_after_an_unanswered_create_finds_the_container_by_name),
         cmocka_unit_test(
             a_start_without_an_answer_is_not_repeated_if_the_container_has_run),
         cmocka_unit_test(a_start_that_never_gets_an_answer_fails_the_launch),
         cmocka_unit_test(a_create_under_way_is_not_cancelled_by_destroy),
-        cmocka_unit_test(an_engine_that_is_away_fails_the_launch_after_some_tries),
-        cmocka_unit_test(a_broken_wait_is_no_end),
-        cmocka_unit_test(a_container_removed_by_others_has_ended),
-        cmocka_unit_test(a_container_removed_by_others_after_the_wait_keeps_its_status),
-        cmocka_unit_test(a_container_that_someone_starts_again_runs_on),
-        cmocka_unit_test(a_kernel_kill_for_memory_is_told),
-        cmocka_unit_test(a_killed_child_is_no_kill_of_a_container_that_succeeds),
+        cmocka_unit_test(an_unreachable_engine_fails_the_launch_after_some_tries),
+        cmocka_unit_test(a_failed_wait_request_does_not_count_as_an_exit),
+        cmocka_unit_test(an_externally_removed_container_is_reported_as_exited),
+        cmocka_unit_test(a_container_removed_externally_after_its_exit_keeps_its_status),
+        cmocka_unit_test(an_externally_restarted_container_counts_as_running),
+        cmocka_unit_test(an_oom_kill_is_reported),
+        cmocka_unit_test(
+            an_oom_kill_of_a_child_is_not_reported_if_the_container_exits_with_0),
         cmocka_unit_test(destroy_kills_reports_and_removes),
-        cmocka_unit_test(an_end_before_destroy_is_no_kill),
+        cmocka_unit_test(an_exit_before_destroy_is_not_reported_as_killed),
         cmocka_unit_test(a_container_that_survives_kills_is_removed_by_force),
-        cmocka_unit_test(an_engine_without_answer_is_helped_by_a_signal_to_the_pid),
+        cmocka_unit_test(destroy_signals_the_pid_directly_if_the_engine_does_not_answer),
         cmocka_unit_test(a_running_container_is_taken_over),
         cmocka_unit_test(an_ended_container_is_reported_after_its_last_output),
-        cmocka_unit_test(a_launch_that_the_agent_did_not_live_to_see_is_taken_over),
-        cmocka_unit_test(a_container_that_was_created_only_is_removed),
+        cmocka_unit_test(
+            a_container_whose_launch_was_not_answered_before_a_crash_is_taken_over),
+        cmocka_unit_test(recovery_removes_a_container_that_was_created_but_never_started),
         cmocka_unit_test(a_missing_container_was_lost_or_never_started),
-        cmocka_unit_test(recovery_does_not_wait_for_an_engine_that_is_away),
+        cmocka_unit_test(recovery_does_not_wait_for_an_unreachable_engine),
         cmocka_unit_test(every_state_is_in_the_table),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

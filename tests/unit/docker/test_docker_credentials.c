@@ -155,7 +155,7 @@ static void a_file_for_skopeo_has_only_the_entry_of_the_registry(void **state)
     plug_login_release(&login);
 }
 
-static void a_file_that_is_of_no_use_says_why_without_a_secret(void **state)
+static void the_error_for_an_unusable_file_has_the_reason_but_no_secret(void **state)
 {
 #define NOT_RUN ", which is not run here: give 'auth' for this registry in 'auths'"
     static const struct file_case cases[] = {
@@ -286,7 +286,7 @@ static void make_dir(const struct fixture *x, const char *name)
     assert_int_equal(mkdir(path, 0755), 0);
 }
 
-static void the_first_file_that_knows_the_registry_counts(void **state)
+static void the_first_file_with_an_entry_for_the_registry_is_used(void **state)
 {
     struct fixture *x = *state;
     find(x, "r:1/a");
@@ -327,7 +327,7 @@ static void files_without_credentials_are_named_with_the_reason(void **state)
                         "--docker_config: No such file or directory");
 }
 
-static void the_file_of_the_flag_is_read_for_each_pull(void **state)
+static void the_docker_config_file_is_read_again_for_each_pull(void **state)
 {
     struct fixture *x = *state;
     x->in.docker_config = path_of(x, "config.json");
@@ -365,7 +365,7 @@ static void links_out_of_the_sandbox_are_not_followed(void **state)
     assert_string_equal(x->origin, of_dir);
 }
 
-static void what_is_no_file_of_a_usual_size_is_left_alone(void **state)
+static void a_fifo_or_an_oversized_file_is_not_read(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *path = path_of(x, ".dockercfg");
@@ -381,7 +381,7 @@ static void what_is_no_file_of_a_usual_size_is_left_alone(void **state)
                         "no credentials: .dockercfg: larger than 1048576 bytes");
 }
 
-static void a_search_that_is_cancelled_says_nothing(void **state)
+static void a_cancelled_search_does_not_call_its_callback(void **state)
 {
     struct fixture *x = *state;
     plug_credentials_cancel(plug_credentials_find(
@@ -401,14 +401,14 @@ int main(void)
         cmocka_unit_test(the_registry_of_an_image_is_found_as_docker_finds_it),
         cmocka_unit_test(every_form_of_credentials_is_passed_on),
         cmocka_unit_test(a_file_for_skopeo_has_only_the_entry_of_the_registry),
-        cmocka_unit_test(a_file_that_is_of_no_use_says_why_without_a_secret),
+        cmocka_unit_test(the_error_for_an_unusable_file_has_the_reason_but_no_secret),
         cmocka_unit_test(files_of_windows_editors_are_read),
-        TEST(the_first_file_that_knows_the_registry_counts),
+        TEST(the_first_file_with_an_entry_for_the_registry_is_used),
         TEST(files_without_credentials_are_named_with_the_reason),
-        TEST(the_file_of_the_flag_is_read_for_each_pull),
+        TEST(the_docker_config_file_is_read_again_for_each_pull),
         TEST(links_out_of_the_sandbox_are_not_followed),
-        TEST(what_is_no_file_of_a_usual_size_is_left_alone),
-        TEST(a_search_that_is_cancelled_says_nothing),
+        TEST(a_fifo_or_an_oversized_file_is_not_read),
+        TEST(a_cancelled_search_does_not_call_its_callback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

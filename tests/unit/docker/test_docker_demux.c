@@ -77,7 +77,7 @@ static void frames_may_be_split_at_every_byte(void **state)
     mu_buf_release(&in);
 }
 
-static void reading_on_after_any_byte_loses_and_repeats_nothing(void **state)
+static void resuming_after_any_byte_loses_and_repeats_nothing(void **state)
 {
     struct mu_buf in;
     (void)state;
@@ -101,7 +101,8 @@ static void reading_on_after_any_byte_loses_and_repeats_nothing(void **state)
 
 /* The task's stdout and stderr files may already contain output from after the saved
  * position. `extra` counts these additional bytes, which may span several messages. */
-static void reading_on_from_an_old_position_skips_what_the_files_have(void **state)
+static void
+resuming_from_an_old_position_skips_output_that_is_already_written(void **state)
 {
     struct mu_buf in;
     (void)state;
@@ -120,7 +121,8 @@ static void reading_on_from_an_old_position_skips_what_the_files_have(void **sta
     mu_buf_release(&in);
 }
 
-static void a_position_that_was_rotated_away_continues_with_what_is_left(void **state)
+static void
+resuming_after_a_log_rotation_starts_at_the_oldest_remaining_message(void **state)
 {
     struct dkr_demux d;
     struct output o = {0};
@@ -136,7 +138,7 @@ static void a_position_that_was_rotated_away_continues_with_what_is_left(void **
     mu_buf_release(&in);
 }
 
-static void a_frame_of_another_kind_breaks_the_stream(void **state)
+static void an_invalid_frame_header_marks_the_stream_as_broken(void **state)
 {
     static const char *const bad[] = {"\4\0\0\0\0\0\0\1", "\1\1\0\0\0\0\0\1", "HTTP/1.1"};
     (void)state;
@@ -150,7 +152,7 @@ static void a_frame_of_another_kind_breaks_the_stream(void **state)
     }
 }
 
-static void frames_without_a_time_are_taken_as_they_are(void **state)
+static void frames_without_a_timestamp_are_passed_on_unchanged(void **state)
 {
     static const char frame[] = "\3\0\0\0\0\0\0\5short\1\0\0\0\0\0\0\50"
                                 "this has a text in the place of a time.\n";
@@ -168,7 +170,7 @@ static void frames_without_a_time_are_taken_as_they_are(void **state)
 static const char raw[] = T0 " one\r\n" T1 " two\r\n" T1 " \r\n" T2 " tail";
 static const char raw_text[] = "one\r\ntwo\r\n\r\ntail";
 
-static void bare_lines_may_be_split_at_every_byte(void **state)
+static void terminal_output_may_be_split_at_every_byte(void **state)
 {
     (void)state;
     for (size_t piece = 1; piece <= sizeof(raw); piece++) {
@@ -186,7 +188,7 @@ static void bare_lines_may_be_split_at_every_byte(void **state)
     }
 }
 
-static void bare_lines_are_read_on_after_any_byte(void **state)
+static void terminal_output_can_be_resumed_after_any_byte(void **state)
 {
     (void)state;
     for (size_t cut = 0; cut < sizeof(raw); cut++) {
@@ -219,7 +221,7 @@ static void count_bytes(void *arg, int stream, const char *data, size_t len)
     c->count += len;
 }
 
-static void times_inside_of_a_long_bare_line_are_taken_out(void **state)
+static void timestamps_inside_a_long_terminal_line_are_removed(void **state)
 {
     struct dkr_demux d;
     struct mu_buf in;
@@ -242,7 +244,7 @@ static void times_inside_of_a_long_bare_line_are_taken_out(void **state)
 
 /* ---- the stream of an exec ---- */
 
-static void without_times_a_frame_that_looks_like_one_is_output(void **state)
+static void exec_output_keeps_text_that_looks_like_a_timestamp(void **state)
 {
     static const char in[] = "\1\0\0\0\0\0\0\x23" T0 " out\n\2\0\0\0\0\0\0\0"
                              "\2\0\0\0\0\0\0\4err\n\1\0\0\0\0\0\0\1x";
@@ -264,7 +266,7 @@ static void without_times_a_frame_that_looks_like_one_is_output(void **state)
 
 /* ---- the time from which the log is requested ---- */
 
-static void since_is_a_little_before_the_later_stream(void **state)
+static void the_since_parameter_is_2_seconds_before_the_newest_timestamp(void **state)
 {
     char since[DKR_SINCE_SIZE];
     struct dkr_position pos[DKR_STREAMS] = {{.same = 0}};
@@ -280,7 +282,7 @@ static void since_is_a_little_before_the_later_stream(void **state)
 }
 
 /* Engines write times in their own time zone, and some leave out zeros at the end. */
-static void times_of_every_engine_are_taken_off(void **state)
+static void timestamps_are_removed_in_every_time_zone_and_precision(void **state)
 {
     static const struct {
         const char *time, *stamp; /* "": the text is part of the message */
@@ -323,18 +325,20 @@ static void times_of_every_engine_are_taken_off(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(times_of_every_engine_are_taken_off),
+        cmocka_unit_test(timestamps_are_removed_in_every_time_zone_and_precision),
         cmocka_unit_test(frames_may_be_split_at_every_byte),
-        cmocka_unit_test(reading_on_after_any_byte_loses_and_repeats_nothing),
-        cmocka_unit_test(reading_on_from_an_old_position_skips_what_the_files_have),
-        cmocka_unit_test(a_position_that_was_rotated_away_continues_with_what_is_left),
-        cmocka_unit_test(a_frame_of_another_kind_breaks_the_stream),
-        cmocka_unit_test(frames_without_a_time_are_taken_as_they_are),
-        cmocka_unit_test(bare_lines_may_be_split_at_every_byte),
-        cmocka_unit_test(bare_lines_are_read_on_after_any_byte),
-        cmocka_unit_test(times_inside_of_a_long_bare_line_are_taken_out),
-        cmocka_unit_test(without_times_a_frame_that_looks_like_one_is_output),
-        cmocka_unit_test(since_is_a_little_before_the_later_stream),
+        cmocka_unit_test(resuming_after_any_byte_loses_and_repeats_nothing),
+        cmocka_unit_test(
+            resuming_from_an_old_position_skips_output_that_is_already_written),
+        cmocka_unit_test(
+            resuming_after_a_log_rotation_starts_at_the_oldest_remaining_message),
+        cmocka_unit_test(an_invalid_frame_header_marks_the_stream_as_broken),
+        cmocka_unit_test(frames_without_a_timestamp_are_passed_on_unchanged),
+        cmocka_unit_test(terminal_output_may_be_split_at_every_byte),
+        cmocka_unit_test(terminal_output_can_be_resumed_after_any_byte),
+        cmocka_unit_test(timestamps_inside_a_long_terminal_line_are_removed),
+        cmocka_unit_test(exec_output_keeps_text_that_looks_like_a_timestamp),
+        cmocka_unit_test(the_since_parameter_is_2_seconds_before_the_newest_timestamp),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

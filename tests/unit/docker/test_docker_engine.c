@@ -105,7 +105,7 @@ static void be_ready(struct fixture *x)
 
 /* ---- tests ---- */
 
-static void the_newest_version_that_both_know_is_used(void **state)
+static void the_newest_api_version_that_plugin_and_engine_support_is_used(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -121,14 +121,14 @@ static void the_newest_version_that_both_know_is_used(void **state)
     assert_int_equal(a.outcome, DKR_OK);
 }
 
-static void ours_is_used_when_the_engine_knows_newer_ones(void **state)
+static void a_newer_engine_gets_the_newest_api_version_of_the_plugin(void **state)
 {
     struct fixture *x = *state;
     fake_answer(fake_take(&x->host, "GET /version"), 200, VERSION("1.47", "1.24"));
     assert_int_equal(dkr_engine_api_version(x->engine), 143);
 }
 
-static void the_engines_oldest_is_used_when_it_has_forgotten_ours(void **state)
+static void the_engines_oldest_api_version_is_used_if_the_plugins_is_too_old(void **state)
 {
     struct fixture *x = *state;
     fake_answer(fake_take(&x->host, "GET /version"), 200, VERSION("1.52", "1.44"));
@@ -144,7 +144,7 @@ static void an_engine_that_is_too_old_is_not_used(void **state)
     assert_non_null(strstr(x->change_text, "too old"));
 }
 
-static void calls_wait_for_the_first_answer(void **state)
+static void calls_wait_until_the_api_version_is_known(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -156,7 +156,7 @@ static void calls_wait_for_the_first_answer(void **state)
     assert_int_equal(a.outcome, DKR_OK);
 }
 
-static void an_engine_that_is_away_fails_calls_at_once_and_names_the_socket(void **state)
+static void calls_to_an_unreachable_engine_fail_at_once_and_name_the_socket(void **state)
 {
     struct fixture *x = *state;
     struct answer waiting = {0};
@@ -177,7 +177,7 @@ static void an_engine_that_is_away_fails_calls_at_once_and_names_the_socket(void
     assert_string_equal(dkr_engine_trouble(x->engine), later.text);
 }
 
-static void an_engine_that_is_away_is_probed_until_it_is_back(void **state)
+static void an_unreachable_engine_is_probed_until_it_answers(void **state)
 {
     struct fixture *x = *state;
     for (int i = 0; i < 10; i++) {
@@ -193,7 +193,7 @@ static void an_engine_that_is_away_is_probed_until_it_is_back(void **state)
     assert_null(dkr_engine_trouble(x->engine));
 }
 
-static void a_call_that_cannot_be_sent_finds_the_engine_away(void **state)
+static void a_call_that_cannot_be_sent_marks_the_engine_as_unavailable(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -220,7 +220,7 @@ static void a_call_without_an_answer_has_an_unknown_outcome(void **state)
     assert_true(x->is_ready); /* one slow call does not mean that the engine is down */
 }
 
-static void a_refusal_has_the_engines_words(void **state)
+static void a_refused_call_has_the_engines_error_message(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -233,7 +233,7 @@ static void a_refusal_has_the_engines_words(void **state)
     assert_string_equal(a.text, "port is already allocated");
 }
 
-static void a_stream_that_is_refused_has_the_engines_words_too(void **state)
+static void a_refused_stream_has_the_engines_error_message(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -246,7 +246,7 @@ static void a_stream_that_is_refused_has_the_engines_words_too(void **state)
     assert_string_equal(a.data, "");
 }
 
-static void a_stream_gives_its_pieces(void **state)
+static void data_of_a_stream_is_delivered_as_it_arrives(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -297,7 +297,7 @@ static void a_cancelled_call_is_not_answered(void **state)
     dkr_engine_cancel(NULL);
 }
 
-static void a_stop_answers_what_is_left(void **state)
+static void a_stop_answers_all_pending_calls(void **state)
 {
     struct fixture *x = *state;
     struct answer sent = {0};
@@ -329,21 +329,21 @@ static void values_in_urls_are_encoded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_newest_version_that_both_know_is_used),
-        TEST(ours_is_used_when_the_engine_knows_newer_ones),
-        TEST(the_engines_oldest_is_used_when_it_has_forgotten_ours),
+        TEST(the_newest_api_version_that_plugin_and_engine_support_is_used),
+        TEST(a_newer_engine_gets_the_newest_api_version_of_the_plugin),
+        TEST(the_engines_oldest_api_version_is_used_if_the_plugins_is_too_old),
         TEST(an_engine_that_is_too_old_is_not_used),
-        TEST(calls_wait_for_the_first_answer),
-        TEST(an_engine_that_is_away_fails_calls_at_once_and_names_the_socket),
-        TEST(an_engine_that_is_away_is_probed_until_it_is_back),
-        TEST(a_call_that_cannot_be_sent_finds_the_engine_away),
+        TEST(calls_wait_until_the_api_version_is_known),
+        TEST(calls_to_an_unreachable_engine_fail_at_once_and_name_the_socket),
+        TEST(an_unreachable_engine_is_probed_until_it_answers),
+        TEST(a_call_that_cannot_be_sent_marks_the_engine_as_unavailable),
         TEST(a_call_without_an_answer_has_an_unknown_outcome),
-        TEST(a_refusal_has_the_engines_words),
-        TEST(a_stream_that_is_refused_has_the_engines_words_too),
-        TEST(a_stream_gives_its_pieces),
+        TEST(a_refused_call_has_the_engines_error_message),
+        TEST(a_refused_stream_has_the_engines_error_message),
+        TEST(data_of_a_stream_is_delivered_as_it_arrives),
         TEST(a_refused_api_version_is_renegotiated_only_once),
         TEST(a_cancelled_call_is_not_answered),
-        TEST(a_stop_answers_what_is_left),
+        TEST(a_stop_answers_all_pending_calls),
         cmocka_unit_test(values_in_urls_are_encoded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -207,7 +207,7 @@ static void answer_look(struct fixture *f, const char *text)
 
 /* ---- tests ---- */
 
-static void a_program_goes_through_its_life(void **state)
+static void a_program_starts_gets_input_writes_output_and_exits(void **state)
 {
     struct fixture *f = *state;
     struct mu_pairs env = {0};
@@ -241,7 +241,7 @@ static void a_program_goes_through_its_life(void **state)
     assert_string_equal(f->text, "exited with status 3");
 }
 
-static void an_engines_own_words_are_no_output(void **state)
+static void an_error_message_of_the_engine_is_not_delivered_as_output(void **state)
 {
     static const char words[] = OUT "\x22"
                                     "exec failed: exec: \"it\": missing\r\n";
@@ -333,7 +333,7 @@ static void a_pause_begins_at_once(void **state)
     answer_look(f, ENDED(0));
 }
 
-static void a_kill_ends_a_pause_and_says_what_is_left(void **state)
+static void a_kill_ends_a_pause_and_names_the_process_that_may_still_run(void **state)
 {
     struct fixture *f = *state;
     begin(f, 0);
@@ -354,7 +354,7 @@ static void a_kill_ends_a_pause_and_says_what_is_left(void **state)
     answer_look(f, ENDED(0));
 }
 
-static void what_cannot_be_run_is_refused_at_once(void **state)
+static void an_exec_that_cannot_be_run_is_refused_at_once(void **state)
 {
     struct fixture *f = *state;
     struct mu_error err;
@@ -375,7 +375,7 @@ static void what_cannot_be_run_is_refused_at_once(void **state)
     mu_pairs_release(&env);
 }
 
-static void there_is_a_bound_on_programs_at_once(void **state)
+static void at_most_1024_programs_run_at_once(void **state)
 {
     struct fixture *f = *state;
     const char *const argv[] = {"it", NULL};
@@ -399,7 +399,7 @@ static void there_is_a_bound_on_programs_at_once(void **state)
     assert_int_equal(f->in.exec_jobs.count, 0);
 }
 
-static void a_stop_waits_for_the_end_of_all(void **state)
+static void a_stop_waits_until_all_programs_have_ended(void **state)
 {
     struct fixture *f = *state;
     bool is_stopped = false;
@@ -460,7 +460,7 @@ static int start_family(pid_t *out_pid)
     return ends[0];
 }
 
-static void a_kill_reaches_all_that_the_program_started(void **state)
+static void a_kill_reaches_all_processes_that_the_program_started(void **state)
 {
     struct fixture *f = *state;
     struct killed k = {0};
@@ -502,16 +502,16 @@ static void a_kill_reaches_all_that_the_program_started(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_program_goes_through_its_life),
-        TEST(an_engines_own_words_are_no_output),
+        TEST(a_program_starts_gets_input_writes_output_and_exits),
+        TEST(an_error_message_of_the_engine_is_not_delivered_as_output),
         TEST(a_terminal_has_no_frames_and_gets_its_newest_size),
         TEST(a_terminal_whose_program_is_missing_shows_nothing),
         TEST(a_pause_begins_at_once),
-        TEST(a_kill_ends_a_pause_and_says_what_is_left),
-        TEST(what_cannot_be_run_is_refused_at_once),
-        TEST(there_is_a_bound_on_programs_at_once),
-        TEST(a_stop_waits_for_the_end_of_all),
-        TEST(a_kill_reaches_all_that_the_program_started),
+        TEST(a_kill_ends_a_pause_and_names_the_process_that_may_still_run),
+        TEST(an_exec_that_cannot_be_run_is_refused_at_once),
+        TEST(at_most_1024_programs_run_at_once),
+        TEST(a_stop_waits_until_all_programs_have_ended),
+        TEST(a_kill_reaches_all_processes_that_the_program_started),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,7 +92,7 @@ static void assert_told(const struct life *l, const char *text, bool is_over)
     assert_int_equal(l->fx.over, is_over);
 }
 
-static void an_end_is_looked_up_when_the_streams_end(void **state)
+static void the_exit_status_is_looked_up_when_the_streams_close(void **state)
 {
     static const struct {
         int64_t code;
@@ -123,7 +123,7 @@ static void an_end_is_looked_up_when_the_streams_end(void **state)
     }
 }
 
-static void what_never_started_is_told_with_the_reason(void **state)
+static void a_program_that_never_started_is_reported_with_the_reason(void **state)
 {
     struct life l;
     (void)state;
@@ -148,7 +148,8 @@ static void what_never_started_is_told_with_the_reason(void **state)
     assert_false(l.fx.release);
 }
 
-static void held_output_of_a_program_is_released(void **state)
+static void
+held_output_is_released_once_the_program_is_known_to_have_started(void **state)
 {
     struct life l;
     (void)state;
@@ -167,7 +168,7 @@ static void held_output_of_a_program_is_released(void **state)
     assert_told(&l, "exited with status 126", true);
 }
 
-static void a_program_whose_time_is_up_is_killed_until_it_is_gone(void **state)
+static void after_a_timeout_the_kill_is_repeated_until_the_program_has_ended(void **state)
 {
     struct life l;
     (void)state;
@@ -191,7 +192,7 @@ static void a_program_whose_time_is_up_is_killed_until_it_is_gone(void **state)
     assert_int_equal(l.r.exit.wait_status, SIGKILL);
 }
 
-static void one_that_ends_just_in_time_has_not_timed_out(void **state)
+static void a_program_that_exits_just_in_time_has_not_timed_out(void **state)
 {
     struct life l;
     (void)state;
@@ -204,7 +205,8 @@ static void one_that_ends_just_in_time_has_not_timed_out(void **state)
     assert_false(l.r.exit.timed_out);
 }
 
-static void what_cannot_be_killed_is_named_and_watched(void **state)
+static void
+a_process_that_cannot_be_killed_is_reported_and_the_kill_is_repeated(void **state)
 {
     struct life l;
     (void)state;
@@ -240,7 +242,7 @@ static void a_kill_needs_no_engine(void **state)
     assert_true(l.r.exit.has_status && l.r.exit.wait_status == SIGKILL);
 }
 
-static void an_engine_that_starts_it_too_late_has_it_killed_then(void **state)
+static void a_program_that_the_engine_starts_after_the_timeout_is_killed(void **state)
 {
     struct life l;
     (void)state;
@@ -258,7 +260,7 @@ static void an_engine_that_starts_it_too_late_has_it_killed_then(void **state)
     assert_true(l.fx.kill);
 }
 
-static void before_it_was_started_it_just_ends(void **state)
+static void a_timeout_or_a_kill_before_the_start_ends_the_exec_at_once(void **state)
 {
     struct life l;
     (void)state;
@@ -274,7 +276,8 @@ static void before_it_was_started_it_just_ends(void **state)
     assert_true(l.fx.tell && l.fx.over);
 }
 
-static void output_that_others_hold_open_is_not_waited_for(void **state)
+static void
+the_exit_is_reported_although_other_processes_keep_the_output_open(void **state)
 {
     struct life l;
     (void)state;
@@ -286,7 +289,8 @@ static void output_that_others_hold_open_is_not_waited_for(void **state)
     assert_told(&l, "exited with status 4", true);
 }
 
-static void an_engine_that_restarted_has_forgotten_it(void **state)
+static void
+a_program_that_a_restarted_engine_forgot_ends_with_an_unknown_status(void **state)
 {
     struct life l;
     (void)state;
@@ -345,7 +349,7 @@ static void paused_output_is_waited_for_until_the_program_must_end(void **state)
     }
 }
 
-static void a_program_whose_engine_is_lost_is_killed(void **state)
+static void a_program_is_killed_if_the_engine_stays_unreachable(void **state)
 {
     struct life l;
     (void)state;
@@ -370,7 +374,7 @@ static void a_program_whose_engine_is_lost_is_killed(void **state)
 
 /* A health check must not count a failure of the engine against the task. The check must
  * also not blame the engine for a program that hangs. */
-static void an_end_tells_whether_the_engine_failed(void **state)
+static void the_exit_report_shows_whether_the_engine_failed(void **state)
 {
     struct life l;
     (void)state;
@@ -613,18 +617,19 @@ static void run_one(uint64_t seed)
     }
     for (int steps = 0; m.l.r.state != DKR_RUN_OVER; steps++) {
         if (steps > STEPS_MAX) {
-            fail_msg("seed %llu: it does not end but stays in state %s",
+            fail_msg("seed %llu: the exec does not end but stays in state %s",
                      (unsigned long long)seed, dkr_run_states[m.l.r.state].name);
         }
         happen(&m);
     }
     assert_int_equal(m.told, 1);
     if (m.is_alive && m.can_kill) {
-        fail_msg("seed %llu: the program was left", (unsigned long long)seed);
+        fail_msg("seed %llu: the exec has ended, but its program still runs",
+                 (unsigned long long)seed);
     }
 }
 
-static void whatever_the_engine_does_the_owner_hears_once(void **state)
+static void the_exit_is_reported_exactly_once_in_random_runs(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= RUNS; seed++) {
@@ -634,7 +639,7 @@ static void whatever_the_engine_does_the_owner_hears_once(void **state)
 
 /* ---- texts ---- */
 
-static void reasons_are_freed_from_the_engines_layers(void **state)
+static void the_engines_prefixes_are_removed_from_error_messages(void **state)
 {
     static const char id[] =
         "32d2ed7a57dcf5deae27ee45bd8cf725ce9e0c8abfb0430413987c4228473532";
@@ -671,24 +676,29 @@ static void reasons_are_freed_from_the_engines_layers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_end_is_looked_up_when_the_streams_end),
-        cmocka_unit_test(what_never_started_is_told_with_the_reason),
-        cmocka_unit_test(held_output_of_a_program_is_released),
-        cmocka_unit_test(a_program_whose_time_is_up_is_killed_until_it_is_gone),
-        cmocka_unit_test(one_that_ends_just_in_time_has_not_timed_out),
-        cmocka_unit_test(what_cannot_be_killed_is_named_and_watched),
+        cmocka_unit_test(the_exit_status_is_looked_up_when_the_streams_close),
+        cmocka_unit_test(a_program_that_never_started_is_reported_with_the_reason),
+        cmocka_unit_test(
+            held_output_is_released_once_the_program_is_known_to_have_started),
+        cmocka_unit_test(
+            after_a_timeout_the_kill_is_repeated_until_the_program_has_ended),
+        cmocka_unit_test(a_program_that_exits_just_in_time_has_not_timed_out),
+        cmocka_unit_test(
+            a_process_that_cannot_be_killed_is_reported_and_the_kill_is_repeated),
         cmocka_unit_test(a_kill_needs_no_engine),
-        cmocka_unit_test(an_engine_that_starts_it_too_late_has_it_killed_then),
-        cmocka_unit_test(before_it_was_started_it_just_ends),
-        cmocka_unit_test(output_that_others_hold_open_is_not_waited_for),
-        cmocka_unit_test(an_engine_that_restarted_has_forgotten_it),
-        cmocka_unit_test(a_program_whose_engine_is_lost_is_killed),
+        cmocka_unit_test(a_program_that_the_engine_starts_after_the_timeout_is_killed),
+        cmocka_unit_test(a_timeout_or_a_kill_before_the_start_ends_the_exec_at_once),
+        cmocka_unit_test(
+            the_exit_is_reported_although_other_processes_keep_the_output_open),
+        cmocka_unit_test(
+            a_program_that_a_restarted_engine_forgot_ends_with_an_unknown_status),
+        cmocka_unit_test(a_program_is_killed_if_the_engine_stays_unreachable),
         cmocka_unit_test(a_terminal_is_hung_up_before_its_program_is_killed),
-        cmocka_unit_test(an_end_tells_whether_the_engine_failed),
+        cmocka_unit_test(the_exit_report_shows_whether_the_engine_failed),
         cmocka_unit_test(an_agent_that_stops_does_not_wait_long),
         cmocka_unit_test(paused_output_is_waited_for_until_the_program_must_end),
-        cmocka_unit_test(whatever_the_engine_does_the_owner_hears_once),
-        cmocka_unit_test(reasons_are_freed_from_the_engines_layers),
+        cmocka_unit_test(the_exit_is_reported_exactly_once_in_random_runs),
+        cmocka_unit_test(the_engines_prefixes_are_removed_from_error_messages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -254,7 +254,7 @@ static void must_end_when_destroyed(const struct node *from)
     struct dkr_event ev = plain(DKR_EV_DESTROY);
     for (int steps = 0; n.c.state != DKR_GONE; steps++) {
         if (steps > 60) {
-            fail_msg("from %s it does not end, but hangs in %s",
+            fail_msg("after a destroy in state %s, the container hangs in state %s",
                      dkr_states[from->c.state].name, dkr_states[n.c.state].name);
         }
         advance(&n, &ev);
@@ -284,7 +284,7 @@ static void start_node(struct explorer *x, bool is_recovery, bool flag)
     discover(x, &n);
 }
 
-static void every_event_in_every_state_keeps_the_books(void **state)
+static void every_event_in_every_state_keeps_the_invariants(void **state)
 {
     struct explorer x = {.nodes = mu_xcalloc(NODES_MAX, sizeof(struct node)),
                          .table = mu_xcalloc(TABLE_SIZE, sizeof(uint32_t))};
@@ -312,7 +312,7 @@ static void every_event_in_every_state_keeps_the_books(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_event_in_every_state_keeps_the_books),
+        cmocka_unit_test(every_event_in_every_state_keeps_the_invariants),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -39,7 +39,7 @@ static void make(const char *path)
     assert_int_equal(pclose(f), 0);
 }
 
-static void groups_are_found_as_hosts_arrange_them(void **state)
+static void cgroups_are_found_in_the_layouts_of_different_hosts(void **state)
 {
     (void)state;
     static const struct {
@@ -87,8 +87,8 @@ static void unknown_processes_have_no_usage(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(groups_are_found_as_hosts_arrange_them, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            cgroups_are_found_in_the_layouts_of_different_hosts, setup, teardown),
         cmocka_unit_test_setup_teardown(unknown_processes_have_no_usage, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

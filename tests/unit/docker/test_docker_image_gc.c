@@ -112,7 +112,7 @@ static void two_looks(struct fixture *x)
 static const char both[] = "[{\"Id\":\"sha256:old\",\"RepoTags\":[\"old:1\"]},"
                            "{\"Id\":\"sha256:new\",\"RepoTags\":[\"new:1\"]}]";
 
-static void images_go_one_by_one_until_there_is_room(void **state)
+static void unused_images_are_removed_one_by_one_while_the_disk_is_too_full(void **state)
 {
     struct fixture *x = *state;
     begin(x, always_short);
@@ -129,7 +129,7 @@ static void images_go_one_by_one_until_there_is_room(void **state)
     end(x);
 }
 
-static void an_image_that_the_engine_keeps_holds_up_no_other(void **state)
+static void a_refused_removal_does_not_block_the_removal_of_other_images(void **state)
 {
     struct fixture *x = *state;
     begin(x, always_short);
@@ -149,7 +149,7 @@ static void an_image_that_the_engine_keeps_holds_up_no_other(void **state)
     end(x);
 }
 
-static void it_is_known_after_a_restart_what_was_pulled(void **state)
+static void an_image_that_was_pulled_before_a_restart_is_still_removed(void **state)
 {
     struct fixture *x = *state;
     begin(x, always_short);
@@ -167,7 +167,7 @@ static void it_is_known_after_a_restart_what_was_pulled(void **state)
     end(x);
 }
 
-static void with_enough_room_nobody_is_asked(void **state)
+static void no_image_is_removed_while_the_disk_has_enough_free_space(void **state)
 {
     struct fixture *x = *state;
     begin(x, "{\"image_disk_headroom\":0}");
@@ -187,7 +187,7 @@ static void an_agent_that_pulled_nothing_does_nothing(void **state)
     end(x);
 }
 
-static void an_image_with_an_older_name_is_not_ours(void **state)
+static void a_pulled_image_that_already_had_another_tag_is_not_removed(void **state)
 {
     struct fixture *x = *state;
     begin(x, always_short);
@@ -204,12 +204,12 @@ static void an_image_with_an_older_name_is_not_ours(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(images_go_one_by_one_until_there_is_room),
-        TEST(an_image_that_the_engine_keeps_holds_up_no_other),
-        TEST(it_is_known_after_a_restart_what_was_pulled),
-        TEST(with_enough_room_nobody_is_asked),
+        TEST(unused_images_are_removed_one_by_one_while_the_disk_is_too_full),
+        TEST(a_refused_removal_does_not_block_the_removal_of_other_images),
+        TEST(an_image_that_was_pulled_before_a_restart_is_still_removed),
+        TEST(no_image_is_removed_while_the_disk_has_enough_free_space),
         TEST(an_agent_that_pulled_nothing_does_nothing),
-        TEST(an_image_with_an_older_name_is_not_ours),
+        TEST(a_pulled_image_that_already_had_another_tag_is_not_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,7 +85,7 @@ static void an_image_that_is_there_is_not_pulled(void **state)
     assert_int_equal(fake_pending(&x->host), 0);
 }
 
-static void an_absent_image_is_pulled_once_for_all_who_wait(void **state)
+static void an_absent_image_is_pulled_once_for_all_waiting_tasks(void **state)
 {
     struct fixture *x = *state;
     struct answer a[3] = {{0}};
@@ -109,7 +109,7 @@ static void count_new(void *arg, const char *ref)
 }
 
 /* Muster may remove only images that it has pulled itself. */
-static void it_is_told_whether_a_pull_brought_something_new(void **state)
+static void a_pull_is_reported_as_new_only_if_it_downloaded_an_image(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -134,7 +134,7 @@ static void a_forced_pull_skips_the_lookup(void **state)
     assert_int_equal(a.outcome, DKR_OK);
 }
 
-static void a_forced_pull_that_joins_a_look_is_still_done(void **state)
+static void a_forced_pull_that_joins_a_lookup_still_pulls(void **state)
 {
     struct fixture *x = *state;
     struct answer a[2] = {{0}};
@@ -145,7 +145,7 @@ static void a_forced_pull_that_joins_a_look_is_still_done(void **state)
     assert_int_equal(a[0].count + a[1].count, 2);
 }
 
-static void an_error_inside_of_a_good_answer_is_an_error(void **state)
+static void an_error_record_in_a_200_answer_fails_the_pull(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -158,7 +158,7 @@ static void an_error_inside_of_a_good_answer_is_an_error(void **state)
         a.text, "image 'libmesos/ubuntu:latest' cannot be pulled: manifest unknown");
 }
 
-static void an_error_before_the_stream_is_told_the_same_way(void **state)
+static void an_http_error_fails_the_pull_with_the_engines_message(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -169,7 +169,7 @@ static void an_error_before_the_stream_is_told_the_same_way(void **state)
         a.text, "image 'libmesos/ubuntu:latest' cannot be pulled: no route to registry");
 }
 
-static void a_pull_that_breaks_off_is_no_success(void **state)
+static void a_pull_with_a_truncated_answer_fails(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -182,7 +182,7 @@ static void a_pull_that_breaks_off_is_no_success(void **state)
     assert_int_equal(a.outcome, DKR_UNKNOWN);
 }
 
-static void a_pull_goes_on_until_the_last_who_waits_has_left(void **state)
+static void a_pull_continues_until_all_waiting_tasks_have_cancelled(void **state)
 {
     struct fixture *x = *state;
     struct answer a[2] = {{0}};
@@ -240,7 +240,7 @@ static void say(struct mu_http_call *call, const char *status, int kilobytes)
 /* The mark is a number that changes when a pull makes progress. During a download, it
  * stays the same while no data arrives. While the engine unpacks, the mark changes even
  * if the engine reports nothing, because unpacking may take minutes. */
-static void its_progress_can_be_seen(void **state)
+static void the_progress_of_a_pull_is_reported(void **state)
 {
     struct fixture *x = *state;
     struct answer a = {0};
@@ -267,7 +267,7 @@ static void its_progress_can_be_seen(void **state)
     fake_answer(call, 200, "");
 }
 
-static void registry_ports_and_digests_are_no_tags(void **state)
+static void registry_ports_and_digests_are_not_mistaken_for_tags(void **state)
 {
     static const char *const cases[][2] = {
         {"reg:5000/a/b:2", "POST /v1.41/images/create?fromImage=reg:5000/a/b&tag=2"},
@@ -339,17 +339,17 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_image_that_is_there_is_not_pulled),
-        TEST(an_absent_image_is_pulled_once_for_all_who_wait),
-        TEST(it_is_told_whether_a_pull_brought_something_new),
+        TEST(an_absent_image_is_pulled_once_for_all_waiting_tasks),
+        TEST(a_pull_is_reported_as_new_only_if_it_downloaded_an_image),
         TEST(a_forced_pull_skips_the_lookup),
-        TEST(a_forced_pull_that_joins_a_look_is_still_done),
-        TEST(an_error_inside_of_a_good_answer_is_an_error),
-        TEST(an_error_before_the_stream_is_told_the_same_way),
-        TEST(a_pull_that_breaks_off_is_no_success),
-        TEST(a_pull_goes_on_until_the_last_who_waits_has_left),
+        TEST(a_forced_pull_that_joins_a_lookup_still_pulls),
+        TEST(an_error_record_in_a_200_answer_fails_the_pull),
+        TEST(an_http_error_fails_the_pull_with_the_engines_message),
+        TEST(a_pull_with_a_truncated_answer_fails),
+        TEST(a_pull_continues_until_all_waiting_tasks_have_cancelled),
         TEST(a_pull_without_progress_is_given_up),
-        TEST(its_progress_can_be_seen),
-        TEST(registry_ports_and_digests_are_no_tags),
+        TEST(the_progress_of_a_pull_is_reported),
+        TEST(registry_ports_and_digests_are_not_mistaken_for_tags),
         TEST(tasks_with_other_credentials_do_not_share_a_pull),
         TEST(tasks_with_the_same_credentials_share_a_pull),
     };

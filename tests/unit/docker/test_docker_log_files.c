@@ -76,7 +76,7 @@ static size_t append(const struct fixture *x, int stream, const char *text)
     return written;
 }
 
-static void a_note_comes_back_as_it_was(void **state)
+static void a_formatted_log_position_is_parsed_back_and_has_a_fixed_length(void **state)
 {
     struct dkr_position pos[DKR_STREAMS] = {{.stamp = STAMP, .same = 3, .extra = 7},
                                             {.same = 0, .extra = 2}};
@@ -99,7 +99,7 @@ static void a_note_comes_back_as_it_was(void **state)
     assert_int_equal(strlen(text), len);
 }
 
-static void a_note_that_was_tampered_with_is_not_believed(void **state)
+static void a_corrupt_position_file_is_refused(void **state)
 {
     static const char *const bad[] = {
         "", "1", "2 - 0 0\n2 - 0 0\n", "1 - 0 0\n", "1 2026 1 1\n1 - 0 0\n", "hello"};
@@ -111,7 +111,8 @@ static void a_note_that_was_tampered_with_is_not_believed(void **state)
     }
 }
 
-static void a_fresh_start_makes_both_files_and_counts_from_what_is_there(void **state)
+static void
+a_fresh_start_creates_both_files_and_does_not_count_older_content(void **state)
 {
     struct fixture *x = *state;
     struct dkr_position pos[DKR_STREAMS];
@@ -126,7 +127,7 @@ static void a_fresh_start_makes_both_files_and_counts_from_what_is_there(void **
     assert_content(x, "stdout", "fetched\none\n");
 }
 
-static void growth_since_the_note_is_known_after_a_crash(void **state)
+static void output_after_the_saved_position_is_counted_after_a_crash(void **state)
 {
     struct fixture *x = *state;
     struct mu_error err;
@@ -144,7 +145,7 @@ static void growth_since_the_note_is_known_after_a_crash(void **state)
     assert_int_equal(pos[DKR_STDOUT].extra, 4);
 }
 
-static void without_a_note_all_that_is_there_counts(void **state)
+static void without_a_saved_position_the_whole_file_counts_as_written(void **state)
 {
     struct fixture *x = *state;
     struct dkr_position pos[DKR_STREAMS];
@@ -154,7 +155,7 @@ static void without_a_note_all_that_is_there_counts(void **state)
     assert_int_equal(pos[DKR_STDERR].extra, 0);
 }
 
-static void a_file_that_was_cut_counts_nothing(void **state)
+static void a_truncated_file_has_no_output_after_the_saved_position(void **state)
 {
     struct fixture *x = *state;
     struct mu_error err;
@@ -181,7 +182,7 @@ static void links_and_pipes_of_the_task_are_not_written_to(void **state)
     assert_content(x, "../victim", "safe");
 }
 
-static void the_note_is_no_link_either(void **state)
+static void the_position_file_is_not_written_through_a_symlink(void **state)
 {
     struct fixture *x = *state;
     struct mu_error err;
@@ -193,7 +194,7 @@ static void the_note_is_no_link_either(void **state)
     assert_content(x, "../victim", "safe");
 }
 
-static void a_note_that_is_forgotten_is_gone(void **state)
+static void forget_deletes_the_position_file(void **state)
 {
     struct fixture *x = *state;
     struct dkr_position pos[DKR_STREAMS];
@@ -218,7 +219,7 @@ static void a_missing_sandbox_is_an_error_with_its_name(void **state)
 
 /* The file keeps its newest bytes, as many as half of the limit. Its apparent size still
  * shows how much was written. */
-static void a_file_over_its_bound_loses_its_oldest_part(void **state)
+static void a_file_over_its_size_limit_loses_its_oldest_part(void **state)
 {
     enum { LINE = 64, LINES = 8192, MAX = 128 * 1024 };
     struct fixture *x = *state;
@@ -254,17 +255,17 @@ static void a_file_over_its_bound_loses_its_oldest_part(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_file_over_its_bound_loses_its_oldest_part,
+        cmocka_unit_test_setup_teardown(a_file_over_its_size_limit_loses_its_oldest_part,
                                         setup, teardown),
-        TEST(a_note_comes_back_as_it_was),
-        TEST(a_note_that_was_tampered_with_is_not_believed),
-        TEST(a_fresh_start_makes_both_files_and_counts_from_what_is_there),
-        TEST(growth_since_the_note_is_known_after_a_crash),
-        TEST(without_a_note_all_that_is_there_counts),
-        TEST(a_file_that_was_cut_counts_nothing),
+        TEST(a_formatted_log_position_is_parsed_back_and_has_a_fixed_length),
+        TEST(a_corrupt_position_file_is_refused),
+        TEST(a_fresh_start_creates_both_files_and_does_not_count_older_content),
+        TEST(output_after_the_saved_position_is_counted_after_a_crash),
+        TEST(without_a_saved_position_the_whole_file_counts_as_written),
+        TEST(a_truncated_file_has_no_output_after_the_saved_position),
         TEST(links_and_pipes_of_the_task_are_not_written_to),
-        TEST(the_note_is_no_link_either),
-        TEST(a_note_that_is_forgotten_is_gone),
+        TEST(the_position_file_is_not_written_through_a_symlink),
+        TEST(forget_deletes_the_position_file),
         TEST(a_missing_sandbox_is_an_error_with_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -144,7 +144,7 @@ static void output_is_written_as_it_comes(void **state)
     assert_file(x, "stderr", "two\n");
 }
 
-static void a_stream_that_breaks_is_read_on(void **state)
+static void a_broken_log_stream_is_resumed_without_duplicates(void **state)
 {
     struct fixture *x = *state;
     follow(x);
@@ -160,7 +160,7 @@ static void a_stream_that_breaks_is_read_on(void **state)
     assert_file(x, "stdout", "one\ntwo\n");
 }
 
-static void an_engine_that_is_away_is_asked_again_less_and_less_often(void **state)
+static void requests_to_an_unreachable_engine_are_retried_with_backoff(void **state)
 {
     struct fixture *x = *state;
     unsigned asked = 0;
@@ -236,7 +236,7 @@ static void draining_gives_up_on_an_engine_without_answers(void **state)
     assert_non_null(strstr(x->host.last_warning, "may be missing"));
 }
 
-static void an_unreadable_log_driver_is_told_to_the_user(void **state)
+static void an_unreadable_log_driver_is_reported_in_the_tasks_stderr(void **state)
 {
     struct fixture *x = *state;
     follow(x);
@@ -267,7 +267,7 @@ static void block_file(const struct fixture *x, const char *name, bool is_blocke
     }
 }
 
-static void what_could_not_be_written_is_written_later(void **state)
+static void output_that_could_not_be_written_is_written_later(void **state)
 {
     struct fixture *x = *state;
     follow(x);
@@ -360,7 +360,7 @@ static void a_disk_that_is_slower_than_the_output_stops_the_stream(void **state)
     assert_int_equal(st.st_size, sent * (sizeof(text) - 1));
 }
 
-static void garbage_is_read_again(void **state)
+static void the_log_is_requested_again_after_an_invalid_frame(void **state)
 {
     struct fixture *x = *state;
     follow(x);
@@ -392,7 +392,7 @@ static void a_restarted_agent_continues_at_the_saved_log_position(void **state)
     assert_file(x, "stdout", "one\ntwo\nthree\n");
 }
 
-static void the_note_is_forgotten_with_the_container(void **state)
+static void the_position_file_is_deleted_with_the_container(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *note = mu_xasprintf("%s/.box.log-position", x->dir);
@@ -408,20 +408,20 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(output_is_written_as_it_comes),
-        TEST(a_stream_that_breaks_is_read_on),
-        TEST(an_engine_that_is_away_is_asked_again_less_and_less_often),
+        TEST(a_broken_log_stream_is_resumed_without_duplicates),
+        TEST(requests_to_an_unreachable_engine_are_retried_with_backoff),
         TEST(draining_is_reported_only_after_the_last_output_is_written),
         TEST(a_stream_that_does_not_end_is_not_waited_for_long),
         TEST(a_container_that_is_gone_has_nothing_to_drain),
         TEST(draining_gives_up_on_an_engine_without_answers),
-        TEST(an_unreadable_log_driver_is_told_to_the_user),
-        TEST(what_could_not_be_written_is_written_later),
+        TEST(an_unreadable_log_driver_is_reported_in_the_tasks_stderr),
+        TEST(output_that_could_not_be_written_is_written_later),
         TEST(a_failed_stderr_is_read_again_although_stdout_was_written),
         TEST(draining_gives_up_on_files_that_cannot_be_written),
         TEST(a_disk_that_is_slower_than_the_output_stops_the_stream),
-        TEST(garbage_is_read_again),
+        TEST(the_log_is_requested_again_after_an_invalid_frame),
         TEST(a_restarted_agent_continues_at_the_saved_log_position),
-        TEST(the_note_is_forgotten_with_the_container),
+        TEST(the_position_file_is_deleted_with_the_container),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

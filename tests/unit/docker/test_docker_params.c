@@ -85,7 +85,7 @@ static void simple_options_set_their_field(void **state)
     CHECK(cases, "bridge");
 }
 
-static void limits_and_rights_set_their_field(void **state)
+static void options_for_limits_and_privileges_set_their_field(void **state)
 {
     static const struct param_case cases[] = {
         {"memory", "64m", "{\"HostConfig\":{\"Memory\":67108864}}"},
@@ -140,7 +140,7 @@ static void limits_and_rights_set_their_field(void **state)
     CHECK(cases, "bridge");
 }
 
-static void options_with_a_syntax_of_their_own_are_taken_apart(void **state)
+static void options_with_a_syntax_of_their_own_are_parsed(void **state)
 {
 #define DEVICE(outside, inside, rights)                                                  \
     "{\"HostConfig\":{\"Devices\":[{\"CgroupPermissions\":\"" rights                     \
@@ -247,7 +247,7 @@ static void ports_are_published_singly_and_in_ranges(void **state)
     CHECK(cases, "bridge");
 }
 
-static void mounts_are_read_in_any_order(void **state)
+static void the_keys_of_a_mount_are_parsed_in_any_order(void **state)
 {
     static const struct param_case cases[] = {
         {"mount", "type=bind,source=/srv,target=/data,readonly",
@@ -380,7 +380,7 @@ static void repeated_options_append_or_the_last_one_wins(void **state)
     mu_pairs_release(&params);
 }
 
-static void options_without_effect_are_named(void **state)
+static void options_without_effect_are_listed_as_ignored(void **state)
 {
     struct mu_pairs params = {0};
     struct dkr_fields fields = {0};
@@ -404,16 +404,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(simple_options_set_their_field),
-        cmocka_unit_test(limits_and_rights_set_their_field),
-        cmocka_unit_test(options_with_a_syntax_of_their_own_are_taken_apart),
+        cmocka_unit_test(options_for_limits_and_privileges_set_their_field),
+        cmocka_unit_test(options_with_a_syntax_of_their_own_are_parsed),
         cmocka_unit_test(ports_are_published_singly_and_in_ranges),
-        cmocka_unit_test(mounts_are_read_in_any_order),
+        cmocka_unit_test(the_keys_of_a_mount_are_parsed_in_any_order),
         cmocka_unit_test(endpoint_settings_go_to_the_network_of_the_container),
         cmocka_unit_test(mac_address_moves_to_the_endpoint_with_newer_engines),
         cmocka_unit_test(unknown_and_harmful_options_are_refused_by_name),
         cmocka_unit_test(keys_may_have_the_dashes_of_the_command_line),
         cmocka_unit_test(repeated_options_append_or_the_last_one_wins),
-        cmocka_unit_test(options_without_effect_are_named),
+        cmocka_unit_test(options_without_effect_are_listed_as_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -259,7 +259,7 @@ static void recover_one(struct fixture *x, bool was_launched)
 
 /* ---- tests ---- */
 
-static void a_container_goes_through_its_life(void **state)
+static void a_container_starts_exits_and_is_removed(void **state)
 {
     struct fixture *x = *state;
     run(x);
@@ -286,7 +286,7 @@ static void a_container_goes_through_its_life(void **state)
 
 /* A launch before a crash has left a container with the same name. Docker reports the
  * clash with status 409, and podman with 500. */
-static void a_leftover_of_its_name_is_replaced(void **state)
+static void an_old_container_with_the_same_name_is_replaced(void **state)
 {
     static const struct {
         int status;
@@ -329,7 +329,7 @@ static void a_launch_without_an_engine_names_the_socket_at_once(void **state)
     assert_int_equal(x->host.engine_available, 1);
 }
 
-static void only_its_own_kind_is_taken(void **state)
+static void can_run_accepts_only_valid_docker_tasks(void **state)
 {
     struct fixture *x = *state;
     struct mu_error err;
@@ -344,7 +344,8 @@ static void only_its_own_kind_is_taken(void **state)
     assert_string_equal(err.text, "docker parameter 'colour' is not known");
 }
 
-static void a_log_without_an_end_gets_one(void **state)
+static void
+a_container_without_a_log_size_limit_is_created_again_with_a_limit(void **state)
 {
     struct fixture *x = *state;
     be_ready(x);
@@ -369,7 +370,8 @@ static void a_log_without_an_end_gets_one(void **state)
 
 /* The plugin creates a second container before it has inspected the log settings of the
  * first container. */
-static void a_log_is_bounded_although_another_container_told_it(void **state)
+static void
+a_container_created_at_the_same_time_also_gets_the_log_size_limit(void **state)
 {
     static const char other[] = "c0ffee00-1111-4222-8333-555555555555";
     struct fixture *x = *state;
@@ -395,7 +397,7 @@ static void a_log_is_bounded_although_another_container_told_it(void **state)
 
 /* If the plugin cannot inspect the log settings, it starts the container with the
  * settings unchanged. */
-static void a_log_that_cannot_be_looked_at_stops_no_launch(void **state)
+static void a_launch_continues_if_the_log_settings_cannot_be_inspected(void **state)
 {
     struct fixture *x = *state;
     be_ready(x);
@@ -428,7 +430,8 @@ static void a_signal_is_passed_on(void **state)
 
 /* Process 77 does not belong to this container. This happens when the agent itself runs
  * in a container. */
-static void a_container_out_of_reach_is_stopped_from_inside(void **state)
+static void
+a_container_whose_pid_the_agent_cannot_see_is_signalled_with_exec(void **state)
 {
     struct fixture *x = *state;
     struct mu_error err;
@@ -462,7 +465,7 @@ static void orphans_of_this_agent_are_removed_and_no_others(void **state)
     assert_null(fake_find(&x->host, INSPECT));
 }
 
-static void a_container_that_the_list_does_not_show_is_looked_into(void **state)
+static void a_container_that_is_missing_from_the_list_is_inspected(void **state)
 {
     struct fixture *x = *state;
     run(x);
@@ -482,7 +485,7 @@ static void a_container_that_the_list_does_not_show_is_looked_into(void **state)
     assert_int_equal(x->exited, 1); /* although the wait call has not returned */
 }
 
-static void nothing_is_swept_before_the_recovery(void **state)
+static void the_search_for_orphans_does_not_start_before_the_recovery(void **state)
 {
     struct fixture *x = *state;
     be_ready(x);
@@ -521,7 +524,7 @@ static void a_container_with_the_other_name_prefix_is_taken_over(void **state)
     assert_int_equal(x->recovery_done, 1);
 }
 
-static void a_container_with_neither_name_is_gone(void **state)
+static void a_container_that_is_found_under_neither_name_prefix_is_gone(void **state)
 {
     struct fixture *x = *state;
     be_ready(x);
@@ -533,7 +536,7 @@ static void a_container_with_neither_name_is_gone(void **state)
     assert_int_equal(x->recovery_done, 1);
 }
 
-static void a_container_of_that_name_of_another_agent_is_not_ours(void **state)
+static void recovery_ignores_another_agents_container_with_the_same_name(void **state)
 {
     struct fixture *x = *state;
     be_ready(x);
@@ -547,7 +550,8 @@ static void a_container_of_that_name_of_another_agent_is_not_ours(void **state)
     assert_null(fake_find(&x->host, "POST *"));
 }
 
-static void recovery_without_an_engine_is_answered_and_made_good_later(void **state)
+static void
+recovery_finishes_without_an_engine_and_the_exit_is_reported_later(void **state)
 {
     struct fixture *x = *state;
     recover_one(x, true);
@@ -575,7 +579,7 @@ static void recovery_without_an_engine_is_answered_and_made_good_later(void **st
     assert_string_equal(x->how, "Container exited with status 3");
 }
 
-static void a_stop_lets_the_container_run_and_answers_what_is_owed(void **state)
+static void a_stop_answers_a_pending_launch_and_destroy_with_ecanceled(void **state)
 {
     struct fixture *x = *state;
     be_ready(x);
@@ -589,7 +593,7 @@ static void a_stop_lets_the_container_run_and_answers_what_is_owed(void **state)
     assert_int_equal(x->destroy_status, -ECANCELED);
 }
 
-static void a_stop_during_recovery_answers_it(void **state)
+static void a_stop_answers_a_pending_recovery_with_ecanceled(void **state)
 {
     struct fixture *x = *state;
     be_ready(x);
@@ -600,7 +604,7 @@ static void a_stop_during_recovery_answers_it(void **state)
     assert_int_equal(x->recovered, 0);
 }
 
-static void a_stop_at_once_after_the_start_is_clean(void **state)
+static void a_stop_directly_after_the_start_answers_all_pending_calls(void **state)
 {
     struct fixture *x = *state;
     struct mu_error err;
@@ -630,7 +634,7 @@ static void a_bad_docker_config_is_refused_without_showing_it(void **state)
 
 /* The whole sequence: the image is missing when the container is created, so the plugin
  * pulls it and tries again. */
-static void an_absent_image_is_pulled_with_what_the_sandbox_brings(void **state)
+static void an_absent_image_is_pulled_with_the_credentials_in_the_sandbox(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *path = mu_xasprintf("%s/.dockercfg", x->sandbox);
@@ -678,29 +682,29 @@ static void bad_flags_are_refused_by_name(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_container_goes_through_its_life),
-        TEST(a_leftover_of_its_name_is_replaced),
+        TEST(a_container_starts_exits_and_is_removed),
+        TEST(an_old_container_with_the_same_name_is_replaced),
         TEST(a_launch_without_an_engine_names_the_socket_at_once),
-        TEST(only_its_own_kind_is_taken),
+        TEST(can_run_accepts_only_valid_docker_tasks),
         TEST(the_same_id_is_not_launched_twice),
-        TEST(a_log_without_an_end_gets_one),
-        TEST(a_log_is_bounded_although_another_container_told_it),
-        TEST(a_log_that_cannot_be_looked_at_stops_no_launch),
+        TEST(a_container_without_a_log_size_limit_is_created_again_with_a_limit),
+        TEST(a_container_created_at_the_same_time_also_gets_the_log_size_limit),
+        TEST(a_launch_continues_if_the_log_settings_cannot_be_inspected),
         TEST(a_signal_is_passed_on),
-        TEST(a_container_out_of_reach_is_stopped_from_inside),
+        TEST(a_container_whose_pid_the_agent_cannot_see_is_signalled_with_exec),
         TEST(orphans_of_this_agent_are_removed_and_no_others),
-        TEST(a_container_that_the_list_does_not_show_is_looked_into),
-        TEST(nothing_is_swept_before_the_recovery),
+        TEST(a_container_that_is_missing_from_the_list_is_inspected),
+        TEST(the_search_for_orphans_does_not_start_before_the_recovery),
         TEST(a_running_container_is_taken_over),
         TEST(a_container_with_the_other_name_prefix_is_taken_over),
-        TEST(a_container_with_neither_name_is_gone),
-        TEST(a_container_of_that_name_of_another_agent_is_not_ours),
-        TEST(recovery_without_an_engine_is_answered_and_made_good_later),
-        TEST(a_stop_lets_the_container_run_and_answers_what_is_owed),
-        TEST(a_stop_during_recovery_answers_it),
-        TEST(a_stop_at_once_after_the_start_is_clean),
+        TEST(a_container_that_is_found_under_neither_name_prefix_is_gone),
+        TEST(recovery_ignores_another_agents_container_with_the_same_name),
+        TEST(recovery_finishes_without_an_engine_and_the_exit_is_reported_later),
+        TEST(a_stop_answers_a_pending_launch_and_destroy_with_ecanceled),
+        TEST(a_stop_answers_a_pending_recovery_with_ecanceled),
+        TEST(a_stop_directly_after_the_start_answers_all_pending_calls),
         TEST(a_bad_docker_config_is_refused_without_showing_it),
-        TEST(an_absent_image_is_pulled_with_what_the_sandbox_brings),
+        TEST(an_absent_image_is_pulled_with_the_credentials_in_the_sandbox),
         TEST(bad_flags_are_refused_by_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,7 +24,7 @@ static void on_record(void *arg, const char *record, size_t len)
     r->count++;
 }
 
-static void records_are_found_whatever_the_pieces(void **state)
+static void records_are_found_in_pieces_of_every_size(void **state)
 {
     (void)state;
     for (size_t piece = 1; piece <= sizeof(stream); piece++) {
@@ -66,14 +66,14 @@ static void a_stream_that_breaks_off_is_not_complete(void **state)
     assert_false(is_complete_after("{\"status\":\"}\"", 13));
 }
 
-static void other_bytes_are_no_records(void **state)
+static void bytes_outside_of_json_records_make_the_stream_incomplete(void **state)
 {
     (void)state;
     assert_false(is_complete_after("<html>", 6));
     assert_false(is_complete_after("{}\0{}", 5));
 }
 
-static void a_record_without_end_is_given_up(void **state)
+static void an_oversized_record_marks_the_stream_as_broken(void **state)
 {
     struct dkr_pull_stream s;
     struct records r = {.count = 0};
@@ -93,10 +93,10 @@ static void a_record_without_end_is_given_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(records_are_found_whatever_the_pieces),
+        cmocka_unit_test(records_are_found_in_pieces_of_every_size),
         cmocka_unit_test(a_stream_that_breaks_off_is_not_complete),
-        cmocka_unit_test(other_bytes_are_no_records),
-        cmocka_unit_test(a_record_without_end_is_given_up),
+        cmocka_unit_test(bytes_outside_of_json_records_make_the_stream_incomplete),
+        cmocka_unit_test(an_oversized_record_marks_the_stream_as_broken),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -48,7 +48,7 @@ static bool is_needed(void *arg, const char *ref)
     return arg != NULL && plug_gc_is_excluded(arg, ref);
 }
 
-static void the_one_that_was_used_longest_ago_goes_first(void **state)
+static void the_least_recently_used_image_is_removed_first(void **state)
 {
     (void)state;
     struct dkr_pulled *first = dkr_pulled_oldest(&list, &stock, is_needed, NULL);
@@ -60,7 +60,7 @@ static void the_one_that_was_used_longest_ago_goes_first(void **state)
     assert_null(dkr_pulled_oldest(&list, &stock, is_needed, NULL));
 }
 
-static void what_is_needed_stays(void **state)
+static void excluded_images_are_not_removed(void **state)
 {
     struct plug_gc_config c;
     struct mu_error err;
@@ -76,7 +76,7 @@ static void what_is_needed_stays(void **state)
     plug_gc_config_release(&c);
 }
 
-static void images_that_others_removed_are_forgotten(void **state)
+static void externally_removed_images_are_dropped_from_the_list(void **state)
 {
     (void)state;
     dkr_pulled_add(&list, "sha256:77", "gone", "gone:1", 0);
@@ -84,7 +84,7 @@ static void images_that_others_removed_are_forgotten(void **state)
     assert_int_equal(list.count, 6);
 }
 
-static void the_list_survives_a_restart(void **state)
+static void the_list_of_pulled_images_is_encoded_and_decoded_unchanged(void **state)
 {
     struct dkr_pulled_list read = {0};
     struct mu_error err;
@@ -101,7 +101,7 @@ static void the_list_survives_a_restart(void **state)
     assert_true(dkr_decode_pulled("{\"im", 4, &read, &err) < 0);
 }
 
-static void the_flag_has_the_form_of_mesos(void **state)
+static void the_image_gc_config_is_parsed_in_the_format_of_mesos(void **state)
 {
     static const struct {
         const char *text;
@@ -136,7 +136,7 @@ static void the_flag_has_the_form_of_mesos(void **state)
     }
 }
 
-static void an_unknown_user_of_images_stops_everything(void **state)
+static void a_listed_container_without_an_image_id_is_an_error(void **state)
 {
     static const char odd[] = "[{\"Id\":\"1\"}]";
     struct dkr_stock s = {0};
@@ -151,12 +151,12 @@ static void an_unknown_user_of_images_stops_everything(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_one_that_was_used_longest_ago_goes_first),
-        TEST(what_is_needed_stays),
-        TEST(images_that_others_removed_are_forgotten),
-        TEST(the_list_survives_a_restart),
-        TEST(the_flag_has_the_form_of_mesos),
-        TEST(an_unknown_user_of_images_stops_everything),
+        TEST(the_least_recently_used_image_is_removed_first),
+        TEST(excluded_images_are_not_removed),
+        TEST(externally_removed_images_are_dropped_from_the_list),
+        TEST(the_list_of_pulled_images_is_encoded_and_decoded_unchanged),
+        TEST(the_image_gc_config_is_parsed_in_the_format_of_mesos),
+        TEST(a_listed_container_without_an_image_id_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

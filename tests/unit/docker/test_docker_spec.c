@@ -80,7 +80,7 @@ add_port(struct docker_task *t, uint16_t outside, uint16_t inside, const char *p
 
 /* ---- tests ---- */
 
-static void the_example_app_of_2014_becomes_this_body(void **state)
+static void the_example_app_of_2014_gives_the_expected_create_request(void **state)
 {
     struct docker_task *t = *state;
     set_text(&t->task->command.value, "while sleep 10; do date -u +%T; done");
@@ -97,7 +97,7 @@ static void the_example_app_of_2014_becomes_this_body(void **state)
            "\"muster.framework_id\":\"f-0000\",\"muster.task_id\":\"ubuntu.1\"}}");
 }
 
-static void a_service_with_everything_becomes_this_body(void **state)
+static void a_task_with_many_settings_gives_the_expected_create_request(void **state)
 {
     struct docker_task *t = *state;
     struct mu_container_info *c = &t->task->container;
@@ -168,7 +168,7 @@ static void commands_follow_the_rules_of_mesos(void **state)
     assert_body(t, "error: a shell command without a value");
 }
 
-static void limits_have_their_least_values(void **state)
+static void tiny_resources_are_raised_to_the_minimum_limits(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_spec_options cfs = docker_options;
@@ -188,7 +188,7 @@ static void limits_have_their_least_values(void **state)
     assert_string_equal(memory, "33554432");
 }
 
-static void a_cpu_quota_gives_way_to_the_users_own_limit(void **state)
+static void the_cpus_parameter_replaces_the_cpu_quota(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_spec_options cfs = docker_options;
@@ -209,7 +209,7 @@ static void resources_that_are_not_given_set_no_limit(void **state)
     assert_member(t, "HostConfig.Memory", "");
 }
 
-static void networks_have_the_engines_names(void **state)
+static void network_modes_are_translated_to_the_engines_names(void **state)
 {
     struct docker_task *t = *state;
     struct mu_container_info *c = &t->task->container;
@@ -290,7 +290,7 @@ static void a_volume_that_leaves_the_sandbox_is_refused(void **state)
                 "error: volume '/data': host path 'a/../../../etc' leaves the sandbox");
 }
 
-static void colons_in_paths_do_no_harm(void **state)
+static void paths_with_colons_become_mounts_instead_of_binds(void **state)
 {
     struct docker_task *t = *state;
     t->spec.sandbox = "/sandboxes/one:two";
@@ -313,7 +313,7 @@ static void an_old_engine_gets_the_sandbox_as_a_bind(void **state)
     assert_string_equal(binds, "[\"/sandboxes/one:/mnt/mesos/sandbox:rw\"]");
 }
 
-static void the_sandbox_variable_is_the_containers_view(void **state)
+static void mesos_sandbox_is_the_path_inside_the_container(void **state)
 {
     struct docker_task *t = *state;
     mu_pairs_add(&t->env, "MESOS_SANDBOX", "/sandboxes/one");
@@ -337,7 +337,7 @@ static void a_container_needs_an_image(void **state)
     assert_body(t, "error: a docker container without an image");
 }
 
-static void a_terminal_is_noticed(void **state)
+static void the_tty_parameter_sets_has_tty(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_spec spec;
@@ -348,7 +348,7 @@ static void a_terminal_is_noticed(void **state)
     dkr_spec_release(&spec);
 }
 
-static void an_update_holds_the_limits_alone(void **state)
+static void an_update_request_contains_only_the_limits(void **state)
 {
     struct docker_task *t = *state;
     struct dkr_fields fields = {0};
@@ -362,7 +362,7 @@ static void an_update_holds_the_limits_alone(void **state)
 }
 
 /* The task asks for 0.3 cpus and 200 MiB. */
-static void a_tasks_own_limits_are_the_hard_ones(void **state)
+static void the_limits_of_a_task_become_the_hard_limits_of_the_container(void **state)
 {
     struct docker_task *t = *state;
     static const struct {
@@ -395,27 +395,27 @@ static void a_tasks_own_limits_are_the_hard_ones(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(the_example_app_of_2014_becomes_this_body),
-        TEST(a_service_with_everything_becomes_this_body),
+        TEST(the_example_app_of_2014_gives_the_expected_create_request),
+        TEST(a_task_with_many_settings_gives_the_expected_create_request),
         TEST(an_image_without_tag_or_digest_is_the_latest),
         TEST(commands_follow_the_rules_of_mesos),
-        TEST(limits_have_their_least_values),
-        TEST(a_cpu_quota_gives_way_to_the_users_own_limit),
+        TEST(tiny_resources_are_raised_to_the_minimum_limits),
+        TEST(the_cpus_parameter_replaces_the_cpu_quota),
         TEST(resources_that_are_not_given_set_no_limit),
-        TEST(networks_have_the_engines_names),
+        TEST(network_modes_are_translated_to_the_engines_names),
         TEST(port_mappings_need_a_network_and_a_port_of_the_task),
         TEST(a_hostname_is_refused_with_the_hosts_network),
         TEST(volumes_join_host_and_container_paths),
         TEST(a_volume_with_two_relative_paths_is_refused),
         TEST(a_volume_that_leaves_the_sandbox_is_refused),
-        TEST(colons_in_paths_do_no_harm),
+        TEST(paths_with_colons_become_mounts_instead_of_binds),
         TEST(an_old_engine_gets_the_sandbox_as_a_bind),
-        TEST(the_sandbox_variable_is_the_containers_view),
+        TEST(mesos_sandbox_is_the_path_inside_the_container),
         TEST(texts_that_are_not_utf8_are_refused),
         TEST(a_container_needs_an_image),
-        TEST(a_terminal_is_noticed),
-        TEST(an_update_holds_the_limits_alone),
-        TEST(a_tasks_own_limits_are_the_hard_ones),
+        TEST(the_tty_parameter_sets_has_tty),
+        TEST(an_update_request_contains_only_the_limits),
+        TEST(the_limits_of_a_task_become_the_hard_limits_of_the_container),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,7 @@ static size_t fill(const struct scene *s, struct dkr_stop_process *v)
     return count;
 }
 
-static void the_signal_goes_to_those_who_can_use_it(void **state)
+static void the_stop_signal_skips_shells_and_goes_to_the_programs_below_them(void **state)
 {
     static const struct scene scenes[] = {
         {"a program alone", "h", "x", {1}, false},
@@ -45,11 +45,19 @@ static void the_signal_goes_to_those_who_can_use_it(void **state)
          ".xx",
          {1, 100, 100},
          false},
-        {"a program that dies with its workers", "ddd", "..x", {1, 100, 101}, false},
+        {"a chain of three processes without handlers",
+         "ddd",
+         "..x",
+         {1, 100, 101},
+         false},
         {"a shell alone", "d", ".", {1}, false},
-        {"a shell alone on the host's pids", "d", "x", {1}, true},
-        {"a shell and a program on the host's pids", "dh", ".x", {1, 100}, true},
-        {"processes of others", "dhhd", ".x..", {1, 100, 1, 102}, false},
+        {"a shell alone in the host's PID namespace", "d", "x", {1}, true},
+        {"a shell and a program in the host's PID namespace", "dh", ".x", {1, 100}, true},
+        {"processes that do not descend from the container's first process",
+         "dhhd",
+         ".x..",
+         {1, 100, 1, 102},
+         false},
         {"a child with a smaller pid than its parent",
          "dhd",
          ".x.",
@@ -73,7 +81,7 @@ static void the_signal_goes_to_those_who_can_use_it(void **state)
     }
 }
 
-static void nobody_is_signalled_twice(void **state)
+static void no_process_is_signalled_twice(void **state)
 {
     (void)state;
     struct dkr_stop_process v[] = {
@@ -99,8 +107,9 @@ static void a_container_that_is_gone_needs_no_signal(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_signal_goes_to_those_who_can_use_it),
-        cmocka_unit_test(nobody_is_signalled_twice),
+        cmocka_unit_test(
+            the_stop_signal_skips_shells_and_goes_to_the_programs_below_them),
+        cmocka_unit_test(no_process_is_signalled_twice),
         cmocka_unit_test(a_container_that_is_gone_needs_no_signal),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

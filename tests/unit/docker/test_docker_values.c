@@ -84,7 +84,7 @@ static void durations_add_up_their_parts(void **state)
     }
 }
 
-static void booleans_have_dockers_words(void **state)
+static void booleans_are_parsed_as_docker_parses_them(void **state)
 {
     bool value = false;
     (void)state;
@@ -154,7 +154,7 @@ int main(void)
         cmocka_unit_test(integers_are_read_whole_or_refused),
         cmocka_unit_test(sizes_have_units_of_1024),
         cmocka_unit_test(durations_add_up_their_parts),
-        cmocka_unit_test(booleans_have_dockers_words),
+        cmocka_unit_test(booleans_are_parsed_as_docker_parses_them),
         cmocka_unit_test(signals_have_names_and_numbers),
         cmocka_unit_test(ports_are_single_or_a_range_with_a_protocol),
     };

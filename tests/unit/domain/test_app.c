@@ -7,7 +7,7 @@
 
 #include "domain/app/app.h"
 
-static void defaults_are_marathons(void **state)
+static void a_new_app_has_the_same_defaults_as_in_marathon(void **state)
 {
     (void)state;
     struct mu_app *a = mu_app_create();
@@ -280,7 +280,7 @@ static bool change(struct mu_app *a, int n)
     return change_part(a, n - at);
 }
 
-static void every_member_counts_and_clones_share_nothing(void **state)
+static void every_member_is_compared_and_clones_share_nothing(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -295,7 +295,7 @@ static void every_member_counts_and_clones_share_nothing(void **state)
             break;
         }
         if (mu_app_same_config(a, b) || mu_app_same_config(b, a)) {
-            fail_msg("change %d went unseen", n);
+            fail_msg("mu_app_same_config() did not detect change %d", n);
         }
         /* The changed member survives a second clone. */
         struct mu_app *c = mu_app_clone(b);
@@ -332,7 +332,7 @@ static void every_change_affects_tasks_except_scheduler_settings(void **state)
     mu_app_unref(a);
 }
 
-static void instances_and_times_are_no_config_but_are_cloned(void **state)
+static void instance_count_and_timestamps_are_cloned_but_not_compared(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -352,7 +352,7 @@ static void instances_and_times_are_no_config_but_are_cloned(void **state)
     mu_app_unref(c);
 }
 
-static void env_order_is_no_difference(void **state)
+static void comparing_apps_ignores_the_order_of_environment_variables(void **state)
 {
     (void)state;
     struct mu_app *a = full_app();
@@ -384,11 +384,11 @@ static void app_lives_until_the_last_unref(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(defaults_are_marathons),
-        cmocka_unit_test(every_member_counts_and_clones_share_nothing),
+        cmocka_unit_test(a_new_app_has_the_same_defaults_as_in_marathon),
+        cmocka_unit_test(every_member_is_compared_and_clones_share_nothing),
         cmocka_unit_test(every_change_affects_tasks_except_scheduler_settings),
-        cmocka_unit_test(instances_and_times_are_no_config_but_are_cloned),
-        cmocka_unit_test(env_order_is_no_difference),
+        cmocka_unit_test(instance_count_and_timestamps_are_cloned_but_not_compared),
+        cmocka_unit_test(comparing_apps_ignores_the_order_of_environment_variables),
         cmocka_unit_test(app_lives_until_the_last_unref),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

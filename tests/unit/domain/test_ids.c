@@ -21,7 +21,7 @@ static void good_ids_are_copied(void **state)
     }
 }
 
-static void bad_ids_are_named_and_not_copied(void **state)
+static void bad_ids_are_not_copied_and_the_error_names_the_kind_of_id(void **state)
 {
     (void)state;
     const char *bad[] = {"", ".", "..", "a/b", "a\\b", "a\nb", "\x7f", NULL};
@@ -34,7 +34,7 @@ static void bad_ids_are_named_and_not_copied(void **state)
     }
 }
 
-static void length_is_bound_by_the_struct(void **state)
+static void a_task_id_has_at_most_255_bytes(void **state)
 {
     (void)state;
     char text[257];
@@ -85,7 +85,7 @@ static void time_uuids_of_one_moment_differ_by_seq(void **state)
     assert_int_equal(a.s[14], '1');
 }
 
-static void role_names(void **state)
+static void only_valid_role_names_are_accepted(void **state)
 {
     (void)state;
     const char *good[] = {"*", "web", "a/b/c", "a-b", "a.b", "...", "**", "a*"};
@@ -113,7 +113,7 @@ static void add_weight(void *arg, const char *role, uint64_t weight_milli)
     mu_buf_printf(arg, "%s:%llu ", role, (unsigned long long)weight_milli);
 }
 
-static void role_weights(void **state)
+static void role_weights_are_parsed_or_refused_with_a_reason(void **state)
 {
     (void)state;
     static const struct {
@@ -146,13 +146,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(good_ids_are_copied),
-        cmocka_unit_test(bad_ids_are_named_and_not_copied),
-        cmocka_unit_test(length_is_bound_by_the_struct),
+        cmocka_unit_test(bad_ids_are_not_copied_and_the_error_names_the_kind_of_id),
+        cmocka_unit_test(a_task_id_has_at_most_255_bytes),
         cmocka_unit_test(uuid_has_version_and_variant),
         cmocka_unit_test(time_uuid_holds_the_time),
         cmocka_unit_test(time_uuids_of_one_moment_differ_by_seq),
-        cmocka_unit_test(role_names),
-        cmocka_unit_test(role_weights),
+        cmocka_unit_test(only_valid_role_names_are_accepted),
+        cmocka_unit_test(role_weights_are_parsed_or_refused_with_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static void assert_amount(const struct mu_resources *r, const char *role, int64_
     assert_int_equal(e != NULL ? e->scalar_milli : 0, milli);
 }
 
-static void details_survive_their_text(void **state)
+static void reservation_details_are_the_same_after_format_and_parse(void **state)
 {
     (void)state;
     struct resource_details d = {.source = DISK_MOUNT,
@@ -114,7 +114,7 @@ static void a_long_text_is_refused(void **state)
     assert_int_equal(reservation_check(text, NULL), 0);
 }
 
-static void a_volume_is_taken_whole(void **state)
+static void a_volume_cannot_be_split_or_added_twice(void **state)
 {
     (void)state;
     struct mu_resources all = {0}, part = {0}, whole = {0};
@@ -166,7 +166,7 @@ static int apply(struct mu_resources *r,
     return status;
 }
 
-static void operations_change_resources_and_back(void **state)
+static void destroy_and_unreserve_undo_create_and_reserve(void **state)
 {
     (void)state;
     static const char reserved[] = "web dynamic=web,ops";
@@ -213,12 +213,12 @@ static void unreserving_a_refinement_restores_the_static_reservation(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(details_survive_their_text),
+        cmocka_unit_test(reservation_details_are_the_same_after_format_and_parse),
         cmocka_unit_test(only_the_canonical_text_is_accepted),
         cmocka_unit_test(a_long_text_is_refused),
-        cmocka_unit_test(a_volume_is_taken_whole),
+        cmocka_unit_test(a_volume_cannot_be_split_or_added_twice),
         cmocka_unit_test(reservations_of_one_principal_are_added_up),
-        cmocka_unit_test(operations_change_resources_and_back),
+        cmocka_unit_test(destroy_and_unreserve_undo_create_and_reserve),
         cmocka_unit_test(unreserving_a_refinement_restores_the_static_reservation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

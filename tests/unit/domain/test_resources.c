@@ -110,7 +110,7 @@ static void parse_errors_name_the_entry_and_do_not_change_the_output(void **stat
     }
 }
 
-static void default_role_is_for_entries_without_one(void **state)
+static void entries_without_a_role_get_the_default_role(void **state)
 {
     (void)state;
     struct mu_resources r;
@@ -140,7 +140,7 @@ static void refused_add_changes_nothing(void **state)
     mu_resources_release(&other_type);
 }
 
-static void refused_subtract_changes_nothing_and_names_what_lacks(void **state)
+static void refused_subtract_changes_nothing_and_names_the_missing_resource(void **state)
 {
     (void)state;
     struct mu_resources a = parsed("cpus:1;ports:[1-10];zone:{a,c}");
@@ -193,7 +193,7 @@ static void range_subtraction_splits_and_trims(void **state)
     }
 }
 
-static void adding_and_subtracting_itself(void **state)
+static void a_resource_list_can_be_added_to_and_subtracted_from_itself(void **state)
 {
     (void)state;
     struct mu_resources r = parsed("cpus:1.5;ports:[1-2];zone:{a}");
@@ -207,7 +207,7 @@ static void adding_and_subtracting_itself(void **state)
     mu_resources_release(&r);
 }
 
-static void empty_is_contained_everywhere(void **state)
+static void every_resource_list_contains_the_empty_list(void **state)
 {
     (void)state;
     struct mu_resources none = {0};
@@ -218,7 +218,7 @@ static void empty_is_contained_everywhere(void **state)
     mu_resources_release(&r);
 }
 
-static void single_adds_check_their_input(void **state)
+static void adding_a_scalar_range_or_item_refuses_invalid_input(void **state)
 {
     (void)state;
     struct mu_resources r = {0};
@@ -243,7 +243,7 @@ static void single_adds_check_their_input(void **state)
     mu_resources_release(&r);
 }
 
-static void look_ups(void **state)
+static void resources_are_found_by_name_role_and_port(void **state)
 {
     (void)state;
     struct mu_resources r =
@@ -297,7 +297,7 @@ static void equality_sees_every_difference(void **state)
     }
 }
 
-static void names_in_a_text_count_even_when_zero(void **state)
+static void a_resource_name_is_found_in_a_text_even_if_its_amount_is_zero(void **state)
 {
     (void)state;
     const char *text = "cpus:0; mem(web) : 5;portsx:[1-2]";
@@ -416,17 +416,17 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(parse_brings_text_to_normal_form),
         cmocka_unit_test(parse_errors_name_the_entry_and_do_not_change_the_output),
-        cmocka_unit_test(default_role_is_for_entries_without_one),
+        cmocka_unit_test(entries_without_a_role_get_the_default_role),
         cmocka_unit_test(refused_add_changes_nothing),
-        cmocka_unit_test(refused_subtract_changes_nothing_and_names_what_lacks),
+        cmocka_unit_test(refused_subtract_changes_nothing_and_names_the_missing_resource),
         cmocka_unit_test(range_subtraction_splits_and_trims),
-        cmocka_unit_test(adding_and_subtracting_itself),
-        cmocka_unit_test(empty_is_contained_everywhere),
-        cmocka_unit_test(single_adds_check_their_input),
-        cmocka_unit_test(look_ups),
+        cmocka_unit_test(a_resource_list_can_be_added_to_and_subtracted_from_itself),
+        cmocka_unit_test(every_resource_list_contains_the_empty_list),
+        cmocka_unit_test(adding_a_scalar_range_or_item_refuses_invalid_input),
+        cmocka_unit_test(resources_are_found_by_name_role_and_port),
         cmocka_unit_test(scalar_sum_over_roles_is_capped),
         cmocka_unit_test(equality_sees_every_difference),
-        cmocka_unit_test(names_in_a_text_count_even_when_zero),
+        cmocka_unit_test(a_resource_name_is_found_in_a_text_even_if_its_amount_is_zero),
         cmocka_unit_test(milli_is_rounded_half_to_even_at_the_third_decimal),
         cmocka_unit_test(milli_from_double_agrees_with_the_text),
     };

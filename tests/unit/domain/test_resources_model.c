@@ -194,7 +194,7 @@ static void sums_differences_and_containment_match_the_model(void **state)
 
 /* After many small bookings and releases in any order, the resources are exactly as
  * before. */
-static void bookings_given_back_in_any_order_restore_the_whole(void **state)
+static void adding_back_subtracted_resources_in_any_order_restores_the_total(void **state)
 {
     (void)state;
     struct mu_prng rng;
@@ -259,7 +259,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sums_differences_and_containment_match_the_model),
-        cmocka_unit_test(bookings_given_back_in_any_order_restore_the_whole),
+        cmocka_unit_test(
+            adding_back_subtracted_resources_in_any_order_restores_the_total),
         cmocka_unit_test(format_and_parse_are_inverse),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

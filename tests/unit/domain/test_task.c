@@ -40,7 +40,8 @@ static bool can(enum mu_task_state from, enum mu_task_state to)
     return mu_task_state_can_move(from, to);
 }
 
-static void living_tasks_may_end_or_vanish_and_dead_ones_stay(void **state)
+static void
+active_tasks_may_end_or_become_unreachable_and_terminal_states_are_final(void **state)
 {
     (void)state;
     for (int from = 0; from < MU_TASK_STATE_COUNT; from++) {
@@ -63,7 +64,7 @@ static void living_tasks_may_end_or_vanish_and_dead_ones_stay(void **state)
     assert_false(can(MU_TASK_RUNNING, MU_TASK_UNKNOWN));
 }
 
-static void pairs_keep_order_and_last_wins(void **state)
+static void pairs_keep_their_order_and_get_returns_the_last_value_of_a_key(void **state)
 {
     (void)state;
     struct mu_pairs p = {0};
@@ -122,7 +123,7 @@ static void equality_of_pairs_ignores_order_but_counts_duplicates(void **state)
     mu_pairs_release(&b);
 }
 
-static void strings_are_equal_in_order_only(void **state)
+static void string_lists_are_equal_only_in_the_same_order(void **state)
 {
     (void)state;
     struct mu_strings a = {0};
@@ -175,7 +176,7 @@ static void uris_compare_all_members(void **state)
     mu_uris_release(&a);
 }
 
-static void volumes_and_port_mappings(void **state)
+static void volumes_are_copied_and_compared_and_port_mappings_are_copied(void **state)
 {
     (void)state;
     struct mu_volumes v = {0};
@@ -254,7 +255,7 @@ static void attributes_are_pairs_in_order(void **state)
     assert_int_equal(p.count, 0);
 }
 
-static void bad_attributes_are_named(void **state)
+static void bad_attributes_are_refused_and_leave_the_output_unchanged(void **state)
 {
     (void)state;
     const char *bad[] = {"a:1;rack", "a:1;:x",
@@ -382,15 +383,16 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(state_table_is_sound),
         cmocka_unit_test(names_and_terminal_flags_match_the_header),
-        cmocka_unit_test(living_tasks_may_end_or_vanish_and_dead_ones_stay),
-        cmocka_unit_test(pairs_keep_order_and_last_wins),
+        cmocka_unit_test(
+            active_tasks_may_end_or_become_unreachable_and_terminal_states_are_final),
+        cmocka_unit_test(pairs_keep_their_order_and_get_returns_the_last_value_of_a_key),
         cmocka_unit_test(equality_of_pairs_ignores_order_but_counts_duplicates),
-        cmocka_unit_test(strings_are_equal_in_order_only),
+        cmocka_unit_test(string_lists_are_equal_only_in_the_same_order),
         cmocka_unit_test(uris_compare_all_members),
-        cmocka_unit_test(volumes_and_port_mappings),
+        cmocka_unit_test(volumes_are_copied_and_compared_and_port_mappings_are_copied),
         cmocka_unit_test(task_info_lives_until_the_last_unref),
         cmocka_unit_test(attributes_are_pairs_in_order),
-        cmocka_unit_test(bad_attributes_are_named),
+        cmocka_unit_test(bad_attributes_are_refused_and_leave_the_output_unchanged),
         cmocka_unit_test(a_long_message_is_cut_after_a_whole_character),
         cmocka_unit_test(a_container_in_the_host_network_has_the_host_address),
         cmocka_unit_test(an_executor_stays_the_same_when_its_agent_adds_the_user),

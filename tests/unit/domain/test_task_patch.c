@@ -46,7 +46,7 @@ static const struct mu_task_info *through_patch(struct mu_task_info *base,
     return out;
 }
 
-static void all_that_differs_between_instances_comes_back(void **state)
+static void a_patch_restores_the_members_that_differ_between_instances(void **state)
 {
     (void)state;
     struct mu_task_info *t = make_base();
@@ -120,7 +120,7 @@ static void swap_labels(struct mu_task_info *t)
     t->labels.v[1] = first;
 }
 
-static void any_other_difference_has_no_patch(void **state)
+static void no_patch_is_made_for_an_unsupported_or_too_large_difference(void **state)
 {
     (void)state;
     NO_PATCH(t->framework_id.s[0] = 'g');
@@ -166,9 +166,9 @@ static void any_other_difference_has_no_patch(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_that_differs_between_instances_comes_back),
+        cmocka_unit_test(a_patch_restores_the_members_that_differ_between_instances),
         cmocka_unit_test(text_is_restored_for_any_overlap_with_the_base_text),
-        cmocka_unit_test(any_other_difference_has_no_patch),
+        cmocka_unit_test(no_patch_is_made_for_an_unsupported_or_too_large_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,7 +29,7 @@ static struct permits *leading(void)
     return p;
 }
 
-static void a_leader_without_permits_has_no_limit(void **state)
+static void a_leader_that_gave_no_permits_has_an_unlimited_lease(void **state)
 {
     (void)state;
     struct permits *p = leading();
@@ -97,7 +97,7 @@ static void a_standby_that_gets_no_answer_in_time_loses_its_permit(void **state)
 
 /* An old request arrives after a newer one. The leader's last answer is thus for the old
  * request, and the standby ignores that answer. */
-static void a_late_question_makes_no_lease_longer(void **state)
+static void a_request_that_arrives_late_does_not_extend_the_lease(void **state)
 {
     (void)state;
     struct permits *p = leading();
@@ -151,7 +151,8 @@ static void more_standbys_than_expected_get_no_permit(void **state)
     permits_destroy(p);
 }
 
-static void a_standby_waits_until_the_silence_is_over(void **state)
+static void
+a_standby_waits_for_a_silent_leader_as_long_as_its_permit_requires(void **state)
 {
     (void)state;
     struct silence s = {0};
@@ -179,14 +180,15 @@ static void a_standby_that_was_frozen_checks_the_silence_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_leader_without_permits_has_no_limit),
+        cmocka_unit_test(a_leader_that_gave_no_permits_has_an_unlimited_lease),
         cmocka_unit_test(only_a_confirmed_answer_makes_the_lease_longer),
         cmocka_unit_test(a_silent_standby_loses_its_permit),
         cmocka_unit_test(a_standby_that_gets_no_answer_in_time_loses_its_permit),
-        cmocka_unit_test(a_late_question_makes_no_lease_longer),
+        cmocka_unit_test(a_request_that_arrives_late_does_not_extend_the_lease),
         cmocka_unit_test(standbys_wait_longer_for_a_leader_that_runs_late),
         cmocka_unit_test(more_standbys_than_expected_get_no_permit),
-        cmocka_unit_test(a_standby_waits_until_the_silence_is_over),
+        cmocka_unit_test(
+            a_standby_waits_for_a_silent_leader_as_long_as_its_permit_requires),
         cmocka_unit_test(a_standby_that_was_frozen_checks_the_silence_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

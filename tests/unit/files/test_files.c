@@ -140,7 +140,7 @@ static int ask(struct fixture *f, uint32_t verb, const char *principal, const ch
     return f->status;
 }
 
-static void a_sandbox_has_three_names(void **state)
+static void a_sandbox_can_be_read_under_three_paths(void **state)
 {
     struct fixture *f = *state;
     mu_auto_free char *latest = mu_xasprintf("%s/runs/latest", f->th->work_dir);
@@ -180,7 +180,7 @@ static void no_link_leads_out_of_a_sandbox(void **state)
     }
 }
 
-static void each_place_needs_its_permission(void **state)
+static void sandboxes_and_the_log_each_need_their_own_permission(void **state)
 {
     struct fixture *f = *state;
     /* Ann owns the task, Ben may only see it, and neither may read the log. */
@@ -197,7 +197,7 @@ static void each_place_needs_its_permission(void **state)
     }
 }
 
-static void without_a_log_file_there_is_no_log(void **state)
+static void a_wrong_log_path_or_a_missing_log_file_gives_404(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(ask(f, MU_FILE_READ, NULL, "/slave/log/more"), 404);
@@ -206,7 +206,7 @@ static void without_a_log_file_there_is_no_log(void **state)
     assert_int_equal(ask(f, MU_FILE_READ, NULL, "/slave/log"), 404);
 }
 
-static void a_client_may_go_while_a_worker_reads(void **state)
+static void a_request_can_be_closed_while_a_worker_thread_reads(void **state)
 {
     struct fixture *f = *state;
     const struct mu_file_ask a = {.struct_size = sizeof(a),
@@ -223,14 +223,16 @@ static void a_client_may_go_while_a_worker_reads(void **state)
 int main(void)
 {
     const struct CMUnitTest tests_[] = {
-        cmocka_unit_test_setup_teardown(a_sandbox_has_three_names, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_sandbox_can_be_read_under_three_paths, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_copy_comes_in_parts, setup, teardown),
         cmocka_unit_test_setup_teardown(no_link_leads_out_of_a_sandbox, setup, teardown),
-        cmocka_unit_test_setup_teardown(each_place_needs_its_permission, setup, teardown),
-        cmocka_unit_test_setup_teardown(without_a_log_file_there_is_no_log, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(a_client_may_go_while_a_worker_reads, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            sandboxes_and_the_log_each_need_their_own_permission, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_wrong_log_path_or_a_missing_log_file_gives_404,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_request_can_be_closed_while_a_worker_thread_reads, setup, teardown),
     };
     return cmocka_run_group_tests(tests_, NULL, NULL);
 }

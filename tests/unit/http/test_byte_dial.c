@@ -81,7 +81,7 @@ static void check_echo(struct dialer *d, const char *address)
     assert_string_equal(got + d->user.got.len - 2, "hi");
 }
 
-static void a_request_and_its_answer_pass(void **state)
+static void an_outgoing_stream_sends_a_request_and_receives_the_answer(void **state)
 {
     (void)state;
     static const char *const hosts[] = {"127.0.0.1", "localhost"};
@@ -109,7 +109,7 @@ static int bind_socket(char out[16])
     return fd;
 }
 
-static void a_refused_connection_says_why(void **state)
+static void a_refused_connection_reports_the_error_and_the_address(void **state)
 {
     (void)state;
     struct dialer d;
@@ -172,7 +172,7 @@ static int listen_full(char out_port[16], int *out_client)
     return fd;
 }
 
-static void a_silent_address_does_not_hide_the_next(void **state)
+static void the_next_address_is_tried_if_the_first_does_not_answer(void **state)
 {
     (void)state;
     struct dialer d;
@@ -337,9 +337,9 @@ static void two_plugins_talk_over_an_upgraded_connection(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_request_and_its_answer_pass),
-        cmocka_unit_test(a_refused_connection_says_why),
-        cmocka_unit_test(a_silent_address_does_not_hide_the_next),
+        cmocka_unit_test(an_outgoing_stream_sends_a_request_and_receives_the_answer),
+        cmocka_unit_test(a_refused_connection_reports_the_error_and_the_address),
+        cmocka_unit_test(the_next_address_is_tried_if_the_first_does_not_answer),
         cmocka_unit_test(a_slow_address_is_tried_again),
         cmocka_unit_test(malformed_addresses_are_refused),
         cmocka_unit_test(an_early_close_leaves_nothing_behind),

@@ -61,7 +61,7 @@ static void a_large_body_beyond_the_budget_is_503_until_there_is_room(void **sta
     fx_close(f);
 }
 
-static void a_client_that_leaves_gives_its_share_back(void **state)
+static void a_disconnect_during_an_upload_frees_the_body_budget(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&budget);
@@ -93,7 +93,7 @@ static void a_body_of_unknown_length_is_refused_when_it_grows(void **state)
     fx_close(f);
 }
 
-static void what_a_small_body_unpacks_to_counts(void **state)
+static void the_unpacked_size_of_a_gzip_body_counts_against_the_budget(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&budget);
@@ -118,7 +118,7 @@ static void what_a_small_body_unpacks_to_counts(void **state)
 }
 
 /* Clients ask for large answers and read them slowly. */
-static void large_answers_are_503_while_others_are_unread(void **state)
+static void a_large_answer_is_503_while_too_many_bytes_are_unread(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.max_unsent = 100000});
@@ -143,10 +143,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_large_body_beyond_the_budget_is_503_until_there_is_room),
-        cmocka_unit_test(a_client_that_leaves_gives_its_share_back),
+        cmocka_unit_test(a_disconnect_during_an_upload_frees_the_body_budget),
         cmocka_unit_test(a_body_of_unknown_length_is_refused_when_it_grows),
-        cmocka_unit_test(what_a_small_body_unpacks_to_counts),
-        cmocka_unit_test(large_answers_are_503_while_others_are_unread),
+        cmocka_unit_test(the_unpacked_size_of_a_gzip_body_counts_against_the_budget),
+        cmocka_unit_test(a_large_answer_is_503_while_too_many_bytes_are_unread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

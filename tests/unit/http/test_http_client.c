@@ -200,7 +200,7 @@ on_inspect(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
     http_exchange_reply(x, 200, NULL, 0, NULL, 0);
 }
 
-static void what_is_asked_arrives_and_nothing_else(void **state)
+static void the_server_receives_exactly_the_expected_path_and_headers(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -230,7 +230,7 @@ static void what_is_asked_arrives_and_nothing_else(void **state)
     cx_close(cx);
 }
 
-static void a_large_body_goes_up_without_waiting_for_continue(void **state)
+static void a_large_request_body_is_copied_and_arrives_unchanged(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -288,7 +288,7 @@ static void a_connection_is_used_again(void **state)
 
 /* A connection that was kept open may be dead. Then libcurl sends the request a second
  * time on another connection. */
-static void what_must_not_arrive_twice_has_its_own_connection(void **state)
+static void an_at_most_once_request_has_its_own_connection(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -427,7 +427,7 @@ static void a_silent_server_times_out(void **state)
     got_close(&g);
 }
 
-static void a_refused_connection_says_so(void **state)
+static void a_refused_connection_or_missing_socket_reports_its_errno(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -444,7 +444,7 @@ static void a_refused_connection_says_so(void **state)
     got_close(&g);
 }
 
-static void a_connection_that_never_comes_about_has_sent_nothing(void **state)
+static void a_connect_timeout_is_reported_as_ehostunreach(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -495,7 +495,7 @@ static void a_body_over_the_limit_is_refused(void **state)
     got_close(&g);
 }
 
-static void bad_asks_are_refused_at_once(void **state)
+static void invalid_urls_methods_and_headers_are_refused(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -589,7 +589,7 @@ static void ask_raw(const char *answer, const char *later, struct got *g, bool s
     cx_close(cx);
 }
 
-static void interim_answers_are_passed_over(void **state)
+static void interim_1xx_answers_are_skipped(void **state)
 {
     (void)state;
     struct got g;
@@ -627,7 +627,7 @@ static void broken_answers_are_errors(void **state)
     }
 }
 
-static void a_raw_stream_behind_200_arrives(void **state)
+static void a_raw_stream_after_status_200_arrives(void **state)
 {
     (void)state;
     struct got g;
@@ -639,7 +639,7 @@ static void a_raw_stream_behind_200_arrives(void **state)
     mu_buf_release(&g.body);
 }
 
-static void a_raw_stream_behind_101_arrives(void **state)
+static void a_raw_stream_after_status_101_arrives(void **state)
 {
     (void)state;
     struct got g;
@@ -699,7 +699,7 @@ static void on_done_asks_again(void *arg, const struct mu_http_answer *a)
     }
 }
 
-static void asking_inside_of_on_done_works(void **state)
+static void on_done_can_start_a_new_request(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -712,7 +712,7 @@ static void asking_inside_of_on_done_works(void **state)
     cx_close(cx);
 }
 
-static void close_cancels_what_runs(void **state)
+static void closing_the_client_cancels_running_requests(void **state)
 {
     (void)state;
     struct cx *cx = cx_open();
@@ -767,29 +767,29 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answer_is_collected),
         cmocka_unit_test(an_error_status_is_an_answer_too),
-        cmocka_unit_test(what_is_asked_arrives_and_nothing_else),
-        cmocka_unit_test(a_large_body_goes_up_without_waiting_for_continue),
+        cmocka_unit_test(the_server_receives_exactly_the_expected_path_and_headers),
+        cmocka_unit_test(a_large_request_body_is_copied_and_arrives_unchanged),
         cmocka_unit_test(head_has_headers_and_no_body),
         cmocka_unit_test(a_connection_is_used_again),
-        cmocka_unit_test(what_must_not_arrive_twice_has_its_own_connection),
+        cmocka_unit_test(an_at_most_once_request_has_its_own_connection),
         cmocka_unit_test(many_calls_run_side_by_side),
         cmocka_unit_test(a_stream_arrives_in_pieces),
         cmocka_unit_test(a_cut_stream_is_an_error),
         cmocka_unit_test(cancelling_inside_of_on_data_ends_the_call),
         cmocka_unit_test(cancelling_at_any_time_reports_once),
         cmocka_unit_test(a_silent_server_times_out),
-        cmocka_unit_test(a_refused_connection_says_so),
-        cmocka_unit_test(a_connection_that_never_comes_about_has_sent_nothing),
+        cmocka_unit_test(a_refused_connection_or_missing_socket_reports_its_errno),
+        cmocka_unit_test(a_connect_timeout_is_reported_as_ehostunreach),
         cmocka_unit_test(a_body_over_the_limit_is_refused),
-        cmocka_unit_test(bad_asks_are_refused_at_once),
+        cmocka_unit_test(invalid_urls_methods_and_headers_are_refused),
         cmocka_unit_test(proxies_in_the_environment_are_ignored),
-        cmocka_unit_test(interim_answers_are_passed_over),
+        cmocka_unit_test(interim_1xx_answers_are_skipped),
         cmocka_unit_test(broken_answers_are_errors),
-        cmocka_unit_test(a_raw_stream_behind_200_arrives),
-        cmocka_unit_test(a_raw_stream_behind_101_arrives),
+        cmocka_unit_test(a_raw_stream_after_status_200_arrives),
+        cmocka_unit_test(a_raw_stream_after_status_101_arrives),
         cmocka_unit_test(unix_sockets_work_like_tcp),
-        cmocka_unit_test(asking_inside_of_on_done_works),
-        cmocka_unit_test(close_cancels_what_runs),
+        cmocka_unit_test(on_done_can_start_a_new_request),
+        cmocka_unit_test(closing_the_client_cancels_running_requests),
         cmocka_unit_test(closing_inside_of_on_data_works),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -55,7 +55,7 @@ static void health_is_answered_when_clients_hold_all_connections(void **state)
     fx_close(f);
 }
 
-static void idle_connections_make_room_the_oldest_first(void **state)
+static void a_full_server_closes_the_oldest_idle_connection(void **state)
 {
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_connections = ALL});
@@ -80,7 +80,7 @@ static void idle_connections_make_room_the_oldest_first(void **state)
     fx_close(f);
 }
 
-static void slow_clients_make_room_too(void **state)
+static void clients_with_unfinished_requests_do_not_block_new_clients(void **state)
 {
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_connections = ALL});
@@ -93,7 +93,7 @@ static void slow_clients_make_room_too(void **state)
     fx_close(f);
 }
 
-static void open_files_run_short_before_connections_do(void **state)
+static void only_health_is_answered_at_the_limit_of_open_files(void **state)
 {
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_files = 3});
@@ -103,7 +103,7 @@ static void open_files_run_short_before_connections_do(void **state)
     fx_close(f);
 }
 
-static void event_streams_do_not_crowd_out_others(void **state)
+static void event_streams_over_the_limit_get_503_but_other_requests_work(void **state)
 {
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_event_streams = 2});
@@ -137,7 +137,7 @@ static void event_streams_do_not_crowd_out_others(void **state)
 
 /* max_event_streams applies to endless answers of any content type. For example, the
  * stream with a task's output is plain text, and can also stay open for days. */
-static void endless_answers_of_any_type_count_but_those_of_the_cluster(void **state)
+static void the_stream_limit_covers_any_content_type_but_not_leader_watch(void **state)
 {
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_event_streams = 1});
@@ -158,11 +158,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(health_is_answered_when_clients_hold_all_connections),
-        cmocka_unit_test(idle_connections_make_room_the_oldest_first),
-        cmocka_unit_test(slow_clients_make_room_too),
-        cmocka_unit_test(open_files_run_short_before_connections_do),
-        cmocka_unit_test(event_streams_do_not_crowd_out_others),
-        cmocka_unit_test(endless_answers_of_any_type_count_but_those_of_the_cluster),
+        cmocka_unit_test(a_full_server_closes_the_oldest_idle_connection),
+        cmocka_unit_test(clients_with_unfinished_requests_do_not_block_new_clients),
+        cmocka_unit_test(only_health_is_answered_at_the_limit_of_open_files),
+        cmocka_unit_test(event_streams_over_the_limit_get_503_but_other_requests_work),
+        cmocka_unit_test(the_stream_limit_covers_any_content_type_but_not_leader_watch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

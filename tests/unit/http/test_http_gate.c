@@ -85,7 +85,7 @@ static void close_door(struct door *d)
     free(d);
 }
 
-static void handler_sees_who_it_is(void **state)
+static void the_handler_gets_the_principal_from_the_gate(void **state)
 {
     (void)state;
     struct door *d = open_door();
@@ -132,7 +132,7 @@ static void unknown_paths_and_methods_are_guarded(void **state)
     close_door(d);
 }
 
-static void name_does_not_outlive_its_request(void **state)
+static void the_principal_is_not_kept_for_the_next_request(void **state)
 {
     (void)state;
     struct door *d = open_door();
@@ -166,10 +166,10 @@ static void route_must_name_its_action(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(handler_sees_who_it_is),
+        cmocka_unit_test(the_handler_gets_the_principal_from_the_gate),
         cmocka_unit_test(refused_request_reaches_no_handler),
         cmocka_unit_test(unknown_paths_and_methods_are_guarded),
-        cmocka_unit_test(name_does_not_outlive_its_request),
+        cmocka_unit_test(the_principal_is_not_kept_for_the_next_request),
         cmocka_unit_test(route_must_name_its_action),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

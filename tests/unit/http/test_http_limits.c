@@ -91,7 +91,7 @@ static void a_large_body_is_refused_before_it_is_read(void **state)
     fx_close(f);
 }
 
-static void an_agent_may_send_more(void **state)
+static void the_agent_link_has_a_higher_body_limit(void **state)
 {
     (void)state;
     struct fx *f =
@@ -136,7 +136,7 @@ static void a_refused_client_that_keeps_sending_still_gets_its_answer(void **sta
     fx_close(f);
 }
 
-static void one_connection_too_many_is_told_so(void **state)
+static void a_connection_over_the_limit_gets_503(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.max_connections = 2});
@@ -172,7 +172,7 @@ static void one_connection_too_many_is_told_so(void **state)
     fx_close(f);
 }
 
-static void a_slow_head_is_408(void **state)
+static void slow_request_headers_are_408(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.header_timeout_ms = 30});
@@ -186,7 +186,7 @@ static void a_slow_head_is_408(void **state)
     fx_close(f);
 }
 
-static void a_drip_does_not_extend_the_head_time(void **state)
+static void sending_single_bytes_does_not_extend_the_header_timeout(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.header_timeout_ms = 60});
@@ -222,7 +222,7 @@ static void a_stalled_body_is_408(void **state)
     fx_close(f);
 }
 
-static void idle_connections_are_closed_in_silence(void **state)
+static void idle_connections_are_closed_without_an_answer(void **state)
 {
     (void)state;
     struct fx *f = fx_open(
@@ -259,7 +259,7 @@ static void ask_to_keep(struct fx *f, int fd)
     fx_answer_release(&a);
 }
 
-static void a_keeper_has_one_connection_that_stays_open(void **state)
+static void a_kept_connection_stays_open_until_a_newer_one_replaces_it(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.idle_timeout_ms = 30});
@@ -301,7 +301,7 @@ static void a_working_handler_has_no_time_out(void **state)
     fx_close(f);
 }
 
-static void a_client_that_takes_nothing_is_cut(void **state)
+static void a_client_that_stops_reading_is_disconnected(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.send_timeout_ms = 30});
@@ -363,16 +363,16 @@ int main(void)
         cmocka_unit_test(large_headers_are_431),
         cmocka_unit_test(many_headers_are_431),
         cmocka_unit_test(a_large_body_is_refused_before_it_is_read),
-        cmocka_unit_test(an_agent_may_send_more),
+        cmocka_unit_test(the_agent_link_has_a_higher_body_limit),
         cmocka_unit_test(a_refused_client_that_keeps_sending_still_gets_its_answer),
-        cmocka_unit_test(one_connection_too_many_is_told_so),
-        cmocka_unit_test(a_slow_head_is_408),
-        cmocka_unit_test(a_drip_does_not_extend_the_head_time),
+        cmocka_unit_test(a_connection_over_the_limit_gets_503),
+        cmocka_unit_test(slow_request_headers_are_408),
+        cmocka_unit_test(sending_single_bytes_does_not_extend_the_header_timeout),
         cmocka_unit_test(a_stalled_body_is_408),
-        cmocka_unit_test(idle_connections_are_closed_in_silence),
-        cmocka_unit_test(a_keeper_has_one_connection_that_stays_open),
+        cmocka_unit_test(idle_connections_are_closed_without_an_answer),
+        cmocka_unit_test(a_kept_connection_stays_open_until_a_newer_one_replaces_it),
         cmocka_unit_test(a_working_handler_has_no_time_out),
-        cmocka_unit_test(a_client_that_takes_nothing_is_cut),
+        cmocka_unit_test(a_client_that_stops_reading_is_disconnected),
         cmocka_unit_test(a_slow_but_steady_client_gets_everything),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -124,13 +124,13 @@ static void malformed_requests_get_their_status(void **state)
     try_all_bad(SIZE_MAX / 2);
 }
 
-static void malformed_requests_in_single_bytes_get_the_same(void **state)
+static void malformed_requests_sent_byte_by_byte_get_their_status(void **state)
 {
     (void)state;
     try_all_bad(1);
 }
 
-static void nothing_behind_a_malformed_request_is_served(void **state)
+static void requests_after_a_malformed_request_are_not_served(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -194,7 +194,7 @@ static void requests_survive_a_split_at_every_byte(void **state)
     fx_close(f);
 }
 
-static void requests_survive_single_bytes(void **state)
+static void requests_sent_byte_by_byte_are_answered(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -275,10 +275,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(malformed_requests_get_their_status),
-        cmocka_unit_test(malformed_requests_in_single_bytes_get_the_same),
-        cmocka_unit_test(nothing_behind_a_malformed_request_is_served),
+        cmocka_unit_test(malformed_requests_sent_byte_by_byte_get_their_status),
+        cmocka_unit_test(requests_after_a_malformed_request_are_not_served),
         cmocka_unit_test(requests_survive_a_split_at_every_byte),
-        cmocka_unit_test(requests_survive_single_bytes),
+        cmocka_unit_test(requests_sent_byte_by_byte_are_answered),
         cmocka_unit_test(all_requests_in_one_piece_are_answered),
         cmocka_unit_test(the_answer_does_not_depend_on_how_the_input_is_cut),
     };

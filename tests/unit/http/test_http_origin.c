@@ -107,7 +107,7 @@ static void allowed_origins_may_send_changes(void **state)
 
 /* The server refuses changes from other sites on every route and fallback, before it
  * calls a handler. */
-static void the_server_answers_403_and_names_the_flag(void **state)
+static void a_change_from_another_site_gets_403_that_names_the_flag(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -134,7 +134,7 @@ static void the_server_answers_403_and_names_the_flag(void **state)
 
 /* DNS rebinding: the browser has loaded an attacker's page, and the attacker has then
  * pointed the page's host name at this server. */
-static void unknown_name_may_only_read(void **state)
+static void a_page_under_an_unknown_host_name_may_only_read(void **state)
 {
     (void)state;
     static const struct {
@@ -173,7 +173,7 @@ static void unknown_name_may_only_read(void **state)
     }
 }
 
-static void names_of_strangers_are_recognised(void **state)
+static void only_local_names_and_names_in_the_own_domain_are_trusted(void **state)
 {
     (void)state;
     static const struct {
@@ -214,9 +214,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_changes_from_other_sites_are_refused),
         cmocka_unit_test(allowed_origins_may_send_changes),
-        cmocka_unit_test(the_server_answers_403_and_names_the_flag),
-        cmocka_unit_test(unknown_name_may_only_read),
-        cmocka_unit_test(names_of_strangers_are_recognised),
+        cmocka_unit_test(a_change_from_another_site_gets_403_that_names_the_flag),
+        cmocka_unit_test(a_page_under_an_unknown_host_name_may_only_read),
+        cmocka_unit_test(only_local_names_and_names_in_the_own_domain_are_trusted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -95,7 +95,7 @@ static void a_record_that_does_not_fit_leaves_nothing_behind(void **state)
     mu_buf_release(&out);
 }
 
-static void bad_lengths_are_refused_for_good(void **state)
+static void after_a_bad_length_the_decoder_refuses_all_input(void **state)
 {
     (void)state;
     static const struct {
@@ -131,7 +131,7 @@ static void bad_lengths_are_refused_for_good(void **state)
     }
 }
 
-static void the_receiver_may_stop_and_release_inside(void **state)
+static void the_record_callback_may_stop_and_release_the_decoder(void **state)
 {
     (void)state;
     struct sink s;
@@ -154,8 +154,8 @@ int main(void)
         cmocka_unit_test(records_survive_any_split),
         cmocka_unit_test(encoded_records_decode_to_themselves),
         cmocka_unit_test(a_record_that_does_not_fit_leaves_nothing_behind),
-        cmocka_unit_test(bad_lengths_are_refused_for_good),
-        cmocka_unit_test(the_receiver_may_stop_and_release_inside),
+        cmocka_unit_test(after_a_bad_length_the_decoder_refuses_all_input),
+        cmocka_unit_test(the_record_callback_may_stop_and_release_the_decoder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

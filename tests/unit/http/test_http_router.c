@@ -143,7 +143,7 @@ static void escapes_match_literals_and_do_not_split_segments(void **state)
     http_router_destroy(r);
 }
 
-static void one_trailing_slash_is_forgiven(void **state)
+static void one_trailing_slash_is_ignored(void **state)
 {
     (void)state;
     static const char *const patterns[] = {"/v2/queue", "/a/{x}", NULL};
@@ -176,7 +176,7 @@ static void methods_of_all_matching_patterns_are_allowed(void **state)
     http_router_destroy(r);
 }
 
-static void same_shape_is_taken_whatever_the_holes_are_called(void **state)
+static void patterns_that_differ_only_in_parameter_names_conflict(void **state)
 {
     (void)state;
     struct http_router *r = http_router_create();
@@ -265,9 +265,9 @@ int main(void)
         cmocka_unit_test(order_of_registration_does_not_matter),
         cmocka_unit_test(slashes_are_kept_in_a_tail),
         cmocka_unit_test(escapes_match_literals_and_do_not_split_segments),
-        cmocka_unit_test(one_trailing_slash_is_forgiven),
+        cmocka_unit_test(one_trailing_slash_is_ignored),
         cmocka_unit_test(methods_of_all_matching_patterns_are_allowed),
-        cmocka_unit_test(same_shape_is_taken_whatever_the_holes_are_called),
+        cmocka_unit_test(patterns_that_differ_only_in_parameter_names_conflict),
         cmocka_unit_test(bad_patterns_and_methods_are_refused),
         cmocka_unit_test(removed_routes_are_gone_and_others_stay),
         cmocka_unit_test(a_key_is_taken_out_of_the_path),

@@ -80,7 +80,7 @@ static void path_parameters_are_decoded(void **state)
     fx_close(f);
 }
 
-static void unknown_paths_and_methods_are_told_apart(void **state)
+static void an_unknown_path_is_404_and_a_wrong_method_is_405(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -242,7 +242,7 @@ static void reading_stops_when_too_much_is_pipelined(void **state)
     mu_buf_release(&all);
 }
 
-static void a_client_that_reads_no_answers_is_not_served_without_end(void **state)
+static void the_server_stops_serving_a_client_that_reads_no_answers(void **state)
 {
     (void)state;
     static const char one[] = "GET /big?n=10000 HTTP/1.1\r\n" HOST "\r\n";
@@ -285,7 +285,7 @@ static void chunked_requests_are_put_together(void **state)
     fx_close(f);
 }
 
-static void a_waiting_client_is_told_to_go_on(void **state)
+static void a_client_that_expects_100_continue_gets_it(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -435,7 +435,7 @@ static void large_texts_are_compressed_when_asked_for(void **state)
     fx_close(f);
 }
 
-static void head_tells_the_length_that_get_would_have(void **state)
+static void head_has_the_same_content_length_as_a_compressed_get(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -451,7 +451,7 @@ static void head_tells_the_length_that_get_would_have(void **state)
     fx_close(f);
 }
 
-static void some_answers_are_never_compressed(void **state)
+static void an_answer_is_not_compressed_if_small_or_gzip_is_not_accepted(void **state)
 {
     (void)state;
     static const char *const cases[] = {
@@ -552,7 +552,7 @@ json_error(int status, const char *text, struct mu_buf *out, const char **out_ty
     mu_buf_printf(out, "{\"message\":\"%s\"}", text);
 }
 
-static void error_bodies_and_fallbacks_are_a_listeners_own(void **state)
+static void a_listener_can_have_its_own_error_bodies_and_fallback(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -598,7 +598,7 @@ static void listeners_have_routes_of_their_own(void **state)
     fx_close(f);
 }
 
-static void a_taken_address_is_named(void **state)
+static void the_error_of_a_failed_listen_names_the_address(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -618,9 +618,8 @@ static void a_taken_address_is_named(void **state)
     fx_close(f);
 }
 
-static void a_value_cannot_split_the_answer_handler(void *arg,
-                                                    struct mu_http_exchange *x,
-                                                    const struct mu_http_request *r)
+static void
+on_unsafe_headers(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
 {
     (void)arg;
     (void)r;
@@ -631,13 +630,12 @@ static void a_value_cannot_split_the_answer_handler(void *arg,
     http_exchange_reply(x, 302, h, 4, "x", 1);
 }
 
-static void a_value_cannot_split_the_answer(void **state)
+static void a_handler_cannot_inject_headers_or_change_the_framing(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
     assert_int_equal(http_server_route(f->server, "test", "GET", "/evil",
-                                       a_value_cannot_split_the_answer_handler, NULL,
-                                       NULL),
+                                       on_unsafe_headers, NULL, NULL),
                      0);
     struct fx_answer a;
     int fd = fx_connect(f);
@@ -690,26 +688,26 @@ int main(void)
         cmocka_unit_test(an_answer_has_length_date_and_type),
         cmocka_unit_test(the_date_follows_the_clock),
         cmocka_unit_test(path_parameters_are_decoded),
-        cmocka_unit_test(unknown_paths_and_methods_are_told_apart),
+        cmocka_unit_test(an_unknown_path_is_404_and_a_wrong_method_is_405),
         cmocka_unit_test(head_is_get_without_the_body),
         cmocka_unit_test(connections_are_kept_alive),
         cmocka_unit_test(pipelined_requests_are_answered_in_order),
         cmocka_unit_test(reading_stops_when_too_much_is_pipelined),
-        cmocka_unit_test(a_client_that_reads_no_answers_is_not_served_without_end),
+        cmocka_unit_test(the_server_stops_serving_a_client_that_reads_no_answers),
         cmocka_unit_test(chunked_requests_are_put_together),
-        cmocka_unit_test(a_waiting_client_is_told_to_go_on),
+        cmocka_unit_test(a_client_that_expects_100_continue_gets_it),
         cmocka_unit_test(http_1_0_clients_are_served),
         cmocka_unit_test(the_client_may_ask_to_close),
         cmocka_unit_test(an_upgrade_is_ignored),
         cmocka_unit_test(large_texts_are_compressed_when_asked_for),
-        cmocka_unit_test(head_tells_the_length_that_get_would_have),
-        cmocka_unit_test(some_answers_are_never_compressed),
+        cmocka_unit_test(head_has_the_same_content_length_as_a_compressed_get),
+        cmocka_unit_test(an_answer_is_not_compressed_if_small_or_gzip_is_not_accepted),
         cmocka_unit_test(compressed_requests_are_inflated_within_the_limit),
         cmocka_unit_test(compressed_requests_may_have_several_parts),
-        cmocka_unit_test(error_bodies_and_fallbacks_are_a_listeners_own),
+        cmocka_unit_test(a_listener_can_have_its_own_error_bodies_and_fallback),
         cmocka_unit_test(listeners_have_routes_of_their_own),
-        cmocka_unit_test(a_taken_address_is_named),
-        cmocka_unit_test(a_value_cannot_split_the_answer),
+        cmocka_unit_test(the_error_of_a_failed_listen_names_the_address),
+        cmocka_unit_test(a_handler_cannot_inject_headers_or_change_the_framing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -79,7 +79,7 @@ static uint64_t refused(struct fx *f, enum http_resource resource)
     return stats.refused[resource];
 }
 
-static void others_find_a_connection(void **state)
+static void a_greedy_client_cannot_use_up_all_connections(void **state)
 {
     (void)state;
     static const char hello[] = "GET /hello HTTP/1.1\r\n" HOST "\r\n";
@@ -102,7 +102,7 @@ static void others_find_a_connection(void **state)
     fx_close(f);
 }
 
-static void others_find_an_event_stream(void **state)
+static void a_greedy_client_cannot_use_up_all_event_streams(void **state)
 {
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_event_streams = 16});
@@ -117,7 +117,7 @@ static void others_find_an_event_stream(void **state)
 }
 
 /* Each user who has signed in is a separate client, whatever the address is. */
-static void people_behind_a_proxy_are_told_apart(void **state)
+static void each_signed_in_user_behind_a_proxy_has_a_separate_share(void **state)
 {
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_event_streams = 16});
@@ -130,7 +130,7 @@ static void people_behind_a_proxy_are_told_apart(void **state)
     fx_close(f);
 }
 
-static void others_can_send_large_bodies(void **state)
+static void a_greedy_client_cannot_use_up_the_budget_for_request_bodies(void **state)
 {
     (void)state;
     enum { SIZE = 60000, ALL = 1500000 };
@@ -159,7 +159,7 @@ static void others_can_send_large_bodies(void **state)
     fx_close(f);
 }
 
-static void others_get_large_answers(void **state)
+static void a_greedy_client_cannot_use_up_the_budget_for_unsent_answers(void **state)
 {
     (void)state;
     static const char big[] = "GET /big?n=20000000 HTTP/1.1\r\n" HOST "\r\n";
@@ -181,11 +181,11 @@ static void others_get_large_answers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(others_find_a_connection),
-        cmocka_unit_test(others_find_an_event_stream),
-        cmocka_unit_test(people_behind_a_proxy_are_told_apart),
-        cmocka_unit_test(others_can_send_large_bodies),
-        cmocka_unit_test(others_get_large_answers),
+        cmocka_unit_test(a_greedy_client_cannot_use_up_all_connections),
+        cmocka_unit_test(a_greedy_client_cannot_use_up_all_event_streams),
+        cmocka_unit_test(each_signed_in_user_behind_a_proxy_has_a_separate_share),
+        cmocka_unit_test(a_greedy_client_cannot_use_up_the_budget_for_request_bodies),
+        cmocka_unit_test(a_greedy_client_cannot_use_up_the_budget_for_unsent_answers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

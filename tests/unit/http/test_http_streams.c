@@ -61,7 +61,7 @@ static void stream_pieces_arrive_as_chunks(void **state)
     fx_close(f);
 }
 
-static void a_clients_end_is_noticed_at_once(void **state)
+static void a_disconnect_of_the_client_is_noticed_without_a_write(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -133,7 +133,7 @@ static void a_slow_reader_is_disconnected(void **state)
     fx_close(f);
 }
 
-static void a_single_large_piece_is_taken(void **state)
+static void a_single_piece_larger_than_the_stream_bound_is_sent(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.stream_bound_bytes = 1000});
@@ -190,7 +190,7 @@ static void produce(void *arg)
     http_exchange_stream_drain(p->f->held, 20000, produce, p);
 }
 
-static void drain_lets_a_long_answer_pass_a_small_bound(void **state)
+static void with_drain_an_answer_larger_than_the_stream_bound_is_sent(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.stream_bound_bytes = 100000});
@@ -208,7 +208,7 @@ static void drain_lets_a_long_answer_pass_a_small_bound(void **state)
     fx_close(f);
 }
 
-static void drain_tells_an_unwatched_writer_that_the_client_is_gone(void **state)
+static void drain_wakes_a_writer_without_on_close_if_the_client_is_gone(void **state)
 {
     (void)state;
     struct fx *f = fx_open(&(struct http_server_config){.stream_bound_bytes = 100000});
@@ -559,7 +559,7 @@ static void stop_lets_running_requests_finish(void **state)
     fx_close(f);
 }
 
-static void stop_ends_what_takes_longer_than_the_grace(void **state)
+static void stop_ends_requests_that_outlast_the_grace_period(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -572,7 +572,7 @@ static void stop_ends_what_takes_longer_than_the_grace(void **state)
     fx_close(f);
 }
 
-static void stop_does_not_wait_for_an_answer_nobody_can_get(void **state)
+static void stop_finishes_even_if_a_handler_never_answers(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -582,7 +582,7 @@ static void stop_does_not_wait_for_an_answer_nobody_can_get(void **state)
     fx_close(f);
 }
 
-static void no_connection_is_taken_after_stop(void **state)
+static void no_connection_is_accepted_after_stop(void **state)
 {
     (void)state;
     struct fx *f = fx_open(NULL);
@@ -606,12 +606,12 @@ int main(void)
     (void)signal(SIGPIPE, SIG_IGN); /* as the executable does */
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stream_pieces_arrive_as_chunks),
-        cmocka_unit_test(a_clients_end_is_noticed_at_once),
+        cmocka_unit_test(a_disconnect_of_the_client_is_noticed_without_a_write),
         cmocka_unit_test(writing_to_a_gone_client_is_epipe_and_close_follows),
         cmocka_unit_test(a_slow_reader_is_disconnected),
-        cmocka_unit_test(a_single_large_piece_is_taken),
-        cmocka_unit_test(drain_lets_a_long_answer_pass_a_small_bound),
-        cmocka_unit_test(drain_tells_an_unwatched_writer_that_the_client_is_gone),
+        cmocka_unit_test(a_single_piece_larger_than_the_stream_bound_is_sent),
+        cmocka_unit_test(with_drain_an_answer_larger_than_the_stream_bound_is_sent),
+        cmocka_unit_test(drain_wakes_a_writer_without_on_close_if_the_client_is_gone),
         cmocka_unit_test(an_aborted_stream_has_no_last_chunk),
         cmocka_unit_test(an_aborted_stream_without_chunks_is_reset),
         cmocka_unit_test(bounded_streams_are_compressed_when_asked_for),
@@ -625,9 +625,9 @@ int main(void)
         cmocka_unit_test(calls_inside_of_on_close_are_harmless),
         cmocka_unit_test(stop_closes_idle_connections_and_ends_streams),
         cmocka_unit_test(stop_lets_running_requests_finish),
-        cmocka_unit_test(stop_ends_what_takes_longer_than_the_grace),
-        cmocka_unit_test(stop_does_not_wait_for_an_answer_nobody_can_get),
-        cmocka_unit_test(no_connection_is_taken_after_stop),
+        cmocka_unit_test(stop_ends_requests_that_outlast_the_grace_period),
+        cmocka_unit_test(stop_finishes_even_if_a_handler_never_answers),
+        cmocka_unit_test(no_connection_is_accepted_after_stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

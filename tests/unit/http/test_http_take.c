@@ -68,7 +68,7 @@ static void expect_switch(struct taker *t, int fd)
     assert_int_equal(a.status, 101);
 }
 
-static void bytes_behind_the_request_come_first(void **state)
+static void bytes_sent_with_the_request_are_the_first_of_the_stream(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -88,7 +88,7 @@ static void bytes_behind_the_request_come_first(void **state)
 
 /* A RecordIO body can be endless. So the handler is called before the body ends, and gets
  * the bytes exactly as the client sends them. */
-static void records_go_to_the_handler_that_takes_them(void **state)
+static void a_handler_that_takes_over_gets_a_recordio_body_as_raw_bytes(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -106,7 +106,7 @@ static void records_go_to_the_handler_that_takes_them(void **state)
 
 /* If no handler takes a RecordIO body, the server must not parse the body as the next
  * request. Otherwise, a proxy and the server could see different requests. */
-static void records_that_nobody_takes_are_no_requests(void **state)
+static void an_unhandled_recordio_body_is_not_parsed_as_a_request(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -125,7 +125,7 @@ static void records_that_nobody_takes_are_no_requests(void **state)
 /* The server works on the next request while less than 256 KiB of the answers are
  * unsent. So a part of the last answers is still unsent when the connection is taken
  * over. */
-static void answers_before_the_take_are_sent_first(void **state)
+static void answers_from_before_the_takeover_are_sent_first(void **state)
 {
     (void)state;
     enum { ANSWERS = 40, LEN = 200000 };
@@ -150,7 +150,7 @@ static void answers_before_the_take_are_sent_first(void **state)
     close_taker(t);
 }
 
-static void the_clients_end_is_the_last_event(void **state)
+static void the_closed_event_comes_after_all_data_of_the_client(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -181,7 +181,7 @@ static void take_from_nobody(struct taker *t)
     t->user.stream = http_exchange_take(t->f->held, &stream_user_events, &t->user);
 }
 
-static void a_client_that_has_gone_is_closed_at_once(void **state)
+static void taking_over_a_reset_connection_gives_a_closed_stream(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -229,7 +229,7 @@ static void a_full_stream_refuses_until_there_is_room(void **state)
     close_taker(t);
 }
 
-static void room_comes_once_when_the_client_has_read(void **state)
+static void the_room_event_comes_once_after_the_client_has_read(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -276,7 +276,7 @@ static void a_paused_stream_gets_no_data_and_loses_none(void **state)
 
 /* The owner of a paused stream may be waiting for something that never happens, for
  * example for a program to read its input. */
-static void the_end_of_a_client_ends_a_paused_stream(void **state)
+static void a_disconnect_of_the_client_closes_a_paused_stream(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -301,7 +301,7 @@ static void write_too_much(struct taker *t)
 
 /* The send timeout does not apply until the owner closes the stream. A client may stop
  * reading for a long time, for example because its terminal is paused. */
-static void a_client_may_pause_until_the_user_closes(void **state)
+static void the_send_timeout_applies_only_after_the_stream_is_closed(void **state)
 {
     (void)state;
     struct taker *t = open_taker(&(struct http_server_config){.send_timeout_ms = 5});
@@ -323,7 +323,7 @@ static void a_client_may_pause_until_the_user_closes(void **state)
     close_taker(t);
 }
 
-static void a_client_that_vanishes_is_cut(void **state)
+static void a_stream_times_out_if_the_host_of_the_client_is_gone(void **state)
 {
     (void)state;
     struct taker *t = open_taker(&(struct http_server_config){.send_timeout_ms = 50});
@@ -505,7 +505,7 @@ static void a_waiting_stream_ends_if_the_taken_client_has_gone(void **state)
     close_taker(t);
 }
 
-static void a_stream_can_be_ended_from_outside(void **state)
+static void byte_stream_fail_closes_a_stream_with_the_given_status(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -528,7 +528,7 @@ static void a_stream_can_be_ended_from_outside(void **state)
     close_taker(t);
 }
 
-static void a_waiting_stream_ends_in_time(void **state)
+static void a_waiting_stream_ends_by_timeout_close_or_failure(void **state)
 {
     (void)state;
     struct taker *t = open_taker(NULL);
@@ -555,26 +555,26 @@ static void a_waiting_stream_ends_in_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bytes_behind_the_request_come_first),
-        cmocka_unit_test(records_go_to_the_handler_that_takes_them),
-        cmocka_unit_test(records_that_nobody_takes_are_no_requests),
-        cmocka_unit_test(answers_before_the_take_are_sent_first),
-        cmocka_unit_test(the_clients_end_is_the_last_event),
-        cmocka_unit_test(a_client_that_has_gone_is_closed_at_once),
+        cmocka_unit_test(bytes_sent_with_the_request_are_the_first_of_the_stream),
+        cmocka_unit_test(a_handler_that_takes_over_gets_a_recordio_body_as_raw_bytes),
+        cmocka_unit_test(an_unhandled_recordio_body_is_not_parsed_as_a_request),
+        cmocka_unit_test(answers_from_before_the_takeover_are_sent_first),
+        cmocka_unit_test(the_closed_event_comes_after_all_data_of_the_client),
+        cmocka_unit_test(taking_over_a_reset_connection_gives_a_closed_stream),
         cmocka_unit_test(a_full_stream_refuses_until_there_is_room),
-        cmocka_unit_test(room_comes_once_when_the_client_has_read),
+        cmocka_unit_test(the_room_event_comes_once_after_the_client_has_read),
         cmocka_unit_test(a_paused_stream_gets_no_data_and_loses_none),
-        cmocka_unit_test(the_end_of_a_client_ends_a_paused_stream),
-        cmocka_unit_test(a_client_may_pause_until_the_user_closes),
-        cmocka_unit_test(a_client_that_vanishes_is_cut),
+        cmocka_unit_test(a_disconnect_of_the_client_closes_a_paused_stream),
+        cmocka_unit_test(the_send_timeout_applies_only_after_the_stream_is_closed),
+        cmocka_unit_test(a_stream_times_out_if_the_host_of_the_client_is_gone),
         cmocka_unit_test(too_many_taken_connections_get_503),
         cmocka_unit_test(stop_ends_streams_after_their_last_bytes),
         cmocka_unit_test(stop_cuts_streams_when_the_grace_is_over),
         cmocka_unit_test(a_stream_can_carry_requests),
         cmocka_unit_test(a_waiting_stream_gets_a_taken_connection),
         cmocka_unit_test(a_waiting_stream_ends_if_the_taken_client_has_gone),
-        cmocka_unit_test(a_stream_can_be_ended_from_outside),
-        cmocka_unit_test(a_waiting_stream_ends_in_time),
+        cmocka_unit_test(byte_stream_fail_closes_a_stream_with_the_given_status),
+        cmocka_unit_test(a_waiting_stream_ends_by_timeout_close_or_failure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,7 +44,7 @@ static void close_secure(struct secure *s)
     tls_context_destroy(s->context);
 }
 
-static void a_plain_request_is_told_to_use_https(void **state)
+static void a_plain_request_on_a_tls_port_gets_400_with_a_hint(void **state)
 {
     (void)state;
     struct secure s;
@@ -71,7 +71,7 @@ static void a_port_can_serve_plain_clients_as_well(void **state)
     close_secure(&s);
 }
 
-static void a_plain_client_too_many_is_told_so(void **state)
+static void a_plain_client_over_the_connection_limit_gets_503(void **state)
 {
     (void)state;
     struct secure s;
@@ -221,9 +221,9 @@ static void a_stream_falls_back_to_plain_only_if_that_is_allowed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_plain_request_is_told_to_use_https),
+        cmocka_unit_test(a_plain_request_on_a_tls_port_gets_400_with_a_hint),
         cmocka_unit_test(a_port_can_serve_plain_clients_as_well),
-        cmocka_unit_test(a_plain_client_too_many_is_told_so),
+        cmocka_unit_test(a_plain_client_over_the_connection_limit_gets_503),
         cmocka_unit_test(nonsense_in_tls_ends_with_an_alert),
         cmocka_unit_test(a_request_falls_back_to_plain_only_if_that_is_allowed),
         cmocka_unit_test(a_stream_falls_back_to_plain_only_if_that_is_allowed),

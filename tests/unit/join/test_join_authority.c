@@ -105,7 +105,7 @@ static void host_is_trusted_under_its_names_only(void **state)
     kit_close(k);
 }
 
-static void names_cannot_smuggle_others_in(void **state)
+static void host_names_with_separators_or_wildcards_are_refused(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -119,7 +119,7 @@ static void names_cannot_smuggle_others_in(void **state)
     kit_close(k);
 }
 
-static void wrong_key_is_refused(void **state)
+static void a_malformed_public_key_is_refused(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -135,8 +135,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(host_is_trusted_under_its_names_only),
-        cmocka_unit_test(names_cannot_smuggle_others_in),
-        cmocka_unit_test(wrong_key_is_refused),
+        cmocka_unit_test(host_names_with_separators_or_wildcards_are_refused),
+        cmocka_unit_test(a_malformed_public_key_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -50,7 +50,7 @@ static int take(struct kit *k, const char *token, int64_t now)
     return join_token_take(k->dir, token, now, &k->got, &k->err);
 }
 
-static void works_once(void **state)
+static void a_join_token_works_only_once(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -63,7 +63,7 @@ static void works_once(void **state)
 
 /* Root may create the token, while the master that must read the token's file runs as
  * another user. */
-static void belongs_to_the_owner_of_the_folder(void **state)
+static void the_token_file_belongs_to_the_owner_of_the_folder(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -83,7 +83,7 @@ static void belongs_to_the_owner_of_the_folder(void **state)
     kit_close(k);
 }
 
-static void tells_masters_from_agents(void **state)
+static void a_token_records_whether_it_invites_a_master_or_an_agent(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -100,7 +100,7 @@ static void tells_masters_from_agents(void **state)
     kit_close(k);
 }
 
-static void ends_after_a_day(void **state)
+static void a_token_expires_after_a_day(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -108,7 +108,7 @@ static void ends_after_a_day(void **state)
     kit_close(k);
 }
 
-static void wrong_secret_leaves_the_token_alone(void **state)
+static void a_wrong_secret_does_not_use_up_the_token(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -122,7 +122,7 @@ static void wrong_secret_leaves_the_token_alone(void **state)
     kit_close(k);
 }
 
-static void other_texts_are_refused(void **state)
+static void malformed_tokens_are_refused(void **state)
 {
     (void)state;
     static const char *const bad[] = {
@@ -144,12 +144,12 @@ static void other_texts_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(works_once),
-        cmocka_unit_test(belongs_to_the_owner_of_the_folder),
-        cmocka_unit_test(tells_masters_from_agents),
-        cmocka_unit_test(ends_after_a_day),
-        cmocka_unit_test(wrong_secret_leaves_the_token_alone),
-        cmocka_unit_test(other_texts_are_refused),
+        cmocka_unit_test(a_join_token_works_only_once),
+        cmocka_unit_test(the_token_file_belongs_to_the_owner_of_the_folder),
+        cmocka_unit_test(a_token_records_whether_it_invites_a_master_or_an_agent),
+        cmocka_unit_test(a_token_expires_after_a_day),
+        cmocka_unit_test(a_wrong_secret_does_not_use_up_the_token),
+        cmocka_unit_test(malformed_tokens_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

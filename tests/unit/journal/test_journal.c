@@ -282,7 +282,7 @@ static void callback_may_append_and_close(void **state)
     records_release(&r);
 }
 
-static void rewrite_shrinks_the_file_and_leaves_nothing_beside_it(void **state)
+static void rewrite_shrinks_the_file_and_leaves_no_temporary_file(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -366,7 +366,7 @@ static void left_over_of_a_killed_creation_does_not_matter(void **state)
     records_release(&r);
 }
 
-static void tail_cut_at_any_byte_keeps_what_is_whole_and_goes_on_from_there(void **state)
+static void a_tail_cut_at_any_byte_keeps_whole_records_and_allows_appends(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -404,7 +404,7 @@ static void tail_cut_at_any_byte_keeps_what_is_whole_and_goes_on_from_there(void
     }
 }
 
-static void reserved_room_is_no_torn_write_and_gone_after_a_close(void **state)
+static void preallocated_space_is_not_a_torn_write_and_close_removes_it(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -446,7 +446,7 @@ static void reserved_room_is_no_torn_write_and_gone_after_a_close(void **state)
     records_release(&r);
 }
 
-static void numbers_of_a_cut_first_group_are_not_used_again(void **state)
+static void sequence_numbers_of_a_torn_first_group_are_not_used_again(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -496,7 +496,7 @@ static void damage_before_the_tail_is_an_error_that_names_file_and_offset(void *
     assert_memory_equal(same, data, len);
 }
 
-static void what_is_not_a_journal_is_refused_and_left_alone(void **state)
+static void a_file_that_is_not_a_journal_is_refused(void **state)
 {
     struct fixture *f = *state;
     struct records r = {0};
@@ -537,7 +537,7 @@ int main(void)
             callbacks_come_in_the_order_of_the_calls_and_close_last, setup, teardown),
         cmocka_unit_test_setup_teardown(callback_may_append_and_close, setup, teardown),
         cmocka_unit_test_setup_teardown(
-            rewrite_shrinks_the_file_and_leaves_nothing_beside_it, setup, teardown),
+            rewrite_shrinks_the_file_and_leaves_no_temporary_file, setup, teardown),
         cmocka_unit_test_setup_teardown(second_opener_is_refused_also_after_a_rewrite,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(
@@ -545,17 +545,17 @@ int main(void)
         cmocka_unit_test_setup_teardown(left_over_of_a_killed_creation_does_not_matter,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(
-            tail_cut_at_any_byte_keeps_what_is_whole_and_goes_on_from_there, setup,
+            a_tail_cut_at_any_byte_keeps_whole_records_and_allows_appends, setup,
             teardown),
         cmocka_unit_test_setup_teardown(
-            reserved_room_is_no_torn_write_and_gone_after_a_close, setup, teardown),
-        cmocka_unit_test_setup_teardown(numbers_of_a_cut_first_group_are_not_used_again,
-                                        setup, teardown),
+            preallocated_space_is_not_a_torn_write_and_close_removes_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            sequence_numbers_of_a_torn_first_group_are_not_used_again, setup, teardown),
         cmocka_unit_test_setup_teardown(
             damage_before_the_tail_is_an_error_that_names_file_and_offset, setup,
             teardown),
-        cmocka_unit_test_setup_teardown(what_is_not_a_journal_is_refused_and_left_alone,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_file_that_is_not_a_journal_is_refused, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -189,7 +189,7 @@ static void killed_writer_loses_nothing_that_it_acknowledged(void **state)
     kill_again_and_again(false);
 }
 
-static void writer_killed_while_it_rewrites_loses_nothing_either(void **state)
+static void killed_writer_that_rewrites_loses_no_acknowledged_record(void **state)
 {
     (void)state;
     kill_again_and_again(true);
@@ -202,7 +202,7 @@ int main(int argc, char **argv)
     }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(killed_writer_loses_nothing_that_it_acknowledged),
-        cmocka_unit_test(writer_killed_while_it_rewrites_loses_nothing_either),
+        cmocka_unit_test(killed_writer_that_rewrites_loses_no_acknowledged_record),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -101,7 +101,7 @@ static void header_refuses_every_flipped_bit_and_every_cut(void **state)
     }
 }
 
-static void header_of_a_later_version_is_named_not_called_damaged(void **state)
+static void header_of_a_later_version_is_unsupported_and_not_corrupt(void **state)
 {
     (void)state;
     uint8_t h[JOURNAL_HEADER_BYTES];
@@ -266,7 +266,7 @@ static void bytes_of_a_cut_tail_never_come_back_behind_a_newer_record(void **sta
     records_release(&r);
 }
 
-static void frames_of_another_file_or_another_place_are_not_frames(void **state)
+static void frames_of_another_file_or_at_another_offset_are_ignored(void **state)
 {
     (void)state;
     struct image m;
@@ -288,7 +288,7 @@ static void frames_of_another_file_or_another_place_are_not_frames(void **state)
 
 /* The payload of a record may contain the bytes of a journal, even of the same
  * journal. */
-static void record_that_holds_frames_is_no_proof_of_damage_when_torn(void **state)
+static void frames_inside_a_torn_record_are_not_mistaken_for_damage(void **state)
 {
     (void)state;
     struct image inner;
@@ -311,15 +311,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(header_refuses_every_flipped_bit_and_every_cut),
-        cmocka_unit_test(header_of_a_later_version_is_named_not_called_damaged),
+        cmocka_unit_test(header_of_a_later_version_is_unsupported_and_not_corrupt),
         cmocka_unit_test(records_come_back_in_order_however_the_bytes_are_fed),
         cmocka_unit_test(cut_anywhere_gives_exactly_the_records_that_are_whole),
         cmocka_unit_test(flipped_bit_is_damage_unless_it_is_in_the_last_group),
         cmocka_unit_test(flipped_bit_in_a_sealed_file_is_always_damage),
         cmocka_unit_test(group_torn_in_its_middle_is_a_torn_tail_not_damage),
         cmocka_unit_test(bytes_of_a_cut_tail_never_come_back_behind_a_newer_record),
-        cmocka_unit_test(frames_of_another_file_or_another_place_are_not_frames),
-        cmocka_unit_test(record_that_holds_frames_is_no_proof_of_damage_when_torn),
+        cmocka_unit_test(frames_of_another_file_or_at_another_offset_are_ignored),
+        cmocka_unit_test(frames_inside_a_torn_record_are_not_mistaken_for_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -72,7 +72,7 @@ static void expect_same_failure_for_all(struct fixture *f, struct mu_journal *j,
     assert_int_equal(journal_append(j, "x", 1, acks_add, &a), code);
 }
 
-static void failed_write_loses_nothing_and_is_cut_off_again(void **state)
+static void a_failed_write_is_truncated_and_earlier_records_stay(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -97,7 +97,7 @@ static void failed_write_loses_nothing_and_is_cut_off_again(void **state)
     records_release(&r);
 }
 
-static void failed_rewrite_keeps_the_old_content_and_goes_on(void **state)
+static void failed_rewrite_keeps_the_old_content_and_allows_appends(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -123,7 +123,7 @@ static void failed_rewrite_keeps_the_old_content_and_goes_on(void **state)
     records_release(&r);
 }
 
-static void a_rewrite_heals_a_failed_journal_or_fails_what_is_behind_it(void **state)
+static void a_failed_journal_accepts_appends_only_after_a_successful_rewrite(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -244,12 +244,13 @@ int main(void)
 {
     signal(SIGXFSZ, SIG_IGN);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(failed_write_loses_nothing_and_is_cut_off_again,
-                                        setup, teardown),
-        cmocka_unit_test_setup_teardown(failed_rewrite_keeps_the_old_content_and_goes_on,
-                                        setup, teardown),
         cmocka_unit_test_setup_teardown(
-            a_rewrite_heals_a_failed_journal_or_fails_what_is_behind_it, setup, teardown),
+            a_failed_write_is_truncated_and_earlier_records_stay, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            failed_rewrite_keeps_the_old_content_and_allows_appends, setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            a_failed_journal_accepts_appends_only_after_a_successful_rewrite, setup,
+            teardown),
         cmocka_unit_test_setup_teardown(
             new_journal_that_does_not_fit_is_not_left_half_made, setup, teardown),
         cmocka_unit_test_setup_teardown(queue_is_bounded, setup, teardown),

@@ -109,7 +109,7 @@ static void do_nothing(void *arg)
     (void)arg;
 }
 
-static void an_idle_journal_notices_it_by_itself(void **state)
+static void an_idle_journal_notices_the_deletion_and_restores_its_file(void **state)
 {
     struct fixture *f = *state;
     /* The journal alone does not keep the loop running, so the test starts a timer. */
@@ -170,7 +170,7 @@ static void another_file_in_its_place_is_left_alone_and_nothing_acknowledged(voi
     expect_records(f, (const char *[]){"one", "two"}, 2);
 }
 
-static void a_file_that_was_cut_takes_nothing_until_it_is_rewritten(void **state)
+static void a_truncated_file_refuses_appends_until_it_is_rewritten(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = open_watched(f);
@@ -210,10 +210,10 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(acknowledged_records_survive_the_removal_of_the_directory),
-        T(an_idle_journal_notices_it_by_itself),
+        T(an_idle_journal_notices_the_deletion_and_restores_its_file),
         T(a_file_deleted_just_before_the_close_is_there_afterwards),
         T(another_file_in_its_place_is_left_alone_and_nothing_acknowledged),
-        T(a_file_that_was_cut_takes_nothing_until_it_is_rewritten),
+        T(a_truncated_file_refuses_appends_until_it_is_rewritten),
         T(a_directory_that_another_user_has_made_gets_no_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

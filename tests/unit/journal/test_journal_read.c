@@ -108,7 +108,7 @@ static void cut(const struct fixture *f, size_t keep)
     free(data);
 }
 
-static void whole_journal_is_told_record_by_record(void **state)
+static void an_intact_journal_is_reported_record_by_record(void **state)
 {
     struct fixture *f = *state;
     struct seen s;
@@ -127,7 +127,7 @@ static void whole_journal_is_told_record_by_record(void **state)
     records_release(&s.records);
 }
 
-static void torn_tail_is_told_and_left(void **state)
+static void a_torn_tail_is_reported_and_not_removed(void **state)
 {
     struct fixture *f = *state;
     struct seen s;
@@ -142,7 +142,7 @@ static void torn_tail_is_told_and_left(void **state)
     records_release(&s.records);
 }
 
-static void damage_is_told_with_its_place(void **state)
+static void damage_is_reported_with_its_offset(void **state)
 {
     struct fixture *f = *state;
     struct seen s;
@@ -212,7 +212,8 @@ static void a_reader_locks_out_writers_but_not_other_readers(void **state)
     assert_int_equal(journal_read(f->path, open_while_looking, f, &r, NULL), 0);
 }
 
-static void what_is_no_journal_is_refused_and_nothing_is_made(void **state)
+static void
+reading_a_directory_pipe_or_missing_file_fails_and_creates_nothing(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal_report r;
@@ -232,17 +233,20 @@ static void what_is_no_journal_is_refused_and_nothing_is_made(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(whole_journal_is_told_record_by_record, setup,
+        cmocka_unit_test_setup_teardown(an_intact_journal_is_reported_record_by_record,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(a_torn_tail_is_reported_and_not_removed, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(torn_tail_is_told_and_left, setup, teardown),
-        cmocka_unit_test_setup_teardown(damage_is_told_with_its_place, setup, teardown),
+        cmocka_unit_test_setup_teardown(damage_is_reported_with_its_offset, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(
             reading_an_open_journal_is_refused_and_the_error_names_the_holder, setup,
             teardown),
         cmocka_unit_test_setup_teardown(a_reader_locks_out_writers_but_not_other_readers,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(what_is_no_journal_is_refused_and_nothing_is_made,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(
+            reading_a_directory_pipe_or_missing_file_fails_and_creates_nothing, setup,
+            teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

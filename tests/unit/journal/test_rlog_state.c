@@ -109,7 +109,7 @@ static void flipped_bytes_are_refused_or_read_within_bounds(void **state)
     mu_buf_release(&b);
 }
 
-static void what_is_of_an_earlier_epoch_changes_nothing(void **state)
+static void records_of_an_earlier_epoch_change_nothing(void **state)
 {
     (void)state;
     struct rlog_state s = {.epoch = 0};
@@ -203,7 +203,7 @@ int main(void)
         cmocka_unit_test(batch_comes_back_as_it_was),
         cmocka_unit_test(cut_or_lengthened_batch_is_refused),
         cmocka_unit_test(flipped_bytes_are_refused_or_read_within_bounds),
-        cmocka_unit_test(what_is_of_an_earlier_epoch_changes_nothing),
+        cmocka_unit_test(records_of_an_earlier_epoch_change_nothing),
         cmocka_unit_test(map_counts_the_bytes_of_its_entries),
         cmocka_unit_test(snapshot_replays_to_the_same_state),
     };

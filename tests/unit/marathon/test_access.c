@@ -145,7 +145,7 @@ static size_t count_mentions(struct fake *f, const char *team, const char *text)
     return count;
 }
 
-static void every_route_is_in_the_table(void **state)
+static void every_get_route_has_sample_requests_in_this_test_file(void **state)
 {
     (void)state;
     struct cluster c;
@@ -162,7 +162,7 @@ static void every_route_is_in_the_table(void **state)
     fake_close(c.f);
 }
 
-static void no_endpoint_shows_a_trace_of_others(void **state)
+static void no_endpoint_shows_data_of_another_team(void **state)
 {
     (void)state;
     struct cluster c;
@@ -233,7 +233,7 @@ expect_the_same(struct fake *f, const char *method, const char *target, const ch
     free(texts[1]);
 }
 
-static void a_hidden_app_looks_like_none(void **state)
+static void a_hidden_app_gets_the_same_answers_as_a_missing_app(void **state)
 {
     (void)state;
     static const char *const requests[][3] = {
@@ -318,7 +318,7 @@ static void an_app_cannot_run_as_a_forbidden_user(void **state)
     fake_close(c.f);
 }
 
-static void a_person_who_may_only_look_changes_nothing(void **state)
+static void a_read_only_user_cannot_change_anything(void **state)
 {
     (void)state;
     static const char *const requests[][3] = {
@@ -457,14 +457,14 @@ static void a_stream_has_only_events_about_visible_apps(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_route_is_in_the_table),
-        cmocka_unit_test(no_endpoint_shows_a_trace_of_others),
+        cmocka_unit_test(every_get_route_has_sample_requests_in_this_test_file),
+        cmocka_unit_test(no_endpoint_shows_data_of_another_team),
         cmocka_unit_test(
             no_access_check_per_app_is_made_for_a_user_who_may_see_everything),
-        cmocka_unit_test(a_hidden_app_looks_like_none),
+        cmocka_unit_test(a_hidden_app_gets_the_same_answers_as_a_missing_app),
         cmocka_unit_test(an_app_cannot_run_as_a_forbidden_user),
         cmocka_unit_test(a_container_cannot_run_as_a_forbidden_user),
-        cmocka_unit_test(a_person_who_may_only_look_changes_nothing),
+        cmocka_unit_test(a_read_only_user_cannot_change_anything),
         cmocka_unit_test(a_change_of_a_group_leaves_hidden_apps_alone),
         cmocka_unit_test(a_group_with_a_hidden_subgroup_cannot_be_deleted),
         cmocka_unit_test(a_stream_has_only_events_about_visible_apps),

@@ -38,7 +38,8 @@ static void check_case(const json_t *c)
     size_t i;
     json_array_foreach (json_object_get(c, "lacks"), i, v) {
         if (json_object_get(out, json_string_value(v)) != NULL) {
-            fail_msg("%s: has '%s'", name, json_string_value(v));
+            fail_msg("%s: the returned JSON must not have the member '%s'", name,
+                     json_string_value(v));
         }
     }
     /* A client can send the result of GET back with PUT, and the app stays the same. */
@@ -46,7 +47,7 @@ static void check_case(const json_t *c)
     if (!mu_app_same_config(app, again) || app->instances != again->instances) {
         json_t *other = kit_app_json(again);
         kit_assert_json(other, out, name);
-        fail_msg("%s: what was read back is not what is stored", name);
+        fail_msg("%s: the app changes when its returned JSON is sent back", name);
     }
     mu_app_unref(again);
     json_decref(out);
@@ -66,7 +67,7 @@ static void for_each_case(const char *file, size_t wanted, void (*check)(const j
     json_decref(cases);
 }
 
-static void every_era_becomes_the_canonical_form(void **state)
+static void definitions_of_all_marathon_versions_become_the_canonical_form(void **state)
 {
     (void)state;
     for_each_case("eras.json", 30, check_case);
@@ -78,7 +79,7 @@ static void secrets_and_limits_come_back_as_they_were_given(void **state)
     for_each_case("secrets.json", 5, check_case);
 }
 
-static void checks_of_every_era_get_all_their_members(void **state)
+static void checks_of_all_marathon_versions_get_defaults_for_missing_members(void **state)
 {
     (void)state;
     for_each_case("checks.json", 10, check_case);
@@ -109,7 +110,7 @@ static void check_error(const json_t *c)
     free(text);
 }
 
-static void what_is_wrong_is_named_with_marathons_path_and_text(void **state)
+static void invalid_definitions_get_marathons_error_path_and_text(void **state)
 {
     (void)state;
     for_each_case("errors.json", 50, check_error);
@@ -117,7 +118,7 @@ static void what_is_wrong_is_named_with_marathons_path_and_text(void **state)
     for_each_case("secrets_errors.json", 5, check_error);
 }
 
-static void members_of_answers_are_ignored_in_requests(void **state)
+static void read_only_and_unknown_members_are_ignored_in_requests(void **state)
 {
     (void)state;
     struct mu_app *app = kit_app(
@@ -131,7 +132,7 @@ static void members_of_answers_are_ignored_in_requests(void **state)
     mu_app_unref(app);
 }
 
-static void problems_are_limited_in_number(void **state)
+static void at_most_100_validation_problems_are_kept(void **state)
 {
     (void)state;
     struct mrt_problems p = {0};
@@ -197,7 +198,7 @@ static void long_lists_of_checks_are_refused(void **state)
     mu_buf_release(&text);
 }
 
-static void a_version_alone_asks_to_go_back(void **state)
+static void a_body_with_only_a_version_is_a_rollback_request(void **state)
 {
     (void)state;
     static const struct {
@@ -220,7 +221,7 @@ static void a_version_alone_asks_to_go_back(void **state)
     }
 }
 
-static void lists_name_the_element_at_fault(void **state)
+static void an_error_in_a_list_of_apps_has_the_index_in_its_path(void **state)
 {
     (void)state;
     struct mrt_problems problems = {0};
@@ -240,7 +241,7 @@ static void lists_name_the_element_at_fault(void **state)
     mrt_body_free(b);
 }
 
-static void ids_to_kill_are_read(void **state)
+static void task_ids_are_read_from_the_body_of_a_kill_request(void **state)
 {
     (void)state;
     struct mrt_problems problems = {0};
@@ -261,7 +262,7 @@ static void ids_to_kill_are_read(void **state)
     mu_strings_release(&ids);
 }
 
-static void shape_problems_replace_a_full_list_of_model_problems(void **state)
+static void json_structure_errors_replace_a_full_list_of_validation_errors(void **state)
 {
     (void)state;
     struct mrt_problems p = {0};
@@ -329,18 +330,19 @@ static void csi_options_that_resemble_json_come_back_as_strings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_era_becomes_the_canonical_form),
-        cmocka_unit_test(checks_of_every_era_get_all_their_members),
+        cmocka_unit_test(definitions_of_all_marathon_versions_become_the_canonical_form),
+        cmocka_unit_test(
+            checks_of_all_marathon_versions_get_defaults_for_missing_members),
         cmocka_unit_test(secrets_and_limits_come_back_as_they_were_given),
-        cmocka_unit_test(what_is_wrong_is_named_with_marathons_path_and_text),
-        cmocka_unit_test(members_of_answers_are_ignored_in_requests),
-        cmocka_unit_test(problems_are_limited_in_number),
+        cmocka_unit_test(invalid_definitions_get_marathons_error_path_and_text),
+        cmocka_unit_test(read_only_and_unknown_members_are_ignored_in_requests),
+        cmocka_unit_test(at_most_100_validation_problems_are_kept),
         cmocka_unit_test(long_port_lists_are_refused),
         cmocka_unit_test(long_lists_of_checks_are_refused),
-        cmocka_unit_test(a_version_alone_asks_to_go_back),
-        cmocka_unit_test(lists_name_the_element_at_fault),
-        cmocka_unit_test(ids_to_kill_are_read),
-        cmocka_unit_test(shape_problems_replace_a_full_list_of_model_problems),
+        cmocka_unit_test(a_body_with_only_a_version_is_a_rollback_request),
+        cmocka_unit_test(an_error_in_a_list_of_apps_has_the_index_in_its_path),
+        cmocka_unit_test(task_ids_are_read_from_the_body_of_a_kill_request),
+        cmocka_unit_test(json_structure_errors_replace_a_full_list_of_validation_errors),
         cmocka_unit_test(csi_options_that_resemble_json_come_back_as_strings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

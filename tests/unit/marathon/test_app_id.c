@@ -6,7 +6,7 @@
 
 #include "definitions/app_id.h"
 
-static void ids_become_absolute_and_normal(void **state)
+static void app_ids_are_made_absolute_and_normalised(void **state)
 {
     (void)state;
     static const struct {
@@ -51,7 +51,7 @@ static bool good(const char *id)
     return ok;
 }
 
-static void only_the_characters_of_marathon_are_taken(void **state)
+static void only_app_ids_that_marathon_allows_are_accepted(void **state)
 {
     (void)state;
     static const char *const yes[] = {"/a", "/a-b", "/a.b", "/a/b-1.c-2", "/0"};
@@ -68,7 +68,7 @@ static void only_the_characters_of_marathon_are_taken(void **state)
 
 #define UUID "550e8400-e29b-11d4-a716-446655440000"
 
-static void task_ids_of_every_era_name_their_app(void **state)
+static void task_ids_of_all_marathon_versions_are_parsed(void **state)
 {
     (void)state;
     static const struct {
@@ -89,7 +89,7 @@ static void task_ids_of_every_era_name_their_app(void **state)
     }
 }
 
-static void texts_that_are_no_task_ids_are_refused(void **state)
+static void malformed_task_ids_are_refused(void **state)
 {
     (void)state;
     static const char *const texts[] = {
@@ -101,7 +101,7 @@ static void texts_that_are_no_task_ids_are_refused(void **state)
     }
 }
 
-static void ids_are_written_in_the_forms_of_lists_and_events(void **state)
+static void app_ids_and_instance_ids_are_formatted_for_text_lists_and_events(void **state)
 {
     (void)state;
     char out[600];
@@ -116,12 +116,13 @@ static void ids_are_written_in_the_forms_of_lists_and_events(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_become_absolute_and_normal),
+        cmocka_unit_test(app_ids_are_made_absolute_and_normalised),
         cmocka_unit_test(long_ids_are_refused_not_cut),
-        cmocka_unit_test(only_the_characters_of_marathon_are_taken),
-        cmocka_unit_test(task_ids_of_every_era_name_their_app),
-        cmocka_unit_test(texts_that_are_no_task_ids_are_refused),
-        cmocka_unit_test(ids_are_written_in_the_forms_of_lists_and_events),
+        cmocka_unit_test(only_app_ids_that_marathon_allows_are_accepted),
+        cmocka_unit_test(task_ids_of_all_marathon_versions_are_parsed),
+        cmocka_unit_test(malformed_task_ids_are_refused),
+        cmocka_unit_test(
+            app_ids_and_instance_ids_are_formatted_for_text_lists_and_events),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

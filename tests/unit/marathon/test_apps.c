@@ -17,7 +17,7 @@
 #define T1 "2016-01-01T00:00:00.001Z"
 #define T2 "2016-01-01T00:00:00.002Z"
 
-static void created_app_is_answered_when_it_is_stored(void **state)
+static void creating_an_app_returns_201_only_after_the_app_is_stored(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -125,7 +125,7 @@ static void failures_of_the_core_have_marathons_status_and_body(void **state)
     fake_close(f);
 }
 
-static void locked_apps_are_a_conflict_with_the_deployments(void **state)
+static void changing_a_locked_app_returns_409_with_the_deployment_ids(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -142,7 +142,8 @@ static void locked_apps_are_a_conflict_with_the_deployments(void **state)
     fake_close(f);
 }
 
-static void update_is_laid_over_the_stored_definition(void **state)
+static void
+put_merges_with_the_stored_definition_unless_partial_update_is_false(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -168,7 +169,7 @@ static void update_is_laid_over_the_stored_definition(void **state)
     fake_close(f);
 }
 
-static void roles_of_nobody_are_dropped_and_logged_once(void **state)
+static void unusable_accepted_roles_are_dropped_and_logged_once_per_request(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -214,7 +215,8 @@ static void roles_of_nobody_are_dropped_and_logged_once(void **state)
     fake_close(f);
 }
 
-static void port_definitions_alone_do_not_fit_a_bridged_app(void **state)
+static void
+an_update_with_only_port_definitions_is_refused_for_a_bridged_app(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -277,7 +279,7 @@ static void put_creates_and_patch_does_not(void **state)
     fake_close(f);
 }
 
-static void a_version_rolls_back(void **state)
+static void put_with_only_a_version_rolls_the_app_back(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -308,7 +310,7 @@ static void a_version_rolls_back(void **state)
     fake_close(f);
 }
 
-static void what_get_answers_can_be_put_back(void **state)
+static void put_of_the_definition_from_get_leaves_the_app_unchanged(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -325,7 +327,7 @@ static void what_get_answers_can_be_put_back(void **state)
     fake_close(f);
 }
 
-static void a_saved_answer_is_a_definition(void **state)
+static void a_definition_wrapped_in_an_app_member_is_accepted(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -346,7 +348,7 @@ static void a_saved_answer_is_a_definition(void **state)
     fake_close(f);
 }
 
-static void changes_wait_for_each_other(void **state)
+static void changes_of_an_app_are_applied_one_at_a_time(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -368,7 +370,7 @@ static void changes_wait_for_each_other(void **state)
     fake_close(f);
 }
 
-static void clients_that_leave_take_only_waiting_changes_with_them(void **state)
+static void a_disconnect_cancels_a_queued_change_but_not_a_submitted_change(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -387,7 +389,7 @@ static void clients_that_leave_take_only_waiting_changes_with_them(void **state)
     fake_close(f);
 }
 
-static void clients_do_not_wait_for_ever(void **state)
+static void a_change_that_is_not_stored_within_10_seconds_gets_503(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -427,7 +429,7 @@ static void clients_do_not_wait_for_ever(void **state)
     fake_close(f);
 }
 
-static void waiting_changes_wait_on_when_the_leadership_goes(void **state)
+static void after_leadership_is_lost_a_queued_change_waits_and_then_gets_503(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -457,7 +459,7 @@ static void too_many_waiting_changes_are_refused(void **state)
     fake_close(f);
 }
 
-static void many_updates_are_one_deployment(void **state)
+static void a_list_of_app_updates_becomes_one_deployment(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -493,7 +495,7 @@ static void many_updates_are_one_deployment(void **state)
     fake_close(f);
 }
 
-static void delete_and_restart(void **state)
+static void apps_are_restarted_and_deleted_and_delete_forces_by_default(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -520,7 +522,7 @@ static void delete_and_restart(void **state)
     fake_close(f);
 }
 
-static void older_versions_are_added(void **state)
+static void post_to_versions_adds_older_versions_of_an_app(void **state)
 {
     (void)state;
     static const struct {
@@ -610,7 +612,7 @@ static void assert_ids(struct fake *f, const char *url, const char *key, const c
     assert_string_equal(got, ids);
 }
 
-static void lists_are_filtered(void **state)
+static void the_app_list_is_filtered_by_cmd_id_label_and_group(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -652,7 +654,7 @@ static json_t *get_app(struct fake *f, const char *url, bool in_list)
     return app;
 }
 
-static void embed_adds_what_is_asked_for(void **state)
+static void the_embed_parameter_adds_the_requested_details_to_apps(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -720,7 +722,7 @@ static void embed_adds_what_is_asked_for(void **state)
     fake_close(f);
 }
 
-static void long_lists_come_in_pieces(void **state)
+static void a_long_app_list_is_streamed_in_chunks(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -760,31 +762,34 @@ static void long_lists_come_in_pieces(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(created_app_is_answered_when_it_is_stored),
+        cmocka_unit_test(creating_an_app_returns_201_only_after_the_app_is_stored),
         cmocka_unit_test(refused_definitions_never_reach_the_core),
         cmocka_unit_test(failures_of_the_core_have_marathons_status_and_body),
-        cmocka_unit_test(locked_apps_are_a_conflict_with_the_deployments),
-        cmocka_unit_test(update_is_laid_over_the_stored_definition),
-        cmocka_unit_test(roles_of_nobody_are_dropped_and_logged_once),
-        cmocka_unit_test(port_definitions_alone_do_not_fit_a_bridged_app),
+        cmocka_unit_test(changing_a_locked_app_returns_409_with_the_deployment_ids),
+        cmocka_unit_test(
+            put_merges_with_the_stored_definition_unless_partial_update_is_false),
+        cmocka_unit_test(unusable_accepted_roles_are_dropped_and_logged_once_per_request),
+        cmocka_unit_test(
+            an_update_with_only_port_definitions_is_refused_for_a_bridged_app),
         cmocka_unit_test(dropped_port_mappings_are_logged),
         cmocka_unit_test(ids_in_urls_may_be_written_in_many_ways),
         cmocka_unit_test(put_creates_and_patch_does_not),
-        cmocka_unit_test(a_version_rolls_back),
-        cmocka_unit_test(what_get_answers_can_be_put_back),
-        cmocka_unit_test(a_saved_answer_is_a_definition),
-        cmocka_unit_test(changes_wait_for_each_other),
-        cmocka_unit_test(clients_that_leave_take_only_waiting_changes_with_them),
-        cmocka_unit_test(clients_do_not_wait_for_ever),
-        cmocka_unit_test(waiting_changes_wait_on_when_the_leadership_goes),
+        cmocka_unit_test(put_with_only_a_version_rolls_the_app_back),
+        cmocka_unit_test(put_of_the_definition_from_get_leaves_the_app_unchanged),
+        cmocka_unit_test(a_definition_wrapped_in_an_app_member_is_accepted),
+        cmocka_unit_test(changes_of_an_app_are_applied_one_at_a_time),
+        cmocka_unit_test(a_disconnect_cancels_a_queued_change_but_not_a_submitted_change),
+        cmocka_unit_test(a_change_that_is_not_stored_within_10_seconds_gets_503),
+        cmocka_unit_test(
+            after_leadership_is_lost_a_queued_change_waits_and_then_gets_503),
         cmocka_unit_test(too_many_waiting_changes_are_refused),
-        cmocka_unit_test(many_updates_are_one_deployment),
-        cmocka_unit_test(delete_and_restart),
-        cmocka_unit_test(older_versions_are_added),
+        cmocka_unit_test(a_list_of_app_updates_becomes_one_deployment),
+        cmocka_unit_test(apps_are_restarted_and_deleted_and_delete_forces_by_default),
+        cmocka_unit_test(post_to_versions_adds_older_versions_of_an_app),
         cmocka_unit_test(versions_are_listed_and_shown),
-        cmocka_unit_test(lists_are_filtered),
-        cmocka_unit_test(embed_adds_what_is_asked_for),
-        cmocka_unit_test(long_lists_come_in_pieces),
+        cmocka_unit_test(the_app_list_is_filtered_by_cmd_id_label_and_group),
+        cmocka_unit_test(the_embed_parameter_adds_the_requested_details_to_apps),
+        cmocka_unit_test(a_long_app_list_is_streamed_in_chunks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 #include "json/number_texts.h"
 #include "json/words.h"
 
-static void every_encoding_is_read(void **state)
+static void utf8_and_utf16_bodies_are_read_with_or_without_a_bom(void **state)
 {
     (void)state;
     static const struct {
@@ -34,7 +34,7 @@ static void every_encoding_is_read(void **state)
     }
 }
 
-static void numbers_in_texts_keep_every_character(void **state)
+static void numbers_in_args_env_and_labels_are_kept_exactly_as_written(void **state)
 {
     (void)state;
     static const struct {
@@ -100,7 +100,7 @@ static void numbers_are_quoted_only_in_members_that_hold_strings(void **state)
     }
 }
 
-static void numbers_in_texts_are_read_as_people_type_them(void **state)
+static void numbers_in_strings_may_have_outer_blanks_or_a_decimal_comma(void **state)
 {
     (void)state;
     static const struct {
@@ -147,7 +147,7 @@ static void numbers_in_texts_are_read_as_people_type_them(void **state)
     }
 }
 
-static void words_lose_the_blanks_at_their_ends(void **state)
+static void leading_and_trailing_whitespace_is_trimmed(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
@@ -167,7 +167,7 @@ static void words_lose_the_blanks_at_their_ends(void **state)
     }
 }
 
-static void of_a_name_given_twice_the_last_value_counts(void **state)
+static void the_last_value_of_a_duplicate_member_is_used(void **state)
 {
     (void)state;
     struct mu_app *app =
@@ -181,7 +181,7 @@ static void of_a_name_given_twice_the_last_value_counts(void **state)
     mu_app_unref(app);
 }
 
-static void what_is_no_json_is_named_with_place_and_cause(void **state)
+static void the_error_for_invalid_json_gives_the_position_and_the_cause(void **state)
 {
     (void)state;
     static const struct {
@@ -263,13 +263,13 @@ static void no_fault_is_reported_for_valid_json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_encoding_is_read),
-        cmocka_unit_test(numbers_in_texts_keep_every_character),
+        cmocka_unit_test(utf8_and_utf16_bodies_are_read_with_or_without_a_bom),
+        cmocka_unit_test(numbers_in_args_env_and_labels_are_kept_exactly_as_written),
         cmocka_unit_test(numbers_are_quoted_only_in_members_that_hold_strings),
-        cmocka_unit_test(numbers_in_texts_are_read_as_people_type_them),
-        cmocka_unit_test(words_lose_the_blanks_at_their_ends),
-        cmocka_unit_test(of_a_name_given_twice_the_last_value_counts),
-        cmocka_unit_test(what_is_no_json_is_named_with_place_and_cause),
+        cmocka_unit_test(numbers_in_strings_may_have_outer_blanks_or_a_decimal_comma),
+        cmocka_unit_test(leading_and_trailing_whitespace_is_trimmed),
+        cmocka_unit_test(the_last_value_of_a_duplicate_member_is_used),
+        cmocka_unit_test(the_error_for_invalid_json_gives_the_position_and_the_cause),
         cmocka_unit_test(no_fault_is_reported_for_valid_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,7 +49,7 @@ static void each_endpoint_gets_each_event_in_order(void **state)
 
 /* The receiver cannot be reached at first. The plugin keeps the events and sends them
  * again later. */
-static void a_dead_receiver_delays_nobody_and_misses_nothing(void **state)
+static void events_for_a_failing_receiver_are_retried_with_backoff_in_order(void **state)
 {
     (void)state;
     static const char *const one[] = {"event_subscriber=http_callback",
@@ -71,7 +71,7 @@ static void a_dead_receiver_delays_nobody_and_misses_nothing(void **state)
     fake_close(f);
 }
 
-static void a_full_queue_drops_the_oldest(void **state)
+static void a_full_callback_queue_drops_the_oldest_waiting_event(void **state)
 {
     (void)state;
     static const char *const one[] = {"event_subscriber=http_callback",
@@ -88,7 +88,7 @@ static void a_full_queue_drops_the_oldest(void **state)
     fake_close(f);
 }
 
-static void subscriptions_are_stored_listed_and_told(void **state)
+static void a_subscription_is_stored_listed_and_gets_a_subscribe_event(void **state)
 {
     (void)state;
     static const char *const none[] = {"event_subscriber=http_callback", NULL};
@@ -116,7 +116,7 @@ static void subscriptions_are_stored_listed_and_told(void **state)
     fake_close(f);
 }
 
-static void info_names_the_endpoints(void **state)
+static void v2_info_lists_the_callback_endpoints(void **state)
 {
     (void)state;
     struct fake *f = fake_open(flags);
@@ -127,7 +127,7 @@ static void info_names_the_endpoints(void **state)
     fake_close(f);
 }
 
-static void a_deposed_leader_tells_nobody(void **state)
+static void losing_the_leadership_cancels_open_callback_requests(void **state)
 {
     (void)state;
     struct fake *f = fake_open(flags);
@@ -143,11 +143,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_endpoint_gets_each_event_in_order),
-        cmocka_unit_test(a_dead_receiver_delays_nobody_and_misses_nothing),
-        cmocka_unit_test(a_full_queue_drops_the_oldest),
-        cmocka_unit_test(subscriptions_are_stored_listed_and_told),
-        cmocka_unit_test(info_names_the_endpoints),
-        cmocka_unit_test(a_deposed_leader_tells_nobody),
+        cmocka_unit_test(events_for_a_failing_receiver_are_retried_with_backoff_in_order),
+        cmocka_unit_test(a_full_callback_queue_drops_the_oldest_waiting_event),
+        cmocka_unit_test(a_subscription_is_stored_listed_and_gets_a_subscribe_event),
+        cmocka_unit_test(v2_info_lists_the_callback_endpoints),
+        cmocka_unit_test(losing_the_leadership_cancels_open_callback_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

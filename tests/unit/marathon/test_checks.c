@@ -44,7 +44,7 @@ static void assert_results(struct fake *f, const char *wanted)
     json_decref(body);
 }
 
-static void a_task_has_no_results_before_the_first(void **state)
+static void health_check_results_are_omitted_until_a_health_check_has_run(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -135,7 +135,7 @@ static void a_deployment_shows_the_readiness_of_its_own_tasks(void **state)
     fake_close(f);
 }
 
-static void statistics_count_health(void **state)
+static void task_stats_count_healthy_and_unhealthy_tasks(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -174,7 +174,7 @@ static void assert_event(struct fake *f,
     json_decref(wanted);
 }
 
-static void events_of_health_have_the_members_of_all_versions(void **state)
+static void health_events_have_the_members_of_all_marathon_versions(void **state)
 {
     (void)state;
     static const char *const headers[] = {"Accept: text/event-stream", NULL};
@@ -227,12 +227,12 @@ static void events_of_health_have_the_members_of_all_versions(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_task_has_no_results_before_the_first),
+        cmocka_unit_test(health_check_results_are_omitted_until_a_health_check_has_run),
         cmocka_unit_test(all_health_checks_are_listed_once_one_has_a_result),
         cmocka_unit_test(readiness_is_shown_with_the_app),
         cmocka_unit_test(a_deployment_shows_the_readiness_of_its_own_tasks),
-        cmocka_unit_test(statistics_count_health),
-        cmocka_unit_test(events_of_health_have_the_members_of_all_versions),
+        cmocka_unit_test(task_stats_count_healthy_and_unhealthy_tasks),
+        cmocka_unit_test(health_events_have_the_members_of_all_marathon_versions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,7 +12,7 @@
 #define T0 "2016-01-01T00:00:00.000Z"
 #define T1 "2016-01-01T00:00:00.001Z"
 
-static void deployments_are_listed_and_undone(void **state)
+static void deployments_can_be_listed_and_cancelled(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -60,7 +60,7 @@ static void deployments_are_listed_and_undone(void **state)
     fake_close(f);
 }
 
-static void an_answer_that_is_too_large_is_never_cut(void **state)
+static void an_answer_that_is_too_large_becomes_a_500_error(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -81,7 +81,7 @@ static void an_answer_that_is_too_large_is_never_cut(void **state)
     fake_close(f);
 }
 
-static void queue_tells_what_waits_and_why(void **state)
+static void the_launch_queue_lists_waiting_apps_with_the_reasons(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -167,7 +167,7 @@ static void each_entry_of_the_queue_has_its_own_reasons(void **state)
     fake_close(f);
 }
 
-static void what_is_starting_is_in_the_queue_only_for_those_who_ask(void **state)
+static void the_launch_queue_lists_starting_apps_only_with_embed_waiting_for(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -182,7 +182,7 @@ static void what_is_starting_is_in_the_queue_only_for_those_who_ask(void **state
     fake_close(f);
 }
 
-static void leader_is_named_and_abdicates(void **state)
+static void get_leader_returns_the_leader_and_delete_makes_it_abdicate(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -228,7 +228,7 @@ static void info_has_the_keys_that_strict_clients_know(void **state)
     fake_close(f);
 }
 
-static void small_endpoints_answer(void **state)
+static void ping_plugins_metrics_config_and_disabled_subscriptions_answer(void **state)
 {
     (void)state;
     static const char *const json[] = {"Accept: application/json", NULL};
@@ -290,7 +290,7 @@ static void unknown_paths_and_methods_are_answered_in_json(void **state)
     fake_close(f);
 }
 
-static void what_the_server_refuses_has_a_message_too(void **state)
+static void errors_of_the_http_server_have_a_json_message(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -305,7 +305,7 @@ static void what_the_server_refuses_has_a_message_too(void **state)
     fake_close(f);
 }
 
-static void standbys_and_loading_leaders_ask_to_come_again(void **state)
+static void requests_get_503_while_no_leader_is_known_or_the_leader_loads(void **state)
 {
     (void)state;
     static const struct {
@@ -349,7 +349,7 @@ static void standbys_and_loading_leaders_ask_to_come_again(void **state)
     fake_close(f);
 }
 
-static void origins_are_allowed_by_flag(void **state)
+static void cors_allows_only_the_origins_in_the_flag(void **state)
 {
     (void)state;
     static const char *const flags[] = {
@@ -387,7 +387,8 @@ static void requests_beyond_the_limit_are_refused(void **state)
     fake_close(f);
 }
 
-static void stop_waits_for_the_commands_that_the_core_has(void **state)
+static void
+the_plugin_finishes_its_stop_after_submitted_commands_are_answered(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -405,20 +406,22 @@ static void stop_waits_for_the_commands_that_the_core_has(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(deployments_are_listed_and_undone),
-        cmocka_unit_test(an_answer_that_is_too_large_is_never_cut),
-        cmocka_unit_test(queue_tells_what_waits_and_why),
+        cmocka_unit_test(deployments_can_be_listed_and_cancelled),
+        cmocka_unit_test(an_answer_that_is_too_large_becomes_a_500_error),
+        cmocka_unit_test(the_launch_queue_lists_waiting_apps_with_the_reasons),
         cmocka_unit_test(each_entry_of_the_queue_has_its_own_reasons),
-        cmocka_unit_test(what_is_starting_is_in_the_queue_only_for_those_who_ask),
-        cmocka_unit_test(leader_is_named_and_abdicates),
+        cmocka_unit_test(
+            the_launch_queue_lists_starting_apps_only_with_embed_waiting_for),
+        cmocka_unit_test(get_leader_returns_the_leader_and_delete_makes_it_abdicate),
         cmocka_unit_test(info_has_the_keys_that_strict_clients_know),
-        cmocka_unit_test(small_endpoints_answer),
+        cmocka_unit_test(ping_plugins_metrics_config_and_disabled_subscriptions_answer),
         cmocka_unit_test(unknown_paths_and_methods_are_answered_in_json),
-        cmocka_unit_test(what_the_server_refuses_has_a_message_too),
-        cmocka_unit_test(standbys_and_loading_leaders_ask_to_come_again),
-        cmocka_unit_test(origins_are_allowed_by_flag),
+        cmocka_unit_test(errors_of_the_http_server_have_a_json_message),
+        cmocka_unit_test(requests_get_503_while_no_leader_is_known_or_the_leader_loads),
+        cmocka_unit_test(cors_allows_only_the_origins_in_the_flag),
         cmocka_unit_test(requests_beyond_the_limit_are_refused),
-        cmocka_unit_test(stop_waits_for_the_commands_that_the_core_has),
+        cmocka_unit_test(
+            the_plugin_finishes_its_stop_after_submitted_commands_are_answered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,7 +44,7 @@ static const char *names(struct mu_http_exchange *x)
     return out;
 }
 
-static void subscribers_see_their_own_coming_and_others_going(void **state)
+static void subscribers_get_events_when_streams_are_attached_and_detached(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -68,7 +68,7 @@ static void subscribers_see_their_own_coming_and_others_going(void **state)
     fake_close(f);
 }
 
-static void only_those_who_ask_for_a_stream_get_one(void **state)
+static void an_event_stream_needs_a_matching_accept_header_and_a_leader(void **state)
 {
     (void)state;
     static const char *const html[] = {"Accept: text/html,*/*;q=0.8", NULL};
@@ -85,7 +85,7 @@ static void only_those_who_ask_for_a_stream_get_one(void **state)
     fake_close(f);
 }
 
-static void silence_is_filled_every_ten_seconds(void **state)
+static void an_idle_stream_gets_a_heartbeat_every_ten_seconds(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -204,7 +204,7 @@ static void events_of_tasks_and_apps_have_marathons_fields(void **state)
     "{\"id\":\"d-1\",\"version\":\"" T0 "\",\"original\":" STUB ",\"target\":" STUB      \
     ",\"steps\":[" STEP "]}"
 
-static void plans_come_with_or_without_their_groups(void **state)
+static void deployment_events_omit_the_groups_if_plan_format_is_light(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -238,7 +238,7 @@ static void plans_come_with_or_without_their_groups(void **state)
     fake_close(f);
 }
 
-static void filters_choose_by_name(void **state)
+static void the_event_type_parameter_filters_events_by_name(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -262,7 +262,7 @@ static void filters_choose_by_name(void **state)
     fake_close(f);
 }
 
-static void slow_readers_are_cut_off_and_nobody_else(void **state)
+static void only_slow_readers_are_disconnected(void **state)
 {
     (void)state;
     static const char *const flags[] = {"event_stream_max_outstanding_messages=5", NULL};
@@ -312,13 +312,13 @@ static void streams_end_with_the_leadership(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(subscribers_see_their_own_coming_and_others_going),
-        cmocka_unit_test(only_those_who_ask_for_a_stream_get_one),
-        cmocka_unit_test(silence_is_filled_every_ten_seconds),
+        cmocka_unit_test(subscribers_get_events_when_streams_are_attached_and_detached),
+        cmocka_unit_test(an_event_stream_needs_a_matching_accept_header_and_a_leader),
+        cmocka_unit_test(an_idle_stream_gets_a_heartbeat_every_ten_seconds),
         cmocka_unit_test(events_of_tasks_and_apps_have_marathons_fields),
-        cmocka_unit_test(plans_come_with_or_without_their_groups),
-        cmocka_unit_test(filters_choose_by_name),
-        cmocka_unit_test(slow_readers_are_cut_off_and_nobody_else),
+        cmocka_unit_test(deployment_events_omit_the_groups_if_plan_format_is_light),
+        cmocka_unit_test(the_event_type_parameter_filters_events_by_name),
+        cmocka_unit_test(only_slow_readers_are_disconnected),
         cmocka_unit_test(streams_end_with_the_leadership),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -37,7 +37,7 @@ static void nested_ids_are_relative_to_their_group(void **state)
     mrt_group_release(&g);
 }
 
-static void bad_members_are_named_by_their_place(void **state)
+static void errors_in_a_group_have_the_path_of_the_invalid_member(void **state)
 {
     (void)state;
     static const struct {
@@ -124,7 +124,8 @@ static void apps_and_groups_missing_from_a_given_list_are_dropped(void **state)
     mrt_group_release(&g);
 }
 
-static void special_bodies_scale_or_go_back(void **state)
+static void
+scale_by_requests_scaling_and_a_version_alone_requests_a_rollback(void **state)
 {
     (void)state;
     struct mrt_group g;
@@ -175,10 +176,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nested_ids_are_relative_to_their_group),
-        cmocka_unit_test(bad_members_are_named_by_their_place),
+        cmocka_unit_test(errors_in_a_group_have_the_path_of_the_invalid_member),
         cmocka_unit_test(the_id_in_a_replacement_must_match_the_url),
         cmocka_unit_test(apps_and_groups_missing_from_a_given_list_are_dropped),
-        cmocka_unit_test(special_bodies_scale_or_go_back),
+        cmocka_unit_test(
+            scale_by_requests_scaling_and_a_version_alone_requests_a_rollback),
         cmocka_unit_test(a_wrong_type_is_reported_after_100_invalid_apps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

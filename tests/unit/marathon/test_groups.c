@@ -215,7 +215,7 @@ static void the_version_of_a_group_without_apps_can_be_read(void **state)
     fake_close(f);
 }
 
-static void a_dry_run_answers_the_steps(void **state)
+static void a_dry_run_returns_the_deployment_steps(void **state)
 {
     (void)state;
     struct fake *f = small_tree();
@@ -230,7 +230,7 @@ static void a_dry_run_answers_the_steps(void **state)
     fake_close(f);
 }
 
-static void replaced_group_loses_what_its_lists_do_not_name(void **state)
+static void replacing_a_group_deletes_the_apps_that_its_lists_omit(void **state)
 {
     (void)state;
     struct fake *f = small_tree();
@@ -254,7 +254,7 @@ static void replaced_group_loses_what_its_lists_do_not_name(void **state)
     fake_close(f);
 }
 
-static void the_body_names_the_group_when_the_url_names_none(void **state)
+static void put_without_a_group_in_the_url_uses_the_id_in_the_body(void **state)
 {
     (void)state;
     struct fake *f = small_tree();
@@ -311,7 +311,7 @@ static void groups_are_scaled_and_rolled_back_whole(void **state)
     fake_close(f);
 }
 
-static void deleted_group_takes_its_apps_with_it(void **state)
+static void deleting_a_group_deletes_its_apps(void **state)
 {
     (void)state;
     struct fake *f = small_tree();
@@ -332,7 +332,7 @@ static void deleted_group_takes_its_apps_with_it(void **state)
     fake_close(f);
 }
 
-static void a_deep_tree_is_written_all_the_way_down(void **state)
+static void a_group_tree_with_250_levels_is_returned_as_valid_json(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -356,16 +356,16 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_group_exists_without_apps_until_it_is_deleted),
         cmocka_unit_test(the_version_of_a_group_without_apps_can_be_read),
-        cmocka_unit_test(a_dry_run_answers_the_steps),
+        cmocka_unit_test(a_dry_run_returns_the_deployment_steps),
         cmocka_unit_test(groups_are_derived_from_the_ids_of_apps),
         cmocka_unit_test(embed_chooses_the_parts_of_a_group),
         cmocka_unit_test(versions_of_a_group_are_those_of_its_apps),
         cmocka_unit_test(created_group_is_one_deployment_of_its_apps),
-        cmocka_unit_test(replaced_group_loses_what_its_lists_do_not_name),
-        cmocka_unit_test(the_body_names_the_group_when_the_url_names_none),
+        cmocka_unit_test(replacing_a_group_deletes_the_apps_that_its_lists_omit),
+        cmocka_unit_test(put_without_a_group_in_the_url_uses_the_id_in_the_body),
         cmocka_unit_test(groups_are_scaled_and_rolled_back_whole),
-        cmocka_unit_test(deleted_group_takes_its_apps_with_it),
-        cmocka_unit_test(a_deep_tree_is_written_all_the_way_down),
+        cmocka_unit_test(deleting_a_group_deletes_its_apps),
+        cmocka_unit_test(a_group_tree_with_250_levels_is_returned_as_valid_json),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -74,7 +74,7 @@ static void check_case(const json_t *c)
     mu_app_unref(pod);
 }
 
-static void every_member_comes_back(void **state)
+static void every_member_of_a_pod_is_returned_as_it_was_given(void **state)
 {
     (void)state;
     json_t *cases = kit_golden("pods.json");
@@ -105,7 +105,7 @@ static void check_error(const json_t *c)
     mrt_problems_release(&problems);
 }
 
-static void what_a_pod_cannot_have_is_named(void **state)
+static void invalid_pods_are_refused_with_the_path_of_the_wrong_member(void **state)
 {
     (void)state;
     json_t *cases = kit_golden("pods_errors.json");
@@ -119,7 +119,8 @@ static void what_a_pod_cannot_have_is_named(void **state)
 }
 
 /* The scheduler looks only at these sums when it searches for an agent. */
-static void a_pod_needs_what_its_containers_and_its_executor_need(void **state)
+static void
+the_resources_of_a_pod_are_the_sum_of_its_containers_and_executor(void **state)
 {
     (void)state;
     json_t *cases = kit_golden("pods.json");
@@ -203,9 +204,10 @@ static void a_missing_name_is_reported_after_100_invalid_values(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_member_comes_back),
-        cmocka_unit_test(what_a_pod_cannot_have_is_named),
-        cmocka_unit_test(a_pod_needs_what_its_containers_and_its_executor_need),
+        cmocka_unit_test(every_member_of_a_pod_is_returned_as_it_was_given),
+        cmocka_unit_test(invalid_pods_are_refused_with_the_path_of_the_wrong_member),
+        cmocka_unit_test(
+            the_resources_of_a_pod_are_the_sum_of_its_containers_and_executor),
         cmocka_unit_test(commands_take_the_form_that_the_agent_runs),
         cmocka_unit_test(a_missing_name_is_reported_after_100_invalid_values),
     };

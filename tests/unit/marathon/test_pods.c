@@ -19,7 +19,7 @@ static json_t *body_of(const struct mu_http_exchange *x)
 
 /* Clients find out with HEAD whether a server has pods. The server answers HEAD with the
  * handler of GET. */
-static void pods_are_supported_even_if_there_are_none(void **state)
+static void pod_lists_return_200_when_there_are_no_pods(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -28,7 +28,7 @@ static void pods_are_supported_even_if_there_are_none(void **state)
     fake_close(f);
 }
 
-static void a_created_pod_is_answered_when_it_is_stored(void **state)
+static void creating_a_pod_returns_201_only_after_the_pod_is_stored(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -92,7 +92,7 @@ static void a_replaced_pod_keeps_the_dependencies_of_its_groups(void **state)
     fake_close(f);
 }
 
-static void a_deleted_pod_is_answered_without_a_body(void **state)
+static void deleting_a_pod_returns_202_without_a_body(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -107,7 +107,7 @@ static void a_deleted_pod_is_answered_without_a_body(void **state)
     fake_close(f);
 }
 
-static void what_does_not_exist_is_named(void **state)
+static void a_404_names_the_missing_pod_version_or_path(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -191,7 +191,8 @@ static void the_status_shows_each_container(void **state)
     fake_close(f);
 }
 
-static void a_task_of_an_earlier_app_has_no_containers(void **state)
+static void
+pod_status_lists_no_containers_for_a_task_of_an_app_with_the_same_id(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -258,7 +259,7 @@ static void instances_are_killed_by_the_id_that_the_status_shows(void **state)
     fake_close(f);
 }
 
-static void deployments_name_pods_apart_from_apps(void **state)
+static void deployments_list_pods_separately_from_apps(void **state)
 {
     (void)state;
     static const struct mu_deployment_action actions[] = {{MU_ACTION_SCALE, "/app"},
@@ -284,7 +285,7 @@ static void deployments_name_pods_apart_from_apps(void **state)
     fake_close(f);
 }
 
-static void a_pod_is_scaled_without_its_definition(void **state)
+static void a_pod_is_scaled_and_restarted_without_sending_its_definition(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -367,18 +368,19 @@ static void the_launch_queue_shows_pods_on_request(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pods_are_supported_even_if_there_are_none),
-        cmocka_unit_test(a_created_pod_is_answered_when_it_is_stored),
+        cmocka_unit_test(pod_lists_return_200_when_there_are_no_pods),
+        cmocka_unit_test(creating_a_pod_returns_201_only_after_the_pod_is_stored),
         cmocka_unit_test(refused_pods_never_reach_the_core),
         cmocka_unit_test(a_replaced_pod_keeps_the_dependencies_of_its_groups),
-        cmocka_unit_test(a_deleted_pod_is_answered_without_a_body),
-        cmocka_unit_test(what_does_not_exist_is_named),
+        cmocka_unit_test(deleting_a_pod_returns_202_without_a_body),
+        cmocka_unit_test(a_404_names_the_missing_pod_version_or_path),
         cmocka_unit_test(the_status_shows_each_container),
-        cmocka_unit_test(a_task_of_an_earlier_app_has_no_containers),
+        cmocka_unit_test(
+            pod_status_lists_no_containers_for_a_task_of_an_app_with_the_same_id),
         cmocka_unit_test(a_pod_without_all_of_its_instances_is_degraded),
         cmocka_unit_test(instances_are_killed_by_the_id_that_the_status_shows),
-        cmocka_unit_test(deployments_name_pods_apart_from_apps),
-        cmocka_unit_test(a_pod_is_scaled_without_its_definition),
+        cmocka_unit_test(deployments_list_pods_separately_from_apps),
+        cmocka_unit_test(a_pod_is_scaled_and_restarted_without_sending_its_definition),
         cmocka_unit_test(a_group_keeps_pods_that_a_change_does_not_name),
         cmocka_unit_test(a_group_can_contain_new_pods),
         cmocka_unit_test(the_launch_queue_shows_pods_on_request),

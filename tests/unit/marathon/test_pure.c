@@ -84,7 +84,7 @@ static void bad_selectors_are_refused_with_a_reason(void **state)
         struct mrt_selector s;
         struct mu_error err = {0};
         if (mrt_selector_parse(texts[i], &s, &err) != MU_E_INVALID) {
-            fail_msg("'%s' was taken", texts[i]);
+            fail_msg("the invalid selector '%s' was accepted", texts[i]);
         }
         assert_non_null(strstr(err.text, "expected"));
         mrt_selector_release(&s);
@@ -96,7 +96,7 @@ static struct mu_http_request with_query(const char *query)
     return (struct mu_http_request){.query = query};
 }
 
-static void flags_in_queries_are_lenient(void **state)
+static void boolean_query_parameters_accept_several_spellings_of_true(void **state)
 {
     (void)state;
     static const struct {
@@ -115,7 +115,7 @@ static void flags_in_queries_are_lenient(void **state)
     assert_false(mrt_query_flag(&req, "force", false));
 }
 
-static void text_is_sent_only_to_those_who_prefer_it(void **state)
+static void the_accept_header_selects_json_text_or_an_event_stream(void **state)
 {
     (void)state;
     static const struct {
@@ -151,12 +151,13 @@ static void text_is_sent_only_to_those_who_prefer_it(void **state)
             fail_msg("'%s'", cases[i].accept);
         }
         if (mrt_accepts_events(&req) != cases[i].events) {
-            fail_msg("events: '%s'", cases[i].accept);
+            fail_msg("mrt_accepts_events() is wrong for the Accept header '%s'",
+                     cases[i].accept);
         }
     }
 }
 
-static void embeds_need_their_prefix(void **state)
+static void embed_values_count_only_with_an_allowed_prefix(void **state)
 {
     (void)state;
     static const char *const both[] = {"apps.", "", NULL};
@@ -173,7 +174,7 @@ static void embeds_need_their_prefix(void **state)
     assert_false(mrt_query_has(&req, "embed", "group"));
 }
 
-static void peers_lose_their_port(void **state)
+static void the_port_is_removed_from_a_peer_address(void **state)
 {
     (void)state;
     char ip[64];
@@ -261,10 +262,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(selectors_match_as_marathons_do),
         cmocka_unit_test(bad_selectors_are_refused_with_a_reason),
-        cmocka_unit_test(flags_in_queries_are_lenient),
-        cmocka_unit_test(text_is_sent_only_to_those_who_prefer_it),
-        cmocka_unit_test(embeds_need_their_prefix),
-        cmocka_unit_test(peers_lose_their_port),
+        cmocka_unit_test(boolean_query_parameters_accept_several_spellings_of_true),
+        cmocka_unit_test(the_accept_header_selects_json_text_or_an_event_stream),
+        cmocka_unit_test(embed_values_count_only_with_an_allowed_prefix),
+        cmocka_unit_test(the_port_is_removed_from_a_peer_address),
         cmocka_unit_test(only_running_tasks_are_endpoints),
         cmocka_unit_test(statistics_split_tasks_by_configuration),
     };

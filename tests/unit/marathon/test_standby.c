@@ -20,7 +20,7 @@ static struct fake *standby(const char *leader_host)
     return f;
 }
 
-static void request_and_answer_are_passed_on_whole(void **state)
+static void request_and_answer_are_forwarded_without_hop_by_hop_headers(void **state)
 {
     (void)state;
     static const char *const headers[] = {"Content-Type: application/json",
@@ -81,7 +81,7 @@ static void without_a_leader_a_request_waits_for_one(void **state)
     fake_close(f);
 }
 
-static void no_leader_for_too_long_is_503(void **state)
+static void a_request_gets_503_if_no_leader_is_ready_in_time(void **state)
 {
     (void)state;
     struct fake *f = standby(NULL);
@@ -117,7 +117,7 @@ static void a_change_that_was_not_sent_waits_for_a_leader(void **state)
     fake_close(f);
 }
 
-static void what_a_leader_may_have_done_is_not_sent_again(void **state)
+static void a_change_that_the_leader_may_have_applied_is_not_sent_again(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -143,7 +143,7 @@ static void what_a_leader_may_have_done_is_not_sent_again(void **state)
     fake_close(f);
 }
 
-static void requests_do_not_go_in_circles(void **state)
+static void forwarding_loops_are_detected_and_refused(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -182,7 +182,7 @@ static void request_through_a_foreign_proxy_is_passed_on(void **state)
 
 /* The standby may be unable to resolve the leader's host name, even if clients can. So it
  * connects to the leader's IP address. */
-static void the_leader_is_connected_to_by_address(void **state)
+static void a_standby_connects_to_the_ip_address_of_the_leader(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -200,7 +200,8 @@ static void the_leader_is_connected_to_by_address(void **state)
     fake_close(f);
 }
 
-static void leader_of_another_system_is_named(void **state)
+static void
+requests_get_503_naming_the_leader_if_it_belongs_to_another_system(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -216,7 +217,7 @@ static void leader_of_another_system_is_named(void **state)
 }
 
 /* Another program may answer at the leader's address. */
-static void senseless_answers_are_502(void **state)
+static void an_invalid_answer_from_the_leader_becomes_502(void **state)
 {
     (void)state;
     static const int statuses[] = {101, 100, 199, 600, 999};
@@ -241,7 +242,7 @@ static void senseless_answers_are_502(void **state)
     fake_close(f);
 }
 
-static void nobody_at_the_address_is_nothing_taken(void **state)
+static void a_change_is_sent_again_if_connecting_to_the_leader_failed(void **state)
 {
     (void)state;
     static const int codes[] = {-ECONNREFUSED, -EHOSTUNREACH, -ENETUNREACH};
@@ -257,7 +258,7 @@ static void nobody_at_the_address_is_nothing_taken(void **state)
     fake_close(f);
 }
 
-static void kept_requests_go_on_in_their_order(void **state)
+static void waiting_requests_are_forwarded_in_order(void **state)
 {
     (void)state;
     struct fake *f = standby(NULL);
@@ -277,7 +278,7 @@ static void kept_requests_go_on_in_their_order(void **state)
     fake_close(f);
 }
 
-static void more_than_the_leader_is_asked_at_a_time_wait_their_turn(void **state)
+static void requests_over_the_limit_of_concurrent_forwards_wait(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -299,7 +300,7 @@ static void more_than_the_leader_is_asked_at_a_time_wait_their_turn(void **state
     fake_close(f);
 }
 
-static void no_more_is_kept_than_there_is_room_for(void **state)
+static void waiting_requests_are_limited_in_number_and_total_size(void **state)
 {
     (void)state;
     struct fake *f = standby(NULL);
@@ -324,7 +325,7 @@ static void no_more_is_kept_than_there_is_room_for(void **state)
 
 /* When this process becomes the leader, it handles all hundred requests that it has
  * kept. */
-static void all_that_is_kept_begins_when_this_process_leads(void **state)
+static void all_waiting_requests_are_handled_when_this_master_becomes_leader(void **state)
 {
     (void)state;
     struct fake *f = standby(NULL);
@@ -340,7 +341,8 @@ static void all_that_is_kept_begins_when_this_process_leads(void **state)
     fake_close(f);
 }
 
-static void another_leader_ends_the_wait_for_the_old_one(void **state)
+static void
+a_leader_change_resends_forwarded_reads_and_fails_forwarded_changes(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -359,7 +361,7 @@ static void another_leader_ends_the_wait_for_the_old_one(void **state)
 
 /* A change that waits for an earlier change has not been sent to the core. So this master
  * can forward the waiting change to the next leader when it loses the leadership. */
-static void changes_that_only_waited_go_to_the_next_leader(void **state)
+static void queued_changes_are_forwarded_to_the_next_leader(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -383,7 +385,8 @@ static void changes_that_only_waited_go_to_the_next_leader(void **state)
     fake_close(f);
 }
 
-static void info_is_the_leaders_as_long_as_there_is_one(void **state)
+static void
+v2_info_is_forwarded_if_a_leader_is_known_and_else_answered_locally(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -410,7 +413,7 @@ static void event_streams_wait_for_a_leader_too(void **state)
     fake_close(f);
 }
 
-static void nothing_is_kept_if_so_wished(void **state)
+static void requests_do_not_wait_if_leader_wait_is_zero(void **state)
 {
     (void)state;
     struct fake *f = fake_open((const char *const[]){"leader_wait=0secs", NULL});
@@ -437,7 +440,7 @@ static void event_streams_are_redirected(void **state)
     fake_close(f);
 }
 
-static void client_that_goes_away_ends_its_passage(void **state)
+static void a_client_disconnect_cancels_its_forwarded_or_waiting_request(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -451,7 +454,7 @@ static void client_that_goes_away_ends_its_passage(void **state)
     fake_close(f);
 }
 
-static void stop_answers_what_is_kept_and_what_is_under_way(void **state)
+static void stopping_the_plugin_answers_waiting_and_forwarded_requests(void **state)
 {
     (void)state;
     struct fake *f = standby("them");
@@ -464,29 +467,33 @@ static void stop_answers_what_is_kept_and_what_is_under_way(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(request_and_answer_are_passed_on_whole),
+        cmocka_unit_test(request_and_answer_are_forwarded_without_hop_by_hop_headers),
         cmocka_unit_test(without_a_leader_a_request_waits_for_one),
-        cmocka_unit_test(no_leader_for_too_long_is_503),
+        cmocka_unit_test(a_request_gets_503_if_no_leader_is_ready_in_time),
         cmocka_unit_test(a_change_that_was_not_sent_waits_for_a_leader),
-        cmocka_unit_test(what_a_leader_may_have_done_is_not_sent_again),
-        cmocka_unit_test(requests_do_not_go_in_circles),
+        cmocka_unit_test(a_change_that_the_leader_may_have_applied_is_not_sent_again),
+        cmocka_unit_test(forwarding_loops_are_detected_and_refused),
         cmocka_unit_test(request_through_a_foreign_proxy_is_passed_on),
-        cmocka_unit_test(the_leader_is_connected_to_by_address),
-        cmocka_unit_test(leader_of_another_system_is_named),
-        cmocka_unit_test(senseless_answers_are_502),
-        cmocka_unit_test(nobody_at_the_address_is_nothing_taken),
-        cmocka_unit_test(kept_requests_go_on_in_their_order),
-        cmocka_unit_test(more_than_the_leader_is_asked_at_a_time_wait_their_turn),
-        cmocka_unit_test(no_more_is_kept_than_there_is_room_for),
-        cmocka_unit_test(all_that_is_kept_begins_when_this_process_leads),
-        cmocka_unit_test(another_leader_ends_the_wait_for_the_old_one),
-        cmocka_unit_test(changes_that_only_waited_go_to_the_next_leader),
-        cmocka_unit_test(info_is_the_leaders_as_long_as_there_is_one),
+        cmocka_unit_test(a_standby_connects_to_the_ip_address_of_the_leader),
+        cmocka_unit_test(
+            requests_get_503_naming_the_leader_if_it_belongs_to_another_system),
+        cmocka_unit_test(an_invalid_answer_from_the_leader_becomes_502),
+        cmocka_unit_test(a_change_is_sent_again_if_connecting_to_the_leader_failed),
+        cmocka_unit_test(waiting_requests_are_forwarded_in_order),
+        cmocka_unit_test(requests_over_the_limit_of_concurrent_forwards_wait),
+        cmocka_unit_test(waiting_requests_are_limited_in_number_and_total_size),
+        cmocka_unit_test(
+            all_waiting_requests_are_handled_when_this_master_becomes_leader),
+        cmocka_unit_test(
+            a_leader_change_resends_forwarded_reads_and_fails_forwarded_changes),
+        cmocka_unit_test(queued_changes_are_forwarded_to_the_next_leader),
+        cmocka_unit_test(
+            v2_info_is_forwarded_if_a_leader_is_known_and_else_answered_locally),
         cmocka_unit_test(event_streams_wait_for_a_leader_too),
-        cmocka_unit_test(nothing_is_kept_if_so_wished),
+        cmocka_unit_test(requests_do_not_wait_if_leader_wait_is_zero),
         cmocka_unit_test(event_streams_are_redirected),
-        cmocka_unit_test(client_that_goes_away_ends_its_passage),
-        cmocka_unit_test(stop_answers_what_is_kept_and_what_is_under_way),
+        cmocka_unit_test(a_client_disconnect_cancels_its_forwarded_or_waiting_request),
+        cmocka_unit_test(stopping_the_plugin_answers_waiting_and_forwarded_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

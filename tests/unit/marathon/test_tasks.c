@@ -58,7 +58,7 @@ static void tasks_are_listed_by_app_group_and_state(void **state)
     fake_close(f);
 }
 
-static void apps_without_tasks_are_not_looked_at_for_a_list_of_tasks(void **state)
+static void listing_tasks_does_not_query_all_apps(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -69,7 +69,7 @@ static void apps_without_tasks_are_not_looked_at_for_a_list_of_tasks(void **stat
     fake_close(f);
 }
 
-static void tasks_say_what_they_wait_for_when_asked(void **state)
+static void tasks_have_waiting_for_only_if_the_embed_parameter_asks_for_it(void **state)
 {
     (void)state;
     static const char *const urls[] = {"/v2/tasks", "/v2/apps/a/b/tasks", "/v2/apps/a/b"};
@@ -111,7 +111,7 @@ static void text_lists_have_a_line_per_app_and_port(void **state)
     fake_close(f);
 }
 
-static void the_line_of_a_large_app_is_collected_in_pieces(void **state)
+static void the_text_line_of_an_app_with_9000_tasks_is_streamed_completely(void **state)
 {
     (void)state;
     enum { TASKS = 9000 };
@@ -137,7 +137,7 @@ static void the_line_of_a_large_app_is_collected_in_pieces(void **state)
     fake_close(f);
 }
 
-static void killed_tasks_are_answered_and_replaced(void **state)
+static void killing_tasks_without_scale_returns_the_killed_tasks(void **state)
 {
     (void)state;
     struct fake *f = two_apps();
@@ -162,7 +162,7 @@ static void killed_tasks_are_answered_and_replaced(void **state)
     fake_close(f);
 }
 
-static void killed_and_scaled_tasks_are_a_deployment(void **state)
+static void killing_tasks_with_scale_returns_a_deployment(void **state)
 {
     (void)state;
     struct fake *f = two_apps();
@@ -213,7 +213,7 @@ static void one_task_is_killed_by_any_form_of_its_id(void **state)
     fake_close(f);
 }
 
-static void a_list_of_tasks_may_be_of_many_apps(void **state)
+static void one_request_can_kill_tasks_of_several_apps(void **state)
 {
     (void)state;
     struct fake *f = two_apps();
@@ -242,7 +242,7 @@ static void a_list_of_tasks_may_be_of_many_apps(void **state)
     fake_close(f);
 }
 
-static void the_api_of_2014_lists_and_commands(void **state)
+static void the_v1_api_lists_starts_scales_and_stops_apps(void **state)
 {
     (void)state;
     struct fake *f = two_apps();
@@ -313,15 +313,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tasks_are_listed_by_app_group_and_state),
-        cmocka_unit_test(apps_without_tasks_are_not_looked_at_for_a_list_of_tasks),
-        cmocka_unit_test(tasks_say_what_they_wait_for_when_asked),
+        cmocka_unit_test(listing_tasks_does_not_query_all_apps),
+        cmocka_unit_test(tasks_have_waiting_for_only_if_the_embed_parameter_asks_for_it),
         cmocka_unit_test(text_lists_have_a_line_per_app_and_port),
-        cmocka_unit_test(the_line_of_a_large_app_is_collected_in_pieces),
-        cmocka_unit_test(killed_tasks_are_answered_and_replaced),
-        cmocka_unit_test(killed_and_scaled_tasks_are_a_deployment),
+        cmocka_unit_test(the_text_line_of_an_app_with_9000_tasks_is_streamed_completely),
+        cmocka_unit_test(killing_tasks_without_scale_returns_the_killed_tasks),
+        cmocka_unit_test(killing_tasks_with_scale_returns_a_deployment),
         cmocka_unit_test(one_task_is_killed_by_any_form_of_its_id),
-        cmocka_unit_test(a_list_of_tasks_may_be_of_many_apps),
-        cmocka_unit_test(the_api_of_2014_lists_and_commands),
+        cmocka_unit_test(one_request_can_kill_tasks_of_several_apps),
+        cmocka_unit_test(the_v1_api_lists_starts_scales_and_stops_apps),
         cmocka_unit_test(text_lists_match_host_ports_to_their_mappings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

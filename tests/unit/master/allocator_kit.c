@@ -24,7 +24,7 @@ static bool suits(void *arg, const struct alloc_seat *s, const struct alloc_agen
     (void)arg;
     (void)s;
     (void)a;
-    fail_msg("a framework was asked about an agent");
+    fail_msg("the allocator checked offer constraints, but no framework has any");
     return false;
 }
 

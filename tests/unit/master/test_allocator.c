@@ -56,7 +56,8 @@ static void equal_shares_alternate_by_id(void **state)
     world_destroy(&w);
 }
 
-static void equal_shares_go_to_the_one_that_waits_longer(void **state)
+static void
+with_equal_shares_the_framework_that_waited_longer_gets_the_offer(void **state)
 {
     (void)state;
     struct world w;
@@ -70,7 +71,7 @@ static void equal_shares_go_to_the_one_that_waits_longer(void **state)
     world_destroy(&w);
 }
 
-static void dominant_resource_decides(void **state)
+static void framework_with_the_smaller_dominant_share_gets_the_offer(void **state)
 {
     (void)state;
     struct world w;
@@ -104,11 +105,13 @@ static void roles_are_compared_at_each_level(void **state)
         {"children share what their parent gets", {"x/1", "x/2", "y"}, "acbcacbc"},
         /* The frameworks of x compete as a third child of x. */
         {"a parent competes with its children", {"x", "x/1", "x/2"}, "abcabcab"},
-        {"the frameworks of a parent together are one child",
+        {"the frameworks of a parent role together count as one child role",
          {"x", "x", "x/1"},
          "acbcacbc"},
-        {"a deep role is as good as a flat one", {"x/1/2/3/4", "y"}, "abababab"},
-        {"names decide last", {"z", "y", "*"}, "cbacbacb"},
+        {"a deeply nested role gets the same share as a top-level role",
+         {"x/1/2/3/4", "y"},
+         "abababab"},
+        {"roles with equal shares are ordered by name", {"z", "y", "*"}, "cbacbacb"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         struct world w;
@@ -156,7 +159,7 @@ static void weights_multiply_the_share_at_their_level(void **state)
 }
 
 /* docs/fair-sharing.md shows this example. */
-static void example_of_the_manual(void **state)
+static void example_in_the_fair_sharing_docs_is_correct(void **state)
 {
     (void)state;
     struct world w;
@@ -174,7 +177,7 @@ static void example_of_the_manual(void **state)
     world_destroy(&w);
 }
 
-static void each_role_of_a_framework_has_its_own_place(void **state)
+static void each_role_of_a_framework_gets_its_own_share(void **state)
 {
     (void)state;
     struct world w;
@@ -260,7 +263,7 @@ static void reserved_resources_go_to_the_role_and_below(void **state)
 
 /* When an agent has only reserved resources left, the allocator must offer them to their
  * role without trying all other roles. */
-static void rest_of_an_agent_goes_to_its_reservation(void **state)
+static void remaining_reserved_resources_are_offered_to_their_role(void **state)
 {
     (void)state;
     struct world w;
@@ -274,7 +277,8 @@ static void rest_of_an_agent_goes_to_its_reservation(void **state)
 
 /* ---- filters and suppression ---- */
 
-static void filter_holds_until_its_time_and_for_parts_only(void **state)
+static void
+filter_blocks_only_subsets_of_the_refused_resources_until_it_expires(void **state)
 {
     (void)state;
     struct world w;
@@ -326,7 +330,7 @@ static void changed_agent_is_offered_in_spite_of_filters(void **state)
     world_destroy(&w);
 }
 
-static void filters_of_one_pair_are_bounded(void **state)
+static void number_of_filters_per_framework_and_agent_is_limited(void **state)
 {
     (void)state;
     struct world w;
@@ -375,7 +379,7 @@ static void suppressed_roles_wait_for_revive(void **state)
 
 /* ---- what a run looks at ---- */
 
-static void only_touched_agents_are_looked_at(void **state)
+static void allocation_run_examines_only_agents_that_have_changed(void **state)
 {
     (void)state;
     struct world w;
@@ -398,7 +402,7 @@ static void only_touched_agents_are_looked_at(void **state)
     world_destroy(&w);
 }
 
-static void inactive_agents_and_frameworks_take_no_part(void **state)
+static void no_offers_are_made_for_inactive_agents_or_frameworks(void **state)
 {
     (void)state;
     struct world w;
@@ -419,23 +423,25 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(equal_shares_alternate_by_id),
-        cmocka_unit_test(equal_shares_go_to_the_one_that_waits_longer),
-        cmocka_unit_test(dominant_resource_decides),
+        cmocka_unit_test(
+            with_equal_shares_the_framework_that_waited_longer_gets_the_offer),
+        cmocka_unit_test(framework_with_the_smaller_dominant_share_gets_the_offer),
         cmocka_unit_test(roles_are_compared_at_each_level),
         cmocka_unit_test(weights_multiply_the_share_at_their_level),
-        cmocka_unit_test(example_of_the_manual),
-        cmocka_unit_test(each_role_of_a_framework_has_its_own_place),
+        cmocka_unit_test(example_in_the_fair_sharing_docs_is_correct),
+        cmocka_unit_test(each_role_of_a_framework_gets_its_own_share),
         cmocka_unit_test(framework_that_leaves_a_role_keeps_its_tasks_there),
         cmocka_unit_test(framework_without_roles_gets_nothing),
         cmocka_unit_test(reserved_resources_go_to_the_role_and_below),
-        cmocka_unit_test(rest_of_an_agent_goes_to_its_reservation),
-        cmocka_unit_test(filter_holds_until_its_time_and_for_parts_only),
+        cmocka_unit_test(remaining_reserved_resources_are_offered_to_their_role),
+        cmocka_unit_test(
+            filter_blocks_only_subsets_of_the_refused_resources_until_it_expires),
         cmocka_unit_test(filters_count_for_one_role_only),
         cmocka_unit_test(changed_agent_is_offered_in_spite_of_filters),
-        cmocka_unit_test(filters_of_one_pair_are_bounded),
+        cmocka_unit_test(number_of_filters_per_framework_and_agent_is_limited),
         cmocka_unit_test(suppressed_roles_wait_for_revive),
-        cmocka_unit_test(only_touched_agents_are_looked_at),
-        cmocka_unit_test(inactive_agents_and_frameworks_take_no_part),
+        cmocka_unit_test(allocation_run_examines_only_agents_that_have_changed),
+        cmocka_unit_test(no_offers_are_made_for_inactive_agents_or_frameworks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

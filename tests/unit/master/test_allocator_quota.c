@@ -65,7 +65,7 @@ static void guarantee_comes_before_fairness(void **state)
     world_destroy(&w);
 }
 
-static void limit_cuts_the_offer(void **state)
+static void offer_is_reduced_to_the_quota_limit(void **state)
 {
     (void)state;
     struct world w;
@@ -93,7 +93,7 @@ static void limit_cuts_the_offer(void **state)
     world_destroy(&w);
 }
 
-static void limit_of_nothing_stops_all_offers(void **state)
+static void role_with_a_limit_of_zero_gets_no_offers(void **state)
 {
     (void)state;
     struct world w;
@@ -127,7 +127,7 @@ static void reservations_are_a_part_of_the_quota(void **state)
 
 /* Resources that were held back for a quota are offered when the quota no longer needs
  * them. */
-static void held_back_resources_are_tried_again(void **state)
+static void held_back_resources_are_offered_when_the_guarantee_is_met(void **state)
 {
     (void)state;
     struct world w;
@@ -150,7 +150,7 @@ static void held_back_resources_are_tried_again(void **state)
 }
 
 /* An inactive agent cannot fulfil a guarantee. */
-static void inactive_agents_are_no_headroom(void **state)
+static void inactive_agents_do_not_count_as_headroom_for_a_guarantee(void **state)
 {
     (void)state;
     struct world w;
@@ -166,7 +166,7 @@ static void inactive_agents_are_no_headroom(void **state)
     world_destroy(&w);
 }
 
-static void quota_that_comes_later_counts_what_is_held(void **state)
+static void new_quota_counts_the_resources_that_the_role_already_holds(void **state)
 {
     (void)state;
     struct world w;
@@ -185,12 +185,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(guarantee_stays_free_for_an_absent_framework),
         cmocka_unit_test(guarantee_comes_before_fairness),
-        cmocka_unit_test(limit_cuts_the_offer),
-        cmocka_unit_test(limit_of_nothing_stops_all_offers),
+        cmocka_unit_test(offer_is_reduced_to_the_quota_limit),
+        cmocka_unit_test(role_with_a_limit_of_zero_gets_no_offers),
         cmocka_unit_test(reservations_are_a_part_of_the_quota),
-        cmocka_unit_test(held_back_resources_are_tried_again),
-        cmocka_unit_test(inactive_agents_are_no_headroom),
-        cmocka_unit_test(quota_that_comes_later_counts_what_is_held),
+        cmocka_unit_test(held_back_resources_are_offered_when_the_guarantee_is_met),
+        cmocka_unit_test(inactive_agents_do_not_count_as_headroom_for_a_guarantee),
+        cmocka_unit_test(new_quota_counts_the_resources_that_the_role_already_holds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

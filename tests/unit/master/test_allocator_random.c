@@ -365,8 +365,9 @@ static void check_quotas(const struct sim *s,
     int64_t lacked = headroom(q, before) - before->free;
     int64_t lacks = headroom(q, after) - after->free;
     if (lacks > 0 && lacks > lacked) {
-        fail_msg("seed %llu: guaranteed resources were given away",
-                 (unsigned long long)s->seed);
+        fail_msg(
+            "seed %llu: resources that a guarantee needs were offered to another role",
+            (unsigned long long)s->seed);
     }
 }
 
@@ -501,13 +502,14 @@ static uint64_t simulate(uint64_t seed)
 
 static uint64_t seed_count = SEEDS, first_seed = 1;
 
-static void everything_holds_under_random_changes(void **state)
+static void allocator_invariants_hold_under_random_changes(void **state)
 {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
         uint64_t hash = simulate(seed);
         if (simulate(seed) != hash) {
-            fail_msg("seed %llu gives different decisions", (unsigned long long)seed);
+            fail_msg("two runs with seed %llu made different decisions",
+                     (unsigned long long)seed);
         }
     }
 }
@@ -523,7 +525,7 @@ struct part {
 
 /* Fill an empty cluster. Each agent goes to the role with the smallest share, so no role
  * can be ahead of a sibling by more than one agent. */
-static void siblings_differ_by_one_agent_at_most(void **state)
+static void shares_of_sibling_roles_differ_by_one_agent_at_most(void **state)
 {
     (void)state;
     for (uint64_t seed = first_seed; seed < first_seed + seed_count; seed++) {
@@ -564,8 +566,8 @@ static void siblings_differ_by_one_agent_at_most(void **state)
             /* The shares are rounded, hence the small allowance. */
             double bound = 8000.001 / (double)(ahead > 0 ? x->weight : y->weight);
             if (ahead > bound || -ahead > bound) {
-                fail_msg("seed %llu: %s and %s differ too much", (unsigned long long)seed,
-                         x->name, y->name);
+                fail_msg("seed %llu: the shares of roles %s and %s differ too much",
+                         (unsigned long long)seed, x->name, y->name);
             }
         }
         world_destroy(&w);
@@ -581,8 +583,8 @@ int main(int argc, char **argv)
         return 2;
     }
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(everything_holds_under_random_changes),
-        cmocka_unit_test(siblings_differ_by_one_agent_at_most),
+        cmocka_unit_test(allocator_invariants_hold_under_random_changes),
+        cmocka_unit_test(shares_of_sibling_roles_differ_by_one_agent_at_most),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -130,7 +130,7 @@ static void two_living_agents_with_one_name_get_an_id_each(void **state)
     kit_destroy(&k);
 }
 
-static void process_that_missed_its_answer_gets_the_same_id(void **state)
+static void agent_process_that_registers_twice_gets_the_same_id(void **state)
 {
     (void)state;
     struct kit k;
@@ -142,7 +142,7 @@ static void process_that_missed_its_answer_gets_the_same_id(void **state)
     kit_destroy(&k);
 }
 
-static void addresses_that_every_host_has_prove_nothing(void **state)
+static void agent_at_a_loopback_or_docker_bridge_address_is_not_replaced(void **state)
 {
     (void)state;
     static const char *const addresses[] = {"127.0.1.1", "172.17.0.1"};
@@ -182,8 +182,8 @@ int main(void)
         cmocka_unit_test(old_agent_that_comes_back_at_once_stays),
         cmocka_unit_test(two_living_agents_with_one_address_both_stay),
         cmocka_unit_test(two_living_agents_with_one_name_get_an_id_each),
-        cmocka_unit_test(process_that_missed_its_answer_gets_the_same_id),
-        cmocka_unit_test(addresses_that_every_host_has_prove_nothing),
+        cmocka_unit_test(agent_process_that_registers_twice_gets_the_same_id),
+        cmocka_unit_test(agent_at_a_loopback_or_docker_bridge_address_is_not_replaced),
         cmocka_unit_test(agent_at_a_shared_address_is_not_replaced),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,7 +16,7 @@ static void lead(struct kit *k)
 
 /* ---- REGISTER ---- */
 
-static void agent_is_told_registered_only_when_the_registry_has_it(void **state)
+static void registration_is_confirmed_only_after_the_registry_commit(void **state)
 {
     (void)state;
     struct kit k;
@@ -86,7 +86,7 @@ static void registration_without_a_hostname_is_refused(void **state)
     kit_destroy(&k);
 }
 
-static void new_agent_at_the_address_of_one_with_tasks_replaces_it(void **state)
+static void new_agent_replaces_an_agent_with_tasks_at_the_same_address(void **state)
 {
     (void)state;
     struct kit k;
@@ -101,7 +101,7 @@ static void new_agent_at_the_address_of_one_with_tasks_replaces_it(void **state)
     kit_destroy(&k);
 }
 
-static void agents_that_do_not_listen_are_told_apart(void **state)
+static void agents_with_port_zero_on_one_host_do_not_replace_each_other(void **state)
 {
     (void)state;
     struct kit k;
@@ -156,7 +156,7 @@ static void unregistered_agent_is_removed_and_its_tasks_are_lost(void **state)
 
 /* ---- REREGISTER ---- */
 
-static void agent_of_the_registry_comes_back_without_a_commit(void **state)
+static void agent_in_the_registry_reregisters_without_a_commit(void **state)
 {
     (void)state;
     struct kit k;
@@ -199,7 +199,8 @@ static void agent_that_changed_while_away_is_committed_first(void **state)
     kit_destroy(&k);
 }
 
-static void unknown_agent_is_adopted_with_its_tasks_and_frameworks_are_told(void **state)
+static void
+unknown_agent_is_admitted_and_its_tasks_are_reported_to_frameworks(void **state)
 {
     (void)state;
     struct kit k;
@@ -225,7 +226,7 @@ static void unknown_agent_is_adopted_with_its_tasks_and_frameworks_are_told(void
     kit_destroy(&k);
 }
 
-static void refused_readmission_forgets_an_unknown_agent(void **state)
+static void unknown_agent_is_refused_and_forgotten_if_its_commit_fails(void **state)
 {
     (void)state;
     struct kit k;
@@ -306,7 +307,7 @@ static void second_host_with_the_id_of_a_connected_agent_is_refused(void **state
     kit_destroy(&k);
 }
 
-static void agent_with_other_resources_is_updated_in_the_registry_first(void **state)
+static void changed_resources_of_an_agent_are_offered_only_after_the_commit(void **state)
 {
     (void)state;
     struct kit k;
@@ -356,7 +357,7 @@ static void agent_that_shrank_below_its_tasks_is_not_offered(void **state)
     kit_destroy(&k);
 }
 
-static void tasks_the_agent_does_not_name_are_put_into_the_answer(void **state)
+static void reregistered_message_lists_tasks_that_the_agent_did_not_report(void **state)
 {
     (void)state;
     struct kit k;
@@ -391,7 +392,7 @@ static void terminal_task_the_agent_has_forgotten_is_completed(void **state)
     kit_destroy(&k);
 }
 
-static void terminal_state_the_master_followed_is_not_revived_by_a_record(void **state)
+static void failed_task_stays_failed_if_a_returning_agent_reports_it_running(void **state)
 {
     (void)state;
     struct kit k;
@@ -407,7 +408,7 @@ static void terminal_state_the_master_followed_is_not_revived_by_a_record(void *
     kit_destroy(&k);
 }
 
-static void end_during_a_disconnection_is_taken_from_the_record(void **state)
+static void task_that_ended_while_disconnected_is_updated_on_reregistration(void **state)
 {
     (void)state;
     struct kit k;
@@ -473,7 +474,7 @@ static void agent_that_answers_pings_stays(void **state)
     kit_destroy(&k);
 }
 
-static void pong_in_time_starts_the_count_again(void **state)
+static void pong_resets_the_count_of_missed_pings(void **state)
 {
     (void)state;
     struct kit k;
@@ -509,7 +510,7 @@ static void missed_pings_make_an_agent_unreachable_and_its_tasks_too(void **stat
     kit_destroy(&k);
 }
 
-static void stall_of_the_master_is_no_missed_ping(void **state)
+static void stall_of_the_master_does_not_count_as_missed_pings(void **state)
 {
     (void)state;
     struct kit k;
@@ -525,7 +526,7 @@ static void stall_of_the_master_is_no_missed_ping(void **state)
     kit_destroy(&k);
 }
 
-static void framework_without_partition_awareness_is_told_lost(void **state)
+static void framework_without_partition_awareness_gets_task_lost(void **state)
 {
     (void)state;
     struct kit k;
@@ -557,7 +558,8 @@ static void framework_without_partition_awareness_is_told_lost(void **state)
     kit_destroy(&k);
 }
 
-static void disconnected_agent_is_given_up_as_early_as_a_silent_one(void **state)
+static void
+disconnected_agent_becomes_unreachable_after_the_total_ping_timeout(void **state)
 {
     (void)state;
     struct kit k;
@@ -574,7 +576,8 @@ static void disconnected_agent_is_given_up_as_early_as_a_silent_one(void **state
     kit_destroy(&k);
 }
 
-static void disconnected_agent_that_returns_is_not_marked(void **state)
+static void
+disconnected_agent_that_returns_in_time_is_not_marked_unreachable(void **state)
 {
     (void)state;
     struct kit k;
@@ -592,7 +595,7 @@ static void disconnected_agent_that_returns_is_not_marked(void **state)
     kit_destroy(&k);
 }
 
-static void return_while_being_marked_waits_for_the_registry(void **state)
+static void agent_cannot_reregister_while_it_is_being_marked_unreachable(void **state)
 {
     (void)state;
     struct kit k;
@@ -614,7 +617,7 @@ static void return_while_being_marked_waits_for_the_registry(void **state)
     kit_destroy(&k);
 }
 
-static void mark_that_the_registry_refuses_is_tried_again(void **state)
+static void marking_an_agent_unreachable_is_retried_after_a_failed_commit(void **state)
 {
     (void)state;
     struct kit k;
@@ -653,7 +656,8 @@ static void task_that_ended_on_an_unreachable_agent_is_reported_on_return(void *
     kit_destroy(&k);
 }
 
-static void unreachable_task_the_agent_has_forgotten_is_put_into_the_answer(void **state)
+static void
+reregistered_message_lists_an_unreachable_task_that_the_agent_lacks(void **state)
 {
     (void)state;
     struct kit k;
@@ -672,7 +676,7 @@ static void unreachable_task_the_agent_has_forgotten_is_put_into_the_answer(void
     kit_destroy(&k);
 }
 
-static void offer_of_what_a_task_turns_out_to_use_is_rescinded(void **state)
+static void offer_is_rescinded_if_an_unreported_task_uses_its_resources(void **state)
 {
     (void)state;
     struct kit k;
@@ -745,42 +749,47 @@ static void list_of_unreachable_tasks_is_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(agent_is_told_registered_only_when_the_registry_has_it),
+        cmocka_unit_test(registration_is_confirmed_only_after_the_registry_commit),
         cmocka_unit_test(repeated_registration_gives_one_id),
         cmocka_unit_test(registering_twice_on_one_link_is_answered_twice),
         cmocka_unit_test(registration_without_a_hostname_is_refused),
-        cmocka_unit_test(new_agent_at_the_address_of_one_with_tasks_replaces_it),
-        cmocka_unit_test(agents_that_do_not_listen_are_told_apart),
+        cmocka_unit_test(new_agent_replaces_an_agent_with_tasks_at_the_same_address),
+        cmocka_unit_test(agents_with_port_zero_on_one_host_do_not_replace_each_other),
         cmocka_unit_test(link_lost_during_admission_leaves_the_agent_disconnected),
         cmocka_unit_test(unregistered_agent_is_removed_and_its_tasks_are_lost),
-        cmocka_unit_test(agent_of_the_registry_comes_back_without_a_commit),
+        cmocka_unit_test(agent_in_the_registry_reregisters_without_a_commit),
         cmocka_unit_test(agent_that_changed_while_away_is_committed_first),
-        cmocka_unit_test(unknown_agent_is_adopted_with_its_tasks_and_frameworks_are_told),
-        cmocka_unit_test(refused_readmission_forgets_an_unknown_agent),
+        cmocka_unit_test(
+            unknown_agent_is_admitted_and_its_tasks_are_reported_to_frameworks),
+        cmocka_unit_test(unknown_agent_is_refused_and_forgotten_if_its_commit_fails),
         cmocka_unit_test(newer_link_replaces_the_older_one),
         cmocka_unit_test(late_reregistration_on_an_older_link_is_turned_away),
         cmocka_unit_test(repeated_reregistration_on_one_link_changes_nothing),
         cmocka_unit_test(second_host_with_the_id_of_a_connected_agent_is_refused),
-        cmocka_unit_test(agent_with_other_resources_is_updated_in_the_registry_first),
+        cmocka_unit_test(changed_resources_of_an_agent_are_offered_only_after_the_commit),
         cmocka_unit_test(agent_that_shrank_below_its_tasks_is_not_offered),
-        cmocka_unit_test(tasks_the_agent_does_not_name_are_put_into_the_answer),
+        cmocka_unit_test(reregistered_message_lists_tasks_that_the_agent_did_not_report),
         cmocka_unit_test(terminal_task_the_agent_has_forgotten_is_completed),
-        cmocka_unit_test(terminal_state_the_master_followed_is_not_revived_by_a_record),
-        cmocka_unit_test(end_during_a_disconnection_is_taken_from_the_record),
+        cmocka_unit_test(
+            failed_task_stays_failed_if_a_returning_agent_reports_it_running),
+        cmocka_unit_test(task_that_ended_while_disconnected_is_updated_on_reregistration),
         cmocka_unit_test(gone_agent_is_told_to_shut_down),
         cmocka_unit_test(one_task_id_on_two_agents_is_counted_once),
         cmocka_unit_test(agent_that_answers_pings_stays),
-        cmocka_unit_test(pong_in_time_starts_the_count_again),
+        cmocka_unit_test(pong_resets_the_count_of_missed_pings),
         cmocka_unit_test(missed_pings_make_an_agent_unreachable_and_its_tasks_too),
-        cmocka_unit_test(stall_of_the_master_is_no_missed_ping),
-        cmocka_unit_test(framework_without_partition_awareness_is_told_lost),
-        cmocka_unit_test(disconnected_agent_is_given_up_as_early_as_a_silent_one),
-        cmocka_unit_test(disconnected_agent_that_returns_is_not_marked),
-        cmocka_unit_test(return_while_being_marked_waits_for_the_registry),
-        cmocka_unit_test(mark_that_the_registry_refuses_is_tried_again),
+        cmocka_unit_test(stall_of_the_master_does_not_count_as_missed_pings),
+        cmocka_unit_test(framework_without_partition_awareness_gets_task_lost),
+        cmocka_unit_test(
+            disconnected_agent_becomes_unreachable_after_the_total_ping_timeout),
+        cmocka_unit_test(
+            disconnected_agent_that_returns_in_time_is_not_marked_unreachable),
+        cmocka_unit_test(agent_cannot_reregister_while_it_is_being_marked_unreachable),
+        cmocka_unit_test(marking_an_agent_unreachable_is_retried_after_a_failed_commit),
         cmocka_unit_test(task_that_ended_on_an_unreachable_agent_is_reported_on_return),
-        cmocka_unit_test(unreachable_task_the_agent_has_forgotten_is_put_into_the_answer),
-        cmocka_unit_test(offer_of_what_a_task_turns_out_to_use_is_rescinded),
+        cmocka_unit_test(
+            reregistered_message_lists_an_unreachable_task_that_the_agent_lacks),
+        cmocka_unit_test(offer_is_rescinded_if_an_unreported_task_uses_its_resources),
         cmocka_unit_test(update_from_an_agent_marked_unreachable_is_ignored),
         cmocka_unit_test(list_of_unreachable_tasks_is_bounded),
     };

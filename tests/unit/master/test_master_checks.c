@@ -33,7 +33,7 @@ report(struct kit *k, const struct scene *s, const char *uuid, uint32_t failures
     kit_message(k, s->agent, &msg);
 }
 
-static void results_reach_the_framework(void **state)
+static void check_results_reach_the_framework(void **state)
 {
     (void)state;
     struct kit k;
@@ -49,7 +49,7 @@ static void results_reach_the_framework(void **state)
 }
 
 /* The master also sends the latest result to a framework that asks later. */
-static void news_without_a_uuid_are_passed_on_and_kept(void **state)
+static void check_result_without_a_uuid_is_forwarded_and_kept(void **state)
 {
     (void)state;
     struct kit k;
@@ -69,7 +69,7 @@ static void news_without_a_uuid_are_passed_on_and_kept(void **state)
     kit_destroy(&k);
 }
 
-static void news_that_were_overtaken_are_dropped(void **state)
+static void check_result_of_a_task_that_has_ended_is_dropped(void **state)
 {
     (void)state;
     struct kit k;
@@ -155,7 +155,7 @@ static void set_checks(struct kit *k, uint64_t framework)
     kit_message(k, framework, &msg);
 }
 
-static void checks_wait_until_the_agent_can_do_them(void **state)
+static void checks_are_sent_only_when_the_agent_supports_them(void **state)
 {
     (void)state;
     struct kit k;
@@ -176,7 +176,7 @@ static void checks_wait_until_the_agent_can_do_them(void **state)
     kit_destroy(&k);
 }
 
-static void offers_tell_what_the_agent_can_do(void **state)
+static void offers_contain_the_abilities_of_the_agent(void **state)
 {
     (void)state;
     struct kit k;
@@ -210,12 +210,12 @@ static void only_a_connected_agent_has_a_link(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(results_reach_the_framework),
-        cmocka_unit_test(news_without_a_uuid_are_passed_on_and_kept),
-        cmocka_unit_test(news_that_were_overtaken_are_dropped),
+        cmocka_unit_test(check_results_reach_the_framework),
+        cmocka_unit_test(check_result_without_a_uuid_is_forwarded_and_kept),
+        cmocka_unit_test(check_result_of_a_task_that_has_ended_is_dropped),
         cmocka_unit_test(progress_of_a_launch_reaches_the_framework),
-        cmocka_unit_test(checks_wait_until_the_agent_can_do_them),
-        cmocka_unit_test(offers_tell_what_the_agent_can_do),
+        cmocka_unit_test(checks_are_sent_only_when_the_agent_supports_them),
+        cmocka_unit_test(offers_contain_the_abilities_of_the_agent),
         cmocka_unit_test(only_a_connected_agent_has_a_link),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -41,7 +41,7 @@ static void keep(void *arg, const void *row)
     kept[t->id.s[0] - '0'] = mu_task_info_ref(t);
 }
 
-static void descriptions_of_rows_are_whole_and_outlive_the_master(void **state)
+static void task_infos_of_query_rows_are_complete_and_outlive_the_master(void **state)
 {
     (void)state;
     struct kit k;
@@ -56,7 +56,7 @@ static void descriptions_of_rows_are_whole_and_outlive_the_master(void **state)
     }
 }
 
-static void versions_that_come_in_turns_share_their_memory(void **state)
+static void equal_commands_share_memory_even_if_two_versions_alternate(void **state)
 {
     (void)state;
     struct kit k;
@@ -83,8 +83,8 @@ static void task_that_ends_frees_its_own_port(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(descriptions_of_rows_are_whole_and_outlive_the_master),
-        cmocka_unit_test(versions_that_come_in_turns_share_their_memory),
+        cmocka_unit_test(task_infos_of_query_rows_are_complete_and_outlive_the_master),
+        cmocka_unit_test(equal_commands_share_memory_even_if_two_versions_alternate),
         cmocka_unit_test(task_that_ends_frees_its_own_port),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

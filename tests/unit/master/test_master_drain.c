@@ -130,7 +130,7 @@ static void the_metrics_count_a_deactivated_agent_as_inactive(void **state)
     kit_destroy(&k);
 }
 
-static void a_change_counts_when_the_registry_has_it(void **state)
+static void a_deactivation_has_no_effect_if_its_commit_fails(void **state)
 {
     (void)state;
     struct kit k;
@@ -181,7 +181,7 @@ static void forbid(struct master_config *cfg)
     cfg->may = allow_nothing;
 }
 
-static void orders_that_cannot_be_carried_out_are_refused(void **state)
+static void invalid_or_unauthorized_drain_and_activation_orders_are_refused(void **state)
 {
     (void)state;
     struct kit k;
@@ -271,7 +271,7 @@ static void the_next_master_marks_a_drained_agent_gone(void **state)
 
 /* The registry stores that the agent is drained. Before the registry answers, the
  * operator reactivates the agent. */
-static void an_agent_that_is_reactivated_at_the_last_moment_stays(void **state)
+static void an_agent_reactivated_as_its_drain_completes_is_not_marked_gone(void **state)
 {
     (void)state;
     struct kit k;
@@ -308,7 +308,7 @@ static void a_failed_write_does_not_stop_the_drain(void **state)
     kit_destroy(&k);
 }
 
-static void an_agent_with_the_ability_is_told(void **state)
+static void an_agent_that_supports_draining_gets_the_drain_message(void **state)
 {
     (void)state;
     struct kit k;
@@ -343,7 +343,7 @@ static void an_agent_with_the_ability_is_told(void **state)
 
 /* ---- frameworks that move their tasks ---- */
 
-static void a_framework_that_moves_its_tasks_is_asked_to_leave(void **state)
+static void a_framework_that_moves_its_tasks_gets_an_inverse_offer(void **state)
 {
     (void)state;
     struct kit k;
@@ -382,7 +382,7 @@ static void keep_status(void *arg, const struct master_inverse_status *s)
     *(int64_t *)arg = s->answered_ms;
 }
 
-static void the_master_asks_again_after_the_time_that_the_answer_names(void **state)
+static void a_declined_inverse_offer_is_repeated_after_the_refusal_time(void **state)
 {
     (void)state;
     struct kit k;
@@ -409,7 +409,7 @@ static void the_master_asks_again_after_the_time_that_the_answer_names(void **st
     kit_destroy(&k);
 }
 
-static void the_operator_can_shorten_the_end_of_tasks_that_move(void **state)
+static void a_drain_limits_the_grace_period_of_a_kill_by_the_framework(void **state)
 {
     static const struct {
         uint64_t own_ms, wanted_ms;
@@ -432,7 +432,7 @@ static void the_operator_can_shorten_the_end_of_tasks_that_move(void **state)
     }
 }
 
-static void a_framework_that_moves_its_tasks_hears_when_it_may_stay(void **state)
+static void a_cancelled_drain_rescinds_an_accepted_inverse_offer(void **state)
 {
     (void)state;
     struct kit k;
@@ -457,7 +457,8 @@ static void a_framework_that_moves_its_tasks_hears_when_it_may_stay(void **state
 /* After a failover, the agent reports the capabilities that the framework had when it
  * launched the task. The framework's new scheduler may be able to move tasks, so the
  * master must not kill the tasks before this scheduler subscribes. */
-static void the_master_waits_for_the_scheduler_after_a_failover(void **state)
+static void
+after_a_failover_a_drain_kills_no_task_until_its_framework_subscribes(void **state)
 {
     (void)state;
     struct kit k;
@@ -490,7 +491,7 @@ static void the_master_waits_for_the_scheduler_after_a_failover(void **state)
 
 /* ---- executors ---- */
 
-static void an_executor_without_tasks_has_to_end(void **state)
+static void a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it(void **state)
 {
     (void)state;
     struct kit k;
@@ -530,21 +531,22 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deactivated_agent_gets_no_offers),
         cmocka_unit_test(the_metrics_count_a_deactivated_agent_as_inactive),
-        cmocka_unit_test(a_change_counts_when_the_registry_has_it),
+        cmocka_unit_test(a_deactivation_has_no_effect_if_its_commit_fails),
         cmocka_unit_test(an_unreachable_agent_can_be_deactivated),
-        cmocka_unit_test(orders_that_cannot_be_carried_out_are_refused),
+        cmocka_unit_test(invalid_or_unauthorized_drain_and_activation_orders_are_refused),
         cmocka_unit_test(an_agent_is_drained_when_its_last_task_is_acknowledged),
         cmocka_unit_test(a_drained_agent_is_marked_gone_if_the_operator_wants),
         cmocka_unit_test(the_next_master_marks_a_drained_agent_gone),
-        cmocka_unit_test(an_agent_that_is_reactivated_at_the_last_moment_stays),
+        cmocka_unit_test(an_agent_reactivated_as_its_drain_completes_is_not_marked_gone),
         cmocka_unit_test(a_failed_write_does_not_stop_the_drain),
-        cmocka_unit_test(an_agent_with_the_ability_is_told),
-        cmocka_unit_test(a_framework_that_moves_its_tasks_is_asked_to_leave),
-        cmocka_unit_test(the_master_asks_again_after_the_time_that_the_answer_names),
-        cmocka_unit_test(the_operator_can_shorten_the_end_of_tasks_that_move),
-        cmocka_unit_test(a_framework_that_moves_its_tasks_hears_when_it_may_stay),
-        cmocka_unit_test(the_master_waits_for_the_scheduler_after_a_failover),
-        cmocka_unit_test(an_executor_without_tasks_has_to_end),
+        cmocka_unit_test(an_agent_that_supports_draining_gets_the_drain_message),
+        cmocka_unit_test(a_framework_that_moves_its_tasks_gets_an_inverse_offer),
+        cmocka_unit_test(a_declined_inverse_offer_is_repeated_after_the_refusal_time),
+        cmocka_unit_test(a_drain_limits_the_grace_period_of_a_kill_by_the_framework),
+        cmocka_unit_test(a_cancelled_drain_rescinds_an_accepted_inverse_offer),
+        cmocka_unit_test(
+            after_a_failover_a_drain_kills_no_task_until_its_framework_subscribes),
+        cmocka_unit_test(a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

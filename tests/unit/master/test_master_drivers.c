@@ -50,7 +50,7 @@ static const char *told(const struct kit *k, uint64_t agent)
     return kit_expect(k, agent, MU_MSG_UPDATE_FRAMEWORK)->framework->driver;
 }
 
-static void an_agent_hears_of_each_new_address(void **state)
+static void an_agent_gets_each_new_address_of_the_scheduler(void **state)
 {
     (void)state;
     struct kit k;
@@ -66,7 +66,7 @@ static void an_agent_hears_of_each_new_address(void **state)
     kit_destroy(&k);
 }
 
-static void an_agent_that_was_away_hears_of_the_new_address(void **state)
+static void a_returning_agent_gets_the_new_address_of_the_scheduler(void **state)
 {
     (void)state;
     struct kit k;
@@ -77,7 +77,7 @@ static void an_agent_that_was_away_hears_of_the_new_address(void **state)
     kit_destroy(&k);
 }
 
-static void an_older_agent_hears_of_no_address(void **state)
+static void an_agent_without_v0_support_gets_no_scheduler_address(void **state)
 {
     (void)state;
     struct kit k;
@@ -117,9 +117,9 @@ static void a_deactivated_framework_keeps_its_task_and_gets_no_offers(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_agent_hears_of_each_new_address),
-        cmocka_unit_test(an_agent_that_was_away_hears_of_the_new_address),
-        cmocka_unit_test(an_older_agent_hears_of_no_address),
+        cmocka_unit_test(an_agent_gets_each_new_address_of_the_scheduler),
+        cmocka_unit_test(a_returning_agent_gets_the_new_address_of_the_scheduler),
+        cmocka_unit_test(an_agent_without_v0_support_gets_no_scheduler_address),
         cmocka_unit_test(a_deactivated_framework_keeps_its_task_and_gets_no_offers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -141,7 +141,7 @@ static size_t executors(struct scenery *s)
 
 /* The master ignores the role that a task names. Otherwise a framework could charge its
  * tasks to the role "prod", for which it has no offers. */
-static void a_task_cannot_name_the_role_that_pays(void **state)
+static void a_task_cannot_choose_the_role_that_it_is_charged_to(void **state)
 {
     (void)state;
     struct scenery s;
@@ -169,7 +169,8 @@ static void an_older_agent_gets_no_task_with_a_time_limit(void **state)
 
 /* ---- custom executors ---- */
 
-static void the_first_task_pays_for_its_executor(void **state)
+static void
+the_resources_of_an_executor_are_charged_once_with_its_first_task(void **state)
 {
     (void)state;
     struct scenery s;
@@ -218,7 +219,7 @@ static void an_executor_keeps_its_resources_until_it_ends(void **state)
 
 /* The master has sent a task just before the executor ended. The agent starts the
  * executor again for this task. */
-static void an_executor_can_start_again_for_a_task_on_its_way(void **state)
+static void an_exited_executor_keeps_its_resources_for_a_task_in_flight(void **state)
 {
     (void)state;
     struct scenery s;
@@ -248,7 +249,7 @@ static void an_exited_executor_is_removed_when_its_last_task_ends(void **state)
     end(&s);
 }
 
-static void executors_are_checked(void **state)
+static void a_task_with_an_invalid_executor_is_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -302,7 +303,7 @@ static void an_older_agent_gets_no_executor(void **state)
     end(&s);
 }
 
-static void limits_are_not_below_requests(void **state)
+static void limits_below_requests_or_without_agent_support_are_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -351,7 +352,8 @@ static void send_data(struct scenery *s, uint64_t link, uint32_t type, size_t le
     kit_message(&s->k, link, &msg);
 }
 
-static void data_goes_both_ways(void **state)
+static void
+data_is_forwarded_between_framework_and_executor_in_both_directions(void **state)
 {
     (void)state;
     struct scenery s;
@@ -565,7 +567,7 @@ static void a_group_for_a_custom_executor_needs_no_commands(void **state)
     end(&s);
 }
 
-static void one_invalid_task_ends_the_whole_group(void **state)
+static void a_group_with_one_invalid_task_is_refused_as_a_whole(void **state)
 {
     (void)state;
     enum { NO_ROOM, SAME_ID, OTHER_EXECUTOR, NO_DISK, DOCKER, NO_COMMAND, CASES };
@@ -683,7 +685,7 @@ static void nothing_runs_as_root_if_the_master_forbids_it(void **state)
 
 /* The master keeps only a part of the unacknowledged updates. Nothing is lost, because
  * the agents repeat the other updates. */
-static void the_master_keeps_a_part_of_the_updates_of_a_careless_framework(void **state)
+static void the_master_keeps_a_limited_amount_of_unacknowledged_updates(void **state)
 {
     (void)state;
     enum { TASKS = 70, KEPT = 64 };
@@ -724,17 +726,19 @@ static void the_master_keeps_a_part_of_the_updates_of_a_careless_framework(void 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_task_cannot_name_the_role_that_pays),
+        cmocka_unit_test(a_task_cannot_choose_the_role_that_it_is_charged_to),
         cmocka_unit_test(an_older_agent_gets_no_task_with_a_time_limit),
-        cmocka_unit_test(the_first_task_pays_for_its_executor),
+        cmocka_unit_test(
+            the_resources_of_an_executor_are_charged_once_with_its_first_task),
         cmocka_unit_test(the_offer_must_have_room_for_the_executor_too),
         cmocka_unit_test(an_executor_keeps_its_resources_until_it_ends),
-        cmocka_unit_test(an_executor_can_start_again_for_a_task_on_its_way),
+        cmocka_unit_test(an_exited_executor_keeps_its_resources_for_a_task_in_flight),
         cmocka_unit_test(an_exited_executor_is_removed_when_its_last_task_ends),
-        cmocka_unit_test(executors_are_checked),
+        cmocka_unit_test(a_task_with_an_invalid_executor_is_refused),
         cmocka_unit_test(an_older_agent_gets_no_executor),
-        cmocka_unit_test(limits_are_not_below_requests),
-        cmocka_unit_test(data_goes_both_ways),
+        cmocka_unit_test(limits_below_requests_or_without_agent_support_are_refused),
+        cmocka_unit_test(
+            data_is_forwarded_between_framework_and_executor_in_both_directions),
         cmocka_unit_test(data_without_a_receiver_or_too_long_is_dropped),
         cmocka_unit_test(an_update_has_the_data_of_the_executor),
         cmocka_unit_test(a_shutdown_is_repeated_when_the_agent_returns),
@@ -744,9 +748,9 @@ int main(void)
         cmocka_unit_test(an_unreachable_agent_has_no_executors),
         cmocka_unit_test(a_group_is_sent_as_one_message),
         cmocka_unit_test(a_group_for_a_custom_executor_needs_no_commands),
-        cmocka_unit_test(one_invalid_task_ends_the_whole_group),
+        cmocka_unit_test(a_group_with_one_invalid_task_is_refused_as_a_whole),
         cmocka_unit_test(nothing_runs_as_root_if_the_master_forbids_it),
-        cmocka_unit_test(the_master_keeps_a_part_of_the_updates_of_a_careless_framework),
+        cmocka_unit_test(the_master_keeps_a_limited_amount_of_unacknowledged_updates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@ static void ten_seconds_if_others_wait(struct master_config *cfg)
     cfg->offer_share_ms = 10000;
 }
 
-static void framework_that_keeps_all_offers_starves_nobody(void **state)
+static void unused_offer_is_rescinded_only_if_another_framework_waits(void **state)
 {
     (void)state;
     struct kit k;
@@ -38,7 +38,7 @@ static void framework_that_keeps_all_offers_starves_nobody(void **state)
 }
 
 /* The agent has resources for one role only. */
-static void offer_that_nobody_else_can_use_stays(void **state)
+static void offer_that_no_other_framework_can_use_is_not_rescinded(void **state)
 {
     (void)state;
     struct kit k;
@@ -57,7 +57,7 @@ static void offer_that_nobody_else_can_use_stays(void **state)
 }
 
 /* The next framework gets one offer, although the first framework had two offers. */
-static void offers_of_an_agent_end_together(void **state)
+static void unused_offers_of_an_agent_are_rescinded_together(void **state)
 {
     (void)state;
     struct kit k;
@@ -84,9 +84,9 @@ static void offers_of_an_agent_end_together(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(framework_that_keeps_all_offers_starves_nobody),
-        cmocka_unit_test(offer_that_nobody_else_can_use_stays),
-        cmocka_unit_test(offers_of_an_agent_end_together),
+        cmocka_unit_test(unused_offer_is_rescinded_only_if_another_framework_waits),
+        cmocka_unit_test(offer_that_no_other_framework_can_use_is_not_rescinded),
+        cmocka_unit_test(unused_offers_of_an_agent_are_rescinded_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -76,7 +76,7 @@ static void limit_roles(struct master_config *cfg)
     cfg->may = allow_ops;
 }
 
-static void a_role_needs_a_permission(void **state)
+static void subscribing_with_a_role_needs_permission(void **state)
 {
     (void)state;
     struct kit k;
@@ -113,7 +113,7 @@ static void subscribing_twice_on_one_link_makes_one_framework(void **state)
     kit_destroy(&k);
 }
 
-static void id_of_another_master_is_kept(void **state)
+static void framework_keeps_an_id_that_this_master_did_not_assign(void **state)
 {
     (void)state;
     struct kit k;
@@ -123,7 +123,7 @@ static void id_of_another_master_is_kept(void **state)
     kit_destroy(&k);
 }
 
-static void invalid_infos_are_refused_with_an_error(void **state)
+static void invalid_framework_infos_are_refused_with_an_error(void **state)
 {
     (void)state;
     struct kit k;
@@ -151,7 +151,7 @@ static void invalid_infos_are_refused_with_an_error(void **state)
     kit_destroy(&k);
 }
 
-static void newer_connection_takes_over_and_the_older_one_is_told(void **state)
+static void newer_connection_takes_over_and_the_older_one_gets_an_error(void **state)
 {
     (void)state;
     struct kit k;
@@ -245,7 +245,7 @@ static void another_principal_cannot_take_over_after_a_failover(void **state)
 
 /* The app scheduler has no principal, so agents report its framework without a
  * principal. */
-static void nobody_takes_the_tasks_of_the_app_scheduler(void **state)
+static void principal_cannot_take_over_the_framework_of_the_app_scheduler(void **state)
 {
     (void)state;
     struct kit k;
@@ -273,7 +273,7 @@ static void nobody_takes_the_tasks_of_the_app_scheduler(void **state)
     kit_destroy(&k);
 }
 
-static void role_may_change_on_return(void **state)
+static void framework_may_change_its_role_when_it_resubscribes(void **state)
 {
     (void)state;
     struct kit k;
@@ -325,7 +325,8 @@ static void framework_that_returns_in_time_is_not_removed(void **state)
     kit_destroy(&k);
 }
 
-static void failover_time_of_zero_removes_at_once(void **state)
+static void
+framework_with_failover_timeout_zero_is_removed_when_it_disconnects(void **state)
 {
     (void)state;
     struct kit k;
@@ -432,7 +433,8 @@ static void tasks_of_a_removed_framework_are_killed_when_their_agent_returns(voi
     kit_destroy(&k);
 }
 
-static void removal_is_complete_when_a_silent_agent_becomes_unreachable(void **state)
+static void
+task_of_a_removed_framework_completes_when_its_agent_is_unreachable(void **state)
 {
     (void)state;
     struct kit k;
@@ -450,7 +452,7 @@ static void removal_is_complete_when_a_silent_agent_becomes_unreachable(void **s
     kit_destroy(&k);
 }
 
-static void update_of_a_framework_nobody_knows_is_acknowledged(void **state)
+static void update_for_an_unknown_framework_is_acknowledged(void **state)
 {
     (void)state;
     struct kit k;
@@ -480,7 +482,8 @@ static void framework_known_through_agents_becomes_live_on_subscribe(void **stat
     kit_destroy(&k);
 }
 
-static void recovered_framework_is_waited_for_as_long_as_agents_are(void **state)
+static void
+recovered_framework_keeps_its_tasks_for_the_agent_reregister_timeout(void **state)
 {
     (void)state;
     struct kit k;
@@ -507,7 +510,7 @@ static void small_rings(struct master_config *cfg)
     cfg->max_completed_tasks = 1;
 }
 
-static void histories_are_bounded(void **state)
+static void lists_of_completed_tasks_and_frameworks_are_bounded(void **state)
 {
     (void)state;
     struct kit k;
@@ -539,7 +542,7 @@ static void no_rings(struct master_config *cfg)
     cfg->max_completed_tasks = 0;
 }
 
-static void histories_may_be_switched_off(void **state)
+static void lists_of_completed_tasks_and_frameworks_can_be_turned_off(void **state)
 {
     (void)state;
     struct kit k;
@@ -553,7 +556,8 @@ static void histories_may_be_switched_off(void **state)
     kit_destroy(&k);
 }
 
-static void unacknowledged_update_is_sent_again_after_a_return(void **state)
+static void
+unacknowledged_update_is_sent_again_when_the_framework_resubscribes(void **state)
 {
     (void)state;
     struct kit k;
@@ -572,33 +576,37 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(new_framework_gets_an_id_a_heartbeat_and_offers),
-        cmocka_unit_test(a_role_needs_a_permission),
+        cmocka_unit_test(subscribing_with_a_role_needs_permission),
         cmocka_unit_test(subscribing_twice_on_one_link_makes_one_framework),
-        cmocka_unit_test(id_of_another_master_is_kept),
-        cmocka_unit_test(invalid_infos_are_refused_with_an_error),
-        cmocka_unit_test(newer_connection_takes_over_and_the_older_one_is_told),
+        cmocka_unit_test(framework_keeps_an_id_that_this_master_did_not_assign),
+        cmocka_unit_test(invalid_framework_infos_are_refused_with_an_error),
+        cmocka_unit_test(newer_connection_takes_over_and_the_older_one_gets_an_error),
         cmocka_unit_test(calls_over_a_replaced_link_are_dropped),
         cmocka_unit_test(call_that_names_another_framework_is_dropped),
         cmocka_unit_test(principal_must_stay_the_same),
         cmocka_unit_test(another_principal_cannot_take_over_after_a_failover),
-        cmocka_unit_test(nobody_takes_the_tasks_of_the_app_scheduler),
-        cmocka_unit_test(role_may_change_on_return),
+        cmocka_unit_test(principal_cannot_take_over_the_framework_of_the_app_scheduler),
+        cmocka_unit_test(framework_may_change_its_role_when_it_resubscribes),
         cmocka_unit_test(disconnected_framework_keeps_its_tasks_until_its_failover_time),
         cmocka_unit_test(framework_that_returns_in_time_is_not_removed),
-        cmocka_unit_test(failover_time_of_zero_removes_at_once),
+        cmocka_unit_test(
+            framework_with_failover_timeout_zero_is_removed_when_it_disconnects),
         cmocka_unit_test(torn_down_framework_stays_until_its_tasks_have_ended),
         cmocka_unit_test(teardown_acknowledges_the_update_of_a_running_task),
         cmocka_unit_test(operator_may_tear_down_any_framework),
         cmocka_unit_test(removed_framework_may_not_return),
         cmocka_unit_test(
             tasks_of_a_removed_framework_are_killed_when_their_agent_returns),
-        cmocka_unit_test(removal_is_complete_when_a_silent_agent_becomes_unreachable),
-        cmocka_unit_test(update_of_a_framework_nobody_knows_is_acknowledged),
+        cmocka_unit_test(
+            task_of_a_removed_framework_completes_when_its_agent_is_unreachable),
+        cmocka_unit_test(update_for_an_unknown_framework_is_acknowledged),
         cmocka_unit_test(framework_known_through_agents_becomes_live_on_subscribe),
-        cmocka_unit_test(recovered_framework_is_waited_for_as_long_as_agents_are),
-        cmocka_unit_test(histories_are_bounded),
-        cmocka_unit_test(histories_may_be_switched_off),
-        cmocka_unit_test(unacknowledged_update_is_sent_again_after_a_return),
+        cmocka_unit_test(
+            recovered_framework_keeps_its_tasks_for_the_agent_reregister_timeout),
+        cmocka_unit_test(lists_of_completed_tasks_and_frameworks_are_bounded),
+        cmocka_unit_test(lists_of_completed_tasks_and_frameworks_can_be_turned_off),
+        cmocka_unit_test(
+            unacknowledged_update_is_sent_again_when_the_framework_resubscribes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

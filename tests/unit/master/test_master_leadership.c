@@ -25,7 +25,7 @@ static void elected_master_recovers_the_registry_before_it_leads(void **state)
     kit_destroy(&k);
 }
 
-static void standby_closes_links_that_speak(void **state)
+static void standby_or_recovering_master_closes_a_link_that_sends_a_message(void **state)
 {
     (void)state;
     struct kit k;
@@ -39,7 +39,7 @@ static void standby_closes_links_that_speak(void **state)
     kit_destroy(&k);
 }
 
-static void loss_throws_away_the_whole_leadership_and_closes_all_links(void **state)
+static void loss_of_leadership_discards_the_state_and_closes_all_links(void **state)
 {
     (void)state;
     struct kit k;
@@ -111,7 +111,7 @@ static void registry_events_of_an_earlier_leadership_are_ignored(void **state)
     kit_destroy(&k);
 }
 
-static void commit_of_an_earlier_leadership_admits_nobody(void **state)
+static void commit_of_an_earlier_leadership_admits_no_agent(void **state)
 {
     (void)state;
     struct kit k;
@@ -128,7 +128,7 @@ static void commit_of_an_earlier_leadership_admits_nobody(void **state)
     kit_destroy(&k);
 }
 
-static void failed_recovery_leads_back_to_standby(void **state)
+static void master_becomes_a_standby_after_a_failed_recovery(void **state)
 {
     (void)state;
     struct kit k;
@@ -161,7 +161,7 @@ static void fenced_commit_ends_the_leadership(void **state)
     }
 }
 
-static void full_registry_refuses_the_agent_and_leads_on(void **state)
+static void master_with_a_full_registry_refuses_the_agent_and_stays_leader(void **state)
 {
     (void)state;
     struct kit k;
@@ -190,7 +190,7 @@ static void with_a_reason(struct master_config *cfg)
     cfg->explain_registry = explain;
 }
 
-static void registry_that_does_not_answer_is_told_of_with_its_reason(void **state)
+static void registry_that_does_not_answer_is_reported_with_the_reason(void **state)
 {
     (void)state;
     struct kit k;
@@ -222,7 +222,8 @@ static void registry_that_does_not_answer_is_told_of_with_its_reason(void **stat
     kit_destroy(&k);
 }
 
-static void agents_of_the_registry_are_waited_for(void **state)
+static void
+recovered_agent_becomes_unreachable_only_after_the_reregister_timeout(void **state)
 {
     (void)state;
     struct kit k;
@@ -246,7 +247,7 @@ static void agents_of_the_registry_are_waited_for(void **state)
 /* Only the agent knows how the task ended. If the master announced the end first, the
  * framework would learn that the task has ended, but not how, and would ignore the
  * agent's update as old. */
-static void an_end_while_nobody_led_is_told_in_the_agents_own_words(void **state)
+static void task_that_ended_during_a_failover_is_reported_only_by_its_agent(void **state)
 {
     (void)state;
     struct kit k;
@@ -269,7 +270,7 @@ static void an_end_while_nobody_led_is_told_in_the_agents_own_words(void **state
     kit_destroy(&k);
 }
 
-static void leader_is_shown_until_another_is_known(void **state)
+static void master_shows_the_leader_only_while_a_leader_is_known(void **state)
 {
     (void)state;
     struct kit k;
@@ -305,19 +306,20 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(state_tables_are_sound),
         cmocka_unit_test(elected_master_recovers_the_registry_before_it_leads),
-        cmocka_unit_test(standby_closes_links_that_speak),
-        cmocka_unit_test(loss_throws_away_the_whole_leadership_and_closes_all_links),
+        cmocka_unit_test(standby_or_recovering_master_closes_a_link_that_sends_a_message),
+        cmocka_unit_test(loss_of_leadership_discards_the_state_and_closes_all_links),
         cmocka_unit_test(ids_are_not_used_again_after_a_second_election),
         cmocka_unit_test(late_or_repeated_election_events_change_nothing),
         cmocka_unit_test(registry_events_of_an_earlier_leadership_are_ignored),
-        cmocka_unit_test(commit_of_an_earlier_leadership_admits_nobody),
-        cmocka_unit_test(failed_recovery_leads_back_to_standby),
+        cmocka_unit_test(commit_of_an_earlier_leadership_admits_no_agent),
+        cmocka_unit_test(master_becomes_a_standby_after_a_failed_recovery),
         cmocka_unit_test(fenced_commit_ends_the_leadership),
-        cmocka_unit_test(full_registry_refuses_the_agent_and_leads_on),
-        cmocka_unit_test(registry_that_does_not_answer_is_told_of_with_its_reason),
-        cmocka_unit_test(agents_of_the_registry_are_waited_for),
-        cmocka_unit_test(an_end_while_nobody_led_is_told_in_the_agents_own_words),
-        cmocka_unit_test(leader_is_shown_until_another_is_known),
+        cmocka_unit_test(master_with_a_full_registry_refuses_the_agent_and_stays_leader),
+        cmocka_unit_test(registry_that_does_not_answer_is_reported_with_the_reason),
+        cmocka_unit_test(
+            recovered_agent_becomes_unreachable_only_after_the_reregister_timeout),
+        cmocka_unit_test(task_that_ended_during_a_failover_is_reported_only_by_its_agent),
+        cmocka_unit_test(master_shows_the_leader_only_while_a_leader_is_known),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,7 +43,7 @@ static const char *text(const struct kit *k)
 static const char *const host1[] = {"host1", NULL};
 static const char *const nobody[] = {NULL};
 
-static void offers_tell_when_the_agent_is_away(void **state)
+static void offers_contain_the_maintenance_window_of_their_agent(void **state)
 {
     (void)state;
     struct kit k;
@@ -69,7 +69,7 @@ static void offers_tell_when_the_agent_is_away(void **state)
     kit_destroy(&k);
 }
 
-static void frameworks_are_asked_to_leave_but_nothing_is_killed(void **state)
+static void planned_maintenance_sends_inverse_offers_and_kills_no_task(void **state)
 {
     (void)state;
     struct kit k;
@@ -89,7 +89,7 @@ static void frameworks_are_asked_to_leave_but_nothing_is_killed(void **state)
     kit_destroy(&k);
 }
 
-static void agents_on_a_machine_that_is_down_must_wait(void **state)
+static void agents_are_shut_down_and_refused_while_their_machine_is_down(void **state)
 {
     (void)state;
     struct kit k;
@@ -138,7 +138,7 @@ static void the_next_master_removes_the_agents_of_a_machine_that_is_down(void **
     kit_destroy(&k);
 }
 
-static void a_machine_without_an_agent_is_told(void **state)
+static void a_scheduled_machine_without_an_agent_is_logged(void **state)
 {
     (void)state;
     struct kit k;
@@ -182,7 +182,7 @@ static void wrong_schedules_are_refused(void **state)
     kit_destroy(&k);
 }
 
-static void a_machine_goes_down_and_up_in_order(void **state)
+static void a_change_that_does_not_fit_the_mode_of_a_machine_is_refused(void **state)
 {
     (void)state;
     struct kit k;
@@ -206,7 +206,7 @@ static void a_machine_goes_down_and_up_in_order(void **state)
     kit_destroy(&k);
 }
 
-static void an_agent_in_the_schedule_is_not_drained_on_its_own(void **state)
+static void a_drain_of_an_agent_in_the_maintenance_schedule_is_refused(void **state)
 {
     (void)state;
     struct kit k;
@@ -245,14 +245,14 @@ static void the_schedule_needs_permission(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(offers_tell_when_the_agent_is_away),
-        cmocka_unit_test(frameworks_are_asked_to_leave_but_nothing_is_killed),
-        cmocka_unit_test(agents_on_a_machine_that_is_down_must_wait),
+        cmocka_unit_test(offers_contain_the_maintenance_window_of_their_agent),
+        cmocka_unit_test(planned_maintenance_sends_inverse_offers_and_kills_no_task),
+        cmocka_unit_test(agents_are_shut_down_and_refused_while_their_machine_is_down),
         cmocka_unit_test(the_next_master_removes_the_agents_of_a_machine_that_is_down),
-        cmocka_unit_test(a_machine_without_an_agent_is_told),
+        cmocka_unit_test(a_scheduled_machine_without_an_agent_is_logged),
         cmocka_unit_test(wrong_schedules_are_refused),
-        cmocka_unit_test(a_machine_goes_down_and_up_in_order),
-        cmocka_unit_test(an_agent_in_the_schedule_is_not_drained_on_its_own),
+        cmocka_unit_test(a_change_that_does_not_fit_the_mode_of_a_machine_is_refused),
+        cmocka_unit_test(a_drain_of_an_agent_in_the_maintenance_schedule_is_refused),
         cmocka_unit_test(the_schedule_needs_permission),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,7 +49,7 @@ static uint64_t subscribe(struct kit *k, const char *name, const char *principal
 
 /* ---- frameworks ---- */
 
-static void metrics_of_a_framework_follow_what_it_does(void **state)
+static void metrics_of_a_framework_count_its_calls_events_offers_and_tasks(void **state)
 {
     (void)state;
     struct kit k;
@@ -123,7 +123,7 @@ static void error_for_a_replaced_scheduler_is_counted(void **state)
     kit_destroy(&k);
 }
 
-static void names_are_encoded_and_cut(void **state)
+static void framework_names_in_metrics_are_percent_encoded_and_truncated(void **state)
 {
     (void)state;
     struct kit k;
@@ -144,7 +144,7 @@ static void keep_one(struct master_config *cfg)
     cfg->max_completed_frameworks = 1;
 }
 
-static void metrics_end_when_the_master_forgets_the_framework(void **state)
+static void metrics_are_removed_when_the_master_forgets_the_framework(void **state)
 {
     (void)state;
     struct kit k;
@@ -207,7 +207,7 @@ static void next_leadership_begins_with_correct_metrics(void **state)
     kit_destroy(&k);
 }
 
-static void number_of_names_is_limited(void **state)
+static void number_of_framework_metrics_is_limited(void **state)
 {
     (void)state;
     struct kit k;
@@ -238,7 +238,7 @@ static void two_for_dev(struct master_config *cfg)
     cfg->weights = "dev=2";
 }
 
-static void roles_have_their_share_and_their_filters(void **state)
+static void metrics_show_the_dominant_share_and_the_filters_of_each_role(void **state)
 {
     (void)state;
     struct kit k;
@@ -276,7 +276,7 @@ static void with_clock(struct master_config *cfg)
     cfg->clock_us = one_ms_later;
 }
 
-static void times_have_percentiles(void **state)
+static void duration_metrics_have_percentiles(void **state)
 {
     (void)state;
     struct kit k;
@@ -371,7 +371,7 @@ static void refused_task_is_counted_with_its_reason(void **state)
     kit_destroy(&k);
 }
 
-static void odd_reasons_are_not_counted(void **state)
+static void malformed_reason_of_a_failed_task_gets_no_metric(void **state)
 {
     (void)state;
     static const char *const reasons[] = {"", "because", "REASON_a/b", "REASON_\"X\""};
@@ -390,20 +390,20 @@ static void odd_reasons_are_not_counted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(metrics_of_a_framework_follow_what_it_does),
+        cmocka_unit_test(metrics_of_a_framework_count_its_calls_events_offers_and_tasks),
         cmocka_unit_test(declined_and_rescinded_offers_are_counted),
         cmocka_unit_test(error_for_a_replaced_scheduler_is_counted),
-        cmocka_unit_test(names_are_encoded_and_cut),
-        cmocka_unit_test(metrics_end_when_the_master_forgets_the_framework),
+        cmocka_unit_test(framework_names_in_metrics_are_percent_encoded_and_truncated),
+        cmocka_unit_test(metrics_are_removed_when_the_master_forgets_the_framework),
         cmocka_unit_test(metrics_of_frameworks_can_be_turned_off),
         cmocka_unit_test(next_leadership_begins_with_correct_metrics),
-        cmocka_unit_test(number_of_names_is_limited),
-        cmocka_unit_test(roles_have_their_share_and_their_filters),
-        cmocka_unit_test(times_have_percentiles),
+        cmocka_unit_test(number_of_framework_metrics_is_limited),
+        cmocka_unit_test(metrics_show_the_dominant_share_and_the_filters_of_each_role),
+        cmocka_unit_test(duration_metrics_have_percentiles),
         cmocka_unit_test(frameworks_with_the_same_principal_are_counted_together),
         cmocka_unit_test(end_of_a_task_is_counted_once_with_its_reason),
         cmocka_unit_test(refused_task_is_counted_with_its_reason),
-        cmocka_unit_test(odd_reasons_are_not_counted),
+        cmocka_unit_test(malformed_reason_of_a_failed_task_gets_no_metric),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

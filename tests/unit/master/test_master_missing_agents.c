@@ -80,7 +80,7 @@ static int metric(struct kit *k, const char *name)
 
 /* ---- agents that return ---- */
 
-static void progress_of_the_return_is_told(void **state)
+static void master_reports_how_many_agents_have_reregistered(void **state)
 {
     (void)state;
     struct kit k;
@@ -102,7 +102,8 @@ static void progress_of_the_return_is_told(void **state)
     kit_destroy(&k);
 }
 
-static void framework_hears_of_its_tasks_as_their_agent_comes_back(void **state)
+static void
+framework_gets_updates_for_its_tasks_when_their_agent_reregisters(void **state)
 {
     (void)state;
     struct kit k;
@@ -118,7 +119,7 @@ static void framework_hears_of_its_tasks_as_their_agent_comes_back(void **state)
     kit_destroy(&k);
 }
 
-static void end_of_a_task_is_left_to_its_agent_to_tell(void **state)
+static void master_reports_no_terminal_state_before_the_update_of_the_agent(void **state)
 {
     (void)state;
     struct kit k;
@@ -145,7 +146,7 @@ static void end_of_a_task_is_left_to_its_agent_to_tell(void **state)
     kit_destroy(&k);
 }
 
-static void agent_before_its_framework_keeps_the_tasks_for_it(void **state)
+static void tasks_are_kept_if_their_agent_returns_before_their_framework(void **state)
 {
     (void)state;
     struct kit k;
@@ -158,7 +159,8 @@ static void agent_before_its_framework_keeps_the_tasks_for_it(void **state)
     kit_destroy(&k);
 }
 
-static void tasks_of_a_framework_that_never_returns_are_stopped_after_its_time(void **st)
+static void
+tasks_of_a_missing_framework_are_killed_after_the_reregister_timeout(void **st)
 {
     (void)st;
     struct kit k;
@@ -174,7 +176,8 @@ static void tasks_of_a_framework_that_never_returns_are_stopped_after_its_time(v
     kit_destroy(&k);
 }
 
-static void unknown_agent_that_dials_twice_is_admitted_as_it_is_now(void **state)
+static void
+unknown_agent_that_connects_twice_is_admitted_with_its_latest_info(void **state)
 {
     (void)state;
     struct kit k;
@@ -194,7 +197,7 @@ static void unknown_agent_that_dials_twice_is_admitted_as_it_is_now(void **state
     kit_destroy(&k);
 }
 
-static void answer_names_the_leadership(void **state)
+static void answer_to_a_registration_contains_the_epoch_of_the_leader(void **state)
 {
     (void)state;
     struct kit k;
@@ -208,7 +211,7 @@ static void answer_names_the_leadership(void **state)
 
 /* ---- agents that do not return ---- */
 
-static void missing_agents_become_unreachable_when_their_time_is_over(void **state)
+static void missing_agents_become_unreachable_after_the_reregister_timeout(void **state)
 {
     (void)state;
     struct kit k;
@@ -237,7 +240,7 @@ static void one_agent_a_minute(struct master_config *cfg)
     cfg->agent_removal_per_ms = 2 * MINUTE;
 }
 
-static void removals_keep_to_their_rate(void **state)
+static void agent_removals_obey_the_rate_limit(void **state)
 {
     (void)state;
     struct kit k;
@@ -272,7 +275,7 @@ static void return_in_time_cancels_a_scheduled_removal(void **state)
     kit_destroy(&k);
 }
 
-static void silent_agents_wait_for_their_turn_too(void **state)
+static void removal_rate_limit_also_applies_to_agents_that_miss_pings(void **state)
 {
     (void)state;
     struct kit k;
@@ -293,7 +296,7 @@ static void silent_agents_wait_for_their_turn_too(void **state)
     kit_destroy(&k);
 }
 
-static void rate_is_kept_after_a_pause_and_by_the_next_leadership(void **state)
+static void removal_rate_limit_holds_after_a_pause_and_a_new_election(void **state)
 {
     (void)state;
     struct kit k;
@@ -320,7 +323,7 @@ static void half_must_return(struct master_config *cfg)
     cfg->recovery_returns_needed_ppm = 500000;
 }
 
-static void too_many_missing_agents_are_not_removed(void **state)
+static void no_agent_is_removed_while_too_many_agents_are_missing(void **state)
 {
     (void)state;
     struct kit k;
@@ -345,7 +348,7 @@ static void too_many_missing_agents_are_not_removed(void **state)
     kit_destroy(&k);
 }
 
-static void exactly_the_limit_may_be_missing(void **state)
+static void missing_agents_are_removed_if_their_number_equals_the_limit(void **state)
 {
     (void)state;
     struct kit k;
@@ -373,7 +376,7 @@ static void agent_replaced_at_its_address_is_not_waited_for(void **state)
     kit_destroy(&k);
 }
 
-static void refused_return_gets_its_time_again(void **state)
+static void reregister_timeout_restarts_if_the_commit_for_the_agent_fails(void **state)
 {
     (void)state;
     struct kit k;
@@ -400,7 +403,7 @@ static void private_registry(struct master_config *cfg)
     cfg->registry_is_private = true;
 }
 
-static void private_registry_is_not_believed_about_unreachable_agents(void **state)
+static void unreachable_record_in_a_private_registry_is_not_trusted(void **state)
 {
     (void)state;
     struct kit k;
@@ -418,7 +421,7 @@ static void private_registry_is_not_believed_about_unreachable_agents(void **sta
     kit_destroy(&k);
 }
 
-static void private_registry_may_miss_agents(void **state)
+static void master_with_a_private_registry_waits_for_unknown_agents(void **state)
 {
     (void)state;
     struct kit k;
@@ -437,7 +440,7 @@ static void private_registry_may_miss_agents(void **state)
     kit_destroy(&k);
 }
 
-static void shared_registry_knows_which_agents_there_are(void **state)
+static void master_with_a_shared_registry_does_not_wait_for_unknown_agents(void **state)
 {
     (void)state;
     struct kit k;
@@ -480,7 +483,7 @@ static void keep_two(struct master_config *cfg)
     cfg->registry_max_agent_count = 2;
 }
 
-static void surplus_records_go_the_oldest_first(void **state)
+static void oldest_agent_records_are_deleted_when_there_are_too_many(void **state)
 {
     (void)state;
     struct kit k;
@@ -562,7 +565,7 @@ static void deletion_that_the_registry_refuses_is_tried_again(void **state)
 
 /* ---- agents that an operator has marked gone ---- */
 
-static void agent_marked_gone_is_shut_down_and_its_tasks_are_over(void **state)
+static void agent_marked_gone_is_shut_down_and_its_tasks_are_reported_gone(void **state)
 {
     (void)state;
     struct kit k;
@@ -610,7 +613,7 @@ static void recovered_and_unreachable_agents_may_be_marked_gone(void **state)
     kit_destroy(&k);
 }
 
-static void agent_is_not_marked_gone_while_the_registry_works_on_it(void **state)
+static void agent_is_not_marked_gone_while_its_record_is_being_committed(void **state)
 {
     (void)state;
     struct kit k;
@@ -627,8 +630,7 @@ static void agent_is_not_marked_gone_while_the_registry_works_on_it(void **state
     kit_destroy(&k);
 }
 
-static void
-mark_gone_that_the_registry_refuses_leaves_the_agent_to_come_back(void **state)
+static void agent_can_reregister_if_the_commit_that_marks_it_gone_fails(void **state)
 {
     (void)state;
     struct kit k;
@@ -649,36 +651,37 @@ mark_gone_that_the_registry_refuses_leaves_the_agent_to_come_back(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(progress_of_the_return_is_told),
-        cmocka_unit_test(framework_hears_of_its_tasks_as_their_agent_comes_back),
-        cmocka_unit_test(end_of_a_task_is_left_to_its_agent_to_tell),
-        cmocka_unit_test(agent_before_its_framework_keeps_the_tasks_for_it),
+        cmocka_unit_test(master_reports_how_many_agents_have_reregistered),
         cmocka_unit_test(
-            tasks_of_a_framework_that_never_returns_are_stopped_after_its_time),
-        cmocka_unit_test(unknown_agent_that_dials_twice_is_admitted_as_it_is_now),
-        cmocka_unit_test(answer_names_the_leadership),
-        cmocka_unit_test(missing_agents_become_unreachable_when_their_time_is_over),
-        cmocka_unit_test(removals_keep_to_their_rate),
+            framework_gets_updates_for_its_tasks_when_their_agent_reregisters),
+        cmocka_unit_test(master_reports_no_terminal_state_before_the_update_of_the_agent),
+        cmocka_unit_test(tasks_are_kept_if_their_agent_returns_before_their_framework),
+        cmocka_unit_test(
+            tasks_of_a_missing_framework_are_killed_after_the_reregister_timeout),
+        cmocka_unit_test(
+            unknown_agent_that_connects_twice_is_admitted_with_its_latest_info),
+        cmocka_unit_test(answer_to_a_registration_contains_the_epoch_of_the_leader),
+        cmocka_unit_test(missing_agents_become_unreachable_after_the_reregister_timeout),
+        cmocka_unit_test(agent_removals_obey_the_rate_limit),
         cmocka_unit_test(return_in_time_cancels_a_scheduled_removal),
-        cmocka_unit_test(silent_agents_wait_for_their_turn_too),
-        cmocka_unit_test(rate_is_kept_after_a_pause_and_by_the_next_leadership),
-        cmocka_unit_test(too_many_missing_agents_are_not_removed),
-        cmocka_unit_test(exactly_the_limit_may_be_missing),
+        cmocka_unit_test(removal_rate_limit_also_applies_to_agents_that_miss_pings),
+        cmocka_unit_test(removal_rate_limit_holds_after_a_pause_and_a_new_election),
+        cmocka_unit_test(no_agent_is_removed_while_too_many_agents_are_missing),
+        cmocka_unit_test(missing_agents_are_removed_if_their_number_equals_the_limit),
         cmocka_unit_test(agent_replaced_at_its_address_is_not_waited_for),
-        cmocka_unit_test(refused_return_gets_its_time_again),
-        cmocka_unit_test(private_registry_is_not_believed_about_unreachable_agents),
-        cmocka_unit_test(private_registry_may_miss_agents),
-        cmocka_unit_test(shared_registry_knows_which_agents_there_are),
+        cmocka_unit_test(reregister_timeout_restarts_if_the_commit_for_the_agent_fails),
+        cmocka_unit_test(unreachable_record_in_a_private_registry_is_not_trusted),
+        cmocka_unit_test(master_with_a_private_registry_waits_for_unknown_agents),
+        cmocka_unit_test(master_with_a_shared_registry_does_not_wait_for_unknown_agents),
         cmocka_unit_test(old_unreachable_and_gone_agents_are_forgotten),
-        cmocka_unit_test(surplus_records_go_the_oldest_first),
+        cmocka_unit_test(oldest_agent_records_are_deleted_when_there_are_too_many),
         cmocka_unit_test(agent_that_returns_while_it_is_being_forgotten_stays),
         cmocka_unit_test(tasks_on_a_forgotten_agent_are_unknown),
         cmocka_unit_test(deletion_that_the_registry_refuses_is_tried_again),
-        cmocka_unit_test(agent_marked_gone_is_shut_down_and_its_tasks_are_over),
+        cmocka_unit_test(agent_marked_gone_is_shut_down_and_its_tasks_are_reported_gone),
         cmocka_unit_test(recovered_and_unreachable_agents_may_be_marked_gone),
-        cmocka_unit_test(agent_is_not_marked_gone_while_the_registry_works_on_it),
-        cmocka_unit_test(
-            mark_gone_that_the_registry_refuses_leaves_the_agent_to_come_back),
+        cmocka_unit_test(agent_is_not_marked_gone_while_its_record_is_being_committed),
+        cmocka_unit_test(agent_can_reregister_if_the_commit_that_marks_it_gone_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

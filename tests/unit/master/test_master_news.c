@@ -2,7 +2,7 @@
  * clients that subscribe to its events. */
 #include "master_kit.h"
 
-static void each_change_is_told_once(void **state)
+static void each_change_is_reported_to_subscribers_once(void **state)
 {
     (void)state;
     struct kit k;
@@ -26,7 +26,7 @@ static void each_change_is_told_once(void **state)
     kit_destroy(&k);
 }
 
-static void an_agent_that_is_back_is_told_with_its_tasks(void **state)
+static void a_returning_agent_is_reported_to_subscribers_with_its_tasks(void **state)
 {
     (void)state;
     struct kit k;
@@ -45,7 +45,7 @@ static void an_agent_that_is_back_is_told_with_its_tasks(void **state)
     kit_destroy(&k);
 }
 
-static void nobody_listens_so_nothing_is_told(void **state)
+static void no_change_is_reported_without_a_subscriber(void **state)
 {
     (void)state;
     struct kit k;
@@ -59,9 +59,9 @@ static void nobody_listens_so_nothing_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_change_is_told_once),
-        cmocka_unit_test(an_agent_that_is_back_is_told_with_its_tasks),
-        cmocka_unit_test(nobody_listens_so_nothing_is_told),
+        cmocka_unit_test(each_change_is_reported_to_subscribers_once),
+        cmocka_unit_test(a_returning_agent_is_reported_to_subscribers_with_its_tasks),
+        cmocka_unit_test(no_change_is_reported_without_a_subscriber),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -54,7 +54,7 @@ static void accept_one(struct kit *k,
 
 /* ---- making and ending offers ---- */
 
-static void offer_names_the_whole_agent(void **state)
+static void offer_contains_all_resources_of_an_idle_agent(void **state)
 {
     (void)state;
     struct kit k;
@@ -86,7 +86,7 @@ static void agent_that_registers_later_is_offered_at_once(void **state)
     kit_destroy(&k);
 }
 
-static void many_offers_travel_in_few_messages(void **state)
+static void offers_are_sent_in_batches_of_64(void **state)
 {
     (void)state;
     struct kit k;
@@ -104,7 +104,7 @@ static void many_offers_travel_in_few_messages(void **state)
     kit_destroy(&k);
 }
 
-static void absurd_agents_do_not_overflow_the_sums(void **state)
+static void agents_with_huge_resources_do_not_overflow_the_totals(void **state)
 {
     (void)state;
     struct kit k;
@@ -118,7 +118,7 @@ static void absurd_agents_do_not_overflow_the_sums(void **state)
     kit_destroy(&k);
 }
 
-static void too_little_is_not_offered(void **state)
+static void resources_below_the_minimum_are_not_offered(void **state)
 {
     (void)state;
     struct kit k;
@@ -262,7 +262,7 @@ static void resubscription_ends_suppression_and_filters(void **state)
     kit_destroy(&k);
 }
 
-static void more_than_what_was_refused_is_offered(void **state)
+static void agent_is_offered_again_when_more_is_free_than_was_refused(void **state)
 {
     (void)state;
     struct kit k;
@@ -309,7 +309,7 @@ static void agent_that_comes_back_changed_is_offered_again(void **state)
     }
 }
 
-static void parts_declined_together_are_refused_together(void **state)
+static void offers_declined_together_are_not_offered_again_as_their_sum(void **state)
 {
     (void)state;
     struct kit k;
@@ -339,7 +339,7 @@ static void parts_declined_together_are_refused_together(void **state)
     kit_destroy(&k);
 }
 
-static void lost_agent_rescinds_its_offers(void **state)
+static void offers_of_a_disconnected_agent_are_rescinded(void **state)
 {
     (void)state;
     struct kit k;
@@ -358,7 +358,7 @@ static void lost_agent_rescinds_its_offers(void **state)
     kit_destroy(&k);
 }
 
-static void lost_framework_gives_its_offers_back(void **state)
+static void offers_of_a_disconnected_framework_go_to_another_framework(void **state)
 {
     (void)state;
     struct kit k;
@@ -438,7 +438,7 @@ static void next_agent_goes_to_the_smaller_dominant_share(void **state)
     kit_destroy(&k);
 }
 
-static void roles_are_served_before_frameworks(void **state)
+static void agents_are_shared_among_roles_first_and_then_among_frameworks(void **state)
 {
     (void)state;
     struct kit k;
@@ -465,7 +465,7 @@ static void roles_are_served_before_frameworks(void **state)
 
 /* ---- ACCEPT ---- */
 
-static void tasks_are_sent_and_the_rest_is_free_again(void **state)
+static void accept_sends_the_tasks_and_frees_the_rest_of_the_offer(void **state)
 {
     (void)state;
     struct kit k;
@@ -509,7 +509,8 @@ static void accept_without_tasks_is_a_decline(void **state)
 /* The master offers the unused resources again at once, but only if the ACCEPT has
  * launched a task. Otherwise a framework that takes nothing would get the same offer in a
  * loop. */
-static void rest_of_a_launch_comes_back_at_once_if_nothing_is_refused(void **state)
+static void
+unused_resources_are_offered_at_once_after_a_launch_without_a_filter(void **state)
 {
     (void)state;
     static const struct {
@@ -561,7 +562,7 @@ static void two_offers_of_one_agent_may_be_used_together(void **state)
     kit_destroy(&k);
 }
 
-static void invalid_offers_drop_the_tasks_and_end_the_offers(void **state)
+static void accept_with_invalid_offers_drops_its_tasks(void **state)
 {
     (void)state;
     enum { UNKNOWN, TWICE, TWO_AGENTS, NONE, ANOTHERS, CASES };
@@ -606,7 +607,7 @@ static void invalid_offers_drop_the_tasks_and_end_the_offers(void **state)
     }
 }
 
-static void invalid_tasks_are_errors_and_the_others_go_on(void **state)
+static void invalid_task_gets_task_error_and_the_valid_tasks_are_launched(void **state)
 {
     (void)state;
     static const struct {
@@ -731,32 +732,33 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(agent_that_takes_no_tasks_is_shown_with_its_reason),
-        cmocka_unit_test(offer_names_the_whole_agent),
+        cmocka_unit_test(offer_contains_all_resources_of_an_idle_agent),
         cmocka_unit_test(agent_that_registers_later_is_offered_at_once),
-        cmocka_unit_test(many_offers_travel_in_few_messages),
-        cmocka_unit_test(absurd_agents_do_not_overflow_the_sums),
-        cmocka_unit_test(too_little_is_not_offered),
+        cmocka_unit_test(offers_are_sent_in_batches_of_64),
+        cmocka_unit_test(agents_with_huge_resources_do_not_overflow_the_totals),
+        cmocka_unit_test(resources_below_the_minimum_are_not_offered),
         cmocka_unit_test(reserved_resources_go_to_their_role_only),
         cmocka_unit_test(declined_offer_goes_to_the_next_framework),
         cmocka_unit_test(declined_offer_returns_after_its_filter_timeout),
         cmocka_unit_test(revive_drops_the_filters),
         cmocka_unit_test(suppressed_framework_gets_nothing_until_it_revives),
         cmocka_unit_test(resubscription_ends_suppression_and_filters),
-        cmocka_unit_test(more_than_what_was_refused_is_offered),
+        cmocka_unit_test(agent_is_offered_again_when_more_is_free_than_was_refused),
         cmocka_unit_test(agent_that_comes_back_changed_is_offered_again),
-        cmocka_unit_test(parts_declined_together_are_refused_together),
-        cmocka_unit_test(lost_agent_rescinds_its_offers),
-        cmocka_unit_test(lost_framework_gives_its_offers_back),
+        cmocka_unit_test(offers_declined_together_are_not_offered_again_as_their_sum),
+        cmocka_unit_test(offers_of_a_disconnected_agent_are_rescinded),
+        cmocka_unit_test(offers_of_a_disconnected_framework_go_to_another_framework),
         cmocka_unit_test(unused_offer_is_rescinded_after_the_offer_timeout),
         cmocka_unit_test(idle_master_wants_no_timer_for_allocation),
         cmocka_unit_test(next_agent_goes_to_the_smaller_dominant_share),
-        cmocka_unit_test(roles_are_served_before_frameworks),
-        cmocka_unit_test(tasks_are_sent_and_the_rest_is_free_again),
+        cmocka_unit_test(agents_are_shared_among_roles_first_and_then_among_frameworks),
+        cmocka_unit_test(accept_sends_the_tasks_and_frees_the_rest_of_the_offer),
         cmocka_unit_test(accept_without_tasks_is_a_decline),
-        cmocka_unit_test(rest_of_a_launch_comes_back_at_once_if_nothing_is_refused),
+        cmocka_unit_test(
+            unused_resources_are_offered_at_once_after_a_launch_without_a_filter),
         cmocka_unit_test(two_offers_of_one_agent_may_be_used_together),
-        cmocka_unit_test(invalid_offers_drop_the_tasks_and_end_the_offers),
-        cmocka_unit_test(invalid_tasks_are_errors_and_the_others_go_on),
+        cmocka_unit_test(accept_with_invalid_offers_drops_its_tasks),
+        cmocka_unit_test(invalid_task_gets_task_error_and_the_valid_tasks_are_launched),
         cmocka_unit_test(negative_resources_are_an_error),
         cmocka_unit_test(accepted_offer_cannot_be_used_twice),
     };

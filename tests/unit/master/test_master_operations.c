@@ -102,7 +102,7 @@ static void refused_operation_with_an_id_is_reported(void **state)
 }
 
 /* The framework must not wait for the end of an operation that never runs. */
-static void operation_of_another_type_is_refused(void **state)
+static void operation_of_an_unsupported_type_is_refused(void **state)
 {
     (void)state;
     struct accepting a;
@@ -128,7 +128,7 @@ static void refused_operation_without_an_id_is_only_logged(void **state)
     kit_destroy(&a.k);
 }
 
-static void invalid_offers_end_all_operations(void **state)
+static void accept_with_invalid_offers_fails_all_its_operations(void **state)
 {
     (void)state;
     struct accepting a;
@@ -150,7 +150,7 @@ static void invalid_offers_end_all_operations(void **state)
     kit_destroy(&a.k);
 }
 
-static void a_launch_with_an_id_is_refused(void **state)
+static void a_launch_with_an_operation_id_is_refused(void **state)
 {
     (void)state;
     struct accepting a;
@@ -163,7 +163,7 @@ static void a_launch_with_an_id_is_refused(void **state)
     kit_destroy(&a.k);
 }
 
-static void faults_of_the_conversion_are_reported(void **state)
+static void errors_from_decoding_a_task_or_operation_reach_the_framework(void **state)
 {
     (void)state;
     struct accepting a;
@@ -226,7 +226,7 @@ static void at_most_two(struct master_config *cfg)
     cfg->max_unacknowledged_tasks = 2;
 }
 
-static void who_acknowledges_nothing_launches_no_more(void **state)
+static void framework_with_too_many_unacknowledged_tasks_cannot_launch(void **state)
 {
     (void)state;
     struct accepting a;
@@ -289,13 +289,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_launch_uses_what_the_earlier_ones_left),
         cmocka_unit_test(refused_operation_with_an_id_is_reported),
-        cmocka_unit_test(operation_of_another_type_is_refused),
+        cmocka_unit_test(operation_of_an_unsupported_type_is_refused),
         cmocka_unit_test(refused_operation_without_an_id_is_only_logged),
-        cmocka_unit_test(invalid_offers_end_all_operations),
-        cmocka_unit_test(a_launch_with_an_id_is_refused),
-        cmocka_unit_test(faults_of_the_conversion_are_reported),
+        cmocka_unit_test(accept_with_invalid_offers_fails_all_its_operations),
+        cmocka_unit_test(a_launch_with_an_operation_id_is_refused),
+        cmocka_unit_test(errors_from_decoding_a_task_or_operation_reach_the_framework),
         cmocka_unit_test(a_task_gets_the_role_of_its_offer),
-        cmocka_unit_test(who_acknowledges_nothing_launches_no_more),
+        cmocka_unit_test(framework_with_too_many_unacknowledged_tasks_cannot_launch),
         cmocka_unit_test(a_task_needs_permission_for_its_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

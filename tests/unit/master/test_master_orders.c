@@ -117,7 +117,7 @@ static void wrong_weights_change_nothing(void **state)
     kit_destroy(&k);
 }
 
-static void an_order_that_no_registry_can_store_is_invalid(void **state)
+static void an_order_that_is_too_large_for_the_registry_is_invalid(void **state)
 {
     (void)state;
     struct kit k;
@@ -130,7 +130,7 @@ static void an_order_that_no_registry_can_store_is_invalid(void **state)
     kit_destroy(&k);
 }
 
-static void orders_wait_for_the_one_before(void **state)
+static void orders_are_committed_one_at_a_time(void **state)
 {
     (void)state;
     struct kit k;
@@ -242,7 +242,7 @@ static void all_quotas_of_an_order_change_or_none(void **state)
 
 /* The views of roles show quotas as resources. So a quota must use valid resource names,
  * even with `force`. */
-static void quota_needs_names_of_resources(void **state)
+static void quota_with_an_invalid_resource_name_is_refused(void **state)
 {
     (void)state;
     static const char *const names[] = {"", "two words", "cpus;mem"};
@@ -259,7 +259,7 @@ static void quota_needs_names_of_resources(void **state)
     kit_destroy(&k);
 }
 
-static void limit_below_what_runs_needs_force(void **state)
+static void quota_limit_below_the_current_usage_needs_force(void **state)
 {
     (void)state;
     struct kit k;
@@ -277,7 +277,7 @@ static void limit_below_what_runs_needs_force(void **state)
     kit_destroy(&k);
 }
 
-static void new_quota_takes_offers_back(void **state)
+static void new_quota_rescinds_offers(void **state)
 {
     (void)state;
     struct kit k;
@@ -298,7 +298,7 @@ static void new_quota_takes_offers_back(void **state)
     kit_destroy(&k);
 }
 
-static void quotas_wait_for_agents_after_a_failover(void **state)
+static void with_quotas_a_new_leader_makes_no_offers_until_agents_are_back(void **state)
 {
     (void)state;
     struct kit k;
@@ -407,7 +407,7 @@ static void orders_need_permission(void **state)
     kit_destroy(&k);
 }
 
-static void operations_need_an_agent_that_is_there(void **state)
+static void reservation_needs_a_leader_and_a_known_agent_that_supports_it(void **state)
 {
     (void)state;
     struct kit k;
@@ -429,18 +429,18 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(weights_of_operators_replace_those_of_the_flag),
         cmocka_unit_test(wrong_weights_change_nothing),
-        cmocka_unit_test(an_order_that_no_registry_can_store_is_invalid),
-        cmocka_unit_test(orders_wait_for_the_one_before),
+        cmocka_unit_test(an_order_that_is_too_large_for_the_registry_is_invalid),
+        cmocka_unit_test(orders_are_committed_one_at_a_time),
         cmocka_unit_test(quota_is_set_replaced_and_removed),
         cmocka_unit_test(all_quotas_of_an_order_change_or_none),
         cmocka_unit_test(quota_is_accepted_when_agents_report_huge_resources),
-        cmocka_unit_test(quota_needs_names_of_resources),
-        cmocka_unit_test(limit_below_what_runs_needs_force),
-        cmocka_unit_test(new_quota_takes_offers_back),
-        cmocka_unit_test(quotas_wait_for_agents_after_a_failover),
+        cmocka_unit_test(quota_with_an_invalid_resource_name_is_refused),
+        cmocka_unit_test(quota_limit_below_the_current_usage_needs_force),
+        cmocka_unit_test(new_quota_rescinds_offers),
+        cmocka_unit_test(with_quotas_a_new_leader_makes_no_offers_until_agents_are_back),
         cmocka_unit_test(operators_reserve_free_resources),
         cmocka_unit_test(orders_need_permission),
-        cmocka_unit_test(operations_need_an_agent_that_is_there),
+        cmocka_unit_test(reservation_needs_a_leader_and_a_known_agent_that_supports_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

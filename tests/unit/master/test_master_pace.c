@@ -68,7 +68,8 @@ static void next_offers_come_when_the_scheduler_has_answered(void **state)
     kit_destroy(&k);
 }
 
-static void scheduler_keeps_its_turn_while_it_is_busy(void **state)
+static void
+other_framework_gets_only_an_equal_share_while_the_scheduler_is_busy(void **state)
 {
     (void)state;
     struct kit k;
@@ -79,7 +80,7 @@ static void scheduler_keeps_its_turn_while_it_is_busy(void **state)
     kit_destroy(&k);
 }
 
-static void others_get_the_waiting_agents_when_the_scheduler_wants_none(void **state)
+static void other_framework_gets_the_free_agents_if_the_scheduler_suppresses(void **state)
 {
     (void)state;
     struct kit k;
@@ -90,7 +91,7 @@ static void others_get_the_waiting_agents_when_the_scheduler_wants_none(void **s
     kit_destroy(&k);
 }
 
-static void others_get_all_agents_when_the_scheduler_is_gone(void **state)
+static void other_framework_gets_all_agents_if_the_scheduler_disconnects(void **state)
 {
     (void)state;
     struct kit k;
@@ -102,7 +103,8 @@ static void others_get_all_agents_when_the_scheduler_is_gone(void **state)
 }
 
 /* The scheduler cannot answer while the registry does not store its launches. */
-static void others_get_the_waiting_agents_when_the_scheduler_is_silent(void **state)
+static void
+other_framework_gets_the_free_agents_if_the_scheduler_does_not_answer(void **state)
 {
     (void)state;
     struct kit k;
@@ -149,10 +151,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(next_offers_come_when_the_scheduler_has_answered),
-        cmocka_unit_test(scheduler_keeps_its_turn_while_it_is_busy),
-        cmocka_unit_test(others_get_the_waiting_agents_when_the_scheduler_wants_none),
-        cmocka_unit_test(others_get_all_agents_when_the_scheduler_is_gone),
-        cmocka_unit_test(others_get_the_waiting_agents_when_the_scheduler_is_silent),
+        cmocka_unit_test(
+            other_framework_gets_only_an_equal_share_while_the_scheduler_is_busy),
+        cmocka_unit_test(
+            other_framework_gets_the_free_agents_if_the_scheduler_suppresses),
+        cmocka_unit_test(other_framework_gets_all_agents_if_the_scheduler_disconnects),
+        cmocka_unit_test(
+            other_framework_gets_the_free_agents_if_the_scheduler_does_not_answer),
         cmocka_unit_test(silent_scheduler_gets_the_other_agents_when_it_answers),
         cmocka_unit_test(agents_that_were_not_offered_come_first_the_next_time),
     };

@@ -255,7 +255,7 @@ static void wrong_operations_change_nothing(void **state)
     end(&s);
 }
 
-static void a_volume_has_its_own_id_and_is_not_destroyed_twice(void **state)
+static void a_volume_needs_a_unique_id_and_cannot_be_destroyed_twice(void **state)
 {
     (void)state;
     struct scenery s;
@@ -327,7 +327,7 @@ static void acknowledge(struct scenery *s, const char *id, const char *uuid)
     kit_message(&s->k, s->link, &msg);
 }
 
-static void an_end_is_known_until_it_is_acknowledged(void **state)
+static void a_finished_operation_is_kept_until_it_is_acknowledged(void **state)
 {
     (void)state;
     struct scenery s;
@@ -407,7 +407,7 @@ static void an_operation_that_got_lost_is_dropped(void **state)
 
 /* The registry stores only the resources from the agent's flags, without dynamic
  * reservations and volumes. */
-static void reservations_of_an_agent_need_no_write(void **state)
+static void reservations_of_an_agent_need_no_registry_write(void **state)
 {
     (void)state;
     struct scenery s;
@@ -481,7 +481,7 @@ static void operators_can_forbid_operations(void **state)
     end(&s);
 }
 
-static void older_agents_are_not_asked(void **state)
+static void reservation_on_an_agent_of_an_older_version_is_refused(void **state)
 {
     (void)state;
     struct scenery s;
@@ -506,7 +506,7 @@ static void older_agents_are_not_asked(void **state)
 
 /* Both volumes would be in the same directory, so destroying one volume would destroy
  * both. */
-static void an_id_is_taken_also_in_a_role_above(void **state)
+static void a_volume_id_must_also_be_unique_on_the_disk_of_a_parent_role(void **state)
 {
     (void)state;
     struct scenery s = {0};
@@ -561,15 +561,15 @@ int main(void)
         cmocka_unit_test(operators_see_the_reservations_of_an_offer),
         cmocka_unit_test(a_volume_changes_its_size),
         cmocka_unit_test(wrong_operations_change_nothing),
-        cmocka_unit_test(a_volume_has_its_own_id_and_is_not_destroyed_twice),
-        cmocka_unit_test(an_id_is_taken_also_in_a_role_above),
-        cmocka_unit_test(an_end_is_known_until_it_is_acknowledged),
+        cmocka_unit_test(a_volume_needs_a_unique_id_and_cannot_be_destroyed_twice),
+        cmocka_unit_test(a_volume_id_must_also_be_unique_on_the_disk_of_a_parent_role),
+        cmocka_unit_test(a_finished_operation_is_kept_until_it_is_acknowledged),
         cmocka_unit_test(metrics_show_the_operations_that_are_known),
         cmocka_unit_test(an_operation_that_got_lost_is_dropped),
-        cmocka_unit_test(reservations_of_an_agent_need_no_write),
+        cmocka_unit_test(reservations_of_an_agent_need_no_registry_write),
         cmocka_unit_test(the_master_acknowledges_for_frameworks_that_have_ended),
         cmocka_unit_test(operators_can_forbid_operations),
-        cmocka_unit_test(older_agents_are_not_asked),
+        cmocka_unit_test(reservation_on_an_agent_of_an_older_version_is_refused),
         cmocka_unit_test(
             resources_that_come_back_before_the_registry_answers_are_offered),
     };

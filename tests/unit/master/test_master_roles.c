@@ -91,7 +91,7 @@ static void each_offer_is_for_one_role(void **state)
     kit_destroy(&k);
 }
 
-static void framework_with_one_role_is_not_told_the_role(void **state)
+static void offer_to_a_framework_without_multi_role_contains_no_role(void **state)
 {
     (void)state;
     struct kit k;
@@ -139,7 +139,7 @@ static void suppressed_roles_get_nothing_until_they_are_revived(void **state)
 
 /* The master drops a REVIVE that lists more than 1000 roles. Each entry costs the master
  * time, and no framework has more than 1000 roles. */
-static void a_list_that_repeats_roles_without_end_is_dropped(void **state)
+static void revive_with_more_than_1000_roles_is_dropped(void **state)
 {
     (void)state;
     struct kit k;
@@ -159,7 +159,7 @@ static void a_list_that_repeats_roles_without_end_is_dropped(void **state)
     kit_destroy(&k);
 }
 
-static void offers_of_a_role_that_is_left_are_rescinded(void **state)
+static void offers_are_rescinded_when_the_framework_leaves_their_role(void **state)
 {
     (void)state;
     struct kit k;
@@ -218,7 +218,7 @@ static void invalid_roles_are_refused_and_change_nothing(void **state)
     }
 }
 
-static void one_role_and_several_exclude_each_other(void **state)
+static void role_or_roles_field_must_match_the_multi_role_capability(void **state)
 {
     (void)state;
     for (int has_capability = 0; has_capability < 2; has_capability++) {
@@ -294,7 +294,7 @@ static void only_agents_that_fulfil_the_constraints_are_offered(void **state)
     kit_destroy(&k);
 }
 
-static void agents_with_gpus_are_for_frameworks_that_know_gpus(void **state)
+static void agents_with_gpus_are_offered_only_to_gpu_capable_frameworks(void **state)
 {
     (void)state;
     struct kit k;
@@ -339,16 +339,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_offer_is_for_one_role),
-        cmocka_unit_test(framework_with_one_role_is_not_told_the_role),
+        cmocka_unit_test(offer_to_a_framework_without_multi_role_contains_no_role),
         cmocka_unit_test(no_roles_means_no_offers),
         cmocka_unit_test(suppressed_roles_get_nothing_until_they_are_revived),
-        cmocka_unit_test(a_list_that_repeats_roles_without_end_is_dropped),
-        cmocka_unit_test(offers_of_a_role_that_is_left_are_rescinded),
+        cmocka_unit_test(revive_with_more_than_1000_roles_is_dropped),
+        cmocka_unit_test(offers_are_rescinded_when_the_framework_leaves_their_role),
         cmocka_unit_test(invalid_roles_are_refused_and_change_nothing),
         cmocka_unit_test(only_agents_that_fulfil_the_constraints_are_offered),
-        cmocka_unit_test(agents_with_gpus_are_for_frameworks_that_know_gpus),
+        cmocka_unit_test(agents_with_gpus_are_offered_only_to_gpu_capable_frameworks),
         cmocka_unit_test(role_with_more_weight_gets_more),
-        cmocka_unit_test(one_role_and_several_exclude_each_other),
+        cmocka_unit_test(role_or_roles_field_must_match_the_multi_role_capability),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,7 +66,7 @@ static void read_rest(struct reading *r)
     assert_int_equal(master_task_reader_next(r->k.m, r->reader, 1, on_task, &r->seen), 0);
 }
 
-static void a_task_that_ends_meanwhile_comes_once(void **state)
+static void a_task_that_ends_during_the_reading_is_listed_once(void **state)
 {
     (void)state;
     struct reading r;
@@ -78,7 +78,7 @@ static void a_task_that_ends_meanwhile_comes_once(void **state)
     finish(&r);
 }
 
-static void the_last_task_that_was_read_may_end(void **state)
+static void reading_continues_if_the_task_that_was_read_last_ends(void **state)
 {
     (void)state;
     struct reading r;
@@ -89,7 +89,7 @@ static void the_last_task_that_was_read_may_end(void **state)
     finish(&r);
 }
 
-static void tasks_that_have_ended_before_come_last(void **state)
+static void completed_tasks_are_listed_last(void **state)
 {
     (void)state;
     struct reading r;
@@ -103,7 +103,7 @@ static void tasks_that_have_ended_before_come_last(void **state)
     finish(&r);
 }
 
-static void reading_ends_with_the_leadership(void **state)
+static void reading_tasks_fails_after_the_leadership_is_lost(void **state)
 {
     (void)state;
     struct reading r;
@@ -121,7 +121,7 @@ static void reading_ends_with_the_leadership(void **state)
 
 /* Without this error, a list of several frameworks would silently lack the tasks of the
  * frameworks that are read after the leadership has ended. */
-static void reading_that_begins_after_the_leadership_is_refused(void **state)
+static void task_reader_created_after_the_leadership_is_lost_fails(void **state)
 {
     (void)state;
     struct reading r;
@@ -165,11 +165,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(long_history_loses_its_oldest_statuses),
-        cmocka_unit_test(a_task_that_ends_meanwhile_comes_once),
-        cmocka_unit_test(the_last_task_that_was_read_may_end),
-        cmocka_unit_test(tasks_that_have_ended_before_come_last),
-        cmocka_unit_test(reading_ends_with_the_leadership),
-        cmocka_unit_test(reading_that_begins_after_the_leadership_is_refused),
+        cmocka_unit_test(a_task_that_ends_during_the_reading_is_listed_once),
+        cmocka_unit_test(reading_continues_if_the_task_that_was_read_last_ends),
+        cmocka_unit_test(completed_tasks_are_listed_last),
+        cmocka_unit_test(reading_tasks_fails_after_the_leadership_is_lost),
+        cmocka_unit_test(task_reader_created_after_the_leadership_is_lost_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

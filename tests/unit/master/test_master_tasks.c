@@ -46,7 +46,7 @@ static uint64_t subscribe_as(struct kit *k, const char *id, uint32_t capabilitie
 
 /* ---- updates and acknowledgements ---- */
 
-static void update_is_passed_on_and_its_acknowledgement_back(void **state)
+static void update_and_its_acknowledgement_are_forwarded(void **state)
 {
     (void)state;
     struct kit k;
@@ -84,7 +84,7 @@ static void terminal_update_frees_resources_before_it_is_acknowledged(void **sta
     kit_destroy(&k);
 }
 
-static void latest_state_runs_ahead_of_the_update_being_delivered(void **state)
+static void master_applies_the_latest_state_while_an_older_update_is_pending(void **state)
 {
     (void)state;
     struct kit k;
@@ -210,7 +210,7 @@ static void unusable_updates_are_ignored(void **state)
     kit_destroy(&k);
 }
 
-static void refusal_the_agent_does_not_keep_ends_the_task_at_once(void **state)
+static void terminal_update_without_a_uuid_completes_the_task_at_once(void **state)
 {
     (void)state;
     static const struct {
@@ -238,7 +238,7 @@ static void refusal_the_agent_does_not_keep_ends_the_task_at_once(void **state)
     }
 }
 
-static void refusal_the_agent_does_not_keep_spares_an_end_on_its_way(void **state)
+static void update_without_a_uuid_does_not_replace_a_pending_terminal_update(void **state)
 {
     (void)state;
     struct kit k;
@@ -403,7 +403,8 @@ static void kill_while_the_agent_is_away_is_sent_when_it_returns(void **state)
     kit_destroy(&k);
 }
 
-static void kill_of_an_unreachable_task_answers_and_is_kept(void **state)
+static void
+kill_of_an_unreachable_task_is_answered_and_sent_when_its_agent_returns(void **state)
 {
     (void)state;
     struct kit k;
@@ -465,7 +466,7 @@ static void kill_of_an_unknown_task_is_answered(void **state)
 
 /* ---- RECONCILE ---- */
 
-static void known_task_is_answered_with_its_state(void **state)
+static void reconciliation_of_a_known_task_reports_its_state(void **state)
 {
     (void)state;
     struct kit k;
@@ -480,7 +481,7 @@ static void known_task_is_answered_with_its_state(void **state)
     kit_destroy(&k);
 }
 
-static void implicit_reconciliation_names_all_tasks_still_held(void **state)
+static void implicit_reconciliation_reports_all_tasks_that_are_not_completed(void **state)
 {
     (void)state;
     struct kit k;
@@ -502,7 +503,7 @@ static void implicit_reconciliation_names_all_tasks_still_held(void **state)
     kit_destroy(&k);
 }
 
-static void unreachable_and_gone_agents_are_told_apart(void **state)
+static void reconciliation_distinguishes_unreachable_gone_and_unknown_agents(void **state)
 {
     (void)state;
     struct kit k;
@@ -521,7 +522,7 @@ static void unreachable_and_gone_agents_are_told_apart(void **state)
     kit_destroy(&k);
 }
 
-static void nothing_is_said_while_a_recovered_agent_may_come_back(void **state)
+static void reconciliation_gets_no_answer_while_a_recovered_agent_may_return(void **state)
 {
     (void)state;
     struct kit k;
@@ -546,7 +547,8 @@ static void nothing_is_said_while_a_recovered_agent_may_come_back(void **state)
     kit_destroy(&k);
 }
 
-static void returned_agent_without_the_task_ends_the_silence(void **state)
+static void
+reconciliation_is_answered_after_the_agent_returns_without_the_task(void **state)
 {
     (void)state;
     struct kit k;
@@ -563,7 +565,7 @@ static void returned_agent_without_the_task_ends_the_silence(void **state)
     kit_destroy(&k);
 }
 
-static void open_question_is_answered_in_slices(void **state)
+static void implicit_reconciliation_is_answered_in_batches(void **state)
 {
     (void)state;
     struct kit k;
@@ -604,7 +606,8 @@ static void open_question_is_answered_in_slices(void **state)
     kit_destroy(&k);
 }
 
-static void empty_registry_keeps_silent_towards_older_frameworks(void **state)
+static void
+empty_registry_delays_reconciliation_for_frameworks_of_earlier_masters(void **state)
 {
     (void)state;
     struct kit k;
@@ -676,17 +679,19 @@ static void metrics_follow_the_tasks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(update_is_passed_on_and_its_acknowledgement_back),
+        cmocka_unit_test(update_and_its_acknowledgement_are_forwarded),
         cmocka_unit_test(terminal_update_frees_resources_before_it_is_acknowledged),
-        cmocka_unit_test(latest_state_runs_ahead_of_the_update_being_delivered),
+        cmocka_unit_test(
+            master_applies_the_latest_state_while_an_older_update_is_pending),
         cmocka_unit_test(repeated_update_is_passed_on_again_and_counted_once),
         cmocka_unit_test(repeated_update_after_its_acknowledgement_is_acknowledged_again),
         cmocka_unit_test(
             end_of_a_task_that_the_agent_lacks_is_repeated_until_acknowledged),
         cmocka_unit_test(terminal_state_is_never_replaced),
         cmocka_unit_test(unusable_updates_are_ignored),
-        cmocka_unit_test(refusal_the_agent_does_not_keep_ends_the_task_at_once),
-        cmocka_unit_test(refusal_the_agent_does_not_keep_spares_an_end_on_its_way),
+        cmocka_unit_test(terminal_update_without_a_uuid_completes_the_task_at_once),
+        cmocka_unit_test(
+            update_without_a_uuid_does_not_replace_a_pending_terminal_update),
         cmocka_unit_test(update_of_a_task_the_master_lacks_is_passed_on),
         cmocka_unit_test(another_agents_update_does_not_touch_a_task_of_the_same_id),
         cmocka_unit_test(new_states_are_translated_for_old_frameworks),
@@ -696,16 +701,22 @@ int main(void)
         cmocka_unit_test(kill_is_passed_to_the_agent),
         cmocka_unit_test(kill_that_names_another_agent_is_dropped),
         cmocka_unit_test(kill_while_the_agent_is_away_is_sent_when_it_returns),
-        cmocka_unit_test(kill_of_an_unreachable_task_answers_and_is_kept),
+        cmocka_unit_test(
+            kill_of_an_unreachable_task_is_answered_and_sent_when_its_agent_returns),
         cmocka_unit_test(kill_of_an_ended_task_is_not_passed_on),
         cmocka_unit_test(kill_of_an_unknown_task_is_answered),
-        cmocka_unit_test(known_task_is_answered_with_its_state),
-        cmocka_unit_test(implicit_reconciliation_names_all_tasks_still_held),
-        cmocka_unit_test(unreachable_and_gone_agents_are_told_apart),
-        cmocka_unit_test(nothing_is_said_while_a_recovered_agent_may_come_back),
-        cmocka_unit_test(returned_agent_without_the_task_ends_the_silence),
-        cmocka_unit_test(open_question_is_answered_in_slices),
-        cmocka_unit_test(empty_registry_keeps_silent_towards_older_frameworks),
+        cmocka_unit_test(reconciliation_of_a_known_task_reports_its_state),
+        cmocka_unit_test(
+            implicit_reconciliation_reports_all_tasks_that_are_not_completed),
+        cmocka_unit_test(
+            reconciliation_distinguishes_unreachable_gone_and_unknown_agents),
+        cmocka_unit_test(
+            reconciliation_gets_no_answer_while_a_recovered_agent_may_return),
+        cmocka_unit_test(
+            reconciliation_is_answered_after_the_agent_returns_without_the_task),
+        cmocka_unit_test(implicit_reconciliation_is_answered_in_batches),
+        cmocka_unit_test(
+            empty_registry_delays_reconciliation_for_frameworks_of_earlier_masters),
         cmocka_unit_test(history_keeps_the_last_status_of_each_run_of_equal_states),
         cmocka_unit_test(metrics_follow_the_tasks),
     };

@@ -39,7 +39,7 @@ static void expect_offer(void *arg, const void *row)
     (*(size_t *)arg)++;
 }
 
-static void frameworks_and_offers_name_their_roles(void **state)
+static void rows_of_frameworks_and_offers_contain_their_roles(void **state)
 {
     (void)state;
     struct kit k;
@@ -73,7 +73,7 @@ static void on_role(void *arg, const void *row)
     assert_int_equal(r->weight_milli, 1000);
 }
 
-static void roles_tell_tasks_from_offers(void **state)
+static void role_rows_show_allocated_and_offered_resources_separately(void **state)
 {
     (void)state;
     struct kit k;
@@ -142,8 +142,8 @@ static void tasks_on_the_network_of_their_host_have_its_address(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(frameworks_and_offers_name_their_roles),
-        cmocka_unit_test(roles_tell_tasks_from_offers),
+        cmocka_unit_test(rows_of_frameworks_and_offers_contain_their_roles),
+        cmocka_unit_test(role_rows_show_allocated_and_offered_resources_separately),
         cmocka_unit_test(tasks_on_the_network_of_their_host_have_its_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

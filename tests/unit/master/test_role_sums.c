@@ -43,7 +43,7 @@ static void expect_names(const struct role_sums *s, const char *expected)
     assert_string_equal(names, expected);
 }
 
-static void a_role_exists_for_each_reason_and_so_do_its_parents(void **state)
+static void roles_in_use_and_their_parents_are_listed(void **state)
 {
     (void)state;
     struct world w;
@@ -72,7 +72,7 @@ static void a_role_exists_for_each_reason_and_so_do_its_parents(void **state)
     world_destroy(&w);
 }
 
-static void parents_include_what_their_children_hold(void **state)
+static void sums_of_a_parent_role_include_the_resources_of_its_children(void **state)
 {
     (void)state;
     struct world w;
@@ -123,8 +123,8 @@ static void a_framework_stays_in_a_role_until_its_tasks_have_left_it(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_role_exists_for_each_reason_and_so_do_its_parents),
-        cmocka_unit_test(parents_include_what_their_children_hold),
+        cmocka_unit_test(roles_in_use_and_their_parents_are_listed),
+        cmocka_unit_test(sums_of_a_parent_role_include_the_resources_of_its_children),
         cmocka_unit_test(a_framework_stays_in_a_role_until_its_tasks_have_left_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

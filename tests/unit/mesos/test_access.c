@@ -133,7 +133,7 @@ static size_t mentions(struct cluster *c, const char *principal, const char *tex
     return count;
 }
 
-static void no_endpoint_shows_a_trace_of_others(void **state)
+static void no_endpoint_shows_data_of_another_team(void **state)
 {
     (void)state;
     static const uint32_t roles[] = {MU_ROLE_MASTER, MU_ROLE_AGENT};
@@ -152,7 +152,7 @@ static void no_endpoint_shows_a_trace_of_others(void **state)
     }
 }
 
-static void a_person_sees_the_own_role_and_executor(void **state)
+static void a_user_sees_the_role_and_executor_of_their_team(void **state)
 {
     (void)state;
     struct cluster c;
@@ -183,7 +183,8 @@ static bool count_question(const struct mu_host *h,
 
 /* A permission check for each task would be slow, because a cluster can have 100,000
  * tasks. */
-static void a_person_who_sees_everything_costs_no_question_per_task(void **state)
+static void
+no_access_check_per_task_is_made_for_a_user_who_may_see_everything(void **state)
 {
     (void)state;
     struct cluster c;
@@ -225,7 +226,7 @@ static void files_need_the_permission_for_the_user_of_the_task(void **state)
     close_cluster(&c);
 }
 
-static void files_come_as_a_script_if_a_page_asks_for_one(void **state)
+static void files_browse_supports_jsonp(void **state)
 {
     (void)state;
     struct cluster c;
@@ -258,7 +259,7 @@ static void metrics_need_the_permission_for_endpoints(void **state)
     world_close(w);
 }
 
-static void statistics_belong_to_their_task(void **state)
+static void statistics_list_the_visible_task_that_follows_hidden_tasks(void **state)
 {
     (void)state;
     struct cluster c;
@@ -287,13 +288,14 @@ static void statistics_belong_to_their_task(void **state)
 int main(void)
 {
     const struct CMUnitTest tests_[] = {
-        cmocka_unit_test(no_endpoint_shows_a_trace_of_others),
-        cmocka_unit_test(a_person_sees_the_own_role_and_executor),
-        cmocka_unit_test(a_person_who_sees_everything_costs_no_question_per_task),
+        cmocka_unit_test(no_endpoint_shows_data_of_another_team),
+        cmocka_unit_test(a_user_sees_the_role_and_executor_of_their_team),
+        cmocka_unit_test(
+            no_access_check_per_task_is_made_for_a_user_who_may_see_everything),
         cmocka_unit_test(files_need_the_permission_for_the_user_of_the_task),
-        cmocka_unit_test(files_come_as_a_script_if_a_page_asks_for_one),
+        cmocka_unit_test(files_browse_supports_jsonp),
         cmocka_unit_test(metrics_need_the_permission_for_endpoints),
-        cmocka_unit_test(statistics_belong_to_their_task),
+        cmocka_unit_test(statistics_list_the_visible_task_that_follows_hidden_tasks),
     };
     return cmocka_run_group_tests(tests_, NULL, NULL);
 }

@@ -69,7 +69,7 @@ static size_t count(struct agent *a, const char *target)
     return n;
 }
 
-static void statistics_show_what_was_measured(void **state)
+static void statistics_show_the_measured_usage_and_the_limits(void **state)
 {
     (void)state;
     struct agent a;
@@ -106,7 +106,7 @@ static void statistics_show_what_was_measured(void **state)
     close_agent(&a);
 }
 
-static void containers_without_figures_are_shown(void **state)
+static void containers_without_statistics_are_listed(void **state)
 {
     (void)state;
     struct agent a;
@@ -233,8 +233,8 @@ static void the_executor_of_a_group_has_its_own_directory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(statistics_show_what_was_measured),
-        cmocka_unit_test(containers_without_figures_are_shown),
+        cmocka_unit_test(statistics_show_the_measured_usage_and_the_limits),
+        cmocka_unit_test(containers_without_statistics_are_listed),
         cmocka_unit_test(the_query_selects_containers),
         cmocka_unit_test(a_custom_executor_is_shown_once),
         cmocka_unit_test(the_executor_of_a_group_has_its_own_directory),

@@ -37,7 +37,7 @@ static struct world *master(bool leads, const struct mu_member *leader)
 static const char *const of_the_leader[] = {"/state", "/state.json", "/slaves",
                                             "/frameworks"};
 
-static void standby_names_the_leader_with_path_and_query(void **state)
+static void a_standby_redirects_to_the_leader_with_path_and_query(void **state)
 {
     (void)state;
     static const char *const methods[] = {"GET", "POST"};
@@ -61,7 +61,7 @@ static void standby_names_the_leader_with_path_and_query(void **state)
     world_close(w);
 }
 
-static void redirect_is_to_the_leader_itself(void **state)
+static void the_redirect_endpoint_points_to_the_leader_without_a_path(void **state)
 {
     (void)state;
     struct world *w = master(false, &them);
@@ -79,7 +79,7 @@ static void redirect_is_to_the_leader_itself(void **state)
     world_close(w);
 }
 
-static void without_a_leader_clients_are_asked_to_come_again(void **state)
+static void without_a_leader_requests_get_503_with_retry_after(void **state)
 {
     (void)state;
     struct world *w = master(false, NULL);
@@ -94,7 +94,7 @@ static void without_a_leader_clients_are_asked_to_come_again(void **state)
     world_close(w);
 }
 
-static void every_master_answers_of_itself(void **state)
+static void a_standby_answers_health_version_flags_and_metrics_itself(void **state)
 {
     (void)state;
     static const char *const own[] = {
@@ -114,7 +114,7 @@ static void every_master_answers_of_itself(void **state)
     world_close(w);
 }
 
-static void agents_also_have_a_logging_level(void **state)
+static void agents_have_the_logging_toggle_route(void **state)
 {
     (void)state;
     struct world *w = world_open(MU_ROLE_AGENT);
@@ -141,7 +141,7 @@ static void without_a_leader_health_fails_on_masters_only(void **state)
     world_close(w);
 }
 
-static void every_master_says_how_its_registry_is(void **state)
+static void leader_and_standby_report_the_state_of_their_registry(void **state)
 {
     (void)state;
     static const struct mu_registry_row stores[] = {
@@ -169,7 +169,7 @@ static void every_master_says_how_its_registry_is(void **state)
 }
 
 /* Another system may announce a leader without a name. An IPv6 address needs brackets. */
-static void leader_without_a_name_is_named_by_address(void **state)
+static void a_redirect_uses_the_ip_address_if_the_leader_has_no_host_name(void **state)
 {
     (void)state;
     struct mu_member m = them;
@@ -187,7 +187,7 @@ static const char *text(const json_t *o, const char *key)
     return json_string_value(json_object_get(o, key));
 }
 
-static void leader_says_who_leads_and_since_when(void **state)
+static void state_shows_the_leader_and_its_election_time(void **state)
 {
     (void)state;
     struct world *w = master(true, &us);
@@ -207,7 +207,7 @@ static void leader_says_who_leads_and_since_when(void **state)
     world_close(w);
 }
 
-static void agents_that_are_not_back_are_told_apart(void **state)
+static void agents_that_have_not_reregistered_are_listed_as_recovered_slaves(void **state)
 {
     (void)state;
     static const struct mu_resources none;
@@ -309,7 +309,7 @@ static void a_query_selects_one_agent_or_framework(void **state)
     world_close(w);
 }
 
-static void agent_names_its_master(void **state)
+static void the_state_of_an_agent_shows_the_host_name_of_its_master(void **state)
 {
     (void)state;
     static const struct mu_resources none;
@@ -342,18 +342,19 @@ static void agent_names_its_master(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(standby_names_the_leader_with_path_and_query),
-        cmocka_unit_test(redirect_is_to_the_leader_itself),
-        cmocka_unit_test(without_a_leader_clients_are_asked_to_come_again),
-        cmocka_unit_test(every_master_answers_of_itself),
-        cmocka_unit_test(agents_also_have_a_logging_level),
+        cmocka_unit_test(a_standby_redirects_to_the_leader_with_path_and_query),
+        cmocka_unit_test(the_redirect_endpoint_points_to_the_leader_without_a_path),
+        cmocka_unit_test(without_a_leader_requests_get_503_with_retry_after),
+        cmocka_unit_test(a_standby_answers_health_version_flags_and_metrics_itself),
+        cmocka_unit_test(agents_have_the_logging_toggle_route),
         cmocka_unit_test(without_a_leader_health_fails_on_masters_only),
-        cmocka_unit_test(every_master_says_how_its_registry_is),
-        cmocka_unit_test(leader_without_a_name_is_named_by_address),
-        cmocka_unit_test(leader_says_who_leads_and_since_when),
-        cmocka_unit_test(agents_that_are_not_back_are_told_apart),
+        cmocka_unit_test(leader_and_standby_report_the_state_of_their_registry),
+        cmocka_unit_test(a_redirect_uses_the_ip_address_if_the_leader_has_no_host_name),
+        cmocka_unit_test(state_shows_the_leader_and_its_election_time),
+        cmocka_unit_test(
+            agents_that_have_not_reregistered_are_listed_as_recovered_slaves),
         cmocka_unit_test(a_query_selects_one_agent_or_framework),
-        cmocka_unit_test(agent_names_its_master),
+        cmocka_unit_test(the_state_of_an_agent_shows_the_host_name_of_its_master),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

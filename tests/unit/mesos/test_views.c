@@ -233,7 +233,7 @@ static void frameworks_have_all_members_of_mesos(void **state)
     close_cluster(&c);
 }
 
-static void a_long_answer_comes_in_pieces(void **state)
+static void a_long_answer_is_streamed_in_chunks(void **state)
 {
     (void)state;
     enum { MANY = 3000 };
@@ -401,7 +401,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(frameworks_have_all_members_of_mesos),
-        cmocka_unit_test(a_long_answer_comes_in_pieces),
+        cmocka_unit_test(a_long_answer_is_streamed_in_chunks),
         cmocka_unit_test(a_long_answer_is_cut_when_the_leadership_ends),
         cmocka_unit_test(tasks_are_sorted_and_paged),
         cmocka_unit_test(roles_show_quota_and_sums),

@@ -76,7 +76,7 @@ static void check(const char *json, const char *role, bool expected)
     mu_pairs_release(&attributes);
 }
 
-static void each_test_decides_as_in_mesos(void **state)
+static void each_predicate_gives_the_same_result_as_in_mesos(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -94,7 +94,7 @@ static void each_test_decides_as_in_mesos(void **state)
 #define GROUP(list) "{\"attribute_constraints\":[" list "]}"
 #define ROLE(groups) "{\"role_constraints\":{\"dev\":{\"groups\":[" groups "]}}}"
 
-static void one_group_must_be_fulfilled_completely(void **state)
+static void an_agent_must_meet_all_constraints_of_at_least_one_group(void **state)
 {
     (void)state;
     check(ROLE(GROUP(YES "," YES)), "dev", true);
@@ -158,8 +158,8 @@ static void the_number_of_constraints_is_limited(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_test_decides_as_in_mesos),
-        cmocka_unit_test(one_group_must_be_fulfilled_completely),
+        cmocka_unit_test(each_predicate_gives_the_same_result_as_in_mesos),
+        cmocka_unit_test(an_agent_must_meet_all_constraints_of_at_least_one_group),
         cmocka_unit_test(wrong_constraints_are_refused),
         cmocka_unit_test(the_number_of_constraints_is_limited),
     };

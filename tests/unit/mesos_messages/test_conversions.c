@@ -7,7 +7,7 @@
 #include "mesos/labels.h"
 #include "mesos/times.h"
 
-static void ids_are_messages_with_a_text(void **state)
+static void a_task_id_becomes_a_message_with_a_value_field(void **state)
 {
     (void)state;
     Mesos__V1__TaskID *id = mesos_task_id_create("t 1");
@@ -31,7 +31,7 @@ static void a_uuid_has_16_bytes(void **state)
     mesos_message_destroy(&m->base);
 }
 
-static void a_wrong_uuid_becomes_no_bytes(void **state)
+static void an_invalid_uuid_is_encoded_as_zero_length_data(void **state)
 {
     (void)state;
     static const char *const wrong[] = {"", "00010203-0405-0607-0809-0a0b0c0d0e",
@@ -118,9 +118,9 @@ static void times_keep_their_milliseconds(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_are_messages_with_a_text),
+        cmocka_unit_test(a_task_id_becomes_a_message_with_a_value_field),
         cmocka_unit_test(a_uuid_has_16_bytes),
-        cmocka_unit_test(a_wrong_uuid_becomes_no_bytes),
+        cmocka_unit_test(an_invalid_uuid_is_encoded_as_zero_length_data),
         cmocka_unit_test(labels_become_pairs_and_back),
         cmocka_unit_test(attributes_become_texts_and_back),
         cmocka_unit_test(times_keep_their_milliseconds),

@@ -12,7 +12,7 @@ static struct mu_framework_info read_info(const char *json)
     return f;
 }
 
-static void all_members_survive_both_ways(void **state)
+static void framework_info_keeps_all_members_when_read_and_written(void **state)
 {
     (void)state;
     static const char json[] =
@@ -31,7 +31,7 @@ static void all_members_survive_both_ways(void **state)
     mu_framework_info_release(&f);
 }
 
-static void a_role_counts_only_if_it_was_sent(void **state)
+static void the_role_is_null_unless_the_scheduler_sent_a_role(void **state)
 {
     (void)state;
     struct mu_framework_info f = read_info("{\"user\":\"\",\"name\":\"\"}");
@@ -42,7 +42,8 @@ static void a_role_counts_only_if_it_was_sent(void **state)
     mu_framework_info_release(&f);
 }
 
-static void odd_values_are_taken_as_mesos_does(void **state)
+static void
+a_negative_timeout_becomes_zero_and_unknown_capabilities_are_ignored(void **state)
 {
     (void)state;
     struct mu_framework_info f = read_info(
@@ -56,9 +57,10 @@ static void odd_values_are_taken_as_mesos_does(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_members_survive_both_ways),
-        cmocka_unit_test(a_role_counts_only_if_it_was_sent),
-        cmocka_unit_test(odd_values_are_taken_as_mesos_does),
+        cmocka_unit_test(framework_info_keeps_all_members_when_read_and_written),
+        cmocka_unit_test(the_role_is_null_unless_the_scheduler_sent_a_role),
+        cmocka_unit_test(
+            a_negative_timeout_becomes_zero_and_unknown_capabilities_are_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

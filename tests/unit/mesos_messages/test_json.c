@@ -93,7 +93,7 @@ static const struct {
      CONVERT "The number is out of range for field 'nanoseconds'"},
 };
 
-static void wrong_input_gets_the_answer_of_mesos(void **state)
+static void invalid_json_gets_the_error_text_of_mesos(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
@@ -144,7 +144,7 @@ static void nest(struct mu_buf *out, int parents)
     }
 }
 
-static void the_depth_is_limited(void **state)
+static void the_nesting_depth_is_limited(void **state)
 {
     (void)state;
     for (int parents = MESOS_DEPTH_MAX - 1; parents <= MESOS_DEPTH_MAX; parents++) {
@@ -183,10 +183,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lenient_input_becomes_the_standard_form),
-        cmocka_unit_test(wrong_input_gets_the_answer_of_mesos),
+        cmocka_unit_test(invalid_json_gets_the_error_text_of_mesos),
         cmocka_unit_test(numbers_keep_64_bits),
         cmocka_unit_test(infinity_has_three_spellings),
-        cmocka_unit_test(the_depth_is_limited),
+        cmocka_unit_test(the_nesting_depth_is_limited),
         cmocka_unit_test(the_number_of_objects_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -156,7 +156,7 @@ static void a_task_shows_no_environment(void **state)
     mu_task_info_unref(t);
 }
 
-static void quotas_and_maintenance_read_as_they_were_set(void **state)
+static void quotas_and_maintenance_schedules_are_shown_as_they_were_set(void **state)
 {
     (void)state;
     struct role_quotas quotas = {0};
@@ -204,7 +204,7 @@ int main(void)
         cmocka_unit_test(an_agent_shows_its_resources_and_its_drain),
         cmocka_unit_test(a_framework_has_its_roles_and_capabilities),
         cmocka_unit_test(a_task_shows_no_environment),
-        cmocka_unit_test(quotas_and_maintenance_read_as_they_were_set),
+        cmocka_unit_test(quotas_and_maintenance_schedules_are_shown_as_they_were_set),
         cmocka_unit_test(empty_lists_are_written_where_scripts_expect_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

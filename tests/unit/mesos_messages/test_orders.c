@@ -34,7 +34,7 @@ static struct mu_order read_good(const char *json)
     return o;
 }
 
-static void a_framework_or_an_agent_is_named_by_its_id(void **state)
+static void operator_calls_keep_the_id_of_their_framework_or_agent(void **state)
 {
     (void)state;
     static const struct {
@@ -68,7 +68,7 @@ static void a_framework_or_an_agent_is_named_by_its_id(void **state)
     }
 }
 
-static void a_drain_has_the_grace_period_in_each_form(void **state)
+static void the_grace_period_of_a_drain_is_accepted_in_each_format(void **state)
 {
     (void)state;
     static const struct {
@@ -176,7 +176,7 @@ static void a_schedule_has_windows_with_machines(void **state)
     "{\"type\":\"UPDATE_WEIGHTS\",\"update_weights\":{\"weight_infos\":[{\"role\":"      \
     "\"eng\",\"weight\":" weight "}]}}"
 
-static void an_order_that_makes_no_sense_is_refused(void **state)
+static void invalid_operator_calls_are_refused_with_a_reason(void **state)
 {
     (void)state;
     static const struct {
@@ -222,12 +222,12 @@ static void an_order_that_makes_no_sense_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_framework_or_an_agent_is_named_by_its_id),
-        cmocka_unit_test(a_drain_has_the_grace_period_in_each_form),
+        cmocka_unit_test(operator_calls_keep_the_id_of_their_framework_or_agent),
+        cmocka_unit_test(the_grace_period_of_a_drain_is_accepted_in_each_format),
         cmocka_unit_test(quotas_keep_their_guarantees_and_limits),
         cmocka_unit_test(a_reservation_names_its_agent_and_resources),
         cmocka_unit_test(a_schedule_has_windows_with_machines),
-        cmocka_unit_test(an_order_that_makes_no_sense_is_refused),
+        cmocka_unit_test(invalid_operator_calls_are_refused_with_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

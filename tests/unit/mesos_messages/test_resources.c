@@ -132,7 +132,7 @@ static void messages_become_resources_or_errors(void **state)
 }
 
 /* A reserved volume is unchanged after a scheduler has read it and sent it back. */
-static void a_volume_survives_both_forms(void **state)
+static void a_volume_reads_back_the_same_in_both_reservation_formats(void **state)
 {
     (void)state;
     static const char role[] =
@@ -177,7 +177,7 @@ static void check_written(const struct mesos_resources_form *form, const char *e
 #define Z_VALUE "{\"name\":\"z\",\"type\":\"SET\",\"set\":{\"item\":[\"a\"]}"
 #define CPUS_VALUE "{\"name\":\"cpus\",\"type\":\"SCALAR\",\"scalar\":{\"value\":0.3}"
 
-static void the_receiver_decides_about_the_form(void **state)
+static void resources_are_written_in_the_requested_reservation_format(void **state)
 {
     (void)state;
     check_written(&(struct mesos_resources_form){0},
@@ -218,7 +218,7 @@ static void many_ranges_take_little_time(void **state)
     mesos_message_destroy(&m->base);
 }
 
-static void lists_have_a_limit(void **state)
+static void a_list_of_more_than_500_resources_is_refused(void **state)
 {
     (void)state;
     Mesos__V1__Resource *none[501] = {0};
@@ -236,10 +236,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(messages_become_resources_or_errors),
-        cmocka_unit_test(a_volume_survives_both_forms),
-        cmocka_unit_test(the_receiver_decides_about_the_form),
+        cmocka_unit_test(a_volume_reads_back_the_same_in_both_reservation_formats),
+        cmocka_unit_test(resources_are_written_in_the_requested_reservation_format),
         cmocka_unit_test(many_ranges_take_little_time),
-        cmocka_unit_test(lists_have_a_limit),
+        cmocka_unit_test(a_list_of_more_than_500_resources_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

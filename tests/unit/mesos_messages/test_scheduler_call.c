@@ -89,7 +89,7 @@ static void a_custom_executor_gets_the_original_description(void **state)
     mu_msg_release(&msg);
 }
 
-static void one_bad_task_does_not_hide_the_others(void **state)
+static void an_invalid_task_does_not_affect_the_other_tasks_of_a_launch(void **state)
 {
     (void)state;
     struct mu_msg msg = read_call(CALL(
@@ -110,7 +110,7 @@ static void one_bad_task_does_not_hide_the_others(void **state)
          "[" TASK("t", "\"command\":{\"value\":\"x\"}," check) "]}}]}")
 
 /* The error texts are the same as in Mesos. */
-static void the_type_of_a_check_names_its_member(void **state)
+static void a_check_needs_the_member_that_matches_its_type(void **state)
 {
     (void)state;
     static const struct {
@@ -136,7 +136,7 @@ static void the_type_of_a_check_names_its_member(void **state)
 }
 
 /* In protobuf, an entry of a map can lack its key. */
-static void a_limit_without_a_name_is_a_fault(void **state)
+static void a_resource_limit_without_a_name_is_refused(void **state)
 {
     (void)state;
     const struct mu_framework_id framework = {"f"};
@@ -152,7 +152,7 @@ static void a_limit_without_a_name_is_a_fault(void **state)
     mesos_message_destroy(m);
 }
 
-static void calls_without_an_effect_become_no_message(void **state)
+static void a_request_call_is_read_as_a_message_of_type_none(void **state)
 {
     (void)state;
     struct mu_msg msg = read_call(CALL("REQUEST", "\"request\":{\"requests\":[]}"));
@@ -184,7 +184,7 @@ static void a_rescind_is_one_event_for_each_offer(void **state)
     mu_msg_release(&msg);
 }
 
-static void an_inverse_offer_asks_to_leave_an_agent(void **state)
+static void an_inverse_offer_event_has_the_agent_and_its_unavailability(void **state)
 {
     (void)state;
     static const char *const events[] = {
@@ -208,7 +208,7 @@ static void an_inverse_offer_asks_to_leave_an_agent(void **state)
     mu_msg_release(&msg);
 }
 
-static void the_answer_to_an_inverse_offer_can_name_a_time(void **state)
+static void the_answer_to_an_inverse_offer_can_set_refuse_seconds(void **state)
 {
     (void)state;
     struct mu_msg msg = read_call(CALL("DECLINE_INVERSE_OFFERS",
@@ -225,7 +225,7 @@ static void the_answer_to_an_inverse_offer_can_name_a_time(void **state)
     mu_msg_release(&msg);
 }
 
-static void the_first_event_names_the_master(void **state)
+static void the_subscribed_event_has_the_master_info(void **state)
 {
     (void)state;
     static const char *const events[] = {
@@ -250,7 +250,7 @@ static void the_first_event_names_the_master(void **state)
 
 /* The agent kills an unhealthy task only if the task's framework has MU_CAP_MESOS.
  * Muster's app scheduler kills its unhealthy tasks itself. */
-static void an_app_scheduler_decides_about_its_tasks_itself(void **state)
+static void the_muster_member_selects_the_capability_muster_instead_of_mesos(void **state)
 {
     (void)state;
     for (int is_muster = 0; is_muster < 2; is_muster++) {
@@ -270,7 +270,7 @@ static void an_app_scheduler_decides_about_its_tasks_itself(void **state)
 /* A task's description is limited to 1 MiB of protobuf. As JSON it can be up to 14 times
  * as long, and it must fit into one record of the agent's journal, which has at most 16
  * MB. */
-static void a_description_fits_into_the_journal_of_the_agent(void **state)
+static void a_task_description_over_1_mib_is_refused(void **state)
 {
     (void)state;
     ProtobufCMessage *m = read_json(
@@ -297,16 +297,17 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_task_keeps_all_that_the_agent_needs),
         cmocka_unit_test(a_custom_executor_gets_the_original_description),
-        cmocka_unit_test(one_bad_task_does_not_hide_the_others),
-        cmocka_unit_test(the_type_of_a_check_names_its_member),
-        cmocka_unit_test(a_limit_without_a_name_is_a_fault),
-        cmocka_unit_test(calls_without_an_effect_become_no_message),
+        cmocka_unit_test(an_invalid_task_does_not_affect_the_other_tasks_of_a_launch),
+        cmocka_unit_test(a_check_needs_the_member_that_matches_its_type),
+        cmocka_unit_test(a_resource_limit_without_a_name_is_refused),
+        cmocka_unit_test(a_request_call_is_read_as_a_message_of_type_none),
         cmocka_unit_test(a_rescind_is_one_event_for_each_offer),
-        cmocka_unit_test(an_inverse_offer_asks_to_leave_an_agent),
-        cmocka_unit_test(the_answer_to_an_inverse_offer_can_name_a_time),
-        cmocka_unit_test(the_first_event_names_the_master),
-        cmocka_unit_test(a_description_fits_into_the_journal_of_the_agent),
-        cmocka_unit_test(an_app_scheduler_decides_about_its_tasks_itself),
+        cmocka_unit_test(an_inverse_offer_event_has_the_agent_and_its_unavailability),
+        cmocka_unit_test(the_answer_to_an_inverse_offer_can_set_refuse_seconds),
+        cmocka_unit_test(the_subscribed_event_has_the_master_info),
+        cmocka_unit_test(a_task_description_over_1_mib_is_refused),
+        cmocka_unit_test(
+            the_muster_member_selects_the_capability_muster_instead_of_mesos),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

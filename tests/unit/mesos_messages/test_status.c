@@ -6,7 +6,7 @@
 #include "mesos/executor/event.h"
 #include "mesos/status.h"
 
-static void a_reason_has_its_old_and_its_new_name(void **state)
+static void a_reason_is_parsed_with_slave_or_agent_in_its_name(void **state)
 {
     (void)state;
     assert_int_equal(mesos_reason_parse("REASON_AGENT_REMOVED"), 11);
@@ -52,7 +52,7 @@ static void a_status_is_written_as_mesos_does(void **state)
     mesos_message_destroy(&m->base);
 }
 
-static void the_check_of_a_task_has_a_status_from_the_start(void **state)
+static void check_status_is_present_before_the_first_result(void **state)
 {
     (void)state;
     struct mu_check check = {.purpose = MU_CHECK_GENERAL, .protocol = MU_CHECK_COMMAND};
@@ -77,7 +77,7 @@ static const char update[] =
     "\"TASK_RUNNING\",\"source\":\"SOURCE_EXECUTOR\",\"uuid\":"
     "\"AAECAwQFBgcICQoLDA0ODw==\",\"data\":\"aGk=\"}}}";
 
-static void an_update_keeps_what_only_the_framework_understands(void **state)
+static void a_status_update_keeps_the_data_field_of_the_executor(void **state)
 {
     (void)state;
     ProtobufCMessage *m = read_json(EXECUTOR_CALL, update);
@@ -166,10 +166,10 @@ static void a_message_that_is_not_utf8_is_no_reason_to_refuse_an_update(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_reason_has_its_old_and_its_new_name),
+        cmocka_unit_test(a_reason_is_parsed_with_slave_or_agent_in_its_name),
         cmocka_unit_test(a_status_is_written_as_mesos_does),
-        cmocka_unit_test(the_check_of_a_task_has_a_status_from_the_start),
-        cmocka_unit_test(an_update_keeps_what_only_the_framework_understands),
+        cmocka_unit_test(check_status_is_present_before_the_first_result),
+        cmocka_unit_test(a_status_update_keeps_the_data_field_of_the_executor),
         cmocka_unit_test(an_executor_may_not_report_its_task_as_unreachable),
         cmocka_unit_test(an_executor_gets_its_task_as_the_framework_sent_it),
         cmocka_unit_test(a_message_that_is_not_utf8_is_no_reason_to_refuse_an_update),

@@ -30,7 +30,7 @@ static void unknown_numbers_of_optional_enums_count_as_unset(void **state)
     mesos_message_destroy(m);
 }
 
-static void wrong_bytes_are_refused(void **state)
+static void invalid_protobuf_is_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -61,7 +61,7 @@ static void wrong_bytes_are_refused(void **state)
     }
 }
 
-static void a_cut_message_is_refused_or_shorter(void **state)
+static void a_message_is_refused_unless_it_is_cut_between_two_fields(void **state)
 {
     (void)state;
     ProtobufCMessage *whole = read_json(
@@ -81,7 +81,7 @@ static void a_cut_message_is_refused_or_shorter(void **state)
     mu_buf_release(&bytes);
 }
 
-static void the_depth_is_limited(void **state)
+static void the_nesting_depth_is_limited(void **state)
 {
     (void)state;
     static const uint8_t inner[] = {0x0a, 1, 'c'};
@@ -106,7 +106,7 @@ static void the_depth_is_limited(void **state)
     }
 }
 
-static void a_full_buffer_gets_nothing(void **state)
+static void nothing_is_written_to_a_buffer_that_is_too_small(void **state)
 {
     (void)state;
     ProtobufCMessage *m =
@@ -123,10 +123,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unknown_numbers_of_optional_enums_count_as_unset),
-        cmocka_unit_test(wrong_bytes_are_refused),
-        cmocka_unit_test(a_cut_message_is_refused_or_shorter),
-        cmocka_unit_test(the_depth_is_limited),
-        cmocka_unit_test(a_full_buffer_gets_nothing),
+        cmocka_unit_test(invalid_protobuf_is_refused),
+        cmocka_unit_test(a_message_is_refused_unless_it_is_cut_between_two_fields),
+        cmocka_unit_test(the_nesting_depth_is_limited),
+        cmocka_unit_test(nothing_is_written_to_a_buffer_that_is_too_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

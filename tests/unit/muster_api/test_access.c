@@ -506,7 +506,7 @@ static size_t mentions(struct world *w, const char *principal, const char *text)
     return count;
 }
 
-static void no_endpoint_shows_a_trace_of_others(void **state)
+static void no_endpoint_shows_data_of_another_team(void **state)
 {
     (void)state;
     static const uint32_t roles[] = {MU_ROLE_MASTER, MU_ROLE_AGENT};
@@ -522,7 +522,7 @@ static void no_endpoint_shows_a_trace_of_others(void **state)
     }
 }
 
-static void a_hidden_app_and_task_look_like_none(void **state)
+static void a_hidden_app_or_task_gets_404(void **state)
 {
     (void)state;
     struct world *w = open_world(MU_ROLE_MASTER);
@@ -535,7 +535,7 @@ static void a_hidden_app_and_task_look_like_none(void **state)
     close_world(w);
 }
 
-static void an_app_and_its_tasks_say_whether_the_person_may_change_it(void **state)
+static void apps_and_tasks_have_may_change_for_a_signed_in_user(void **state)
 {
     static const struct {
         const char *principal, *text;
@@ -560,7 +560,7 @@ static void an_app_and_its_tasks_say_whether_the_person_may_change_it(void **sta
     close_world(w);
 }
 
-static void a_master_decides_before_it_asks_an_agent(void **state)
+static void a_master_checks_permissions_before_it_forwards_to_an_agent(void **state)
 {
     (void)state;
     /* 503: the request went to the agent, which does not answer in this test. */
@@ -637,7 +637,7 @@ static void every_exec_route_has_the_action_run_in_containers(void **state)
     close_world(w);
 }
 
-static void an_agent_decides_about_each_task(void **state)
+static void an_agent_checks_permissions_for_each_task(void **state)
 {
     (void)state;
     static const char *const parts[] = {"output", "files", "file?path=x", "exec?arg=sh"};
@@ -666,7 +666,7 @@ static void an_agent_decides_about_each_task(void **state)
 }
 
 /* The registry refuses such an app, but the plugin must not rely on that. */
-static void an_app_that_is_too_long_gives_an_error_and_no_half_json(void **state)
+static void an_app_that_is_too_large_gives_500_instead_of_truncated_json(void **state)
 {
     (void)state;
     const size_t len = (size_t)17 * 1024 * 1024;
@@ -698,7 +698,7 @@ static int query_with_many_problems(
     return ROWS;
 }
 
-static void too_many_problems_give_an_error_and_no_half_json(void **state)
+static void too_many_problems_give_500_instead_of_truncated_json(void **state)
 {
     (void)state;
     bool has_reason = false;
@@ -729,7 +729,7 @@ static int query_with_unwell_agent(
     return 1;
 }
 
-static void the_problem_of_a_deactivated_agent_is_a_sentence(void **state)
+static void status_shows_the_host_and_the_problem_of_a_deactivated_agent(void **state)
 {
     (void)state;
     bool has_sentence = false;
@@ -744,15 +744,15 @@ static void the_problem_of_a_deactivated_agent_is_a_sentence(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_endpoint_shows_a_trace_of_others),
-        cmocka_unit_test(a_hidden_app_and_task_look_like_none),
-        cmocka_unit_test(an_app_and_its_tasks_say_whether_the_person_may_change_it),
-        cmocka_unit_test(a_master_decides_before_it_asks_an_agent),
+        cmocka_unit_test(no_endpoint_shows_data_of_another_team),
+        cmocka_unit_test(a_hidden_app_or_task_gets_404),
+        cmocka_unit_test(apps_and_tasks_have_may_change_for_a_signed_in_user),
+        cmocka_unit_test(a_master_checks_permissions_before_it_forwards_to_an_agent),
         cmocka_unit_test(every_exec_route_has_the_action_run_in_containers),
-        cmocka_unit_test(an_agent_decides_about_each_task),
-        cmocka_unit_test(an_app_that_is_too_long_gives_an_error_and_no_half_json),
-        cmocka_unit_test(too_many_problems_give_an_error_and_no_half_json),
-        cmocka_unit_test(the_problem_of_a_deactivated_agent_is_a_sentence),
+        cmocka_unit_test(an_agent_checks_permissions_for_each_task),
+        cmocka_unit_test(an_app_that_is_too_large_gives_500_instead_of_truncated_json),
+        cmocka_unit_test(too_many_problems_give_500_instead_of_truncated_json),
+        cmocka_unit_test(status_shows_the_host_and_the_problem_of_a_deactivated_agent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,7 +27,7 @@ static void a_frame_is_read_when_it_is_complete(void **state)
     assert_int_equal(f.type, MST_FRAME_KILL);
 }
 
-static void a_frame_without_sense_is_refused_before_its_data_comes(void **state)
+static void an_invalid_frame_header_is_refused_before_the_data_arrives(void **state)
 {
     static const char *const heads[] = {
         "\0\0\1\0\1",   /* one byte too long */
@@ -63,7 +63,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_frame_is_read_when_it_is_complete),
-        cmocka_unit_test(a_frame_without_sense_is_refused_before_its_data_comes),
+        cmocka_unit_test(an_invalid_frame_header_is_refused_before_the_data_arrives),
         cmocka_unit_test(the_longest_frame_is_accepted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

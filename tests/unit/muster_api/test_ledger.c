@@ -38,7 +38,7 @@ static void assert_since(const struct mst_ledger *l, uint64_t since, const char 
     mu_buf_release(&out);
 }
 
-static void a_page_gets_what_has_changed_since_its_number(void **state)
+static void the_ledger_lists_the_apps_that_changed_since_a_ledger_number(void **state)
 {
     struct mst_ledger l = {0};
     (void)state;
@@ -64,7 +64,7 @@ static void a_scan_without_changes_keeps_the_ledger_number(void **state)
     mst_ledger_release(&l);
 }
 
-static void an_app_that_is_gone_is_named_until_it_comes_back(void **state)
+static void a_deleted_app_is_listed_as_gone_until_it_is_created_again(void **state)
 {
     struct mst_ledger l = {0};
     (void)state;
@@ -80,7 +80,7 @@ static void an_app_that_is_gone_is_named_until_it_comes_back(void **state)
     mst_ledger_release(&l);
 }
 
-static void the_last_app_can_go(void **state)
+static void an_empty_scan_lists_the_last_app_as_gone(void **state)
 {
     struct mst_ledger l = {0};
     (void)state;
@@ -109,7 +109,7 @@ static void too_many_gone_apps_are_forgotten(void **state)
     mst_ledger_release(&l);
 }
 
-static void small_differences_of_the_use_do_not_count(void **state)
+static void small_changes_of_resource_usage_keep_the_shown_value(void **state)
 {
     static const struct mst_measured reserved = {true, 1000, 1000};
     static const struct mst_measured first = {true, 500, 500};
@@ -137,12 +137,12 @@ static void small_differences_of_the_use_do_not_count(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_page_gets_what_has_changed_since_its_number),
+        cmocka_unit_test(the_ledger_lists_the_apps_that_changed_since_a_ledger_number),
         cmocka_unit_test(a_scan_without_changes_keeps_the_ledger_number),
-        cmocka_unit_test(an_app_that_is_gone_is_named_until_it_comes_back),
-        cmocka_unit_test(the_last_app_can_go),
+        cmocka_unit_test(a_deleted_app_is_listed_as_gone_until_it_is_created_again),
+        cmocka_unit_test(an_empty_scan_lists_the_last_app_as_gone),
         cmocka_unit_test(too_many_gone_apps_are_forgotten),
-        cmocka_unit_test(small_differences_of_the_use_do_not_count),
+        cmocka_unit_test(small_changes_of_resource_usage_keep_the_shown_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

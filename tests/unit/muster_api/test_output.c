@@ -79,7 +79,7 @@ static void the_last_lines_are_found(void **state)
     }
 }
 
-static void the_last_lines_are_found_over_several_pieces(void **state)
+static void the_last_lines_are_found_across_several_read_chunks(void **state)
 {
     struct sandbox s;
     char *text = malloc(300001);
@@ -97,7 +97,7 @@ static void the_last_lines_are_found_over_several_pieces(void **state)
     end(&s);
 }
 
-static void reading_goes_on_when_the_file_grows_or_is_emptied(void **state)
+static void reading_continues_when_the_file_grows_or_is_truncated(void **state)
 {
     struct sandbox s;
     (void)state;
@@ -180,8 +180,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_last_lines_are_found),
-        cmocka_unit_test(the_last_lines_are_found_over_several_pieces),
-        cmocka_unit_test(reading_goes_on_when_the_file_grows_or_is_emptied),
+        cmocka_unit_test(the_last_lines_are_found_across_several_read_chunks),
+        cmocka_unit_test(reading_continues_when_the_file_grows_or_is_truncated),
         cmocka_unit_test(a_cut_off_part_is_skipped),
         cmocka_unit_test(only_regular_files_of_the_sandbox_are_read),
     };

@@ -79,7 +79,7 @@ static void a_running_app_mentions_a_failure_for_some_minutes(void **state)
     expect(&w, MST_RUNNING, "");
 }
 
-static void without_wanted_instances_an_app_is_suspended_when_all_have_ended(void **state)
+static void an_app_scaled_to_zero_is_suspended_when_all_instances_have_ended(void **state)
 {
     struct world w;
     (void)state;
@@ -128,7 +128,7 @@ an_exit_with_status_0_means_failing_but_the_reason_names_no_failure(void **state
            "the last instance has ended by itself; the next one starts in 2 s");
 }
 
-static void between_two_failures_an_app_still_fails(void **state)
+static void an_app_stays_failing_while_the_next_instance_starts(void **state)
 {
     struct world w;
     (void)state;
@@ -154,7 +154,7 @@ static void a_missing_resource_means_waiting(void **state)
            "memory: 9 GB wanted, but the largest host has only 8 GB (h1)");
 }
 
-static void if_there_is_room_the_schedulers_reason_counts(void **state)
+static void the_schedulers_reason_is_shown_if_a_host_has_enough_resources(void **state)
 {
     struct world w;
     (void)state;
@@ -165,7 +165,7 @@ static void if_there_is_room_the_schedulers_reason_counts(void **state)
     expect(&w, MST_WAITING, "constraint rack UNIQUE");
 }
 
-static void an_instance_that_was_just_wanted_does_not_wait_yet(void **state)
+static void a_newly_queued_instance_means_deploying_not_waiting(void **state)
 {
     struct world w;
     (void)state;
@@ -175,7 +175,7 @@ static void an_instance_that_was_just_wanted_does_not_wait_yet(void **state)
     expect(&w, MST_DEPLOYING, "2 of 3 instances run");
 }
 
-static void a_deployment_says_how_far_it_is(void **state)
+static void the_reason_shows_the_step_and_the_progress_of_a_deployment(void **state)
 {
     struct world w;
     (void)state;
@@ -243,7 +243,7 @@ static void failed_health_checks_mean_unhealthy(void **state)
     expect(&w, MST_UNHEALTHY, "the instance is unhealthy");
 }
 
-static void an_agent_that_is_away_means_waiting(void **state)
+static void an_unreachable_agent_means_waiting(void **state)
 {
     struct world w;
     (void)state;
@@ -288,17 +288,17 @@ int main(void)
         cmocka_unit_test(an_app_with_all_instances_runs),
         cmocka_unit_test(a_running_app_mentions_a_failure_for_some_minutes),
         cmocka_unit_test(
-            without_wanted_instances_an_app_is_suspended_when_all_have_ended),
+            an_app_scaled_to_zero_is_suspended_when_all_instances_have_ended),
         cmocka_unit_test(a_delayed_instance_means_failing),
         cmocka_unit_test(
             an_exit_with_status_0_means_failing_but_the_reason_names_no_failure),
-        cmocka_unit_test(between_two_failures_an_app_still_fails),
+        cmocka_unit_test(an_app_stays_failing_while_the_next_instance_starts),
         cmocka_unit_test(a_missing_resource_means_waiting),
-        cmocka_unit_test(if_there_is_room_the_schedulers_reason_counts),
-        cmocka_unit_test(an_instance_that_was_just_wanted_does_not_wait_yet),
-        cmocka_unit_test(a_deployment_says_how_far_it_is),
+        cmocka_unit_test(the_schedulers_reason_is_shown_if_a_host_has_enough_resources),
+        cmocka_unit_test(a_newly_queued_instance_means_deploying_not_waiting),
+        cmocka_unit_test(the_reason_shows_the_step_and_the_progress_of_a_deployment),
         cmocka_unit_test(failed_health_checks_mean_unhealthy),
-        cmocka_unit_test(an_agent_that_is_away_means_waiting),
+        cmocka_unit_test(an_unreachable_agent_means_waiting),
         cmocka_unit_test(a_starting_replacement_names_its_host_and_activity),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

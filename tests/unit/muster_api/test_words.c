@@ -34,7 +34,7 @@ static void sizes_have_a_fitting_unit_and_are_rounded_down(void **state)
     }
 }
 
-static void spans_are_rounded_up(void **state)
+static void time_spans_are_rounded_up(void **state)
 {
     static const struct {
         uint64_t ms;
@@ -185,7 +185,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(sizes_have_a_fitting_unit_and_are_rounded_down),
-        cmocka_unit_test(spans_are_rounded_up),
+        cmocka_unit_test(time_spans_are_rounded_up),
         cmocka_unit_test(numbers_have_at_most_two_decimals),
         cmocka_unit_test(the_missing_resource_is_named_with_the_best_host),
         cmocka_unit_test(resources_that_fit_only_on_different_hosts_are_named),

@@ -179,7 +179,7 @@ void kit_close(struct kit *k)
 void kit_wait(struct kit *k, const bool *flag)
 {
     if (!test_host_run_until(k->th, flag, WAIT_MS)) {
-        fail_msg("nothing came in %d ms", WAIT_MS);
+        fail_msg("the expected callback did not run within %d ms", WAIT_MS);
     }
 }
 

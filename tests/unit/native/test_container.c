@@ -108,7 +108,7 @@ static struct story running(void)
     return s;
 }
 
-static void simple_life(void **state)
+static void container_starts_exits_and_is_removed(void **state)
 {
     (void)state;
     struct story s = running();
@@ -120,7 +120,7 @@ static void simple_life(void **state)
     assert_int_equal(s.c.state, NAT_IS_GONE);
 }
 
-static void killed_life(void **state)
+static void exit_after_a_signal_is_reported_as_killed(void **state)
 {
     (void)state;
     struct story s = running();
@@ -130,7 +130,7 @@ static void killed_life(void **state)
          .status = &term);
 }
 
-static void destroy_while_running(void **state)
+static void destroy_stops_and_removes_a_running_container(void **state)
 {
     (void)state;
     struct story s = running();
@@ -143,7 +143,7 @@ static void destroy_while_running(void **state)
     STEP("destroyed(0) forget ", .type = NAT_EV_CLEANED);
 }
 
-static void destroy_that_the_supervisor_does_not_follow(void **state)
+static void destroy_uses_force_if_the_supervisor_does_not_stop_in_time(void **state)
 {
     (void)state;
     struct story s = running();
@@ -158,7 +158,7 @@ static void destroy_that_the_supervisor_does_not_follow(void **state)
     STEP("destroyed(0) forget ", .type = NAT_EV_CLEANED);
 }
 
-static void destroy_before_the_user_is_known(void **state)
+static void destroy_during_the_user_lookup_cancels_the_launch(void **state)
 {
     (void)state;
     struct story s = begin();
@@ -167,7 +167,7 @@ static void destroy_before_the_user_is_known(void **state)
     STEP("launched(-125) destroyed(0) forget ", .type = NAT_EV_USER_KNOWN);
 }
 
-static void image_comes_before_the_user(void **state)
+static void image_is_fetched_before_the_user_is_looked_up(void **state)
 {
     (void)state;
     struct story s = begin();
@@ -179,7 +179,7 @@ static void image_comes_before_the_user(void **state)
     STEP("launched(-2) forget ", .type = NAT_EV_IMAGE, .code = -ENOENT);
 }
 
-static void destroy_cancels_the_image_once(void **state)
+static void two_destroys_cancel_the_image_pull_only_once(void **state)
 {
     (void)state;
     struct story s = begin();
@@ -189,7 +189,7 @@ static void destroy_cancels_the_image_once(void **state)
     STEP("launched(-125) destroyed(0) forget ", .type = NAT_EV_IMAGE, .code = -ECANCELED);
 }
 
-static void destroy_while_starting(void **state)
+static void destroy_during_the_start_cancels_the_launch(void **state)
 {
     (void)state;
     struct story s = begin();
@@ -223,7 +223,7 @@ static void failed_launch_leaves_nothing(void **state)
     STEP("launched(-17) forget ", .type = NAT_EV_CLEANED);
 }
 
-static void supervisor_dies_while_starting(void **state)
+static void death_of_the_supervisor_during_the_start_fails_the_launch(void **state)
 {
     (void)state;
     struct story s = begin();
@@ -233,7 +233,8 @@ static void supervisor_dies_while_starting(void **state)
     STEP("launched(-20010) forget ", .type = NAT_EV_CLEANED);
 }
 
-static void supervisor_dies_while_running(void **state)
+static void
+death_of_the_supervisor_of_a_running_container_is_reported_as_exit(void **state)
 {
     (void)state;
     struct story s = running();
@@ -313,7 +314,7 @@ static void recovery_of_a_dead_container(void **state)
          .type = NAT_EV_RECOVER, .was_launched = true);
 }
 
-static void orphans_go_silently(void **state)
+static void orphans_are_removed_without_a_report_to_the_agent(void **state)
 {
     (void)state;
     struct story s = begin();
@@ -326,7 +327,7 @@ static void orphans_go_silently(void **state)
     STEP("forget ", .type = NAT_EV_CLEANED, .code = -EBUSY);
 }
 
-static void out_of_memory_has_its_sentence(void **state)
+static void oom_message_contains_the_limit_and_the_maximum_usage(void **state)
 {
     (void)state;
     struct story s = running();
@@ -399,7 +400,7 @@ static struct nat_event random_event(struct walk *w, const struct nat_machine *c
     return ev;
 }
 
-static void random_lives_pay_every_debt_once(void **state)
+static void random_events_never_lose_or_repeat_a_callback(void **state)
 {
     (void)state;
     for (uint32_t seed = 1; seed <= 20000; seed++) {
@@ -440,23 +441,24 @@ static void random_lives_pay_every_debt_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(simple_life),
-        cmocka_unit_test(killed_life),
-        cmocka_unit_test(destroy_while_running),
-        cmocka_unit_test(destroy_that_the_supervisor_does_not_follow),
-        cmocka_unit_test(destroy_before_the_user_is_known),
-        cmocka_unit_test(image_comes_before_the_user),
-        cmocka_unit_test(destroy_cancels_the_image_once),
-        cmocka_unit_test(destroy_while_starting),
+        cmocka_unit_test(container_starts_exits_and_is_removed),
+        cmocka_unit_test(exit_after_a_signal_is_reported_as_killed),
+        cmocka_unit_test(destroy_stops_and_removes_a_running_container),
+        cmocka_unit_test(destroy_uses_force_if_the_supervisor_does_not_stop_in_time),
+        cmocka_unit_test(destroy_during_the_user_lookup_cancels_the_launch),
+        cmocka_unit_test(image_is_fetched_before_the_user_is_looked_up),
+        cmocka_unit_test(two_destroys_cancel_the_image_pull_only_once),
+        cmocka_unit_test(destroy_during_the_start_cancels_the_launch),
         cmocka_unit_test(failed_launch_leaves_nothing),
-        cmocka_unit_test(supervisor_dies_while_starting),
-        cmocka_unit_test(supervisor_dies_while_running),
+        cmocka_unit_test(death_of_the_supervisor_during_the_start_fails_the_launch),
+        cmocka_unit_test(
+            death_of_the_supervisor_of_a_running_container_is_reported_as_exit),
         cmocka_unit_test(recovery_of_a_living_container),
         cmocka_unit_test(a_start_that_fails_after_the_recovery_ends_the_container),
         cmocka_unit_test(recovery_of_a_dead_container),
-        cmocka_unit_test(orphans_go_silently),
-        cmocka_unit_test(out_of_memory_has_its_sentence),
-        cmocka_unit_test(random_lives_pay_every_debt_once),
+        cmocka_unit_test(orphans_are_removed_without_a_report_to_the_agent),
+        cmocka_unit_test(oom_message_contains_the_limit_and_the_maximum_usage),
+        cmocka_unit_test(random_events_never_lose_or_repeat_a_callback),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

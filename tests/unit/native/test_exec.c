@@ -95,7 +95,7 @@ static int close_kit(void **state)
     return 0;
 }
 
-static void signal_that_ended_it_is_told(void **state)
+static void signal_that_ended_the_program_is_reported(void **state)
 {
     struct program p;
     begin(*state, &p, "kill -ABRT $$", false);
@@ -117,7 +117,7 @@ static void program_finds_the_tasks_processes_under_their_pids(void **state)
     assert_string_equal(p.out, "sleep\nfound\n");
 }
 
-static void what_it_leaves_running_ends_with_it(void **state)
+static void background_processes_end_when_the_program_exits(void **state)
 {
     struct program p;
     size_t before;
@@ -132,7 +132,7 @@ static void what_it_leaves_running_ends_with_it(void **state)
     assert_int_equal(kit_count_processes(*state, "c1"), before);
 }
 
-static void input_that_nobody_reads_any_more_is_refused(void **state)
+static void input_is_refused_after_the_program_has_closed_stdin(void **state)
 {
     struct kit *k = *state;
     struct program p;
@@ -316,10 +316,10 @@ int main(int argc, char **argv)
         return play_agent(argv);
     }
     const struct CMUnitTest tests[] = {
-        TEST(signal_that_ended_it_is_told),
+        TEST(signal_that_ended_the_program_is_reported),
         TEST(program_finds_the_tasks_processes_under_their_pids),
-        TEST(what_it_leaves_running_ends_with_it),
-        TEST(input_that_nobody_reads_any_more_is_refused),
+        TEST(background_processes_end_when_the_program_exits),
+        TEST(input_is_refused_after_the_program_has_closed_stdin),
         TEST(descriptors_and_signals_are_clean),
         TEST(program_is_in_the_containers_cgroups),
         cmocka_unit_test(program_is_in_the_containers_v2_cgroup),

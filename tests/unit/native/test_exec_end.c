@@ -28,7 +28,7 @@
         .type = NAT_EXITED, .status = {.has_status = true, .wait_status = (n) }          \
     }
 
-static void end_is_told_with_the_reason_that_explains_it(void **state)
+static void exit_message_names_the_cause_of_the_programs_exit(void **state)
 {
     (void)state;
     static const struct nat_message good = EXITED(0), bad = EXITED(3),
@@ -109,7 +109,7 @@ static int find(const char *dir, uint64_t start, struct nat_fault *fault)
     return rc;
 }
 
-static void container_whose_pid_belongs_to_somebody_else_is_not_entered(void **state)
+static void container_whose_pid_was_reused_is_not_entered(void **state)
 {
     (void)state;
     char dir[] = "/tmp/muster-enter-XXXXXX";
@@ -130,8 +130,8 @@ static void container_whose_pid_belongs_to_somebody_else_is_not_entered(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(end_is_told_with_the_reason_that_explains_it),
-        cmocka_unit_test(container_whose_pid_belongs_to_somebody_else_is_not_entered),
+        cmocka_unit_test(exit_message_names_the_cause_of_the_programs_exit),
+        cmocka_unit_test(container_whose_pid_was_reused_is_not_entered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static int close_kit(void **state)
 
 static const char *balloon = "x=a; while :; do x=$x$x$x$x; done";
 
-static void out_of_memory_is_reported_as_such(void **state)
+static void oom_kill_of_a_child_ends_the_container_and_is_reported(void **state)
 {
     struct kit *k = *state;
     if (!kit_has_memory_cgroup()) {
@@ -110,7 +110,7 @@ static void limits_are_set_and_can_be_changed(void **state)
     assert_int_equal(kit_destroy(k, "c1"), 0);
 }
 
-static void what_a_task_nests_in_its_cgroup_is_removed(void **state)
+static void cgroups_that_a_task_creates_in_its_cgroup_are_removed(void **state)
 {
     struct kit *k = *state;
     skip_without_v1();
@@ -127,7 +127,7 @@ static void what_a_task_nests_in_its_cgroup_is_removed(void **state)
 /* Use only the unified hierarchy of a host with cgroup v1. That hierarchy has no
  * controllers. But the test can create groups, start a process in them and use
  * cgroup.kill, as on a host with only v2. */
-static void v2_group_holds_and_ends_the_container(void **state)
+static void container_runs_in_a_v2_cgroup_and_leaves_nothing_behind(void **state)
 {
     (void)state;
     static const char hierarchy[] = "/sys/fs/cgroup/unified";
@@ -166,7 +166,7 @@ static void write_text(const char *dir, const char *name, const char *text)
 /* In a container with a cgroup namespace, an agent finds a root group that contains
  * processes and has the cpu controller. The kernel then lets no process enter new groups
  * below that root group. Here, a threaded group has the same effect. */
-static void tasks_run_without_groups_that_cannot_be_entered(void **state)
+static void tasks_still_run_if_new_cgroups_cannot_be_entered(void **state)
 {
     (void)state;
     if (access("/sys/fs/cgroup/unified/cgroup.procs", W_OK) < 0) {
@@ -195,7 +195,7 @@ static void tasks_run_without_groups_that_cannot_be_entered(void **state)
 }
 
 /* An agent that is killed while it tests its cgroups leaves a group behind. */
-static void trial_that_was_cut_off_is_cleaned_up(void **state)
+static void trial_cgroup_of_a_dead_agent_is_removed(void **state)
 {
     (void)state;
     mu_auto_free char *name = mu_xasprintf("muster-test-trial-%d", (int)getpid());
@@ -301,7 +301,7 @@ static bool is_in_supervisors(pid_t pid, const char *tag)
     return found;
 }
 
-static void supervisor_leaves_the_agents_groups(void **state)
+static void supervisor_leaves_the_agents_cgroups(void **state)
 {
     (void)state;
     static const char *const roots[] = {"/sys/fs/cgroup/systemd",
@@ -345,14 +345,14 @@ static void supervisor_leaves_the_agents_groups(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        KIT_TEST(out_of_memory_is_reported_as_such),
+        KIT_TEST(oom_kill_of_a_child_ends_the_container_and_is_reported),
         KIT_TEST(limits_are_set_and_can_be_changed),
-        KIT_TEST(what_a_task_nests_in_its_cgroup_is_removed),
-        cmocka_unit_test(v2_group_holds_and_ends_the_container),
-        cmocka_unit_test(tasks_run_without_groups_that_cannot_be_entered),
+        KIT_TEST(cgroups_that_a_task_creates_in_its_cgroup_are_removed),
+        cmocka_unit_test(container_runs_in_a_v2_cgroup_and_leaves_nothing_behind),
+        cmocka_unit_test(tasks_still_run_if_new_cgroups_cannot_be_entered),
         cmocka_unit_test(delegated_group_that_cannot_be_entered_is_dropped),
-        cmocka_unit_test(trial_that_was_cut_off_is_cleaned_up),
-        cmocka_unit_test(supervisor_leaves_the_agents_groups),
+        cmocka_unit_test(trial_cgroup_of_a_dead_agent_is_removed),
+        cmocka_unit_test(supervisor_leaves_the_agents_cgroups),
     };
     return kit_is_root() ? cmocka_run_group_tests(tests, NULL, NULL) : 0;
 }

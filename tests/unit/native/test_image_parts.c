@@ -123,7 +123,7 @@ static void a_registry_is_a_url_or_a_folder(void **state)
 
 /* ---- the image's JSON ---- */
 
-static void the_configuration_says_how_a_container_starts(void **state)
+static void command_environment_and_user_are_decoded_from_the_image_config(void **state)
 {
     static const char text[] =
         "{\"config\":{\"Entrypoint\":[\"/a\",\"b\"],\"Cmd\":[\"c\"],\"Env\":[\"A=1=2\","
@@ -189,7 +189,7 @@ static void damaged_json_is_refused(void **state)
 
 /* ---- messages ---- */
 
-static void the_reason_is_the_last_line_without_decoration(void **state)
+static void a_tools_error_is_its_last_output_line_without_the_log_prefix(void **state)
 {
     static const struct {
         const char *output, *reason;
@@ -226,7 +226,7 @@ static void set_digest(char out[NAT_DIGEST_SIZE], char c)
     out[NAT_DIGEST_SIZE - 1] = '\0';
 }
 
-static void the_oldest_image_that_nobody_uses_goes_first(void **state)
+static void the_oldest_unused_image_is_removed_first(void **state)
 {
     struct nat_stock s = {0};
     struct mu_container_id id = {"c1"};
@@ -276,11 +276,11 @@ int main(void)
         cmocka_unit_test(a_name_means_the_same_image_as_in_docker),
         cmocka_unit_test(an_invalid_image_name_is_refused_and_quoted_in_the_error),
         cmocka_unit_test(a_registry_is_a_url_or_a_folder),
-        cmocka_unit_test(the_configuration_says_how_a_container_starts),
+        cmocka_unit_test(command_environment_and_user_are_decoded_from_the_image_config),
         cmocka_unit_test(an_image_may_have_no_defaults),
         cmocka_unit_test(damaged_json_is_refused),
-        cmocka_unit_test(the_reason_is_the_last_line_without_decoration),
-        cmocka_unit_test(the_oldest_image_that_nobody_uses_goes_first),
+        cmocka_unit_test(a_tools_error_is_its_last_output_line_without_the_log_prefix),
+        cmocka_unit_test(the_oldest_unused_image_is_removed_first),
         cmocka_unit_test(a_directory_is_refused_as_not_a_regular_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -287,7 +287,8 @@ static void an_image_is_pulled_once_and_shared(void **state)
     wait_for_clean_work(x);
 }
 
-static void a_forced_pull_asks_and_copies_only_what_is_new(void **state)
+static void
+a_forced_pull_checks_the_digest_and_does_not_copy_an_unchanged_image(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
@@ -304,7 +305,7 @@ static void a_forced_pull_asks_and_copies_only_what_is_new(void **state)
     assert_string_equal(take_log(x), "inspect copy ");
 }
 
-static void other_credentials_mean_a_pull_of_their_own(void **state)
+static void containers_with_different_credentials_do_not_share_a_pull(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
@@ -323,7 +324,7 @@ static void other_credentials_mean_a_pull_of_their_own(void **state)
     assert_non_null(strstr(logins, "{}"));
 }
 
-static void a_failure_reaches_everybody_who_waits(void **state)
+static void a_failed_pull_is_reported_to_all_waiting_containers(void **state)
 {
     static const char *const steps[] = {"inspect", "copy", "unpack"};
     struct fixture *x = *state;
@@ -346,7 +347,7 @@ static void a_failure_reaches_everybody_who_waits(void **state)
     get_now(x, "c1", &a);
 }
 
-static void a_missing_program_is_named(void **state)
+static void the_error_names_skopeo_if_it_is_not_installed(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
@@ -375,7 +376,7 @@ static void a_bad_name_is_refused(void **state)
     assert_non_null(strstr(a.text, "'Busy Box'"));
 }
 
-static void a_pull_ends_when_nobody_waits_for_it(void **state)
+static void a_pull_stops_when_all_waiting_containers_have_cancelled(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
@@ -417,7 +418,7 @@ static uint64_t fast_now_ms(const struct mu_host *h)
 
 /* The clock advances each time it is read. The store must not mistake this for a pull
  * that has stalled. */
-static void a_pull_that_goes_on_is_not_given_up(void **state)
+static void a_running_pull_is_not_mistaken_for_a_stalled_pull(void **state)
 {
     struct fixture *x = *state;
     struct answer a;
@@ -627,13 +628,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_image_is_pulled_once_and_shared),
-        TEST(a_forced_pull_asks_and_copies_only_what_is_new),
-        TEST(other_credentials_mean_a_pull_of_their_own),
-        TEST(a_failure_reaches_everybody_who_waits),
-        TEST(a_missing_program_is_named),
+        TEST(a_forced_pull_checks_the_digest_and_does_not_copy_an_unchanged_image),
+        TEST(containers_with_different_credentials_do_not_share_a_pull),
+        TEST(a_failed_pull_is_reported_to_all_waiting_containers),
+        TEST(the_error_names_skopeo_if_it_is_not_installed),
         TEST(a_bad_name_is_refused),
-        TEST(a_pull_ends_when_nobody_waits_for_it),
-        TEST(a_pull_that_goes_on_is_not_given_up),
+        TEST(a_pull_stops_when_all_waiting_containers_have_cancelled),
+        TEST(a_running_pull_is_not_mistaken_for_a_stalled_pull),
         TEST(a_wait_can_be_cancelled_at_every_moment),
         TEST(images_that_nobody_uses_can_be_removed),
         TEST(deleted_files_are_pulled_again),

@@ -121,7 +121,7 @@ static void system_directories_work_and_are_protected(void **state)
                         "3\nshared\nptmx\nprotected\nread-only\n0\nout\nnames\n");
 }
 
-static void sandbox_environment_and_user_are_those_of_the_image(void **state)
+static void workdir_environment_and_user_come_from_the_image(void **state)
 {
     fake_images.image.user = "app";
     fake_images.image.workdir = "/app/here";
@@ -134,7 +134,7 @@ static void sandbox_environment_and_user_are_those_of_the_image(void **state)
     assert_string_equal(kit_output(*state, "c1", "file"), "mine\n");
 }
 
-static void named_user_is_that_of_the_host(void **state)
+static void user_that_the_task_names_is_looked_up_on_the_host(void **state)
 {
     assert_int_equal(chmod(((struct kit *)*state)->work_dir, 0755), 0);
     /* The image's setuid programs must not give the task root's rights. */
@@ -293,7 +293,7 @@ static void link_does_not_lead_a_program_to_the_host(void **state)
 #define LOOK "pwd; id -u; id -G; echo $HOME $FROM_IMAGE; cat /file; cat /proc/1/comm"
 #define SEEN "/srv\n1234\n2345 3456\n/srv/app yes\nwritten\nmuster-containe\n"
 
-static void programs_and_a_later_agent_find_the_same_container(void **state)
+static void exec_enters_the_same_container_before_and_after_an_agent_restart(void **state)
 {
     struct kit *k = *state;
     fake_images.image.user = "app";
@@ -330,15 +330,15 @@ int main(void)
         KIT_TEST(command_of_the_image_runs),
         KIT_TEST(container_has_its_own_files),
         KIT_TEST(system_directories_work_and_are_protected),
-        KIT_TEST(sandbox_environment_and_user_are_those_of_the_image),
-        KIT_TEST(named_user_is_that_of_the_host),
+        KIT_TEST(workdir_environment_and_user_come_from_the_image),
+        KIT_TEST(user_that_the_task_names_is_looked_up_on_the_host),
         KIT_TEST(volumes_appear_in_the_image),
         KIT_TEST(volume_on_the_root_directory_is_refused),
         KIT_TEST(refusal_of_the_store_fails_the_launch),
         KIT_TEST(destroy_cancels_the_pull),
         KIT_TEST(killed_supervisor_leaves_nothing),
         KIT_TEST(link_does_not_lead_a_program_to_the_host),
-        KIT_TEST(programs_and_a_later_agent_find_the_same_container),
+        KIT_TEST(exec_enters_the_same_container_before_and_after_an_agent_restart),
     };
     if (!kit_is_root()) {
         return 77; /* skipped */

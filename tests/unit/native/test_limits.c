@@ -97,7 +97,7 @@ static void limits_are_computed_as_mesos_does(void **state)
     }
 }
 
-static void a_tasks_own_limits_are_the_hard_ones(void **state)
+static void the_limits_of_a_task_become_the_hard_limits_of_the_container(void **state)
 {
     (void)state;
     static const struct mu_limits more = {2000, 128000};
@@ -237,7 +237,7 @@ static void v1_hierarchies_mounted_together_are_used_once(void **state)
     mu_buf_release(&missing);
 }
 
-static void v2_hands_controllers_down(void **state)
+static void v2_controllers_are_enabled_for_child_groups(void **state)
 {
     (void)state;
     put("cgroup.controllers", "cpu memory");
@@ -264,7 +264,7 @@ static void v2_hands_controllers_down(void **state)
 }
 
 /* An agent runs in a container, so the top group that it sees has processes. */
-static void v2_group_with_processes_hands_nothing_down(void **state)
+static void v2_controllers_are_not_enabled_below_a_group_with_processes(void **state)
 {
     (void)state;
     put("cgroup.controllers", "cpu memory");
@@ -284,7 +284,7 @@ static void v2_group_with_processes_hands_nothing_down(void **state)
     mu_buf_release(&missing);
 }
 
-static void v2_without_controllers_says_what_is_missing(void **state)
+static void v2_without_controllers_reports_the_missing_limits(void **state)
 {
     (void)state;
     put("cgroup.controllers", "");
@@ -298,7 +298,7 @@ static void v2_without_controllers_says_what_is_missing(void **state)
     mu_buf_release(&missing);
 }
 
-static void nothing_mounted_means_nothing_used(void **state)
+static void no_cgroups_are_used_if_no_hierarchy_is_mounted(void **state)
 {
     (void)state;
     struct nat_layout l;
@@ -335,7 +335,7 @@ static void v2_usage_is_read(void **state)
 
 /* Without cgroups, the usage comes from /proc, which does not list processes that have
  * ended. */
-static void time_of_ended_processes_counts(void **state)
+static void usage_without_cgroups_includes_the_cpu_time_of_ended_processes(void **state)
 {
     (void)state;
     static const struct nat_layout none = {0};
@@ -385,7 +385,7 @@ static void v2_limit_below_what_is_used_is_refused(void **state)
 }
 
 /* Real-time kernels refuse the soft limit, and later kernels may not have the file. */
-static void soft_limit_that_the_kernel_refuses_is_no_obstacle(void **state)
+static void failure_to_set_a_soft_memory_limit_is_ignored(void **state)
 {
     (void)state;
     static const char *const wishes[] = {"memory.soft_limit_in_bytes", "memory.low"};
@@ -406,18 +406,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(limits_are_computed_as_mesos_does),
-        cmocka_unit_test(a_tasks_own_limits_are_the_hard_ones),
+        cmocka_unit_test(the_limits_of_a_task_become_the_hard_limits_of_the_container),
         cmocka_unit_test(huge_amounts_saturate),
         TREE(v1_hierarchies_are_found_one_by_one),
         TREE(v1_hierarchies_mounted_together_are_used_once),
-        TREE(v2_hands_controllers_down),
-        TREE(v2_group_with_processes_hands_nothing_down),
-        TREE(v2_without_controllers_says_what_is_missing),
-        TREE(nothing_mounted_means_nothing_used),
+        TREE(v2_controllers_are_enabled_for_child_groups),
+        TREE(v2_controllers_are_not_enabled_below_a_group_with_processes),
+        TREE(v2_without_controllers_reports_the_missing_limits),
+        TREE(no_cgroups_are_used_if_no_hierarchy_is_mounted),
         TREE(v2_usage_is_read),
-        cmocka_unit_test(time_of_ended_processes_counts),
+        cmocka_unit_test(usage_without_cgroups_includes_the_cpu_time_of_ended_processes),
         TREE(v2_limit_below_what_is_used_is_refused),
-        TREE(soft_limit_that_the_kernel_refuses_is_no_obstacle),
+        TREE(failure_to_set_a_soft_memory_limit_is_ignored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,7 +69,7 @@ static void output_is_appended(void **state)
     assert_int_equal(kit_destroy(k, "c1"), 0);
 }
 
-static void death_by_signal_is_exact(void **state)
+static void signal_that_ended_the_command_is_reported(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1", "kill -ABRT $$");
@@ -174,7 +174,7 @@ static void output_is_bounded_and_its_newest_part_kept(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
-static void output_of_a_short_flood_is_bounded_too(void **state)
+static void output_is_also_bounded_if_the_command_exits_quickly(void **state)
 {
     kit_close(*state);
     struct kit *k = *state = kit_open(launcher, NULL, "--max_sandbox_log_size=1MB");
@@ -187,7 +187,7 @@ static void output_of_a_short_flood_is_bounded_too(void **state)
 }
 
 /* The launch specifies PATH but not HOME, so Muster sets HOME. */
-static void environment_is_what_was_given_and_home(void **state)
+static void environment_has_only_the_given_variables_home_and_mesos_sandbox(void **state)
 {
     kit_close(*state);
     mu_auto_free char *own = mu_xstrdup(getenv("HOME") != NULL ? getenv("HOME") : "/");
@@ -373,7 +373,7 @@ static void signal_reaches_every_process(void **state)
     assert_int_equal(kit_destroy(k, "c1"), 0);
 }
 
-static void signal_while_it_is_being_started_is_passed_on(void **state)
+static void signal_during_the_start_of_a_container_is_passed_on(void **state)
 {
     struct kit *k = *state;
     struct kit_answer launched = {0};
@@ -411,7 +411,7 @@ static void end_of_the_command_ends_its_descendants(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
-static void destroy_kills_what_ignores_signals_and_what_is_stopped(void **state)
+static void destroy_kills_processes_that_ignore_signals_or_are_stopped(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1",
@@ -428,7 +428,7 @@ static void destroy_kills_what_ignores_signals_and_what_is_stopped(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
-static void destroy_right_after_launch_answers_both(void **state)
+static void destroy_right_after_launch_answers_both_calls(void **state)
 {
     struct kit *k = *state;
     for (int turns = 0; turns < 12; turns++) {
@@ -469,7 +469,7 @@ static void supervisor_killed_ends_the_container_without_status(void **state)
     kit_assert_nothing_left(k, "c1");
 }
 
-static void death_of_the_nursery_is_made_up_for(void **state)
+static void killed_nursery_process_is_replaced_and_containers_keep_running(void **state)
 {
     struct kit *k = *state;
     const struct nat_instance *n = k->instance;
@@ -486,7 +486,7 @@ static void death_of_the_nursery_is_made_up_for(void **state)
     }
 }
 
-static void supervisor_shrugs_off_other_signals(void **state)
+static void supervisor_ignores_signals_that_are_sent_to_its_pid(void **state)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGPIPE, SIGUSR1};
     struct kit *k = *state;
@@ -524,7 +524,7 @@ static void on_usage(void *arg, int status, const struct mu_container_usage *usa
     }
 }
 
-static void usage_counts_the_container(void **state)
+static void usage_reports_cpu_time_memory_processes_and_limits(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1",
@@ -555,7 +555,7 @@ static void on_child(int number)
     (void)number; /* SIGCHLD only interrupts system calls, as in the agent */
 }
 
-static void hundred_containers_come_and_go(void **state)
+static void hundred_containers_start_at_once_and_are_destroyed(void **state)
 {
     enum { COUNT = 100 };
     struct kit *k = *state;
@@ -685,7 +685,7 @@ static void volume_with_a_long_name_is_refused(void **state)
 
 /* ---- only for root ---- */
 
-static void absolute_volume_covers_a_host_path(void **state)
+static void volume_with_an_absolute_path_is_mounted_only_in_the_container(void **state)
 {
     struct kit *k = *state;
     mu_auto_free char *host_dir = mu_xasprintf("%s/data", k->work_dir);
@@ -751,11 +751,11 @@ static void user_is_switched(void **state)
 
 #define COMMON                                                                           \
     KIT_TEST(exit_status_and_output_are_kept), KIT_TEST(output_is_appended),             \
-        KIT_TEST(death_by_signal_is_exact),                                              \
+        KIT_TEST(signal_that_ended_the_command_is_reported),                             \
         KIT_TEST(a_task_gets_the_descriptor_limits_that_the_agent_started_with),         \
         KIT_TEST(output_is_bounded_and_its_newest_part_kept),                            \
-        KIT_TEST(output_of_a_short_flood_is_bounded_too),                                \
-        KIT_TEST(environment_is_what_was_given_and_home),                                \
+        KIT_TEST(output_is_also_bounded_if_the_command_exits_quickly),                   \
+        KIT_TEST(environment_has_only_the_given_variables_home_and_mesos_sandbox),       \
         KIT_TEST(descriptors_signals_and_directory_are_clean),                           \
         KIT_TEST(arguments_are_passed_as_they_are),                                      \
         KIT_TEST(program_that_does_not_exist_fails_the_launch),                          \
@@ -765,15 +765,16 @@ static void user_is_switched(void **state)
         KIT_TEST(missing_parent_of_the_state_directories_is_made_again),                 \
         KIT_TEST(second_launch_of_one_id_is_refused),                                    \
         KIT_TEST(signal_reaches_every_process),                                          \
-        KIT_TEST(signal_while_it_is_being_started_is_passed_on),                         \
+        KIT_TEST(signal_during_the_start_of_a_container_is_passed_on),                   \
         KIT_TEST(unknown_container_cannot_be_signalled),                                 \
         KIT_TEST(end_of_the_command_ends_its_descendants),                               \
-        KIT_TEST(destroy_kills_what_ignores_signals_and_what_is_stopped),                \
-        KIT_TEST(destroy_right_after_launch_answers_both),                               \
+        KIT_TEST(destroy_kills_processes_that_ignore_signals_or_are_stopped),            \
+        KIT_TEST(destroy_right_after_launch_answers_both_calls),                         \
         KIT_TEST(supervisor_killed_ends_the_container_without_status),                   \
-        KIT_TEST(death_of_the_nursery_is_made_up_for),                                   \
-        KIT_TEST(supervisor_shrugs_off_other_signals),                                   \
-        KIT_TEST(usage_counts_the_container), KIT_TEST(hundred_containers_come_and_go),  \
+        KIT_TEST(killed_nursery_process_is_replaced_and_containers_keep_running),        \
+        KIT_TEST(supervisor_ignores_signals_that_are_sent_to_its_pid),                   \
+        KIT_TEST(usage_reports_cpu_time_memory_processes_and_limits),                    \
+        KIT_TEST(hundred_containers_start_at_once_and_are_destroyed),                    \
         KIT_TEST(relative_volume_appears_in_the_sandbox),                                \
         KIT_TEST(volume_of_a_missing_host_path_fails_the_launch),                        \
         KIT_TEST(volume_cannot_leave_the_sandbox),                                       \
@@ -785,7 +786,7 @@ int main(void)
     const struct CMUnitTest posix[] = {COMMON};
     const struct CMUnitTest full[] = {
         COMMON,
-        KIT_TEST(absolute_volume_covers_a_host_path),
+        KIT_TEST(volume_with_an_absolute_path_is_mounted_only_in_the_container),
         KIT_TEST(container_sees_only_its_own_processes),
         KIT_TEST(user_is_switched),
     };

@@ -45,7 +45,7 @@ static void assert_input(const struct nat_record *r,
     free(text);
 }
 
-static void plugins_read_ports_in_both_forms(void **state)
+static void cni_plugins_get_port_mappings_in_args_and_in_runtime_config(void **state)
 {
     (void)state;
     struct mu_port_mappings ports = {0};
@@ -65,7 +65,7 @@ static void plugins_read_ports_in_both_forms(void **state)
     mu_port_mappings_release(&ports);
 }
 
-static void a_plugin_gets_the_last_result(void **state)
+static void a_cni_plugin_gets_the_previous_result(void **state)
 {
     (void)state;
     static const char result[] = ",\"prevResult\":{\"ips\":[]}}";
@@ -101,7 +101,7 @@ static void a_plugin_gets_the_last_result(void **state)
     }
 }
 
-static void the_address_is_found_in_each_version(void **state)
+static void the_address_is_found_in_the_result_of_each_cni_version(void **state)
 {
     (void)state;
     static const struct {
@@ -128,7 +128,7 @@ static void the_address_is_found_in_each_version(void **state)
     }
 }
 
-static void resolvers_come_from_the_result(void **state)
+static void dns_settings_come_from_the_cni_result(void **state)
 {
     (void)state;
     const struct mu_port_mappings none = {0};
@@ -151,7 +151,7 @@ static void resolvers_come_from_the_result(void **state)
     nat_record_free(r);
 }
 
-static void wrong_answers_are_refused(void **state)
+static void invalid_answers_of_cni_plugins_are_refused(void **state)
 {
     (void)state;
     const struct mu_port_mappings none = {0};
@@ -223,11 +223,11 @@ static void a_network_is_found_by_its_name(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(plugins_read_ports_in_both_forms),
-        cmocka_unit_test(a_plugin_gets_the_last_result),
-        cmocka_unit_test(the_address_is_found_in_each_version),
-        cmocka_unit_test(resolvers_come_from_the_result),
-        cmocka_unit_test(wrong_answers_are_refused),
+        cmocka_unit_test(cni_plugins_get_port_mappings_in_args_and_in_runtime_config),
+        cmocka_unit_test(a_cni_plugin_gets_the_previous_result),
+        cmocka_unit_test(the_address_is_found_in_the_result_of_each_cni_version),
+        cmocka_unit_test(dns_settings_come_from_the_cni_result),
+        cmocka_unit_test(invalid_answers_of_cni_plugins_are_refused),
         cmocka_unit_test(a_network_is_found_by_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

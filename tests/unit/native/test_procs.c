@@ -13,7 +13,7 @@
  * small. */
 enum { CHILDREN = 1200 };
 
-static void every_child_of_a_large_family_is_found(void **state)
+static void all_children_of_a_process_with_1200_children_are_found(void **state)
 {
     (void)state;
     int ends[2];
@@ -43,7 +43,7 @@ static void every_child_of_a_large_family_is_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_child_of_a_large_family_is_found),
+        cmocka_unit_test(all_children_of_a_process_with_1200_children_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -128,7 +128,7 @@ static void container_survives_a_killed_agent(void **state)
     kit_close(k);
 }
 
-static void end_without_an_agent_is_reported_truly(void **state)
+static void exit_while_the_agent_is_down_is_recovered_with_its_status(void **state)
 {
     pid_t agent = start_agent(*state, "until [ -e go ]; do sleep 0.01; done; exit 23");
     kill_agent(agent);
@@ -255,7 +255,7 @@ static void unconfirmed_launch_without_state_files_counts_as_never_started(void 
     kit_close(k);
 }
 
-static void launched_without_trace_is_lost(void **state)
+static void launched_container_without_state_files_is_reported_as_lost(void **state)
 {
     struct kit *k = kit_open(launcher, *state, NULL);
     kit_recover(k, c1, 1, true);
@@ -268,7 +268,7 @@ static void launched_without_trace_is_lost(void **state)
 }
 
 /* The agent created the directory and the socket. It died before the supervisor ran. */
-static void half_made_directory_never_started(void **state)
+static void incomplete_state_directory_counts_as_never_started(void **state)
 {
     struct kit *k = kit_open(launcher, *state, NULL);
     mu_auto_free char *dir = mu_xasprintf("%s/containers/c1", k->work_dir);
@@ -314,7 +314,7 @@ static void reused_pid_is_not_trusted(void **state)
     kit_close(k);
 }
 
-static void damaged_files_are_no_obstacle(void **state)
+static void container_with_damaged_state_files_is_recovered_as_ended(void **state)
 {
     struct kit *k = kit_open(launcher, *state, NULL);
     mu_auto_free char *dir = mu_xasprintf("%s/containers/c1", k->work_dir);
@@ -334,7 +334,7 @@ static void damaged_files_are_no_obstacle(void **state)
     kit_close(k);
 }
 
-static void stopped_supervisor_does_not_hold_recovery_up(void **state)
+static void stopped_supervisor_does_not_block_recovery_or_destroy(void **state)
 {
     struct kit *k = kit_open(launcher, *state, NULL);
     struct kit_answer a = {0};
@@ -352,7 +352,7 @@ static void stopped_supervisor_does_not_hold_recovery_up(void **state)
     kit_close(k);
 }
 
-static void agent_may_stop_in_the_middle_of_everything(void **state)
+static void agent_may_stop_during_a_launch_or_a_destroy(void **state)
 {
     for (int turns = 0; turns < 8; turns++) {
         struct kit *k = kit_open(launcher, *state, NULL);
@@ -384,19 +384,19 @@ int main(int argc, char **argv)
     }
     const struct CMUnitTest tests[] = {
         TEST(container_survives_a_killed_agent),
-        TEST(end_without_an_agent_is_reported_truly),
+        TEST(exit_while_the_agent_is_down_is_recovered_with_its_status),
         TEST(container_survives_a_stopped_agent_again_and_again),
         TEST(supervisor_killed_after_a_recovery_ends_the_container_without_status),
         TEST(orphans_of_this_agent_are_destroyed),
         TEST(containers_of_an_emptied_work_dir_are_ended),
         TEST(orphans_of_another_agent_are_left_alone),
         TEST(unconfirmed_launch_without_state_files_counts_as_never_started),
-        TEST(launched_without_trace_is_lost),
-        TEST(half_made_directory_never_started),
+        TEST(launched_container_without_state_files_is_reported_as_lost),
+        TEST(incomplete_state_directory_counts_as_never_started),
         TEST(reused_pid_is_not_trusted),
-        TEST(damaged_files_are_no_obstacle),
-        TEST(stopped_supervisor_does_not_hold_recovery_up),
-        TEST(agent_may_stop_in_the_middle_of_everything),
+        TEST(container_with_damaged_state_files_is_recovered_as_ended),
+        TEST(stopped_supervisor_does_not_block_recovery_or_destroy),
+        TEST(agent_may_stop_during_a_launch_or_a_destroy),
     };
     launcher = "posix";
     int failed = cmocka_run_group_tests_name("native recovery, posix", tests, NULL, NULL);

@@ -198,7 +198,7 @@ static void links_of_the_image_do_not_lead_to_the_host(void **state)
     close(root);
 }
 
-static void old_kernels_find_the_same_files(void **state)
+static void path_walk_for_old_kernels_finds_the_same_files_as_openat2(void **state)
 {
     static const char *const paths[] = {
         "/",       "a",          "/a//b/./c", "/a/../a/b/..", "/..",
@@ -247,7 +247,8 @@ static void keep_swapping(void *arg)
 
 /* siblings.c opens /dev/shm of a running container, which may change its files at the
  * same time. */
-static void old_kernels_stay_inside_while_the_files_change(void **state)
+static void
+path_walk_for_old_kernels_stays_inside_the_root_while_files_change(void **state)
 {
     const char *dir = *state;
     sub_dir(dir, "outside");
@@ -315,8 +316,8 @@ int main(void)
         cmocka_unit_test(command_comes_from_the_task_or_the_image),
         DIR_TEST(user_is_found_in_the_image),
         DIR_TEST(links_of_the_image_do_not_lead_to_the_host),
-        DIR_TEST(old_kernels_find_the_same_files),
-        DIR_TEST(old_kernels_stay_inside_while_the_files_change),
+        DIR_TEST(path_walk_for_old_kernels_finds_the_same_files_as_openat2),
+        DIR_TEST(path_walk_for_old_kernels_stays_inside_the_root_while_files_change),
         DIR_TEST(trees_of_any_depth_are_removed),
     };
     return cmocka_run_group_tests_name("native rootfs", tests, NULL, NULL);

@@ -15,7 +15,7 @@
 
 /* A task of the group can open the group's directory too, and can hold the lock for
  * ever. */
-static void a_task_that_keeps_the_lock_stops_no_other(void **state)
+static void a_task_that_keeps_the_lock_does_not_block_other_tasks_for_ever(void **state)
 {
     (void)state;
     char root[] = "/tmp/muster-siblings-XXXXXX";
@@ -39,7 +39,7 @@ static void a_task_that_keeps_the_lock_stops_no_other(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_task_that_keeps_the_lock_stops_no_other),
+        cmocka_unit_test(a_task_that_keeps_the_lock_does_not_block_other_tasks_for_ever),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,7 @@ static int close_kit(void **state)
 }
 
 /* Without the second command, the shell would replace itself with the program. */
-static void program_below_the_shell_ends_in_its_own_time(void **state)
+static void child_of_the_shell_has_time_to_handle_sigterm(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1", PROGRAM "; echo next command");
@@ -49,7 +49,7 @@ static void program_below_the_shell_ends_in_its_own_time(void **state)
     assert_string_equal(kit_output(k, "c1", "stdout"), "up\nclean end\n");
 }
 
-static void programs_in_the_background_have_time_too(void **state)
+static void background_program_has_time_to_handle_sigterm(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1", "(setsid " PROGRAM " &) ; exec sleep 1000");
@@ -59,7 +59,7 @@ static void programs_in_the_background_have_time_too(void **state)
     assert_string_equal(kit_output(k, "c1", "stdout"), "up\nclean end\n");
 }
 
-static void destroy_ends_what_does_not_stop(void **state)
+static void destroy_ends_processes_that_ignore_sigterm(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1", STUBBORN " & wait");
@@ -75,7 +75,7 @@ static void destroy_ends_what_does_not_stop(void **state)
     assert_int_equal(WTERMSIG(kit_find_exit(k, "c1")->how.wait_status), SIGTERM);
 }
 
-static void other_signals_give_no_time(void **state)
+static void after_sighup_the_remaining_processes_get_no_time_to_stop(void **state)
 {
     struct kit *k = *state;
     kit_launch(k, "c1",
@@ -92,10 +92,10 @@ static void other_signals_give_no_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        KIT_TEST(program_below_the_shell_ends_in_its_own_time),
-        KIT_TEST(programs_in_the_background_have_time_too),
-        KIT_TEST(destroy_ends_what_does_not_stop),
-        KIT_TEST(other_signals_give_no_time),
+        KIT_TEST(child_of_the_shell_has_time_to_handle_sigterm),
+        KIT_TEST(background_program_has_time_to_handle_sigterm),
+        KIT_TEST(destroy_ends_processes_that_ignore_sigterm),
+        KIT_TEST(after_sighup_the_remaining_processes_get_no_time_to_stop),
     };
     launcher = "posix";
     int failed = cmocka_run_group_tests_name("stop posix", tests, NULL, NULL);

@@ -27,7 +27,7 @@ static struct nat_frame take(struct nat_out *o)
     return f;
 }
 
-static void fields_come_back_as_they_were(void **state)
+static void fields_are_encoded_and_decoded_unchanged(void **state)
 {
     (void)state;
     struct nat_out o = {0};
@@ -144,7 +144,7 @@ static struct mu_task_info *make_task(void)
     return t;
 }
 
-static void launch_is_understood_by_the_supervisor(void **state)
+static void launch_spec_is_decoded_by_the_supervisor(void **state)
 {
     (void)state;
     struct mu_task_info *t = make_task();
@@ -214,7 +214,7 @@ static void launch_is_understood_by_the_supervisor(void **state)
     mu_task_info_unref(t);
 }
 
-static void program_is_understood_by_its_helper(void **state)
+static void exec_spec_is_decoded_by_the_helper_process(void **state)
 {
     (void)state;
     struct mu_pairs task_env = {0};
@@ -263,7 +263,7 @@ static void program_is_understood_by_its_helper(void **state)
     mu_pairs_release(&env);
 }
 
-static void own_path_and_home_of_a_task_stay(void **state)
+static void path_and_home_of_the_task_override_the_defaults(void **state)
 {
     (void)state;
     struct mu_task_info *t = make_task();
@@ -328,7 +328,7 @@ static void oversized_launch_is_refused(void **state)
     mu_task_info_unref(t);
 }
 
-static void fault_becomes_a_sentence(void **state)
+static void fault_is_decoded_as_an_error_code_and_a_message(void **state)
 {
     (void)state;
     struct nat_out o = {0};
@@ -370,7 +370,7 @@ static void unknown_frames_and_keys_are_skipped(void **state)
     nat_out_release(&o);
 }
 
-static void status_comes_back_as_it_was(void **state)
+static void status_is_encoded_and_decoded_unchanged(void **state)
 {
     (void)state;
     const struct nat_status s = {.has_status = true,
@@ -426,7 +426,7 @@ static void state_directory_works_under_a_long_path(void **state)
     assert_int_equal(rmdir(base), 0);
 }
 
-static void commands_are_read_however_they_are_cut(void **state)
+static void commands_may_be_split_at_every_byte(void **state)
 {
     (void)state;
     struct nat_out kill_frame = {0}, destroy_frame = {0};
@@ -465,7 +465,7 @@ static void commands_are_read_however_they_are_cut(void **state)
     nat_out_release(&destroy_frame);
 }
 
-static void client_that_sends_rubbish_is_dropped(void **state)
+static void client_that_sends_an_oversized_frame_is_dropped(void **state)
 {
     (void)state;
     int fds[2];
@@ -485,20 +485,20 @@ static void client_that_sends_rubbish_is_dropped(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fields_come_back_as_they_were),
+        cmocka_unit_test(fields_are_encoded_and_decoded_unchanged),
         cmocka_unit_test(frame_needs_all_of_its_bytes),
         cmocka_unit_test(damaged_frames_are_refused),
         cmocka_unit_test(random_damage_is_survived),
-        cmocka_unit_test(launch_is_understood_by_the_supervisor),
-        cmocka_unit_test(program_is_understood_by_its_helper),
-        cmocka_unit_test(own_path_and_home_of_a_task_stay),
+        cmocka_unit_test(launch_spec_is_decoded_by_the_supervisor),
+        cmocka_unit_test(exec_spec_is_decoded_by_the_helper_process),
+        cmocka_unit_test(path_and_home_of_the_task_override_the_defaults),
         cmocka_unit_test(oversized_launch_is_refused),
-        cmocka_unit_test(fault_becomes_a_sentence),
+        cmocka_unit_test(fault_is_decoded_as_an_error_code_and_a_message),
         cmocka_unit_test(unknown_frames_and_keys_are_skipped),
-        cmocka_unit_test(status_comes_back_as_it_was),
+        cmocka_unit_test(status_is_encoded_and_decoded_unchanged),
         cmocka_unit_test(state_directory_works_under_a_long_path),
-        cmocka_unit_test(commands_are_read_however_they_are_cut),
-        cmocka_unit_test(client_that_sends_rubbish_is_dropped),
+        cmocka_unit_test(commands_may_be_split_at_every_byte),
+        cmocka_unit_test(client_that_sends_an_oversized_frame_is_dropped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -100,7 +100,7 @@ static void expect(struct world *w, const char *json, int status, const char *te
     assert_int_equal(w->status, status);
 }
 
-static void each_call_gets_the_answer_of_mesos(void **state)
+static void each_call_gets_the_expected_status_and_body(void **state)
 {
     (void)state;
     static const struct {
@@ -183,7 +183,7 @@ static void close_file(struct mu_file *f)
     file.closed++;
 }
 
-static void a_file_is_closed_also_if_the_process_ends_first(void **state)
+static void a_file_that_is_being_read_is_closed_when_the_api_is_destroyed(void **state)
 {
     (void)state;
     static const char json[] = "{\"type\":\"READ_FILE\",\"read_file\":{\"path\":"
@@ -230,7 +230,7 @@ static void metrics_need_the_permission_for_their_path(void **state)
     close_world(w);
 }
 
-static void a_standby_answers_only_for_itself(void **state)
+static void a_standby_refuses_teardown_but_answers_get_health(void **state)
 {
     (void)state;
     struct world *w = open_world();
@@ -242,7 +242,7 @@ static void a_standby_answers_only_for_itself(void **state)
     close_world(w);
 }
 
-static void a_stop_answers_the_plugins_that_still_wait(void **state)
+static void stopping_the_api_answers_pending_calls_at_once(void **state)
 {
     (void)state;
     static const char json[] =
@@ -269,12 +269,12 @@ static void a_stop_answers_the_plugins_that_still_wait(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_call_gets_the_answer_of_mesos),
+        cmocka_unit_test(each_call_gets_the_expected_status_and_body),
         cmocka_unit_test(the_logging_level_is_raised_for_a_while),
-        cmocka_unit_test(a_file_is_closed_also_if_the_process_ends_first),
+        cmocka_unit_test(a_file_that_is_being_read_is_closed_when_the_api_is_destroyed),
         cmocka_unit_test(metrics_need_the_permission_for_their_path),
-        cmocka_unit_test(a_standby_answers_only_for_itself),
-        cmocka_unit_test(a_stop_answers_the_plugins_that_still_wait),
+        cmocka_unit_test(a_standby_refuses_teardown_but_answers_get_health),
+        cmocka_unit_test(stopping_the_api_answers_pending_calls_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -21,7 +21,7 @@ static void far_behind(struct kit *k)
     assert_true(k->nodes[0].p->kept.first > 3);
 }
 
-static void one_that_was_away_gets_what_it_missed(void **state)
+static void reconnected_replica_fetches_the_values_that_it_missed(void **state)
 {
     (void)state;
     struct kit k;
@@ -44,7 +44,7 @@ static void one_that_was_away_gets_what_it_missed(void **state)
 }
 
 /* Only the message for one position in the middle got lost. */
-static void gap_is_filled(void **state)
+static void replica_fetches_the_value_of_a_lost_write(void **state)
 {
     (void)state;
     struct kit k;
@@ -73,7 +73,7 @@ static void gap_is_filled(void **state)
     kit_release(&k);
 }
 
-static void one_that_is_far_behind_gets_the_map(void **state)
+static void replica_that_is_far_behind_gets_a_snapshot(void **state)
 {
     (void)state;
     struct kit k;
@@ -96,7 +96,7 @@ static void one_that_is_far_behind_gets_the_map(void **state)
     kit_release(&k);
 }
 
-static void doubled_and_lost_parts_are_no_harm(void **state)
+static void snapshot_transfer_survives_duplicated_and_lost_parts(void **state)
 {
     (void)state;
     struct kit k;
@@ -129,7 +129,7 @@ static void doubled_and_lost_parts_are_no_harm(void **state)
 
 /* The replica waits for slow parts. If it asked another replica, the transfer would have
  * to start again, because that replica has a different map. */
-static void slow_parts_are_awaited(void **state)
+static void replica_waits_for_slow_snapshot_parts_from_the_same_sender(void **state)
 {
     (void)state;
     struct kit k;
@@ -157,7 +157,7 @@ static void slow_parts_are_awaited(void **state)
 }
 
 /* If the first part arrives twice, the second copy must not start the transfer again. */
-static void doubled_first_part_loses_nothing(void **state)
+static void duplicated_first_part_does_not_restart_a_snapshot_transfer(void **state)
 {
     (void)state;
     struct kit k;
@@ -185,7 +185,8 @@ static void doubled_first_part_loses_nothing(void **state)
 
 /* Two of five replicas ask the leader in turn while it writes. If the leader took a new
  * snapshot of the map for each request, neither replica would get a complete map. */
-static void two_that_are_far_behind_do_not_hinder_each_other(void **state)
+static void
+two_replicas_can_fetch_snapshots_from_the_leader_at_the_same_time(void **state)
 {
     (void)state;
     struct kit k;
@@ -222,7 +223,7 @@ static void two_that_are_far_behind_do_not_hinder_each_other(void **state)
 }
 
 /* Each request arrives twice. The answers must not cause more and more requests. */
-static void doubled_questions_do_not_multiply(void **state)
+static void duplicated_fetch_requests_do_not_cause_more_requests(void **state)
 {
     (void)state;
     struct kit k;
@@ -250,7 +251,7 @@ static void doubled_questions_do_not_multiply(void **state)
     kit_release(&k);
 }
 
-static void one_that_is_ahead_is_asked_when_the_first_is_gone(void **state)
+static void replica_catches_up_from_another_peer_if_a_snapshot_never_arrives(void **state)
 {
     (void)state;
     struct kit k;
@@ -308,15 +309,17 @@ static void leader_that_is_far_behind_gets_the_map_first(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_that_was_away_gets_what_it_missed),
-        cmocka_unit_test(gap_is_filled),
-        cmocka_unit_test(one_that_is_far_behind_gets_the_map),
-        cmocka_unit_test(doubled_and_lost_parts_are_no_harm),
-        cmocka_unit_test(slow_parts_are_awaited),
-        cmocka_unit_test(doubled_first_part_loses_nothing),
-        cmocka_unit_test(two_that_are_far_behind_do_not_hinder_each_other),
-        cmocka_unit_test(doubled_questions_do_not_multiply),
-        cmocka_unit_test(one_that_is_ahead_is_asked_when_the_first_is_gone),
+        cmocka_unit_test(reconnected_replica_fetches_the_values_that_it_missed),
+        cmocka_unit_test(replica_fetches_the_value_of_a_lost_write),
+        cmocka_unit_test(replica_that_is_far_behind_gets_a_snapshot),
+        cmocka_unit_test(snapshot_transfer_survives_duplicated_and_lost_parts),
+        cmocka_unit_test(replica_waits_for_slow_snapshot_parts_from_the_same_sender),
+        cmocka_unit_test(duplicated_first_part_does_not_restart_a_snapshot_transfer),
+        cmocka_unit_test(
+            two_replicas_can_fetch_snapshots_from_the_leader_at_the_same_time),
+        cmocka_unit_test(duplicated_fetch_requests_do_not_cause_more_requests),
+        cmocka_unit_test(
+            replica_catches_up_from_another_peer_if_a_snapshot_never_arrives),
         cmocka_unit_test(replica_stops_if_its_disk_cannot_store_a_received_map),
         cmocka_unit_test(leader_that_is_far_behind_gets_the_map_first),
     };

@@ -4,7 +4,7 @@
 
 #include <muster/error.h>
 
-static void elected_with_a_quorum(void **state)
+static void coordinator_is_elected_with_a_quorum(void **state)
 {
     (void)state;
     struct kit k;
@@ -54,7 +54,7 @@ static void lost_promises_are_asked_for_again(void **state)
     kit_release(&k);
 }
 
-static void append_is_in_every_map(void **state)
+static void appended_values_reach_the_map_of_every_replica(void **state)
 {
     (void)state;
     struct kit k;
@@ -84,7 +84,8 @@ static void append_before_leading_is_refused(void **state)
     kit_release(&k);
 }
 
-static void append_without_a_quorum_waits_and_says_for_whom(void **state)
+static void
+append_without_a_quorum_waits_and_explanation_names_missing_replicas(void **state)
 {
     (void)state;
     struct kit k;
@@ -104,7 +105,7 @@ static void append_without_a_quorum_waits_and_says_for_whom(void **state)
     kit_release(&k);
 }
 
-static void members_that_were_never_seen_are_named_so(void **state)
+static void explanation_names_the_members_not_seen_since_the_start(void **state)
 {
     (void)state;
     struct kit k;
@@ -123,7 +124,7 @@ static void members_that_were_never_seen_are_named_so(void **state)
     kit_release(&k);
 }
 
-static void health_of_a_leader_and_of_one_behind_it(void **state)
+static void health_reports_the_role_the_peers_and_the_lag_of_a_replica(void **state)
 {
     (void)state;
     struct kit k;
@@ -182,7 +183,7 @@ static void explanation_says_that_votes_are_missing_if_replicas_are_silent(void 
     kit_release(&k);
 }
 
-static void answers_come_in_order(void **state)
+static void appends_are_answered_in_order(void **state)
 {
     (void)state;
     struct kit k;
@@ -235,7 +236,7 @@ static void lost_and_doubled_messages_change_nothing(void **state)
 
 /* An answer that belongs to an earlier round, or to a position that is settled, has no
  * effect. */
-static void late_answers_of_another_round_are_nothing(void **state)
+static void late_answers_of_an_earlier_round_are_ignored(void **state)
 {
     (void)state;
     struct kit k;
@@ -259,7 +260,7 @@ static void late_answers_of_another_round_are_nothing(void **state)
     kit_release(&k);
 }
 
-static void second_coordinator_has_what_the_first_acknowledged(void **state)
+static void new_coordinator_has_the_values_that_the_old_one_acknowledged(void **state)
 {
     (void)state;
     struct kit k;
@@ -324,7 +325,7 @@ static void racing_elections_end_with_the_later_epoch(void **state)
 
 /* Only a faulty election gives several leaders the same epoch. The log must stay correct
  * even then. */
-static void racing_elections_of_one_epoch_end(void **state)
+static void racing_elections_of_one_epoch_end_with_one_leader(void **state)
 {
     (void)state;
     struct kit k;
@@ -344,7 +345,7 @@ static void racing_elections_of_one_epoch_end(void **state)
 
 /* Replica 0 has written x only to itself, and the next value, y, only to itself and
  * replica 1. */
-static void holes_are_filled_with_nothing(void **state)
+static void new_leader_fills_holes_with_no_op_values(void **state)
 {
     (void)state;
     struct kit k;
@@ -372,7 +373,7 @@ static void holes_are_filled_with_nothing(void **state)
     kit_release(&k);
 }
 
-static void filling_without_a_quorum_waits(void **state)
+static void filling_holes_without_a_quorum_waits(void **state)
 {
     (void)state;
     struct kit k;
@@ -430,7 +431,7 @@ static void filling_with_inconsistent_values_takes_the_highest_ballot(void **sta
     kit_release(&k);
 }
 
-static void value_learned_by_one_that_fails_and_recovers_is_kept(void **state)
+static void value_is_kept_if_the_only_replica_that_learned_it_crashes(void **state)
 {
     (void)state;
     struct kit k;
@@ -457,7 +458,7 @@ static void value_learned_by_one_that_fails_and_recovers_is_kept(void **state)
     kit_release(&k);
 }
 
-static void resigned_coordinator_answers_all(void **state)
+static void resigning_answers_pending_appends_and_attempts_to_lead(void **state)
 {
     (void)state;
     struct kit k;
@@ -475,7 +476,7 @@ static void resigned_coordinator_answers_all(void **state)
 
 /* The next election decides about values whose outcome is unknown, before the leader
  * writes anything new. */
-static void doubt_is_settled_by_the_next_election(void **state)
+static void next_election_decides_an_append_with_an_unknown_outcome(void **state)
 {
     (void)state;
     struct kit k;
@@ -494,7 +495,7 @@ static void doubt_is_settled_by_the_next_election(void **state)
 
 /* Only one replica knows that a position is chosen. While the leader waits for the value
  * from that replica, the replica crashes. */
-static void fetching_from_one_that_is_gone_ends(void **state)
+static void election_completes_if_the_replica_being_fetched_from_crashes(void **state)
 {
     (void)state;
     struct kit k;
@@ -546,7 +547,7 @@ static void leader_finishes_settling_even_if_a_map_arrives(void **state)
 
 /* ---- limits, and disks ---- */
 
-static void window_of_the_coordinator_is_kept(void **state)
+static void appends_over_the_in_flight_limit_wait_and_then_succeed(void **state)
 {
     (void)state;
     struct kit k;
@@ -574,7 +575,7 @@ static void window_of_the_coordinator_is_kept(void **state)
     kit_release(&k);
 }
 
-static void too_much_that_waits_is_refused(void **state)
+static void append_is_refused_when_too_many_bytes_are_waiting(void **state)
 {
     (void)state;
     struct kit k;
@@ -598,7 +599,7 @@ static void too_much_that_waits_is_refused(void **state)
     kit_release(&k);
 }
 
-static void failing_disk_of_the_leader_is_its_end(void **state)
+static void leader_stops_if_its_disk_fails(void **state)
 {
     (void)state;
     struct kit k;
@@ -642,7 +643,8 @@ attempt_to_lead_fails_if_the_disk_fails_while_asking_for_promises(void **state)
 /* Replica 0 learns many positions between its request for promises and the last promise.
  * That promise reports values at positions far higher than the position in the
  * request. */
-static void late_promise_is_heard_whatever_was_learned_meanwhile(void **state)
+static void
+late_promise_counts_after_the_coordinator_has_learned_many_positions(void **state)
 {
     (void)state;
     static const uint64_t far = 5 * PAXOS_WINDOW;
@@ -684,34 +686,36 @@ static void late_promise_is_heard_whatever_was_learned_meanwhile(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(elected_with_a_quorum),
+        cmocka_unit_test(coordinator_is_elected_with_a_quorum),
         cmocka_unit_test(election_without_a_quorum_waits),
         cmocka_unit_test(lost_promises_are_asked_for_again),
-        cmocka_unit_test(append_is_in_every_map),
+        cmocka_unit_test(appended_values_reach_the_map_of_every_replica),
         cmocka_unit_test(append_before_leading_is_refused),
-        cmocka_unit_test(append_without_a_quorum_waits_and_says_for_whom),
-        cmocka_unit_test(members_that_were_never_seen_are_named_so),
-        cmocka_unit_test(health_of_a_leader_and_of_one_behind_it),
+        cmocka_unit_test(
+            append_without_a_quorum_waits_and_explanation_names_missing_replicas),
+        cmocka_unit_test(explanation_names_the_members_not_seen_since_the_start),
+        cmocka_unit_test(health_reports_the_role_the_peers_and_the_lag_of_a_replica),
         cmocka_unit_test(explanation_says_that_votes_are_missing_if_replicas_are_silent),
-        cmocka_unit_test(answers_come_in_order),
+        cmocka_unit_test(appends_are_answered_in_order),
         cmocka_unit_test(lost_and_doubled_messages_change_nothing),
-        cmocka_unit_test(late_answers_of_another_round_are_nothing),
-        cmocka_unit_test(late_promise_is_heard_whatever_was_learned_meanwhile),
-        cmocka_unit_test(second_coordinator_has_what_the_first_acknowledged),
+        cmocka_unit_test(late_answers_of_an_earlier_round_are_ignored),
+        cmocka_unit_test(
+            late_promise_counts_after_the_coordinator_has_learned_many_positions),
+        cmocka_unit_test(new_coordinator_has_the_values_that_the_old_one_acknowledged),
         cmocka_unit_test(first_coordinator_is_fenced_by_its_next_write),
         cmocka_unit_test(racing_elections_end_with_the_later_epoch),
-        cmocka_unit_test(racing_elections_of_one_epoch_end),
-        cmocka_unit_test(holes_are_filled_with_nothing),
-        cmocka_unit_test(filling_without_a_quorum_waits),
+        cmocka_unit_test(racing_elections_of_one_epoch_end_with_one_leader),
+        cmocka_unit_test(new_leader_fills_holes_with_no_op_values),
+        cmocka_unit_test(filling_holes_without_a_quorum_waits),
         cmocka_unit_test(filling_with_inconsistent_values_takes_the_highest_ballot),
-        cmocka_unit_test(value_learned_by_one_that_fails_and_recovers_is_kept),
-        cmocka_unit_test(resigned_coordinator_answers_all),
-        cmocka_unit_test(doubt_is_settled_by_the_next_election),
-        cmocka_unit_test(fetching_from_one_that_is_gone_ends),
+        cmocka_unit_test(value_is_kept_if_the_only_replica_that_learned_it_crashes),
+        cmocka_unit_test(resigning_answers_pending_appends_and_attempts_to_lead),
+        cmocka_unit_test(next_election_decides_an_append_with_an_unknown_outcome),
+        cmocka_unit_test(election_completes_if_the_replica_being_fetched_from_crashes),
         cmocka_unit_test(leader_finishes_settling_even_if_a_map_arrives),
-        cmocka_unit_test(window_of_the_coordinator_is_kept),
-        cmocka_unit_test(too_much_that_waits_is_refused),
-        cmocka_unit_test(failing_disk_of_the_leader_is_its_end),
+        cmocka_unit_test(appends_over_the_in_flight_limit_wait_and_then_succeed),
+        cmocka_unit_test(append_is_refused_when_too_many_bytes_are_waiting),
+        cmocka_unit_test(leader_stops_if_its_disk_fails),
         cmocka_unit_test(
             attempt_to_lead_fails_if_the_disk_fails_while_asking_for_promises),
     };

@@ -68,7 +68,7 @@ static void no_ballot_is_used_twice(void **state)
  * only on the leader's own disk. The second leadership reads a map without these batches
  * and writes a new value of y. A later leader finds the batches of the first leadership.
  * They must not replace the new value. */
-static void batch_of_an_epoch_that_is_led_twice_does_not_come_back(void **state)
+static void stale_batch_does_not_overwrite_a_newer_value_of_the_same_epoch(void **state)
 {
     (void)state;
     struct kit k;
@@ -116,7 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(batch_of_a_fenced_epoch_changes_nothing),
         cmocka_unit_test(no_ballot_is_used_twice),
-        cmocka_unit_test(batch_of_an_epoch_that_is_led_twice_does_not_come_back),
+        cmocka_unit_test(stale_batch_does_not_overwrite_a_newer_value_of_the_same_epoch),
         cmocka_unit_test(earlier_epoch_does_not_lead),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,7 +26,7 @@ static void about_to_join(struct kit *k)
     kit_no_rules(k);
 }
 
-static void other_machine_takes_the_place_of_one_that_is_away(void **state)
+static void new_replica_replaces_an_unreachable_member(void **state)
 {
     (void)state;
     struct kit k;
@@ -42,7 +42,7 @@ static void other_machine_takes_the_place_of_one_that_is_away(void **state)
     kit_release(&k);
 }
 
-static void other_machine_waits_ten_seconds(void **state)
+static void unreachable_member_is_replaced_only_after_ten_seconds(void **state)
 {
     (void)state;
     struct kit k;
@@ -68,7 +68,8 @@ static void other_machine_waits_ten_seconds(void **state)
  * replica 0 crashes, and replica 1 leads with replica 2. The entry that replica 0 has
  * left must not make replica 3 a member later. Replica 3 may be gone for good, and then
  * the loss of one more master would stop the log. */
-static void exchange_of_a_deposed_leader_is_not_made_later(void **state)
+static void
+member_replacement_begun_by_a_deposed_leader_is_not_applied_later(void **state)
 {
     (void)state;
     struct kit k;
@@ -93,7 +94,7 @@ static void exchange_of_a_deposed_leader_is_not_made_later(void **state)
 
 /* Replica 0 wants to replace replica 2 by replica 3, but nothing can be chosen for a
  * while. When values can be chosen again, replica 2 is back and replica 3 is gone. */
-static void exchange_that_comes_too_late_is_decided_anew(void **state)
+static void delayed_replacement_is_dropped_if_the_old_member_is_back(void **state)
 {
     (void)state;
     struct kit k;
@@ -115,7 +116,7 @@ static void exchange_that_comes_too_late_is_decided_anew(void **state)
 
 /* The leader has just started. A replica that it has not met yet is not necessarily away:
  * that replica may connect a second later. */
-static void one_that_was_never_met_is_not_away_at_once(void **state)
+static void restarted_leader_waits_before_replacing_a_member_it_has_not_seen(void **state)
 {
     (void)state;
     struct kit k;
@@ -189,7 +190,7 @@ static void wiped_disk_comes_back_as_another_replica_at_the_same_address(void **
     kit_release(&k);
 }
 
-static void two_disks_of_three_are_lost_and_the_third_stays_alone(void **state)
+static void wiped_replicas_do_not_join_if_two_of_three_disks_are_lost(void **state)
 {
     (void)state;
     struct kit k;
@@ -217,7 +218,7 @@ static void two_disks_of_three_are_lost_and_the_third_stays_alone(void **state)
 }
 
 /* A master with an empty disk is elected. */
-static void leader_with_an_empty_disk_takes_itself_in(void **state)
+static void leader_with_an_empty_disk_makes_itself_a_member(void **state)
 {
     (void)state;
     struct kit k;
@@ -399,7 +400,7 @@ static void vote_of_a_replica_for_its_own_replacement_does_not_count(void **stat
 /* Replica 1, which is to stay a member, is dead. Replica 2, which is being replaced, is
  * back. This leader may not count the vote of replica 2 for the *members* entry, but the
  * next leader may. So this leader must give up, and not wait for ever. */
-static void leader_gives_up_when_one_that_stays_is_dead(void **state)
+static void leader_gives_up_if_a_remaining_member_dies_during_a_replacement(void **state)
 {
     (void)state;
     struct kit k;
@@ -448,7 +449,7 @@ static void new_member_learns_of_its_membership_from_any_replica(void **state)
 /* Replica 2 was replaced, and has itself completed the *members* entry that replaces it.
  * Replica 1 still regards replica 2 as a member. Replica 3 is a member, but does not know
  * it. */
-static void replaced_replica_tells_what_it_knows(void **state)
+static void other_replicas_learn_the_new_members_from_a_replaced_replica(void **state)
 {
     (void)state;
     struct kit k;
@@ -559,7 +560,7 @@ static void live_member_is_not_replaced_by_a_replica_with_the_same_address(void 
 
 /* Replica 1 has moved to another address, and a new replica has the old address. The new
  * replica takes the place of replica 2, which is away. */
-static void address_that_was_left_is_nobodys(void **state)
+static void new_replica_may_use_the_former_address_of_a_member(void **state)
 {
     (void)state;
     struct kit k;
@@ -620,7 +621,7 @@ static void received_map_does_not_prove_that_the_leaders_value_was_chosen(void *
 
 /* Replica 1 does not answer. Without replica 1 no other leader could continue either. So
  * replica 0 keeps leading, and waits until its *members* entry is chosen. */
-static void leader_without_a_quorum_keeps_an_exchange(void **state)
+static void leader_without_a_quorum_keeps_waiting_for_its_members_entry(void **state)
 {
     (void)state;
     struct kit k;
@@ -639,7 +640,8 @@ static void leader_without_a_quorum_keeps_an_exchange(void **state)
 /* Replica 3 has replaced replica 2 and knows it. Replica 0 has only accepted that entry,
  * and the disk of replica 1 is lost. Replica 0 is elected, and reaches no replica that it
  * knows as a member. */
-static void new_member_is_heard_when_the_old_ones_are_gone(void **state)
+static void
+leader_is_elected_with_a_new_member_when_the_old_members_are_gone(void **state)
 {
     (void)state;
     struct kit k;
@@ -665,30 +667,33 @@ static void new_member_is_heard_when_the_old_ones_are_gone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(other_machine_takes_the_place_of_one_that_is_away),
-        cmocka_unit_test(other_machine_waits_ten_seconds),
-        cmocka_unit_test(exchange_of_a_deposed_leader_is_not_made_later),
-        cmocka_unit_test(exchange_that_comes_too_late_is_decided_anew),
-        cmocka_unit_test(one_that_was_never_met_is_not_away_at_once),
+        cmocka_unit_test(new_replica_replaces_an_unreachable_member),
+        cmocka_unit_test(unreachable_member_is_replaced_only_after_ten_seconds),
+        cmocka_unit_test(
+            member_replacement_begun_by_a_deposed_leader_is_not_applied_later),
+        cmocka_unit_test(delayed_replacement_is_dropped_if_the_old_member_is_back),
+        cmocka_unit_test(
+            restarted_leader_waits_before_replacing_a_member_it_has_not_seen),
         cmocka_unit_test(no_member_is_replaced_while_two_are_away),
         cmocka_unit_test(wiped_disk_comes_back_as_another_replica_at_the_same_address),
-        cmocka_unit_test(two_disks_of_three_are_lost_and_the_third_stays_alone),
-        cmocka_unit_test(leader_with_an_empty_disk_takes_itself_in),
+        cmocka_unit_test(wiped_replicas_do_not_join_if_two_of_three_disks_are_lost),
+        cmocka_unit_test(leader_with_an_empty_disk_makes_itself_a_member),
         cmocka_unit_test(leader_that_is_no_member_uses_no_ballot_twice),
         cmocka_unit_test(replaced_replica_that_comes_back_votes_no_more),
         cmocka_unit_test(replaced_replica_that_is_elected_asks_the_new_members),
         cmocka_unit_test(old_members_settle_no_position_after_a_members_entry),
         cmocka_unit_test(vote_of_a_replica_for_its_own_replacement_does_not_count),
-        cmocka_unit_test(leader_gives_up_when_one_that_stays_is_dead),
+        cmocka_unit_test(leader_gives_up_if_a_remaining_member_dies_during_a_replacement),
         cmocka_unit_test(new_member_learns_of_its_membership_from_any_replica),
-        cmocka_unit_test(replaced_replica_tells_what_it_knows),
+        cmocka_unit_test(other_replicas_learn_the_new_members_from_a_replaced_replica),
         cmocka_unit_test(writes_after_a_members_entry_wait_until_the_entry_is_chosen),
         cmocka_unit_test(leader_does_not_replace_itself),
         cmocka_unit_test(live_member_is_not_replaced_by_a_replica_with_the_same_address),
-        cmocka_unit_test(address_that_was_left_is_nobodys),
-        cmocka_unit_test(new_member_is_heard_when_the_old_ones_are_gone),
+        cmocka_unit_test(new_replica_may_use_the_former_address_of_a_member),
+        cmocka_unit_test(
+            leader_is_elected_with_a_new_member_when_the_old_members_are_gone),
         cmocka_unit_test(received_map_does_not_prove_that_the_leaders_value_was_chosen),
-        cmocka_unit_test(leader_without_a_quorum_keeps_an_exchange),
+        cmocka_unit_test(leader_without_a_quorum_keeps_waiting_for_its_members_entry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

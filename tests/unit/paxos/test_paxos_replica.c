@@ -97,7 +97,7 @@ static void accepted_bytes_are_bounded(void **state)
     kit_release(&k);
 }
 
-static void lower_ballot_is_rejected_and_told_why(void **state)
+static void lower_ballot_is_rejected_with_the_promised_ballot(void **state)
 {
     (void)state;
     struct kit k;
@@ -163,7 +163,7 @@ static void nothing_is_answered_before_it_is_durable(void **state)
 
 /* When a promise becomes durable, the replica may have promised a higher ballot. Then it
  * does not send the lower promise. */
-static void promise_that_is_overtaken_is_not_given(void **state)
+static void promise_is_not_sent_if_a_higher_ballot_was_promised_meanwhile(void **state)
 {
     (void)state;
     struct kit k;
@@ -179,7 +179,7 @@ static void promise_that_is_overtaken_is_not_given(void **state)
     kit_release(&k);
 }
 
-static void promise_tells_what_was_accepted(void **state)
+static void promise_contains_the_accepted_values(void **state)
 {
     (void)state;
     struct kit k;
@@ -202,7 +202,7 @@ static void promise_tells_what_was_accepted(void **state)
     kit_release(&k);
 }
 
-static void promises_and_votes_come_back_after_a_restart(void **state)
+static void promises_and_votes_survive_a_restart(void **state)
 {
     (void)state;
     struct kit k;
@@ -230,7 +230,7 @@ static void promises_and_votes_come_back_after_a_restart(void **state)
 
 /* It does no harm to lose writes that were not durable, because the replica has not
  * reported them to any other replica. */
-static void lost_writes_were_told_to_nobody(void **state)
+static void writes_that_were_not_durable_are_gone_after_a_crash(void **state)
 {
     (void)state;
     struct kit k;
@@ -246,7 +246,7 @@ static void lost_writes_were_told_to_nobody(void **state)
     kit_release(&k);
 }
 
-static void replica_that_does_not_vote_says_so(void **state)
+static void replica_that_does_not_vote_answers_with_an_ignored_message(void **state)
 {
     (void)state;
     struct kit k;
@@ -288,7 +288,7 @@ static void late_write_to_a_chosen_position_is_harmless(void **state)
 }
 
 /* COMMITTED confirms only a value that this replica has accepted with the same ballot. */
-static void hint_of_another_ballot_is_not_believed(void **state)
+static void committed_message_of_another_ballot_does_not_commit_a_value(void **state)
 {
     (void)state;
     struct kit k;
@@ -311,7 +311,7 @@ static void hint_of_another_ballot_is_not_believed(void **state)
     kit_release(&k);
 }
 
-static void positions_far_ahead_are_not_remembered(void **state)
+static void writes_to_positions_beyond_the_window_are_ignored(void **state)
 {
     (void)state;
     struct kit k;
@@ -325,7 +325,7 @@ static void positions_far_ahead_are_not_remembered(void **state)
     kit_release(&k);
 }
 
-static void bytes_that_are_no_message_are_dropped(void **state)
+static void invalid_message_is_logged_and_dropped(void **state)
 {
     (void)state;
     struct kit k;
@@ -461,7 +461,8 @@ static void damaged_entry_is_refused(void **state)
 }
 
 /* These entries are valid, but not at these places. */
-static void entry_at_a_wrong_place_is_refused(void **state)
+static void
+journal_entry_at_an_impossible_position_or_without_an_id_is_refused(void **state)
 {
     (void)state;
     struct kit k;
@@ -490,7 +491,7 @@ static void entry_at_a_wrong_place_is_refused(void **state)
 }
 
 /* The log is old and long. No step may take time in proportion to its length. */
-static void map_at_a_large_position_is_taken_at_once(void **state)
+static void snapshot_at_a_very_large_position_is_replayed_quickly(void **state)
 {
     (void)state;
     struct kit k;
@@ -515,7 +516,7 @@ static void map_at_a_large_position_is_taken_at_once(void **state)
 
 /* If the leader wrote this batch, the batch would be chosen, and every replica would stop
  * at the batch's position. */
-static void batch_that_nobody_can_read_is_not_written(void **state)
+static void malformed_batch_is_refused_before_it_is_written(void **state)
 {
     (void)state;
     static const char bad[] = "B\1\0\0\0\0\0\0\0\2\0\0\0rest";
@@ -542,24 +543,25 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(higher_ballot_is_promised),
         cmocka_unit_test(accepted_bytes_are_bounded),
-        cmocka_unit_test(lower_ballot_is_rejected_and_told_why),
+        cmocka_unit_test(lower_ballot_is_rejected_with_the_promised_ballot),
         cmocka_unit_test(same_ballot_is_promised_again),
         cmocka_unit_test(nothing_is_answered_before_it_is_durable),
-        cmocka_unit_test(promise_that_is_overtaken_is_not_given),
-        cmocka_unit_test(promise_tells_what_was_accepted),
-        cmocka_unit_test(promises_and_votes_come_back_after_a_restart),
-        cmocka_unit_test(lost_writes_were_told_to_nobody),
-        cmocka_unit_test(replica_that_does_not_vote_says_so),
+        cmocka_unit_test(promise_is_not_sent_if_a_higher_ballot_was_promised_meanwhile),
+        cmocka_unit_test(promise_contains_the_accepted_values),
+        cmocka_unit_test(promises_and_votes_survive_a_restart),
+        cmocka_unit_test(writes_that_were_not_durable_are_gone_after_a_crash),
+        cmocka_unit_test(replica_that_does_not_vote_answers_with_an_ignored_message),
         cmocka_unit_test(late_write_to_a_chosen_position_is_harmless),
-        cmocka_unit_test(hint_of_another_ballot_is_not_believed),
-        cmocka_unit_test(positions_far_ahead_are_not_remembered),
-        cmocka_unit_test(bytes_that_are_no_message_are_dropped),
+        cmocka_unit_test(committed_message_of_another_ballot_does_not_commit_a_value),
+        cmocka_unit_test(writes_to_positions_beyond_the_window_are_ignored),
+        cmocka_unit_test(invalid_message_is_logged_and_dropped),
         cmocka_unit_test(logged_value_is_one_field_whatever_it_contains),
         cmocka_unit_test(long_journal_is_rewritten),
         cmocka_unit_test(damaged_entry_is_refused),
-        cmocka_unit_test(entry_at_a_wrong_place_is_refused),
-        cmocka_unit_test(map_at_a_large_position_is_taken_at_once),
-        cmocka_unit_test(batch_that_nobody_can_read_is_not_written),
+        cmocka_unit_test(
+            journal_entry_at_an_impossible_position_or_without_an_id_is_refused),
+        cmocka_unit_test(snapshot_at_a_very_large_position_is_replayed_quickly),
+        cmocka_unit_test(malformed_batch_is_refused_before_it_is_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,7 +42,7 @@ static void three(struct kit *k)
     assert_int_equal(kit_answer(k, x), 0);
 }
 
-static void three_become_five(void **state)
+static void log_grows_from_three_members_to_five(void **state)
 {
     (void)state;
     struct kit k;
@@ -78,7 +78,7 @@ static void three_become_five(void **state)
     kit_release(&k);
 }
 
-static void one_becomes_three(void **state)
+static void log_grows_from_one_member_to_three(void **state)
 {
     (void)state;
     struct kit k;
@@ -104,7 +104,7 @@ static void one_becomes_three(void **state)
 
 /* The log grows in one step. Replicas 1 to 4 start while replica 0, the only member, is
  * down. Replica 4 is elected before the log has five members. */
-static void one_becomes_five(void **state)
+static void log_grows_from_one_member_to_five(void **state)
 {
     (void)state;
     struct kit k;
@@ -136,7 +136,7 @@ static void one_becomes_five(void **state)
 /* Replica 1 leads a log whose only member is replica 0, which is away for a long time.
  * Replica 2 must not replace replica 0. No member would remain to vote for the
  * replacement, and afterwards the log would still have only one member. */
-static void only_member_is_not_exchanged(void **state)
+static void only_member_of_a_log_is_not_replaced(void **state)
 {
     (void)state;
     struct kit k;
@@ -160,7 +160,7 @@ static void only_member_is_not_exchanged(void **state)
     kit_release(&k);
 }
 
-static void five_become_three(void **state)
+static void log_shrinks_from_five_members_to_three(void **state)
 {
     (void)state;
     struct kit k;
@@ -273,7 +273,7 @@ static void new_members_promise_nothing_to_an_earlier_epoch(void **state)
 /* A faulty election has given replicas 0 and 2 the same epoch. Replicas 2, 3 and 4 store
  * what replica 2 writes. Replica 0 must not write to the same position with the votes of
  * 0, 1 and 3. So replica 0 asks the new members for promises before it continues. */
-static void leader_asks_the_new_members_before_it_goes_on(void **state)
+static void leader_asks_the_new_members_for_promises_before_it_writes(void **state)
 {
     (void)state;
     struct kit k;
@@ -297,7 +297,7 @@ static void leader_asks_the_new_members_before_it_goes_on(void **state)
 
 /* Two of three replicas have accepted the *members* entry. Then the leader dies before it
  * has announced that the entry is chosen. */
-static void next_leader_finds_the_entry(void **state)
+static void next_leader_completes_the_members_entry_of_a_crashed_leader(void **state)
 {
     (void)state;
     struct kit k;
@@ -358,7 +358,7 @@ leader_that_receives_a_map_does_not_report_its_own_value_as_chosen(void **state)
 
 /* While the leader asks the new members for promises, clients continue to send changes.
  * The leader writes the changes when it has the promises. */
-static void writes_go_on_while_it_grows(void **state)
+static void appends_made_while_the_log_grows_wait_and_then_succeed(void **state)
 {
     (void)state;
     struct kit k;
@@ -378,7 +378,7 @@ static void writes_go_on_while_it_grows(void **state)
     kit_release(&k);
 }
 
-static void master_alone_does_not_lead_a_log_of_several(void **state)
+static void master_with_quorum_1_does_not_lead_a_log_of_several_members(void **state)
 {
     (void)state;
     struct kit k;
@@ -437,7 +437,7 @@ static void masters_that_each_ran_alone_do_not_lead_with_different_logs(void **s
 
 /* A replica remembers that a peer has a different log. It still remembers this after the
  * connection has ended, and when the peer sends a request. */
-static void other_log_is_not_forgotten(void **state)
+static void replica_remembers_that_a_peer_has_a_different_log(void **state)
 {
     (void)state;
     struct kit k;
@@ -462,7 +462,7 @@ static void other_log_is_not_forgotten(void **state)
 /* Replica 0 has run with the new flag for a long time, and its log is not needed. The log
  * with the apps belongs to replica 1, which led with --quorum=1. Replica 1 is stopped to
  * get the new flag, and meanwhile replica 0 is elected. Replica 2 is new. */
-static void master_that_is_started_again_is_waited_for(void **state)
+static void leader_waits_for_a_restarting_master_that_may_have_another_log(void **state)
 {
     (void)state;
     struct kit k;
@@ -488,7 +488,7 @@ static void master_that_is_started_again_is_waited_for(void **state)
 }
 
 /* A master that has not answered for ten seconds counts as stopped. */
-static void master_alone_leads_after_ten_seconds(void **state)
+static void master_that_ran_alone_leads_if_no_peer_answers_for_ten_seconds(void **state)
 {
     (void)state;
     struct kit k;
@@ -503,23 +503,23 @@ static void master_alone_leads_after_ten_seconds(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_become_five),
-        cmocka_unit_test(one_becomes_three),
-        cmocka_unit_test(one_becomes_five),
-        cmocka_unit_test(only_member_is_not_exchanged),
-        cmocka_unit_test(five_become_three),
+        cmocka_unit_test(log_grows_from_three_members_to_five),
+        cmocka_unit_test(log_grows_from_one_member_to_three),
+        cmocka_unit_test(log_grows_from_one_member_to_five),
+        cmocka_unit_test(only_member_of_a_log_is_not_replaced),
+        cmocka_unit_test(log_shrinks_from_five_members_to_three),
         cmocka_unit_test(earlier_epoch_cannot_lead_with_the_votes_of_new_members),
         cmocka_unit_test(new_members_promise_nothing_to_an_earlier_epoch),
-        cmocka_unit_test(leader_asks_the_new_members_before_it_goes_on),
-        cmocka_unit_test(next_leader_finds_the_entry),
+        cmocka_unit_test(leader_asks_the_new_members_for_promises_before_it_writes),
+        cmocka_unit_test(next_leader_completes_the_members_entry_of_a_crashed_leader),
         cmocka_unit_test(
             leader_that_receives_a_map_does_not_report_its_own_value_as_chosen),
-        cmocka_unit_test(writes_go_on_while_it_grows),
-        cmocka_unit_test(master_alone_does_not_lead_a_log_of_several),
+        cmocka_unit_test(appends_made_while_the_log_grows_wait_and_then_succeed),
+        cmocka_unit_test(master_with_quorum_1_does_not_lead_a_log_of_several_members),
         cmocka_unit_test(masters_that_each_ran_alone_do_not_lead_with_different_logs),
-        cmocka_unit_test(other_log_is_not_forgotten),
-        cmocka_unit_test(master_that_is_started_again_is_waited_for),
-        cmocka_unit_test(master_alone_leads_after_ten_seconds),
+        cmocka_unit_test(replica_remembers_that_a_peer_has_a_different_log),
+        cmocka_unit_test(leader_waits_for_a_restarting_master_that_may_have_another_log),
+        cmocka_unit_test(master_that_ran_alone_leads_if_no_peer_answers_for_ten_seconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ static void three_empty_replicas_begin_a_log(void **state)
     kit_release(&k);
 }
 
-static void one_replica_needs_nobody(void **state)
+static void single_replica_leads_and_keeps_its_values_across_a_restart(void **state)
 {
     (void)state;
     struct kit k;
@@ -49,7 +49,7 @@ static void one_replica_needs_nobody(void **state)
     kit_release(&k);
 }
 
-static void log_begins_when_the_late_third_is_there(void **state)
+static void log_begins_only_when_the_third_replica_connects(void **state)
 {
     (void)state;
     struct kit k;
@@ -73,7 +73,7 @@ static void log_begins_when_the_late_third_is_there(void **state)
 }
 
 /* Every answer of the recovery may get lost. The replica then asks again. */
-static void lost_answers_are_asked_for_again(void **state)
+static void lost_status_answers_are_asked_for_again(void **state)
 {
     (void)state;
     struct kit k;
@@ -92,7 +92,7 @@ static void lost_answers_are_asked_for_again(void **state)
     kit_release(&k);
 }
 
-static void too_many_masters_begin_nothing(void **state)
+static void no_log_begins_while_too_many_masters_are_connected(void **state)
 {
     (void)state;
     struct kit k;
@@ -139,7 +139,7 @@ static void no_log_begins_if_one_master_has_a_different_quorum(void **state)
 
 /* A new log begins in two steps: STARTING, then VOTING. In both steps, a replica reports
  * its status only when that status is durable. */
-static void status_is_told_when_it_is_durable(void **state)
+static void replica_reports_its_status_only_when_the_status_is_durable(void **state)
 {
     (void)state;
     struct kit k;
@@ -167,7 +167,7 @@ static void status_is_told_when_it_is_durable(void **state)
     kit_release(&k);
 }
 
-static void one_dies_between_the_two_steps(void **state)
+static void log_begins_after_a_replica_crashes_while_its_peers_are_starting(void **state)
 {
     (void)state;
     struct kit k;
@@ -185,7 +185,7 @@ static void one_dies_between_the_two_steps(void **state)
 
 /* Replica 0 may have voted, and others may have counted its vote. So no log may begin
  * with other members. */
-static void disk_loss_between_the_two_steps_is_explained_to_the_operator(void **state)
+static void disk_loss_while_a_log_begins_is_explained_to_the_operator(void **state)
 {
     (void)state;
     struct kit k;
@@ -214,7 +214,7 @@ static void disk_loss_between_the_two_steps_is_explained_to_the_operator(void **
 
 /* Other replicas may have stored this replica's id. So the replica announces its id only
  * when the id is durable, and keeps the id after a restart. */
-static void id_is_told_when_it_is_durable(void **state)
+static void replica_announces_its_id_only_when_the_id_is_durable(void **state)
 {
     (void)state;
     struct kit k;
@@ -244,7 +244,7 @@ static void id_is_told_when_it_is_durable(void **state)
 
 /* A fourth master is listed, but cannot be reached. That master could begin a log with
  * other masters. */
-static void a_master_that_is_only_known_of_counts(void **state)
+static void no_log_begins_while_an_unreachable_fourth_master_is_listed(void **state)
 {
     (void)state;
     struct kit k;
@@ -402,7 +402,7 @@ static void member_with_a_slow_disk_votes_once_its_status_is_durable(void **stat
     kit_release(&k);
 }
 
-static void replica_that_was_not_there_at_the_beginning_recovers(void **state)
+static void replica_that_was_cut_off_while_the_log_began_recovers(void **state)
 {
     (void)state;
     struct kit k;
@@ -422,7 +422,7 @@ static void replica_that_was_not_there_at_the_beginning_recovers(void **state)
 }
 
 /* A status that is older than ten seconds does not count. */
-static void old_answers_do_not_count(void **state)
+static void status_answers_older_than_ten_seconds_do_not_count(void **state)
 {
     (void)state;
     struct kit k;
@@ -444,7 +444,7 @@ static void old_answers_do_not_count(void **state)
 /* Replica 5 has lost its disk. It begins to read the log of replicas 3 and 4. Then
  * replicas 0, 1 and 2 appear with another log. Replica 5 must stop, although it has
  * already asked for the first log. */
-static void two_logs_are_noticed_before_the_map_has_come(void **state)
+static void recovering_replica_detects_a_second_log_before_it_has_a_snapshot(void **state)
 {
     (void)state;
     struct kit k;
@@ -476,23 +476,24 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(three_empty_replicas_begin_a_log),
-        cmocka_unit_test(one_replica_needs_nobody),
-        cmocka_unit_test(log_begins_when_the_late_third_is_there),
-        cmocka_unit_test(lost_answers_are_asked_for_again),
-        cmocka_unit_test(too_many_masters_begin_nothing),
+        cmocka_unit_test(single_replica_leads_and_keeps_its_values_across_a_restart),
+        cmocka_unit_test(log_begins_only_when_the_third_replica_connects),
+        cmocka_unit_test(lost_status_answers_are_asked_for_again),
+        cmocka_unit_test(no_log_begins_while_too_many_masters_are_connected),
         cmocka_unit_test(no_log_begins_if_one_master_has_a_different_quorum),
-        cmocka_unit_test(status_is_told_when_it_is_durable),
-        cmocka_unit_test(one_dies_between_the_two_steps),
-        cmocka_unit_test(disk_loss_between_the_two_steps_is_explained_to_the_operator),
-        cmocka_unit_test(id_is_told_when_it_is_durable),
-        cmocka_unit_test(a_master_that_is_only_known_of_counts),
+        cmocka_unit_test(replica_reports_its_status_only_when_the_status_is_durable),
+        cmocka_unit_test(log_begins_after_a_replica_crashes_while_its_peers_are_starting),
+        cmocka_unit_test(disk_loss_while_a_log_begins_is_explained_to_the_operator),
+        cmocka_unit_test(replica_announces_its_id_only_when_the_id_is_durable),
+        cmocka_unit_test(no_log_begins_while_an_unreachable_fourth_master_is_listed),
         cmocka_unit_test(two_logs_do_not_mix),
         cmocka_unit_test(loss_of_a_log_that_has_just_begun_is_explained_to_the_operator),
         cmocka_unit_test(fourth_master_does_not_take_a_place_in_a_log_that_begins),
         cmocka_unit_test(member_with_a_slow_disk_votes_once_its_status_is_durable),
-        cmocka_unit_test(replica_that_was_not_there_at_the_beginning_recovers),
-        cmocka_unit_test(old_answers_do_not_count),
-        cmocka_unit_test(two_logs_are_noticed_before_the_map_has_come),
+        cmocka_unit_test(replica_that_was_cut_off_while_the_log_began_recovers),
+        cmocka_unit_test(status_answers_older_than_ten_seconds_do_not_count),
+        cmocka_unit_test(
+            recovering_replica_detects_a_second_log_before_it_has_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

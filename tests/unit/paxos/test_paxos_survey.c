@@ -157,7 +157,7 @@ static void assert_bad(const struct fixture *f, uint64_t number, const char *tex
     assert_non_null(strstr(f->survey.why.text, text));
 }
 
-static void hole_before_what_was_chosen_is_found(void **state)
+static void missing_value_at_a_committed_position_is_reported(void **state)
 {
     (void)state;
     struct fixture f;
@@ -178,7 +178,7 @@ static void hole_before_what_was_chosen_is_found(void **state)
     end(&f);
 }
 
-static void votes_after_the_committed_position_are_seen(void **state)
+static void accepted_values_after_the_committed_position_may_have_gaps(void **state)
 {
     (void)state;
     struct fixture f;
@@ -196,7 +196,7 @@ static void votes_after_the_committed_position_are_seen(void **state)
     end(&f);
 }
 
-static void identity_is_first_and_stays(void **state)
+static void identity_must_be_the_first_record_and_must_not_change(void **state)
 {
     (void)state;
     struct fixture f;
@@ -225,7 +225,7 @@ static void promise_below_an_epoch_that_was_read_is_no_damage(void **state)
     end(&f);
 }
 
-static void promise_is_not_taken_back(void **state)
+static void promise_below_an_earlier_promise_is_reported(void **state)
 {
     (void)state;
     struct fixture f;
@@ -252,7 +252,7 @@ static void map_records_must_directly_follow_their_snapshot(void **state)
     end(&f);
 }
 
-static void first_bad_record_is_the_one_that_is_told(void **state)
+static void only_the_first_bad_record_is_reported(void **state)
 {
     (void)state;
     struct fixture f;
@@ -264,7 +264,7 @@ static void first_bad_record_is_the_one_that_is_told(void **state)
     end(&f);
 }
 
-static void each_kind_has_its_line(void **state)
+static void each_kind_of_record_is_printed_in_its_format(void **state)
 {
     (void)state;
     struct fixture f;
@@ -354,14 +354,14 @@ static void values_are_text_or_hex_and_shortened(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hole_before_what_was_chosen_is_found),
-        cmocka_unit_test(votes_after_the_committed_position_are_seen),
-        cmocka_unit_test(identity_is_first_and_stays),
+        cmocka_unit_test(missing_value_at_a_committed_position_is_reported),
+        cmocka_unit_test(accepted_values_after_the_committed_position_may_have_gaps),
+        cmocka_unit_test(identity_must_be_the_first_record_and_must_not_change),
         cmocka_unit_test(promise_below_an_epoch_that_was_read_is_no_damage),
-        cmocka_unit_test(promise_is_not_taken_back),
+        cmocka_unit_test(promise_below_an_earlier_promise_is_reported),
         cmocka_unit_test(map_records_must_directly_follow_their_snapshot),
-        cmocka_unit_test(first_bad_record_is_the_one_that_is_told),
-        cmocka_unit_test(each_kind_has_its_line),
+        cmocka_unit_test(only_the_first_bad_record_is_reported),
+        cmocka_unit_test(each_kind_of_record_is_printed_in_its_format),
         cmocka_unit_test(values_are_text_or_hex_and_shortened),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

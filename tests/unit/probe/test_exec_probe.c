@@ -146,7 +146,7 @@ static void an_exit_status_and_the_last_line_are_the_answer(void **state)
     }
 }
 
-static void a_line_without_end_is_cut(void **state)
+static void a_long_output_line_is_cut_to_200_bytes(void **state)
 {
     (void)state;
     kit_start(&k, kit_probe(MU_CHECK_COMMAND, 0, "yes"), &by);
@@ -187,7 +187,7 @@ static void a_command_that_cannot_be_run_fails_with_a_reason(void **state)
                    "the task's containerizer is not among --containerizers");
 }
 
-static void a_lost_engine_is_no_fault_of_the_task(void **state)
+static void a_probe_does_not_count_if_the_engine_is_unavailable(void **state)
 {
     (void)state;
     kit_start(&k, kit_probe(MU_CHECK_COMMAND, 0, "away"), &by);
@@ -248,9 +248,9 @@ int main(void)
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(an_exit_status_and_the_last_line_are_the_answer),
-        T(a_line_without_end_is_cut),
+        T(a_long_output_line_is_cut_to_200_bytes),
         T(a_command_that_cannot_be_run_fails_with_a_reason),
-        T(a_lost_engine_is_no_fault_of_the_task),
+        T(a_probe_does_not_count_if_the_engine_is_unavailable),
         T(a_cancelled_program_is_killed_and_may_end_late),
         cmocka_unit_test(a_program_may_end_after_the_prober_has_stopped),
         cmocka_unit_test(the_prober_stops_even_if_a_program_never_ends),

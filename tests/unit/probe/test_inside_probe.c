@@ -73,7 +73,7 @@ static struct mu_probe inside(uint32_t protocol, uint16_t port, int64_t pid)
     return p;
 }
 
-static void it_connects_to_what_only_the_container_sees(void **state)
+static void a_probe_reaches_a_port_in_the_network_namespace_of_the_container(void **state)
 {
     (void)state;
     static struct kit k;
@@ -121,7 +121,7 @@ static void it_connects_to_what_only_the_container_sees(void **state)
     leave(&there);
 }
 
-static void a_process_that_is_gone_is_a_failure_with_a_reason(void **state)
+static void a_probe_fails_with_a_reason_if_the_container_process_is_gone(void **state)
 {
     (void)state;
     static struct kit k;
@@ -138,8 +138,9 @@ static void a_process_that_is_gone_is_a_failure_with_a_reason(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_connects_to_what_only_the_container_sees),
-        cmocka_unit_test(a_process_that_is_gone_is_a_failure_with_a_reason),
+        cmocka_unit_test(
+            a_probe_reaches_a_port_in_the_network_namespace_of_the_container),
+        cmocka_unit_test(a_probe_fails_with_a_reason_if_the_container_process_is_gone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static void an_http_answer_is_its_status(void **state)
+static void an_http_probe_reports_the_status_of_the_answer(void **state)
 {
     (void)state;
     static const struct {
@@ -94,7 +94,7 @@ static uint16_t free_port(void)
     return s.port;
 }
 
-static void a_refusal_is_told_in_plain_words(void **state)
+static void a_probe_of_a_closed_port_reports_connection_refused(void **state)
 {
     (void)state;
     static const uint32_t protocols[] = {MU_CHECK_HTTP, MU_CHECK_HTTPS, MU_CHECK_TCP};
@@ -106,7 +106,7 @@ static void a_refusal_is_told_in_plain_words(void **state)
     }
 }
 
-static void a_connection_is_all_that_tcp_wants(void **state)
+static void a_tcp_probe_succeeds_as_soon_as_it_connects(void **state)
 {
     (void)state;
     struct kit_server s = {0};
@@ -118,7 +118,7 @@ static void a_connection_is_all_that_tcp_wants(void **state)
     kit_unserve(&k, &s);
 }
 
-static void a_server_that_hangs_is_given_up(void **state)
+static void a_probe_of_a_hanging_server_times_out(void **state)
 {
     (void)state;
     struct kit_server s = {0};
@@ -129,7 +129,7 @@ static void a_server_that_hangs_is_given_up(void **state)
     kit_unserve(&k, &s);
 }
 
-static void an_answer_that_is_no_http_fails(void **state)
+static void a_probe_fails_if_the_answer_is_not_http(void **state)
 {
     (void)state;
     static const struct {
@@ -178,7 +178,7 @@ static void endless_answers_are_cut_off(void **state)
     free(much);
 }
 
-static void a_response_that_is_wanted_is_kept_in_part(void **state)
+static void keep_response_keeps_the_start_of_a_long_body(void **state)
 {
     (void)state;
     char *long_one = mu_xalloc(10000);
@@ -201,7 +201,7 @@ static void a_response_that_is_wanted_is_kept_in_part(void **state)
     free(long_one);
 }
 
-static void what_was_cancelled_is_not_told(void **state)
+static void a_cancelled_probe_reports_no_outcome(void **state)
 {
     (void)state;
     struct kit_server s = {0};
@@ -367,11 +367,16 @@ int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(an_http_answer_is_its_status),     T(a_path_cannot_become_another_request),
-        T(a_refusal_is_told_in_plain_words), T(a_connection_is_all_that_tcp_wants),
-        T(a_server_that_hangs_is_given_up),  T(an_answer_that_is_no_http_fails),
-        T(endless_answers_are_cut_off),      T(a_response_that_is_wanted_is_kept_in_part),
-        T(what_was_cancelled_is_not_told),   T(probes_over_the_limit_wait_in_order),
+        T(an_http_probe_reports_the_status_of_the_answer),
+        T(a_path_cannot_become_another_request),
+        T(a_probe_of_a_closed_port_reports_connection_refused),
+        T(a_tcp_probe_succeeds_as_soon_as_it_connects),
+        T(a_probe_of_a_hanging_server_times_out),
+        T(a_probe_fails_if_the_answer_is_not_http),
+        T(endless_answers_are_cut_off),
+        T(keep_response_keeps_the_start_of_a_long_body),
+        T(a_cancelled_probe_reports_no_outcome),
+        T(probes_over_the_limit_wait_in_order),
         T(https_takes_any_certificate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -66,7 +66,7 @@ def get(port, path="/skeleton/hello"):
         return json.load(answer)
 
 
-def serves_and_stops_in_order_on_each_signal(muster):
+def master_serves_and_stops_cleanly_on_sigterm_and_sigint(muster):
     for number in (signal.SIGTERM, signal.SIGINT):
         with Muster(muster, *MASTER) as m:
             port = m.wait_for(r"for=master ip=127\.0\.0\.1 port=(\d+)\n").group(1)
@@ -77,7 +77,7 @@ def serves_and_stops_in_order_on_each_signal(muster):
             assert "stopped" in m.seen and "still open" not in m.seen, m.seen
 
 
-def takes_flags_from_environment_and_files(muster):
+def flags_are_read_from_the_environment_and_from_files(muster):
     with tempfile.NamedTemporaryFile("w") as f:
         f.write("from a file\n")
         f.flush()
@@ -94,14 +94,14 @@ def takes_flags_from_environment_and_files(muster):
                        for line in lines), m.seen
 
 
-def configuration_error_of_a_plugin_ends_it_with_a_text(muster):
+def configuration_error_of_a_plugin_stops_the_master_with_a_message(muster):
     with Muster(muster, *MASTER, "--skeleton_greeting=") as m:
         code, _ = m.end()
         assert code == 1, m.seen
         assert "--skeleton_greeting is empty" in m.seen, m.seen
 
 
-def taken_port_ends_it_with_a_text(muster):
+def port_in_use_stops_the_master_with_a_message(muster):
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         taken.listen()
@@ -156,7 +156,7 @@ def wrong_flag_of_the_election_is_named_once(muster):
         assert "--master:" not in m.seen, m.seen
 
 
-def flags_of_mesos_work_or_say_why_not(muster):
+def flags_of_mesos_work_or_are_reported_as_ignored_or_refused(muster):
     env = dict(os.environ, MESOS_CLUSTER="blue\r", MESOS_REGISTRY_FETCH_TIMEOUT="2mins", MARATHON_ZK="zk://nowhere/marathon")
     with Muster(muster, *MASTER, "--memory_profiling", "--logging_level=DEBUG", env=env) as m:
         m.wait_for("skeleton ready")
@@ -171,7 +171,7 @@ def flags_of_mesos_work_or_say_why_not(muster):
         assert "muster: MESOS_WHITELIST is refused: " in m.seen, m.seen
 
 
-def hangup_changes_the_log_file_and_ends_nothing(muster):
+def sighup_reopens_the_log_file_and_does_not_stop_the_master(muster):
     """Do what logrotate does: rename the log file, then send SIGHUP."""
     with tempfile.TemporaryDirectory() as tmp:
         log, old = pathlib.Path(tmp, "muster-master.log"), pathlib.Path(tmp, "old")
@@ -209,7 +209,7 @@ def fatal_signal_is_reported_with_the_plugins(muster):
         assert "killed by SIGSEGV" in m.seen and "api_skeleton" in m.seen, m.seen
 
 
-def work_dir_and_questions(muster):
+def work_dir_is_created_and_version_and_help_are_printed(muster):
     with tempfile.TemporaryDirectory() as tmp:
         path = pathlib.Path(tmp, "a", "b")
         with Muster(muster, *MASTER, f"--work_dir={path}") as m:
@@ -227,12 +227,12 @@ def work_dir_and_questions(muster):
 def main():
     muster = sys.argv[1]
     is_sanitized = len(sys.argv) > 2
-    cases = [serves_and_stops_in_order_on_each_signal, takes_flags_from_environment_and_files,
-             configuration_error_of_a_plugin_ends_it_with_a_text, taken_port_ends_it_with_a_text,
-             wrong_flags_are_all_named_and_nothing_starts, wrong_flag_of_the_election_is_named_once, flags_of_mesos_work_or_say_why_not,
-             hangup_changes_the_log_file_and_ends_nothing,
+    cases = [master_serves_and_stops_cleanly_on_sigterm_and_sigint, flags_are_read_from_the_environment_and_from_files,
+             configuration_error_of_a_plugin_stops_the_master_with_a_message, port_in_use_stops_the_master_with_a_message,
+             wrong_flags_are_all_named_and_nothing_starts, wrong_flag_of_the_election_is_named_once, flags_of_mesos_work_or_are_reported_as_ignored_or_refused,
+             sighup_reopens_the_log_file_and_does_not_stop_the_master,
              serves_more_clients_than_the_usual_limit_of_descriptors,
-             unfinished_stop_ends_with_the_second_signal, work_dir_and_questions]
+             unfinished_stop_ends_with_the_second_signal, work_dir_is_created_and_version_and_help_are_printed]
     if not is_sanitized:  # the sanitizer reports fatal signals itself
         cases.append(fatal_signal_is_reported_with_the_plugins)
     failed = 0

@@ -36,7 +36,7 @@ def flags(files, role, *more):
 def check(what, got, wanted, missing=()):
     absent = [line for line in wanted if line not in got]
     unwanted = [line for line in got if any(line.startswith(m) for m in missing)]
-    assert not absent and not unwanted, f"{what}: {absent} are missing, {unwanted} are too many in {got}"
+    assert not absent and not unwanted, f"{what}: {absent} are missing, {unwanted} are unexpected in {got}"
 
 
 def main():

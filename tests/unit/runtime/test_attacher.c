@@ -116,7 +116,7 @@ static void order(uint32_t type)
                      type == AGENT_FX_ATTACH ? AGENT_EV_ATTACHED : AGENT_EV_DETACHED);
 }
 
-static void each_answer_has_its_meaning(void **state)
+static void each_answer_of_the_program_gives_the_right_status(void **state)
 {
     static const struct {
         const char *program;
@@ -155,7 +155,7 @@ static void each_answer_has_its_meaning(void **state)
     close_attacher();
 }
 
-static void the_program_gets_the_whole_order(void **state)
+static void the_program_gets_all_fields_of_the_volume_as_json(void **state)
 {
     (void)state;
     open_attacher(LONG_MS);
@@ -206,7 +206,7 @@ static void a_mounted_volume_is_attached(void **state)
     close_attacher();
 }
 
-static void a_run_that_hangs_is_killed(void **state)
+static void a_volume_program_that_hangs_times_out(void **state)
 {
     (void)state;
     open_attacher(200);
@@ -217,7 +217,7 @@ static void a_run_that_hangs_is_killed(void **state)
     close_attacher();
 }
 
-static void the_next_agent_waits_for_the_runs_of_the_last_one(void **state)
+static void a_restarted_agent_waits_for_a_volume_program_that_still_runs(void **state)
 {
     (void)state;
     open_attacher(LONG_MS);
@@ -244,11 +244,11 @@ static void the_next_agent_waits_for_the_runs_of_the_last_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(each_answer_has_its_meaning),
-        TEST(the_program_gets_the_whole_order),
+        TEST(each_answer_of_the_program_gives_the_right_status),
+        TEST(the_program_gets_all_fields_of_the_volume_as_json),
         TEST(a_mounted_volume_is_attached),
-        TEST(a_run_that_hangs_is_killed),
-        TEST(the_next_agent_waits_for_the_runs_of_the_last_one),
+        TEST(a_volume_program_that_hangs_times_out),
+        TEST(a_restarted_agent_waits_for_a_volume_program_that_still_runs),
     };
     if (geteuid() == 0 && (unshare(CLONE_NEWNS) < 0 ||
                            mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) < 0)) {

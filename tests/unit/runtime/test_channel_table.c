@@ -100,7 +100,7 @@ static int add_many(struct channel_table *t, struct channel *c, size_t count, si
     return rc;
 }
 
-static void there_is_a_limit_for_each_agent_and_for_all(void **state)
+static void channels_are_limited_per_agent_and_in_total(void **state)
 {
     (void)state;
     static struct channel c[CHANNELS_MAX + 1];
@@ -125,7 +125,7 @@ static void there_is_a_limit_for_each_agent_and_for_all(void **state)
     assert_int_equal(t.count, 5);
 }
 
-static void an_id_that_no_agent_can_have_is_refused(void **state)
+static void an_invalid_agent_id_is_refused(void **state)
 {
     (void)state;
     struct channel_table t;
@@ -142,8 +142,8 @@ int main(void)
         cmocka_unit_test(a_channel_that_has_ended_cannot_be_opened),
         cmocka_unit_test(only_awaited_channels_can_be_overdue),
         cmocka_unit_test(channels_are_found_by_their_link),
-        cmocka_unit_test(there_is_a_limit_for_each_agent_and_for_all),
-        cmocka_unit_test(an_id_that_no_agent_can_have_is_refused),
+        cmocka_unit_test(channels_are_limited_per_agent_and_in_total),
+        cmocka_unit_test(an_invalid_agent_id_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -191,7 +191,7 @@ static void expect_end(struct agent *a, struct user *u, int status, const char *
     assert_true(kit_run_until(a->k, &u->is_closed));
     assert_int_equal(u->status, status);
     if (strstr(u->why, why) == NULL) {
-        fail_msg("'%s' does not say '%s'", u->why, why);
+        fail_msg("'%s' does not contain '%s'", u->why, why);
     }
 }
 
@@ -236,7 +236,7 @@ static void a_long_request_follows_the_masters_answer_directly(void **state)
     close_agent(a);
 }
 
-static void an_agent_that_knows_no_channels_is_not_asked(void **state)
+static void an_agent_without_support_for_channels_is_not_asked_for_one(void **state)
 {
     (void)state;
     struct agent *a = open_agent(AGENT_ABILITIES & ~(uint32_t)MU_CAN_CHANNEL);
@@ -294,7 +294,7 @@ static void channels_end_with_the_leadership(void **state)
     close_agent(a);
 }
 
-static void a_user_does_not_wait_for_ever(void **state)
+static void a_channel_times_out_if_the_agent_does_not_connect(void **state)
 {
     (void)state;
     struct agent *a = open_agent(AGENT_ABILITIES);
@@ -312,7 +312,7 @@ static int ask_for(struct agent *a, const char *secret)
     return kit_ask(a->k, "GET", a->k->port, path, NULL);
 }
 
-static void an_agent_that_comes_too_late_is_refused(void **state)
+static void a_late_dial_for_a_closed_channel_does_not_break_the_next_one(void **state)
 {
     (void)state;
     struct agent *a = open_agent(AGENT_ABILITIES);
@@ -389,7 +389,7 @@ on_bad_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
     (void)m->host->stream_write(m->stream, m->answer, strlen(m->answer));
 }
 
-static void the_agent_serves_only_a_master_that_accepts(void **state)
+static void the_agent_drops_a_channel_that_the_master_does_not_accept(void **state)
 {
     (void)state;
     static char long_head[10000];
@@ -443,14 +443,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(requests_reach_the_agents_server),
         cmocka_unit_test(a_long_request_follows_the_masters_answer_directly),
-        cmocka_unit_test(an_agent_that_knows_no_channels_is_not_asked),
+        cmocka_unit_test(an_agent_without_support_for_channels_is_not_asked_for_one),
         cmocka_unit_test(only_a_leader_connects_and_only_to_its_agents),
         cmocka_unit_test(channels_end_with_the_link_of_their_agent),
         cmocka_unit_test(channels_end_with_the_leadership),
-        cmocka_unit_test(a_user_does_not_wait_for_ever),
-        cmocka_unit_test(an_agent_that_comes_too_late_is_refused),
+        cmocka_unit_test(a_channel_times_out_if_the_agent_does_not_connect),
+        cmocka_unit_test(a_late_dial_for_a_closed_channel_does_not_break_the_next_one),
         cmocka_unit_test(an_agent_has_a_limit_of_channels),
-        cmocka_unit_test(the_agent_serves_only_a_master_that_accepts),
+        cmocka_unit_test(the_agent_drops_a_channel_that_the_master_does_not_accept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,7 +36,7 @@ static long feed(struct chunks *c, const char *text, size_t step, char body[64])
     return (long)at;
 }
 
-static void a_body_is_the_same_in_all_pieces(void **state)
+static void a_body_decodes_the_same_in_pieces_of_any_size(void **state)
 {
     (void)state;
     static const char text[] =
@@ -71,7 +71,7 @@ static void malformed_chunks_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_body_is_the_same_in_all_pieces),
+        cmocka_unit_test(a_body_decodes_the_same_in_pieces_of_any_size),
         cmocka_unit_test(malformed_chunks_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

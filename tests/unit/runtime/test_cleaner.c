@@ -194,7 +194,7 @@ static void directories_without_rights_are_removed_by_their_owner(void **state)
 
 #define TASK "slaves/S0/frameworks/F/executors/"
 
-static void a_sandbox_goes_with_the_directories_that_were_made_for_it(void **state)
+static void removing_a_sandbox_also_removes_its_empty_parent_directories(void **state)
 {
     struct fixture *x = *state;
     make(x, TASK "t1/runs/c1");
@@ -214,7 +214,7 @@ static void a_sandbox_goes_with_the_directories_that_were_made_for_it(void **sta
     assert_true(is_there(x, "slaves"));
 }
 
-static void a_sweep_removes_what_older_versions_left_and_no_sandbox(void **state)
+static void a_sweep_removes_empty_leftover_directories_but_no_sandbox(void **state)
 {
     struct fixture *x = *state;
     make(x, TASK "old/runs");
@@ -254,8 +254,8 @@ int main(void)
         T(a_link_is_removed_and_not_followed),
         T(a_tree_deeper_than_any_path_is_removed),
         T(directories_without_rights_are_removed_by_their_owner),
-        T(a_sandbox_goes_with_the_directories_that_were_made_for_it),
-        T(a_sweep_removes_what_older_versions_left_and_no_sandbox),
+        T(removing_a_sandbox_also_removes_its_empty_parent_directories),
+        T(a_sweep_removes_empty_leftover_directories_but_no_sandbox),
         T(a_removal_ends_when_the_agent_stops),
         T(a_mounted_volume_keeps_its_files), /* last: it changes this thread's mounts */
     };

@@ -99,7 +99,7 @@ static const char *look(struct world *x, uint64_t later_ms, int64_t jump_ms)
     return x->told;
 }
 
-static void a_clock_that_was_set_is_told_once_in_each_direction(void **state)
+static void a_clock_jump_forward_or_back_is_logged_once(void **state)
 {
     (void)state;
     struct world x;
@@ -113,7 +113,7 @@ static void a_clock_that_was_set_is_told_once_in_each_direction(void **state)
     assert_int_equal(x.timers, 0);
 }
 
-static void a_clock_that_is_slewed_is_not_told(void **state)
+static void a_slewed_clock_causes_no_warning(void **state)
 {
     (void)state;
     struct world x;
@@ -124,7 +124,7 @@ static void a_clock_that_is_slewed_is_not_told(void **state)
     clock_watch_destroy(w);
 }
 
-static void a_process_that_was_held_up_tells_nothing(void **state)
+static void a_frozen_process_is_not_mistaken_for_a_clock_jump(void **state)
 {
     (void)state;
     struct world x;
@@ -143,9 +143,9 @@ static void a_process_that_was_held_up_tells_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_clock_that_was_set_is_told_once_in_each_direction),
-        cmocka_unit_test(a_clock_that_is_slewed_is_not_told),
-        cmocka_unit_test(a_process_that_was_held_up_tells_nothing),
+        cmocka_unit_test(a_clock_jump_forward_or_back_is_logged_once),
+        cmocka_unit_test(a_slewed_clock_causes_no_warning),
+        cmocka_unit_test(a_frozen_process_is_not_mistaken_for_a_clock_jump),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,7 +63,7 @@ static void expect(const struct fixture *f, const char *wanted)
     assert_int_equal(access(got, W_OK), 0);
 }
 
-static void no_cleaner_empties_it(void **state)
+static void the_default_work_dir_is_outside_the_temporary_directory(void **state)
 {
     struct fixture *f = *state;
     mu_auto_free char *wanted = getuid() == 0
@@ -73,7 +73,7 @@ static void no_cleaner_empties_it(void **state)
     assert_int_equal(access(f->old, F_OK), -1);
 }
 
-static void a_journal_at_the_old_place_is_used_on(void **state)
+static void the_old_work_dir_in_tmp_is_used_if_it_has_a_journal(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(mkdir(f->old, 0700), 0);
@@ -90,7 +90,7 @@ static void a_journal_at_the_old_place_is_used_on(void **state)
     assert_string_not_equal(got, f->old);
 }
 
-static void without_another_place_it_is_among_temporary_files(void **state)
+static void the_work_dir_falls_back_to_the_temporary_directory(void **state)
 {
     struct fixture *f = *state;
     f->env.system = "/proc/nowhere";
@@ -102,9 +102,9 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        T(no_cleaner_empties_it),
-        T(a_journal_at_the_old_place_is_used_on),
-        T(without_another_place_it_is_among_temporary_files),
+        T(the_default_work_dir_is_outside_the_temporary_directory),
+        T(the_old_work_dir_in_tmp_is_used_if_it_has_a_journal),
+        T(the_work_dir_falls_back_to_the_temporary_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -132,7 +132,7 @@ static const struct mu_member leader = {.struct_size = sizeof(leader),
                                         .hostname = "m",
                                         .znode = "n"};
 
-static void a_path_without_a_master_is_told_once_and_then_rarely(void **state)
+static void a_missing_leader_is_logged_after_30_s_and_then_hourly(void **state)
 {
     (void)state;
     struct world x;
@@ -175,7 +175,7 @@ static void a_failover_is_no_reason_to_warn(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_path_without_a_master_is_told_once_and_then_rarely),
+        cmocka_unit_test(a_missing_leader_is_logged_after_30_s_and_then_hourly),
         cmocka_unit_test(a_failover_is_no_reason_to_warn),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

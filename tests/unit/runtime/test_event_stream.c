@@ -168,7 +168,7 @@ static void a_client_that_never_reads_is_cut_off(void **state)
     assert_true(f.is_closed);
 }
 
-static void a_large_first_event_leaves_room_for_others(void **state)
+static void a_large_first_event_does_not_count_against_the_buffer_limit(void **state)
 {
     (void)state;
     struct fake f;
@@ -185,7 +185,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_reader_gets_everything_in_parts),
-        cmocka_unit_test(a_large_first_event_leaves_room_for_others),
+        cmocka_unit_test(a_large_first_event_does_not_count_against_the_buffer_limit),
         cmocka_unit_test(a_client_that_never_reads_is_cut_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -186,7 +186,7 @@ static void a_terminal_gets_a_type_and_a_size(void **state)
     plugin_ends();
 }
 
-static void end_of_a_terminals_input_is_typed(void **state)
+static void the_end_of_input_is_sent_to_a_terminal_as_ctrl_d(void **state)
 {
     (void)state;
     struct exec_calls calls = {0};
@@ -214,7 +214,7 @@ static void end_of_a_terminals_input_is_typed(void **state)
     plugin_ends();
 }
 
-static void a_plugin_without_terminals_gets_no_call(void **state)
+static void a_terminal_is_refused_if_the_plugin_does_not_support_it(void **state)
 {
     (void)state;
     struct exec_calls calls = {0};
@@ -258,7 +258,8 @@ static void wrong_programs_are_refused(void **state)
 }
 
 /* The owner is gone after its last event, but the containerizer still sends events. */
-static void the_owner_hears_of_a_stop_once_and_at_once(void **state)
+static void
+a_stop_of_the_agent_is_reported_to_the_owner_immediately_and_once(void **state)
 {
     (void)state;
     struct exec_calls calls = {0};
@@ -284,10 +285,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(events_and_calls_pass_through, setup),
         cmocka_unit_test_setup(a_terminal_gets_a_type_and_a_size, setup),
-        cmocka_unit_test_setup(end_of_a_terminals_input_is_typed, setup),
-        cmocka_unit_test_setup(a_plugin_without_terminals_gets_no_call, setup),
+        cmocka_unit_test_setup(the_end_of_input_is_sent_to_a_terminal_as_ctrl_d, setup),
+        cmocka_unit_test_setup(a_terminal_is_refused_if_the_plugin_does_not_support_it,
+                               setup),
         cmocka_unit_test_setup(wrong_programs_are_refused, setup),
-        cmocka_unit_test_setup(the_owner_hears_of_a_stop_once_and_at_once, setup),
+        cmocka_unit_test_setup(
+            a_stop_of_the_agent_is_reported_to_the_owner_immediately_and_once, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

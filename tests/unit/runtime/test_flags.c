@@ -97,7 +97,7 @@ static void defaults_hold_without_arguments(void **state)
     close_fixture(&x);
 }
 
-static void all_ways_to_write_a_flag(void **state)
+static void all_ways_to_write_a_flag_are_accepted(void **state)
 {
     (void)state;
     struct fixture x = open_fixture();
@@ -151,7 +151,7 @@ static void global_name_reaches_every_table_that_declares_it(void **state)
     close_fixture(&x);
 }
 
-static void environment_gives_what_the_command_line_does_not(void **state)
+static void the_environment_sets_flags_but_the_command_line_wins(void **state)
 {
     (void)state;
     const char *env[] = {
@@ -208,7 +208,7 @@ static int parse_file(struct fixture *x, const char *name, const char *data, siz
     return status;
 }
 
-static void files_may_be_saved_by_any_editor(void **state)
+static void flag_files_may_be_utf8_or_utf16_with_any_line_ends(void **state)
 {
     (void)state;
     static const struct {
@@ -238,7 +238,7 @@ static void files_may_be_saved_by_any_editor(void **state)
     close_fixture(&x);
 }
 
-static void blanks_at_the_ends_belong_to_secrets_only(void **state)
+static void a_secret_from_a_file_keeps_its_leading_and_trailing_blanks(void **state)
 {
     (void)state;
     struct fixture x = open_fixture();
@@ -292,7 +292,7 @@ static void every_mistake_is_reported(void **state)
     close_fixture(&x);
 }
 
-static void old_name_works_and_is_mentioned(void **state)
+static void an_old_flag_name_works_and_causes_a_warning(void **state)
 {
     (void)state;
     struct fixture x = open_fixture();
@@ -307,7 +307,7 @@ static void old_name_works_and_is_mentioned(void **state)
     close_fixture(&x);
 }
 
-static void known_only_skips_what_it_does_not_know(void **state)
+static void known_only_skips_unknown_arguments(void **state)
 {
     (void)state;
     struct fixture x = open_fixture();
@@ -442,17 +442,17 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults_hold_without_arguments),
-        cmocka_unit_test(all_ways_to_write_a_flag),
+        cmocka_unit_test(all_ways_to_write_a_flag_are_accepted),
         cmocka_unit_test(booleans_take_words_and_negations),
         cmocka_unit_test(global_name_reaches_every_table_that_declares_it),
-        cmocka_unit_test(environment_gives_what_the_command_line_does_not),
+        cmocka_unit_test(the_environment_sets_flags_but_the_command_line_wins),
         cmocka_unit_test(value_can_come_from_a_file),
-        cmocka_unit_test(files_may_be_saved_by_any_editor),
-        cmocka_unit_test(blanks_at_the_ends_belong_to_secrets_only),
+        cmocka_unit_test(flag_files_may_be_utf8_or_utf16_with_any_line_ends),
+        cmocka_unit_test(a_secret_from_a_file_keeps_its_leading_and_trailing_blanks),
         cmocka_unit_test(windows_line_ends_are_no_part_of_a_value),
         cmocka_unit_test(every_mistake_is_reported),
-        cmocka_unit_test(old_name_works_and_is_mentioned),
-        cmocka_unit_test(known_only_skips_what_it_does_not_know),
+        cmocka_unit_test(an_old_flag_name_works_and_causes_a_warning),
+        cmocka_unit_test(known_only_skips_unknown_arguments),
         cmocka_unit_test(missing_required_flag_is_named_with_its_help),
         cmocka_unit_test(a_plugin_keeps_a_name_that_core_took_later),
         cmocka_unit_test(bad_tables_are_refused),

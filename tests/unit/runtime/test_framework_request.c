@@ -99,7 +99,7 @@ static void each_malformed_request_gets_the_answer_of_mesos(void **state)
     }
 }
 
-static void accept_decides_the_form_of_the_events(void **state)
+static void the_accept_header_chooses_json_or_protobuf_for_the_events(void **state)
 {
     (void)state;
     static const struct {
@@ -144,7 +144,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_malformed_request_gets_the_answer_of_mesos),
-        cmocka_unit_test(accept_decides_the_form_of_the_events),
+        cmocka_unit_test(the_accept_header_chooses_json_or_protobuf_for_the_events),
         cmocka_unit_test(a_framework_cannot_take_the_principal_of_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -48,7 +48,7 @@ static void report_once(void *arg)
     rt_host_gauge_once(arg, "z", 3);
 }
 
-static void metrics_of_one_answer_are_gone_in_the_next(void **state)
+static void a_gauge_set_with_gauge_once_is_gone_in_the_next_listing(void **state)
 {
     (void)state;
     struct test_host *th = test_host_open();
@@ -96,7 +96,7 @@ static void failure_of_a_plugin_reaches_the_core_with_its_reason(void **state)
     test_host_close(th);
 }
 
-static void host_tells_its_abi_and_work_dir(void **state)
+static void the_host_has_its_abi_version_work_dir_and_all_functions(void **state)
 {
     (void)state;
     struct test_host *th = test_host_open();
@@ -156,7 +156,7 @@ static void on_answer(void *arg, const struct mu_http_answer *answer)
     t->done = true;
 }
 
-static void plugin_can_serve_and_ask_over_http(void **state)
+static void plugin_can_serve_and_send_http_requests(void **state)
 {
     (void)state;
     struct test_host *th = test_host_open();
@@ -217,7 +217,7 @@ static void ask_moved(struct talk *t, size_t struct_size)
     test_host_close(th);
 }
 
-static void only_the_answer_behind_a_redirect_is_seen(void **state)
+static void the_caller_sees_only_the_final_answer_of_a_redirect(void **state)
 {
     (void)state;
     struct talk t = {0};
@@ -230,7 +230,7 @@ static void only_the_answer_behind_a_redirect_is_seen(void **state)
 
 /* If the host followed the redirect of a POST, the change would happen at an address that
  * the caller did not name. */
-static void redirects_of_changes_are_not_followed(void **state)
+static void a_post_that_would_follow_redirects_is_refused(void **state)
 {
     (void)state;
     struct test_host *th = test_host_open();
@@ -247,7 +247,7 @@ static void redirects_of_changes_are_not_followed(void **state)
 
 /* A plugin for version 0.1 of the ABI has a shorter struct. The host must not read the
  * memory behind it. */
-static void requests_of_older_plugins_end_where_their_struct_ends(void **state)
+static void fields_beyond_the_struct_size_of_a_request_are_ignored(void **state)
 {
     (void)state;
     struct talk t = {0};
@@ -273,7 +273,7 @@ static void request_under_way_is_cancelled_when_the_host_closes(void **state)
     assert_true(t.status < 0);
 }
 
-static void missing_socket_is_told_at_once(void **state)
+static void a_request_to_a_missing_unix_socket_fails_at_once(void **state)
 {
     (void)state;
     struct test_host *th = test_host_open();
@@ -306,16 +306,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(metrics_come_out_sorted_and_summed),
-        cmocka_unit_test(metrics_of_one_answer_are_gone_in_the_next),
+        cmocka_unit_test(a_gauge_set_with_gauge_once_is_gone_in_the_next_listing),
         cmocka_unit_test(random_numbers_differ),
         cmocka_unit_test(failure_of_a_plugin_reaches_the_core_with_its_reason),
-        cmocka_unit_test(host_tells_its_abi_and_work_dir),
-        cmocka_unit_test(plugin_can_serve_and_ask_over_http),
-        cmocka_unit_test(only_the_answer_behind_a_redirect_is_seen),
-        cmocka_unit_test(redirects_of_changes_are_not_followed),
-        cmocka_unit_test(requests_of_older_plugins_end_where_their_struct_ends),
+        cmocka_unit_test(the_host_has_its_abi_version_work_dir_and_all_functions),
+        cmocka_unit_test(plugin_can_serve_and_send_http_requests),
+        cmocka_unit_test(the_caller_sees_only_the_final_answer_of_a_redirect),
+        cmocka_unit_test(a_post_that_would_follow_redirects_is_refused),
+        cmocka_unit_test(fields_beyond_the_struct_size_of_a_request_are_ignored),
         cmocka_unit_test(request_under_way_is_cancelled_when_the_host_closes),
-        cmocka_unit_test(missing_socket_is_told_at_once),
+        cmocka_unit_test(a_request_to_a_missing_unix_socket_fails_at_once),
         cmocka_unit_test(relative_work_dir_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -103,7 +103,7 @@ static void items_of_each_thread_arrive_once_and_in_order(void **state)
     test_host_close(b.th);
 }
 
-static void closing_drops_what_was_not_delivered(void **state)
+static void closing_the_inbox_drops_undelivered_items(void **state)
 {
     (void)state;
     struct box b = box_open();
@@ -174,7 +174,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(items_of_each_thread_arrive_once_and_in_order),
-        cmocka_unit_test(closing_drops_what_was_not_delivered),
+        cmocka_unit_test(closing_the_inbox_drops_undelivered_items),
         cmocka_unit_test(inbox_can_be_closed_from_its_own_callback),
         cmocka_unit_test(work_runs_on_another_thread_and_is_awaited_by_close),
     };

@@ -222,7 +222,7 @@ static void close_fixture(struct fixture *x)
 
 /* ---- signs that prove that the leader is gone ---- */
 
-static void a_stream_that_ends_and_a_refused_connection_depose(void **state)
+static void the_leader_is_deposed_if_its_stream_ends_and_its_port_refuses(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -253,7 +253,7 @@ static void the_leader_is_deposed_if_another_master_has_its_port(void **state)
 
 /* When a process dies, the kernel closes its sockets one after another. So its port may
  * still accept a connection after the stream has broken. */
-static void a_connection_that_is_reset_is_tried_again_and_then_refused(void **state)
+static void the_leader_is_deposed_if_its_port_first_resets_and_then_refuses(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -279,7 +279,7 @@ static void the_znode_that_is_deposed_is_the_newest(void **state)
     close_fixture(x);
 }
 
-static void what_could_not_be_deposed_is_deposed_again(void **state)
+static void a_failed_depose_is_tried_again(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -297,7 +297,7 @@ static void what_could_not_be_deposed_is_deposed_again(void **state)
 
 /* ---- signs that prove nothing ---- */
 
-static void the_same_master_at_its_port_lives(void **state)
+static void a_leader_that_answers_a_new_connection_is_not_deposed(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -314,7 +314,7 @@ static void the_same_master_at_its_port_lives(void **state)
     close_fixture(x);
 }
 
-static void a_reset_or_empty_or_strange_answer_proves_nothing(void **state)
+static void a_reset_empty_or_strange_answer_does_not_depose_the_leader(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -365,7 +365,7 @@ static void assert_refused_in_vain(struct fixture *x)
     close(fd);
 }
 
-static void firewall_that_resets_the_stream_and_refuses_proves_nothing(void **state)
+static void a_firewall_that_resets_and_refuses_does_not_depose_the_leader(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -376,7 +376,7 @@ static void firewall_that_resets_the_stream_and_refuses_proves_nothing(void **st
     close_fixture(x);
 }
 
-static void firewall_that_cuts_the_stream_and_refuses_proves_nothing(void **state)
+static void a_firewall_that_drops_and_refuses_does_not_depose_the_leader(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(100, 0);
@@ -387,7 +387,7 @@ static void firewall_that_cuts_the_stream_and_refuses_proves_nothing(void **stat
     close_fixture(x);
 }
 
-static void what_was_never_reached_is_never_deposed(void **state)
+static void a_leader_that_was_never_reached_is_not_deposed(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -406,7 +406,7 @@ static void what_was_never_reached_is_never_deposed(void **state)
 }
 
 /* Two masters in two networks advertise the same address. */
-static void a_master_that_meets_itself_deposes_nobody(void **state)
+static void a_standby_that_reaches_itself_does_not_depose_the_leader(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -419,7 +419,7 @@ static void a_master_that_meets_itself_deposes_nobody(void **state)
     close_fixture(x);
 }
 
-static void only_whom_the_election_names_is_watched(void **state)
+static void the_watch_is_idle_unless_another_master_is_the_leader(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -465,7 +465,7 @@ static void on_end(void *arg, const struct mu_http_answer *a)
     s->ended = true;
 }
 
-static void whoever_watches_is_told_who_this_is_and_that_it_lives(void **state)
+static void a_master_sends_its_id_and_heartbeats_to_each_watcher(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(0, 0);
@@ -509,20 +509,20 @@ static void whoever_watches_is_told_who_this_is_and_that_it_lives(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_stream_that_ends_and_a_refused_connection_depose),
+        cmocka_unit_test(the_leader_is_deposed_if_its_stream_ends_and_its_port_refuses),
         cmocka_unit_test(the_leader_is_deposed_if_another_master_has_its_port),
-        cmocka_unit_test(a_connection_that_is_reset_is_tried_again_and_then_refused),
+        cmocka_unit_test(the_leader_is_deposed_if_its_port_first_resets_and_then_refuses),
         cmocka_unit_test(the_znode_that_is_deposed_is_the_newest),
-        cmocka_unit_test(what_could_not_be_deposed_is_deposed_again),
-        cmocka_unit_test(the_same_master_at_its_port_lives),
-        cmocka_unit_test(a_reset_or_empty_or_strange_answer_proves_nothing),
+        cmocka_unit_test(a_failed_depose_is_tried_again),
+        cmocka_unit_test(a_leader_that_answers_a_new_connection_is_not_deposed),
+        cmocka_unit_test(a_reset_empty_or_strange_answer_does_not_depose_the_leader),
         cmocka_unit_test(a_silent_leader_that_answers_or_is_frozen_is_not_deposed),
-        cmocka_unit_test(firewall_that_resets_the_stream_and_refuses_proves_nothing),
-        cmocka_unit_test(firewall_that_cuts_the_stream_and_refuses_proves_nothing),
-        cmocka_unit_test(what_was_never_reached_is_never_deposed),
-        cmocka_unit_test(a_master_that_meets_itself_deposes_nobody),
-        cmocka_unit_test(only_whom_the_election_names_is_watched),
-        cmocka_unit_test(whoever_watches_is_told_who_this_is_and_that_it_lives),
+        cmocka_unit_test(a_firewall_that_resets_and_refuses_does_not_depose_the_leader),
+        cmocka_unit_test(a_firewall_that_drops_and_refuses_does_not_depose_the_leader),
+        cmocka_unit_test(a_leader_that_was_never_reached_is_not_deposed),
+        cmocka_unit_test(a_standby_that_reaches_itself_does_not_depose_the_leader),
+        cmocka_unit_test(the_watch_is_idle_unless_another_master_is_the_leader),
+        cmocka_unit_test(a_master_sends_its_id_and_heartbeats_to_each_watcher),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,7 +102,7 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
     (void)arg;
     (void)link;
     (void)msg;
-    fail_msg("no master sends anything here");
+    fail_msg("unexpected message: the masters of this test send none");
 }
 
 static const struct link_client_events events = {on_up, on_down, on_message};
@@ -160,7 +160,7 @@ static void wait_for_stream(struct fixture *x, struct fake_master *m)
     }
 }
 
-static void another_master_is_gone_to_at_once(void **state)
+static void the_agent_switches_to_a_new_master_at_once(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture();
@@ -174,7 +174,7 @@ static void another_master_is_gone_to_at_once(void **state)
     close_fixture(x);
 }
 
-static void a_refused_master_is_left_for_the_one_that_is_named(void **state)
+static void the_agent_stops_retrying_a_dead_master_when_a_new_one_is_set(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture();
@@ -193,7 +193,8 @@ static void a_refused_master_is_left_for_the_one_that_is_named(void **state)
     close_fixture(x);
 }
 
-static void the_same_address_named_again_ends_the_wait_but_no_open_stream(void **state)
+static void
+setting_the_same_master_again_reconnects_only_if_the_link_is_down(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture();
@@ -235,7 +236,7 @@ static void a_redirect_is_followed_and_kept_when_the_election_confirms_it(void *
 }
 
 /* The old leader may be frozen. Then it would accept the connection and never answer. */
-static void a_new_leader_that_names_the_old_one_is_asked_again(void **state)
+static void a_new_leader_that_redirects_to_the_old_one_is_asked_again(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture();
@@ -253,7 +254,7 @@ static void a_new_leader_that_names_the_old_one_is_asked_again(void **state)
     close_fixture(x);
 }
 
-static void a_named_leader_that_is_silent_is_left(void **state)
+static void the_agent_gives_up_on_a_redirect_target_that_does_not_answer(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture();
@@ -273,7 +274,7 @@ static void a_named_leader_that_is_silent_is_left(void **state)
 
 /* The client follows only the first redirect at once. After that it waits longer each
  * time. */
-static void masters_that_name_each_other_are_not_run_between(void **state)
+static void the_agent_backs_off_if_masters_redirect_to_each_other(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture();
@@ -309,13 +310,14 @@ static void the_start_of_a_long_refusal_is_reported(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(another_master_is_gone_to_at_once),
-        cmocka_unit_test(a_refused_master_is_left_for_the_one_that_is_named),
-        cmocka_unit_test(the_same_address_named_again_ends_the_wait_but_no_open_stream),
+        cmocka_unit_test(the_agent_switches_to_a_new_master_at_once),
+        cmocka_unit_test(the_agent_stops_retrying_a_dead_master_when_a_new_one_is_set),
+        cmocka_unit_test(
+            setting_the_same_master_again_reconnects_only_if_the_link_is_down),
         cmocka_unit_test(a_redirect_is_followed_and_kept_when_the_election_confirms_it),
-        cmocka_unit_test(a_new_leader_that_names_the_old_one_is_asked_again),
-        cmocka_unit_test(a_named_leader_that_is_silent_is_left),
-        cmocka_unit_test(masters_that_name_each_other_are_not_run_between),
+        cmocka_unit_test(a_new_leader_that_redirects_to_the_old_one_is_asked_again),
+        cmocka_unit_test(the_agent_gives_up_on_a_redirect_target_that_does_not_answer),
+        cmocka_unit_test(the_agent_backs_off_if_masters_redirect_to_each_other),
         cmocka_unit_test(the_start_of_a_long_refusal_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -311,7 +311,7 @@ static void an_at_most_once_request_gets_a_new_connection(void **state)
 /* An agent's first request can be large, and the answer stays open until the link ends.
  * So the client must free the request before the answer ends. With sanitizers,
  * mallinfo2() does not see the allocations, so the check of the memory proves nothing. */
-static void an_open_answer_does_not_keep_the_request(void **state)
+static void the_request_body_is_freed_before_the_answer_ends(void **state)
 {
     (void)state;
     enum { LONG = 1024 * 1024 };
@@ -345,7 +345,7 @@ static void a_call_can_be_cancelled_at_any_time(void **state)
     close_fixture(x);
 }
 
-static void a_refused_connection_is_told(void **state)
+static void a_refused_connection_is_reported_with_the_address(void **state)
 {
     (void)state;
     struct fixture *x = open_fixture(NULL);
@@ -365,9 +365,9 @@ int main(void)
         cmocka_unit_test(a_connection_is_used_again),
         cmocka_unit_test(a_request_on_a_dying_connection_is_sent_again),
         cmocka_unit_test(an_at_most_once_request_gets_a_new_connection),
-        cmocka_unit_test(an_open_answer_does_not_keep_the_request),
+        cmocka_unit_test(the_request_body_is_freed_before_the_answer_ends),
         cmocka_unit_test(a_call_can_be_cancelled_at_any_time),
-        cmocka_unit_test(a_refused_connection_is_told),
+        cmocka_unit_test(a_refused_connection_is_reported_with_the_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -100,7 +100,7 @@ static void agents_come(struct world *w, size_t count)
     }
 }
 
-static void each_turn_handles_a_part_in_the_order_of_arrival(void **state)
+static void each_loop_iteration_handles_some_agents_in_order_of_arrival(void **state)
 {
     (void)state;
     struct world w;
@@ -128,7 +128,7 @@ static void an_agent_that_has_left_is_skipped(void **state)
     assert_int_equal(w.queue.waiting_bytes, 0);
 }
 
-static void a_full_or_cleared_queue_tells_agents_to_try_again(void **state)
+static void a_full_or_cleared_queue_answers_agents_with_503(void **state)
 {
     (void)state;
     struct world w;
@@ -146,9 +146,9 @@ static void a_full_or_cleared_queue_tells_agents_to_try_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_turn_handles_a_part_in_the_order_of_arrival),
+        cmocka_unit_test(each_loop_iteration_handles_some_agents_in_order_of_arrival),
         cmocka_unit_test(an_agent_that_has_left_is_skipped),
-        cmocka_unit_test(a_full_or_cleared_queue_tells_agents_to_try_again),
+        cmocka_unit_test(a_full_or_cleared_queue_answers_agents_with_503),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

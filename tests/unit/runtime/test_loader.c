@@ -85,7 +85,7 @@ static void each_broken_plugin_is_refused_with_its_reason(void **state)
     loader_destroy(l);
 }
 
-static void missing_plugin_names_the_places(void **state)
+static void the_error_for_a_missing_plugin_names_the_searched_directories(void **state)
 {
     (void)state;
     struct loader *l = open_loader(NULL);
@@ -175,7 +175,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(good_plugin_is_loaded_once),
         cmocka_unit_test(each_broken_plugin_is_refused_with_its_reason),
-        cmocka_unit_test(missing_plugin_names_the_places),
+        cmocka_unit_test(the_error_for_a_missing_plugin_names_the_searched_directories),
         cmocka_unit_test(names_that_are_paths_are_refused),
         cmocka_unit_test(first_directory_wins_and_scan_reports_every_file),
     };

@@ -71,7 +71,7 @@ static void json_keeps_numbers_and_quotes_the_rest(void **state)
                   "\"mixed\":\"7ms\",\"h\":\"ff\"}\n");
 }
 
-static void a_piece_that_is_no_pair_is_kept(void **state)
+static void a_word_without_a_key_is_logged_as_detail(void **state)
 {
     (void)state;
     assert_string_equal(format(false, NULL, "lonely a=%d", 1),
@@ -173,7 +173,7 @@ int main(void)
         cmocka_unit_test(pairs_of_all_types),
         cmocka_unit_test(text_values_cannot_pose_as_pairs_or_lines),
         cmocka_unit_test(json_keeps_numbers_and_quotes_the_rest),
-        cmocka_unit_test(a_piece_that_is_no_pair_is_kept),
+        cmocka_unit_test(a_word_without_a_key_is_logged_as_detail),
         cmocka_unit_test(credentials_in_urls_are_hidden),
         cmocka_unit_test(levels_above_the_chosen_one_are_left_out),
         cmocka_unit_test(huge_values_are_cut_and_the_line_stays_whole),

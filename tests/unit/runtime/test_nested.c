@@ -191,7 +191,7 @@ static void a_launch_is_answered_when_the_program_runs(void **state)
     assert_int_equal(launch(f, "root.b.c", false), MU_E_NOT_FOUND);
 }
 
-static void a_program_that_does_not_start_leaves_nothing(void **state)
+static void a_program_that_does_not_start_leaves_no_container(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(launch(f, "root.a", false), 0);
@@ -206,7 +206,7 @@ static void a_program_that_does_not_start_leaves_nothing(void **state)
     assert_int_equal(launch(f, "root.a", false), 0);
 }
 
-static void the_end_stays_known_until_it_is_removed(void **state)
+static void the_exit_status_is_kept_until_the_container_is_removed(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(launch(f, "root.a", false), 0);
@@ -263,7 +263,7 @@ static void nested_containers_end_with_their_parent(void **state)
     assert_int_equal(wait_for(f, "root.a.b"), MU_E_NOT_FOUND);
 }
 
-static void everybody_hears_that_the_agent_stops(void **state)
+static void a_stop_of_the_agent_answers_all_open_launches_and_waits(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(launch(f, "root.a", false), 0);
@@ -355,11 +355,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(a_launch_is_answered_when_the_program_runs),
-        T(a_program_that_does_not_start_leaves_nothing),
-        T(the_end_stays_known_until_it_is_removed),
+        T(a_program_that_does_not_start_leaves_no_container),
+        T(the_exit_status_is_kept_until_the_container_is_removed),
         T(a_kill_before_the_start_is_not_lost),
         T(nested_containers_end_with_their_parent),
-        T(everybody_hears_that_the_agent_stops),
+        T(a_stop_of_the_agent_answers_all_open_launches_and_waits),
         T(a_full_reader_slows_the_program_down),
         T(one_client_writes_at_a_time),
     };

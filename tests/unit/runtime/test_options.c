@@ -99,7 +99,7 @@ static void local_runs_without_any_flag(void **state)
     end(&x);
 }
 
-static void work_dir_makes_the_registry_durable_and_is_made(void **state)
+static void work_dir_is_created_and_selects_the_replicated_log(void **state)
 {
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_LOCAL, "--work_dir=%D");
@@ -110,7 +110,7 @@ static void work_dir_makes_the_registry_durable_and_is_made(void **state)
     end(&x);
 }
 
-static void zk_brings_its_election_and_keeps_apps_safe(void **state)
+static void the_zk_flag_selects_zookeeper_for_the_election_and_the_apps(void **state)
 {
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_MASTER, "--zk=zk://a:1,b:2/mesos", "--quorum=1",
@@ -177,7 +177,7 @@ static void a_scheduler_has_an_election_of_its_own(void **state)
     end(&x);
 }
 
-static void a_command_may_tell_the_address(void **state)
+static void ip_discovery_command_sets_the_address(void **state)
 {
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_MASTER, "--ip_discovery_command=echo 127.0.0.9",
@@ -195,7 +195,7 @@ static void a_command_may_tell_the_address(void **state)
 
 /* Marathon's flag --master names the ZooKeeper path of the masters' election. A master
  * accepts this flag with the same meaning. */
-static void a_masters_own_master_url_is_its_election(void **state)
+static void a_zk_url_in_the_master_flag_selects_the_election_of_a_master(void **state)
 {
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_MASTER, "--master=zk://a/m,b/m");
@@ -212,7 +212,7 @@ static void a_masters_own_master_url_is_its_election(void **state)
     end(&x);
 }
 
-static void mistakes_name_the_flag(void **state)
+static void the_error_for_an_invalid_value_names_the_flag(void **state)
 {
     (void)state;
     static const struct {
@@ -282,7 +282,7 @@ static void mistakes_name_the_flag(void **state)
     }
 }
 
-static void a_log_of_several_masters_needs_their_quorum(void **state)
+static void a_replicated_log_with_zk_needs_quorum_and_work_dir(void **state)
 {
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_MASTER, "--zk=zk://h:2181/m", "--work_dir=%D",
@@ -322,7 +322,7 @@ static void zk_is_the_registry_of_several_masters_by_default(void **state)
     end(&x);
 }
 
-static void one_source_tells_an_agent_who_its_master_is(void **state)
+static void an_agent_refuses_zk_and_master_flags_that_disagree(void **state)
 {
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_AGENT, "--zk=zk://h:2181/m", "--work_dir=%D");
@@ -343,7 +343,7 @@ static void one_source_tells_an_agent_who_its_master_is(void **state)
     end(&x);
 }
 
-static void loopback_and_lookup_decide_the_hostname(void **state)
+static void without_hostname_lookup_the_hostname_is_the_advertised_ip(void **state)
 {
     (void)state;
     struct fixture x = RESOLVE(OPTIONS_LOCAL, "--ip=0.0.0.0", "--advertise_ip=10.1.2.3",
@@ -378,7 +378,7 @@ static enum startup_outcome start(struct startup *s, ...)
 #define TEXT_OF(number) #number
 #define ABI_TEXT(major, minor) "plugin ABI " TEXT_OF(major) "." TEXT_OF(minor)
 
-static void questions_are_answered_without_a_command(void **state)
+static void help_version_and_list_plugins_work_without_a_command(void **state)
 {
     (void)state;
     static const struct {
@@ -415,7 +415,7 @@ static void unknown_commands_and_topics_are_refused(void **state)
     startup_release(&s);
 }
 
-static void log_is_asked_one_of_three_questions(void **state)
+static void muster_log_refuses_wrong_actions_and_flags(void **state)
 {
     (void)state;
     static const struct {
@@ -475,7 +475,7 @@ static void missing_plugins_and_bad_values_are_reported_together(void **state)
     for (size_t i = 0; i < MU_COUNT_OF(wanted); i++) {
         const char *at = strstr(errors, wanted[i]);
         if (at == NULL || strstr(at + 1, wanted[i]) != NULL) {
-            fail_msg("not there once: %s\nin:\n%s", wanted[i], errors);
+            fail_msg("expected exactly once: %s\nin:\n%s", wanted[i], errors);
         }
     }
     /* nope_flag may belong to a plugin that is missing. */
@@ -499,7 +499,8 @@ static void on_shown(void *arg, const char *name, const char *value)
 
 /* The URL is given once on the command line, and once in a file. In the file, the URL has
  * blanks around it. */
-static void an_agents_master_url_reaches_the_plugins_and_is_shown_to_nobody(void **state)
+static void
+the_password_in_a_master_url_reaches_the_plugins_but_is_not_shown(void **state)
 {
     (void)state;
     static const char url[] = "zk://joe:h\"u@sh@h:2181/m";
@@ -532,23 +533,24 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(local_runs_without_any_flag),
-        cmocka_unit_test(work_dir_makes_the_registry_durable_and_is_made),
-        cmocka_unit_test(zk_brings_its_election_and_keeps_apps_safe),
+        cmocka_unit_test(work_dir_is_created_and_selects_the_replicated_log),
+        cmocka_unit_test(the_zk_flag_selects_zookeeper_for_the_election_and_the_apps),
         cmocka_unit_test(agent_has_a_fixed_master_or_follows_an_election),
         cmocka_unit_test(an_agent_may_know_several_masters),
         cmocka_unit_test(a_scheduler_has_an_election_of_its_own),
-        cmocka_unit_test(a_command_may_tell_the_address),
-        cmocka_unit_test(a_masters_own_master_url_is_its_election),
-        cmocka_unit_test(mistakes_name_the_flag),
-        cmocka_unit_test(a_log_of_several_masters_needs_their_quorum),
+        cmocka_unit_test(ip_discovery_command_sets_the_address),
+        cmocka_unit_test(a_zk_url_in_the_master_flag_selects_the_election_of_a_master),
+        cmocka_unit_test(the_error_for_an_invalid_value_names_the_flag),
+        cmocka_unit_test(a_replicated_log_with_zk_needs_quorum_and_work_dir),
         cmocka_unit_test(zk_is_the_registry_of_several_masters_by_default),
-        cmocka_unit_test(one_source_tells_an_agent_who_its_master_is),
-        cmocka_unit_test(loopback_and_lookup_decide_the_hostname),
-        cmocka_unit_test(questions_are_answered_without_a_command),
+        cmocka_unit_test(an_agent_refuses_zk_and_master_flags_that_disagree),
+        cmocka_unit_test(without_hostname_lookup_the_hostname_is_the_advertised_ip),
+        cmocka_unit_test(help_version_and_list_plugins_work_without_a_command),
         cmocka_unit_test(unknown_commands_and_topics_are_refused),
-        cmocka_unit_test(log_is_asked_one_of_three_questions),
+        cmocka_unit_test(muster_log_refuses_wrong_actions_and_flags),
         cmocka_unit_test(missing_plugins_and_bad_values_are_reported_together),
-        cmocka_unit_test(an_agents_master_url_reaches_the_plugins_and_is_shown_to_nobody),
+        cmocka_unit_test(
+            the_password_in_a_master_url_reaches_the_plugins_but_is_not_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

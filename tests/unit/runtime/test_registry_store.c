@@ -210,14 +210,14 @@ static void no_room(int status)
     registry_store_destroy(x.store);
 }
 
-static void changes_go_on_after_a_full_disk(void **state)
+static void commits_work_again_after_a_full_disk(void **state)
 {
     (void)state;
     no_room(-ENOSPC);
     no_room(-EDQUOT);
 }
 
-static void changes_go_on_after_a_full_queue(void **state)
+static void commits_work_again_after_a_full_queue(void **state)
 {
     (void)state;
     no_room(-ENOBUFS);
@@ -225,7 +225,7 @@ static void changes_go_on_after_a_full_queue(void **state)
 
 enum { AT_ONCE = REGISTRY_STORE_ENTRIES_AT_ONCE };
 
-static void many_entries_come_in_several_turns(void **state)
+static void many_entries_are_delivered_over_several_loop_iterations(void **state)
 {
     (void)state;
     struct world x;
@@ -239,7 +239,7 @@ static void many_entries_come_in_several_turns(void **state)
     registry_store_destroy(x.store);
 }
 
-static void the_end_of_the_leadership_ends_the_entries(void **state)
+static void losing_the_leadership_stops_the_delivery_of_entries(void **state)
 {
     (void)state;
     for (int is_within_a_turn = 0; is_within_a_turn < 2; is_within_a_turn++) {
@@ -265,10 +265,10 @@ static void the_end_of_the_leadership_ends_the_entries(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(changes_go_on_after_a_full_disk),
-        cmocka_unit_test(changes_go_on_after_a_full_queue),
-        cmocka_unit_test(many_entries_come_in_several_turns),
-        cmocka_unit_test(the_end_of_the_leadership_ends_the_entries),
+        cmocka_unit_test(commits_work_again_after_a_full_disk),
+        cmocka_unit_test(commits_work_again_after_a_full_queue),
+        cmocka_unit_test(many_entries_are_delivered_over_several_loop_iterations),
+        cmocka_unit_test(losing_the_leadership_stops_the_delivery_of_entries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -104,7 +104,7 @@ a_waiting_request_is_not_answered_as_the_leader_when_the_lease_is_over(void **st
     }
 }
 
-static void a_lease_that_holds_changes_nothing(void **state)
+static void a_leader_with_a_valid_lease_serves_requests(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -119,7 +119,7 @@ static void a_lease_that_holds_changes_nothing(void **state)
 
 /* The lease holds while the master reads the request, and ends before the master handles
  * the command. */
-static void what_is_decided_after_the_lease_is_neither_done_nor_acknowledged(void **state)
+static void a_command_is_refused_if_the_lease_ends_before_it_is_handled(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -150,7 +150,7 @@ static void what_is_decided_after_the_lease_is_neither_done_nor_acknowledged(voi
  * election renews the lease before the election's timer can report the loss. But the
  * master has already given up its reign. */
 static void
-an_election_that_says_nothing_after_the_lease_is_made_to_begin_anew(void **state)
+a_master_contends_again_if_its_lease_ends_and_no_loss_is_reported(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -171,7 +171,7 @@ an_election_that_says_nothing_after_the_lease_is_made_to_begin_anew(void **state
     kit_close(k);
 }
 
-static void lost_after_the_lease_needs_no_withdrawal(void **state)
+static void a_master_does_not_withdraw_if_the_election_reports_the_loss(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -190,7 +190,7 @@ static void lost_after_the_lease_needs_no_withdrawal(void **state)
 
 /* ---- who leads ---- */
 
-static void a_standby_names_the_leader_and_is_well_when_it_knows_one(void **state)
+static void a_standby_that_knows_the_leader_redirects_and_is_healthy(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -208,7 +208,7 @@ static void a_standby_names_the_leader_and_is_well_when_it_knows_one(void **stat
 
 /* A master that does not lead must not redirect clients to itself, because they would
  * come back for ever. */
-static void a_master_names_itself_only_while_it_leads(void **state)
+static void a_master_redirects_to_itself_only_while_it_leads(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -440,7 +440,7 @@ static void wait_for_framework(struct kit *k, char out[128])
     fail_msg("no framework: %s", mu_buf_str(&k->body));
 }
 
-static void leading_lost_and_leading_again_leaves_nothing_behind(void **state)
+static void repeated_changes_of_leadership_keep_the_apps_and_leak_nothing(void **state)
 {
     (void)state;
     struct kit *k = kit_open();
@@ -544,7 +544,7 @@ static void wait_for_bytes(struct kit *k, int fd)
         }
         (void)test_host_run_until(k->th, &never, 10);
     }
-    fail_msg("the answer does not go on");
+    fail_msg("timed out while waiting for more bytes of the answer");
 }
 
 /* Connect a framework. Returns its connection. */
@@ -633,18 +633,17 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(
             a_waiting_request_is_not_answered_as_the_leader_when_the_lease_is_over),
-        cmocka_unit_test(a_lease_that_holds_changes_nothing),
+        cmocka_unit_test(a_leader_with_a_valid_lease_serves_requests),
+        cmocka_unit_test(a_command_is_refused_if_the_lease_ends_before_it_is_handled),
         cmocka_unit_test(
-            what_is_decided_after_the_lease_is_neither_done_nor_acknowledged),
-        cmocka_unit_test(
-            an_election_that_says_nothing_after_the_lease_is_made_to_begin_anew),
-        cmocka_unit_test(lost_after_the_lease_needs_no_withdrawal),
-        cmocka_unit_test(a_standby_names_the_leader_and_is_well_when_it_knows_one),
-        cmocka_unit_test(a_master_names_itself_only_while_it_leads),
+            a_master_contends_again_if_its_lease_ends_and_no_loss_is_reported),
+        cmocka_unit_test(a_master_does_not_withdraw_if_the_election_reports_the_loss),
+        cmocka_unit_test(a_standby_that_knows_the_leader_redirects_and_is_healthy),
+        cmocka_unit_test(a_master_redirects_to_itself_only_while_it_leads),
         cmocka_unit_test(a_standby_deposes_a_leader_whose_process_is_gone),
         cmocka_unit_test(a_stop_withdraws_before_anything_else_is_waited_for),
         cmocka_unit_test(a_stop_does_not_wait_for_ever_for_the_election),
-        cmocka_unit_test(leading_lost_and_leading_again_leaves_nothing_behind),
+        cmocka_unit_test(repeated_changes_of_leadership_keep_the_apps_and_leak_nothing),
         cmocka_unit_test(a_value_that_the_registry_cannot_hold_is_refused),
         cmocka_unit_test(a_long_answer_is_cut_when_the_leadership_ends),
     };

@@ -209,7 +209,7 @@ static void this_master_is_never_away(void **state)
     roster_destroy(x.roster);
 }
 
-static void an_older_plugin_tells_only_the_leader(void **state)
+static void with_an_older_plugin_only_the_leader_and_this_master_are_listed(void **state)
 {
     (void)state;
     struct world x;
@@ -231,7 +231,7 @@ int main(void)
         cmocka_unit_test(a_master_that_stays_away_is_forgotten),
         cmocka_unit_test(of_two_entries_with_one_address_the_newer_counts),
         cmocka_unit_test(this_master_is_never_away),
-        cmocka_unit_test(an_older_plugin_tells_only_the_leader),
+        cmocka_unit_test(with_an_older_plugin_only_the_leader_and_this_master_are_listed),
     };
     return cmocka_run_group_tests_name("roster", tests, NULL, NULL);
 }

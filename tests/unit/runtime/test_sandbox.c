@@ -214,7 +214,7 @@ static void assert_refused(const struct fixture *x, const char *reason)
     }
 }
 
-static void a_link_leads_no_file_out_of_the_sandbox(void **state)
+static void a_download_does_not_follow_a_link_out_of_the_sandbox(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *outside = mu_xasprintf("%s/outside", x->th->work_dir);
@@ -247,7 +247,7 @@ static void a_redirect_is_followed_and_the_file_keeps_its_name(void **state)
     assert_fetched(x, "moved", "other");
 }
 
-static void a_circle_of_redirects_ends(void **state)
+static void a_redirect_loop_fails_after_ten_redirects(void **state)
 {
     struct fixture *x = *state;
     strcpy(x->location, "/moved");
@@ -256,7 +256,7 @@ static void a_circle_of_redirects_ends(void **state)
     assert_int_equal(x->first.count, 11);
 }
 
-static void a_redirect_leads_to_no_file_of_the_host(void **state)
+static void a_redirect_to_a_file_or_ftp_url_is_refused(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *secret = mu_xasprintf("%s/secret", x->th->work_dir);
@@ -290,7 +290,7 @@ static void a_password_is_not_passed_on_to_another_host(void **state)
     assert_string_equal(x->other.last, others);
 }
 
-static void a_password_is_in_no_error(void **state)
+static void error_texts_hide_the_password_of_a_url(void **state)
 {
     struct fixture *x = *state;
     fetch(x, "http://user:open@127.0.0.1", "/absent");
@@ -323,7 +323,7 @@ static void a_slow_download_is_not_cut_off(void **state)
     assert_int_equal(x->first.count, 1);
 }
 
-static void a_download_that_stalls_fails_and_is_named(void **state)
+static void a_download_that_stalls_fails_and_the_error_names_its_url(void **state)
 {
     struct fixture *x = *state;
     x->stall_ms = STALL_MS;
@@ -355,7 +355,7 @@ static void look_until_data_came(void *arg)
     }
 }
 
-static void its_progress_can_be_seen_and_it_can_be_given_up(void **state)
+static void a_download_reports_its_progress_and_can_be_cancelled(void **state)
 {
     struct fixture *x = *state;
     struct look l = {.x = x};
@@ -494,15 +494,15 @@ int main(int argc, char **argv)
         return fetcher_run();
     }
     const struct CMUnitTest tests[] = {
-        TEST(a_link_leads_no_file_out_of_the_sandbox),
+        TEST(a_download_does_not_follow_a_link_out_of_the_sandbox),
         TEST(a_redirect_is_followed_and_the_file_keeps_its_name),
-        TEST(a_circle_of_redirects_ends),
-        TEST(a_redirect_leads_to_no_file_of_the_host),
+        TEST(a_redirect_loop_fails_after_ten_redirects),
+        TEST(a_redirect_to_a_file_or_ftp_url_is_refused),
         TEST(a_password_is_not_passed_on_to_another_host),
-        TEST(a_password_is_in_no_error),
+        TEST(error_texts_hide_the_password_of_a_url),
         TEST(a_slow_download_is_not_cut_off),
-        TEST(a_download_that_stalls_fails_and_is_named),
-        TEST(its_progress_can_be_seen_and_it_can_be_given_up),
+        TEST(a_download_that_stalls_fails_and_the_error_names_its_url),
+        TEST(a_download_reports_its_progress_and_can_be_cancelled),
         TEST(the_proxy_of_the_environment_is_used),
         TEST(hosts_in_no_proxy_are_asked_directly),
         TEST(https_has_a_proxy_of_its_own),

@@ -67,7 +67,7 @@ static void on_message(void *arg, struct mu_msg *msg)
 {
     (void)arg;
     (void)msg;
-    fail_msg("the master sends nothing here");
+    fail_msg("unexpected message: the master of this test sends none");
 }
 
 static void set_flag(void *arg)

@@ -67,7 +67,7 @@ static char *value_of(const char *source, struct mu_error *err)
     return value;
 }
 
-static void one_line_end_is_cut(void **state)
+static void one_trailing_line_end_is_removed_from_a_secret(void **state)
 {
     (void)state;
     static const struct {
@@ -92,7 +92,7 @@ static void assert_fault(const char *source, const char *part)
     }
 }
 
-static void only_files_below_the_directory_count(void **state)
+static void only_regular_files_below_the_secrets_dir_are_read(void **state)
 {
     (void)state;
     char path[128], target[128];
@@ -120,7 +120,7 @@ static void only_files_below_the_directory_count(void **state)
     assert_fault("pipe", "not a regular file");
 }
 
-static void values_have_a_limit_and_are_texts(void **state)
+static void a_secret_that_is_too_long_or_has_a_zero_byte_is_refused(void **state)
 {
     (void)state;
     char *big = mu_xcalloc(1, SECRETS_VALUE_MAX + 1);
@@ -138,7 +138,7 @@ static void values_have_a_limit_and_are_texts(void **state)
     free(big);
 }
 
-static void an_agent_without_a_directory_says_so(void **state)
+static void a_secret_fails_with_a_reason_if_the_agent_has_no_secrets_dir(void **state)
 {
     (void)state;
     struct mu_pairs wanted = {0}, env = {0};
@@ -156,10 +156,10 @@ static void an_agent_without_a_directory_says_so(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(one_line_end_is_cut),
-        TEST(only_files_below_the_directory_count),
-        TEST(values_have_a_limit_and_are_texts),
-        TEST(an_agent_without_a_directory_says_so),
+        TEST(one_trailing_line_end_is_removed_from_a_secret),
+        TEST(only_regular_files_below_the_secrets_dir_are_read),
+        TEST(a_secret_that_is_too_long_or_has_a_zero_byte_is_refused),
+        TEST(a_secret_fails_with_a_reason_if_the_agent_has_no_secrets_dir),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -164,7 +164,7 @@ static void the_strongest_source_of_a_flag_wins(void **state)
     }
 }
 
-static void variables_of_no_flag_are_ignored(void **state)
+static void environment_variables_that_match_no_flag_are_ignored(void **state)
 {
     (void)state;
     static const char *const envp[] = {"MESOS_SANDBOX=/mnt/mesos/sandbox",
@@ -182,7 +182,7 @@ static void variables_of_no_flag_are_ignored(void **state)
 
 /* Muster refuses these flags. If it ignored them, users would believe that an open
  * cluster is protected. */
-static void what_would_restrict_access_is_refused(void **state)
+static void unsupported_flags_that_would_restrict_access_are_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -220,7 +220,7 @@ static void what_would_restrict_access_is_refused(void **state)
     }
 }
 
-static void what_protects_nothing_is_accepted(void **state)
+static void mesos_and_marathon_settings_that_are_safe_to_ignore_are_accepted(void **state)
 {
     (void)state;
     static const struct {
@@ -267,7 +267,7 @@ static void what_protects_nothing_is_accepted(void **state)
 
 /* foreign_table.c has a row for each flag of Mesos or Marathon that Muster lacks. A row
  * for a flag that works would never be used, and would hide that the feature exists. */
-static void no_row_is_about_a_flag_that_works(void **state)
+static void the_foreign_table_has_no_row_for_a_supported_flag(void **state)
 {
     (void)state;
     static const uint32_t commands[] = {OPTIONS_MASTER, OPTIONS_AGENT, OPTIONS_LOCAL};
@@ -282,7 +282,7 @@ static void no_row_is_about_a_flag_that_works(void **state)
     }
 }
 
-static void zookeepers_address_has_many_forms(void **state)
+static void zookeeper_urls_are_normalised_or_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -397,7 +397,7 @@ static void disks_come_from_the_json_form(void **state)
     }
 }
 
-static void a_file_of_resources_needs_no_prefix(void **state)
+static void the_resources_flag_reads_a_path_without_the_file_prefix(void **state)
 {
     (void)state;
     char path[] = "/tmp/muster-resources-XXXXXX", arg[64];
@@ -414,7 +414,7 @@ static void a_file_of_resources_needs_no_prefix(void **state)
     unlink(path);
 }
 
-static void others_are_told_the_address_of_the_default_route(void **state)
+static void the_address_of_the_interface_with_the_default_route_is_chosen(void **state)
 {
     (void)state;
 #define HEAD "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\n"
@@ -453,15 +453,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_strongest_source_of_a_flag_wins),
-        cmocka_unit_test(variables_of_no_flag_are_ignored),
-        cmocka_unit_test(what_would_restrict_access_is_refused),
-        cmocka_unit_test(what_protects_nothing_is_accepted),
-        cmocka_unit_test(no_row_is_about_a_flag_that_works),
-        cmocka_unit_test(zookeepers_address_has_many_forms),
+        cmocka_unit_test(environment_variables_that_match_no_flag_are_ignored),
+        cmocka_unit_test(unsupported_flags_that_would_restrict_access_are_refused),
+        cmocka_unit_test(
+            mesos_and_marathon_settings_that_are_safe_to_ignore_are_accepted),
+        cmocka_unit_test(the_foreign_table_has_no_row_for_a_supported_flag),
+        cmocka_unit_test(zookeeper_urls_are_normalised_or_refused),
         cmocka_unit_test(resources_may_be_json),
         cmocka_unit_test(disks_come_from_the_json_form),
-        cmocka_unit_test(a_file_of_resources_needs_no_prefix),
-        cmocka_unit_test(others_are_told_the_address_of_the_default_route),
+        cmocka_unit_test(the_resources_flag_reads_a_path_without_the_file_prefix),
+        cmocka_unit_test(the_address_of_the_interface_with_the_default_route_is_chosen),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

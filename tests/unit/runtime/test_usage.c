@@ -32,7 +32,7 @@ static void add(struct usage_history *h, uint64_t mono_ms, uint64_t cpu_us)
     usage_history_add(h, &now, &u);
 }
 
-static void a_sample_tells_how_many_cores_were_busy(void **state)
+static void a_sample_holds_the_number_of_busy_cores(void **state)
 {
     (void)state;
     struct usage_history h = {0};
@@ -53,7 +53,7 @@ static void a_sample_tells_how_many_cores_were_busy(void **state)
     usage_history_release(&h);
 }
 
-static void an_unknown_past_gives_no_sample(void **state)
+static void the_first_reading_after_an_agent_restart_gives_no_sample(void **state)
 {
     (void)state;
     struct usage_history h = {0};
@@ -81,7 +81,7 @@ static void the_history_holds_one_hour(void **state)
 
 /* ---- the host ---- */
 
-static void the_host_counts_what_is_not_idle(void **state)
+static void host_usage_excludes_idle_cpu_time_and_available_memory(void **state)
 {
     (void)state;
     struct mu_container_usage u = {0};
@@ -295,7 +295,7 @@ static void every_running_task_is_measured(void **state)
     end(&f);
 }
 
-static void a_silent_containerizer_does_not_stop_the_others(void **state)
+static void unanswered_usage_requests_do_not_block_other_tasks(void **state)
 {
     (void)state;
     struct fixture f;
@@ -310,12 +310,12 @@ static void a_silent_containerizer_does_not_stop_the_others(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_sample_tells_how_many_cores_were_busy),
-        cmocka_unit_test(an_unknown_past_gives_no_sample),
+        cmocka_unit_test(a_sample_holds_the_number_of_busy_cores),
+        cmocka_unit_test(the_first_reading_after_an_agent_restart_gives_no_sample),
         cmocka_unit_test(the_history_holds_one_hour),
-        cmocka_unit_test(the_host_counts_what_is_not_idle),
+        cmocka_unit_test(host_usage_excludes_idle_cpu_time_and_available_memory),
         cmocka_unit_test(every_running_task_is_measured),
-        cmocka_unit_test(a_silent_containerizer_does_not_stop_the_others),
+        cmocka_unit_test(unanswered_usage_requests_do_not_block_other_tasks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -143,7 +143,7 @@ static void wait_for_rows(struct agent *a, int rows)
     }
 }
 
-static void a_question_makes_the_agents_report(void **state)
+static void a_usage_query_makes_the_master_ask_its_agents_for_reports(void **state)
 {
     (void)state;
     struct agent *a = open_agent(AGENT_ABILITIES);
@@ -178,7 +178,7 @@ static void an_agent_reports_only_about_itself(void **state)
     close_agent(a);
 }
 
-static void an_older_agent_is_not_asked(void **state)
+static void an_older_agent_is_not_asked_for_usage_reports(void **state)
 {
     (void)state;
     struct agent *a = open_agent(AGENT_ABILITIES & ~(uint32_t)MU_CAN_USAGE);
@@ -192,9 +192,9 @@ static void an_older_agent_is_not_asked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_question_makes_the_agents_report),
+        cmocka_unit_test(a_usage_query_makes_the_master_ask_its_agents_for_reports),
         cmocka_unit_test(an_agent_reports_only_about_itself),
-        cmocka_unit_test(an_older_agent_is_not_asked),
+        cmocka_unit_test(an_older_agent_is_not_asked_for_usage_reports),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -117,7 +117,7 @@ static void destroy_removes_the_data(void **state)
     assert_false(is_there(x, "meta/destroyed/b"));
 }
 
-static void create_keeps_what_is_there(void **state)
+static void a_repeated_create_keeps_the_existing_files(void **state)
 {
     struct fixture *x = *state;
     apply(x, MU_OPERATION_CREATE, "a", VOLUME);
@@ -137,7 +137,7 @@ static void a_repeated_destroy_spares_the_next_volume(void **state)
     assert_true(is_there(x, DIRECTORY "/file"));
 }
 
-static void a_disk_of_its_own_keeps_its_root(void **state)
+static void destroy_empties_a_mount_disk_but_keeps_lost_and_found(void **state)
 {
     struct fixture *x = *state;
     mu_auto_free char *root = in(x, "disk");
@@ -194,9 +194,9 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(destroy_removes_the_data),
-        T(create_keeps_what_is_there),
+        T(a_repeated_create_keeps_the_existing_files),
         T(a_repeated_destroy_spares_the_next_volume),
-        T(a_disk_of_its_own_keeps_its_root),
+        T(destroy_empties_a_mount_disk_but_keeps_lost_and_found),
         T(nothing_changes_below_a_disk_that_is_not_mounted),
         T(a_task_gets_its_volumes),
     };

@@ -110,7 +110,7 @@ static void slow_work_does_not_hold_up_a_journal(void **state)
 
 /* The process must wait for all work before it destroys the objects that the work
  * uses. */
-static void the_end_of_all_work_can_be_waited_for(void **state)
+static void wait_for_work_calls_back_after_all_work_has_finished(void **state)
 {
     (void)state;
     struct test_host *th = test_host_open();
@@ -147,7 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(slow_work_does_not_hold_up_other_work),
         cmocka_unit_test(slow_work_does_not_hold_up_a_journal),
-        cmocka_unit_test(the_end_of_all_work_can_be_waited_for),
+        cmocka_unit_test(wait_for_work_calls_back_after_all_work_has_finished),
         cmocka_unit_test(the_loop_ends_while_threads_are_idle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -568,7 +568,8 @@ void fake_on_message(struct world *w, const struct mu_msg *m)
     } else if (m->type == MU_MSG_ACCEPT_INVERSE) {
         w->promises += m->offer_id_count;
     } else {
-        fail_msg("scheduler said %s", mu_msg_type_name(m->type));
+        fail_msg("the scheduler sent an unexpected message: %s",
+                 mu_msg_type_name(m->type));
     }
 }
 
@@ -622,6 +623,6 @@ const char *fake_nth(struct world *w, const char *app_id, size_t n)
             return t->info->id.s;
         }
     }
-    fail_msg("no such task of %s", app_id);
+    fail_msg("app %s has fewer live tasks than the test expects", app_id);
     return NULL;
 }

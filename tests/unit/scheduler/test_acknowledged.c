@@ -104,7 +104,8 @@ static void a_kill_survives_an_update_of_its_task(void **state)
 
 /* The scheduler kills a task that does not start in time. The next leader would not
  * repeat that decision, because the task has started meanwhile. */
-static void a_kill_is_stored_even_if_the_scheduler_has_decided_the_same(void **state)
+static void
+a_kill_command_is_stored_even_if_the_task_is_already_being_killed(void **state)
 {
     (void)state;
     struct scene sc;
@@ -225,7 +226,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_wipe_survives_an_update_of_its_home),
         cmocka_unit_test(a_kill_survives_an_update_of_its_task),
-        cmocka_unit_test(a_kill_is_stored_even_if_the_scheduler_has_decided_the_same),
+        cmocka_unit_test(
+            a_kill_command_is_stored_even_if_the_task_is_already_being_killed),
         cmocka_unit_test(a_wipe_survives_the_retry_of_an_earlier_commit),
         cmocka_unit_test(a_new_leader_starts_no_task_in_a_wiped_home),
         cmocka_unit_test(a_wipe_that_failed_is_not_stored_with_an_update),

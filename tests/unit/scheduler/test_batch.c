@@ -46,7 +46,7 @@ static void an_app_with_more_tasks_than_fit_into_a_commit_is_deleted(void **stat
     world_close(&w);
 }
 
-static void parts_get_smaller_until_the_registry_accepts_them(void **state)
+static void commits_get_smaller_until_the_registry_accepts_them(void **state)
 {
     (void)state;
     struct world w;
@@ -117,7 +117,8 @@ static size_t delete_homes(size_t failing)
     return commits;
 }
 
-static void homes_are_given_up_before_the_deployment_ends_if_any_part_fails(void **state)
+static void
+homes_are_given_up_before_the_deployment_ends_even_if_a_commit_fails(void **state)
 {
     (void)state;
     size_t commits = delete_homes(SIZE_MAX);
@@ -302,9 +303,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_app_with_more_tasks_than_fit_into_a_commit_is_deleted),
-        cmocka_unit_test(parts_get_smaller_until_the_registry_accepts_them),
+        cmocka_unit_test(commits_get_smaller_until_the_registry_accepts_them),
         cmocka_unit_test(a_kill_of_too_many_tasks_is_refused_and_kills_none),
-        cmocka_unit_test(homes_are_given_up_before_the_deployment_ends_if_any_part_fails),
+        cmocka_unit_test(
+            homes_are_given_up_before_the_deployment_ends_even_if_a_commit_fails),
         cmocka_unit_test(a_repeated_end_of_a_task_is_stored_and_acknowledged_once),
         cmocka_unit_test(a_new_leader_accepts_an_undo_only_while_all_volumes_exist),
         cmocka_unit_test(an_undo_keeps_the_volumes_if_a_commit_near_the_end_fails),

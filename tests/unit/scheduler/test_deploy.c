@@ -32,7 +32,7 @@ static void run_app(struct world *w, struct mu_app *a)
 
 /* ---- events and versions ---- */
 
-static void events_come_in_order(void **state)
+static void events_of_a_deployment_come_in_order(void **state)
 {
     WORLD(w);
     w.auto_run = false;
@@ -54,7 +54,7 @@ static void events_come_in_order(void **state)
     world_close(&w);
 }
 
-static void versions_tell_scaling_from_configuration(void **state)
+static void scaling_and_configuration_changes_have_separate_timestamps(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 1));
@@ -83,7 +83,7 @@ static void versions_tell_scaling_from_configuration(void **state)
     world_close(&w);
 }
 
-static void unchanged_app_gives_a_deployment_that_is_over(void **state)
+static void deployment_of_an_unchanged_app_succeeds_at_once(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 1));
@@ -158,7 +158,7 @@ static void versions_grow_though_the_clock_steps_back(void **state)
 
 /* ---- refusals ---- */
 
-static void refusals_name_their_reason(void **state)
+static void invalid_commands_are_refused_with_a_reason(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/g/a", 1));
@@ -200,7 +200,7 @@ static void refusals_name_their_reason(void **state)
     world_close(&w);
 }
 
-static void apps_of_a_group_are_found_without_the_others(void **state)
+static void query_for_a_group_returns_only_the_apps_below_it(void **state)
 {
     WORLD(w);
     static const char *const ids[] = {"/a", "/a-b", "/a.c/x", "/b/c/d", "/b/e", "/b0"};
@@ -215,7 +215,7 @@ static void apps_of_a_group_are_found_without_the_others(void **state)
     world_close(&w);
 }
 
-static void create_only_refuses_what_exists(void **state)
+static void create_only_refuses_an_existing_app(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 1));
@@ -234,7 +234,7 @@ static void create_only_refuses_what_exists(void **state)
     world_close(&w);
 }
 
-static void commands_wait_until_the_apps_are_loaded(void **state)
+static void commands_are_refused_before_the_scheduler_has_started(void **state)
 {
     struct world w;
     (void)state;
@@ -246,7 +246,7 @@ static void commands_wait_until_the_apps_are_loaded(void **state)
     world_close(&w);
 }
 
-static void leadership_lost_answers_all_and_forgets_all(void **state)
+static void loss_of_leadership_fails_pending_commands_and_discards_the_state(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 1));
@@ -274,7 +274,7 @@ static void leadership_lost_answers_all_and_forgets_all(void **state)
 
 /* ---- commands at the same time ---- */
 
-static void commands_see_the_outcome_of_those_before(void **state)
+static void queued_command_sees_the_result_of_earlier_commands(void **state)
 {
     WORLD(w);
     w.hold_commits = true;
@@ -405,7 +405,7 @@ static void service_ports_are_unique_kept_and_freed(void **state)
     world_close(&w);
 }
 
-static void service_ports_run_out_with_a_clear_text(void **state)
+static void app_is_refused_with_a_reason_when_no_service_port_is_free(void **state)
 {
     struct world w;
     (void)state;
@@ -442,7 +442,7 @@ static void scaling_down_kills_the_youngest(void **state)
     world_close(&w);
 }
 
-static void scale_up_waits_until_all_run(void **state)
+static void scale_up_waits_until_all_instances_run(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 1));
@@ -462,7 +462,7 @@ static void scale_up_waits_until_all_run(void **state)
     world_close(&w);
 }
 
-static void kill_and_scale_takes_the_named_ones(void **state)
+static void kill_and_scale_kills_the_named_tasks_without_replacement(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 3));
@@ -486,7 +486,7 @@ static void kill_and_scale_takes_the_named_ones(void **state)
 
 /* ---- users stop a deployment ---- */
 
-static void stop_with_force_leaves_things_as_they_are(void **state)
+static void forced_stop_of_a_deployment_does_not_roll_back(void **state)
 {
     WORLD(w);
     run_app(&w, version("/a", 3, "v1"));
@@ -510,7 +510,7 @@ static void stop_with_force_leaves_things_as_they_are(void **state)
     world_close(&w);
 }
 
-static void undoing_a_creation_removes_and_of_a_deletion_restores(void **state)
+static void rollback_removes_a_created_app_and_restores_a_deleted_app(void **state)
 {
     WORLD(w);
     w.auto_run = false;
@@ -535,7 +535,7 @@ static void undoing_a_creation_removes_and_of_a_deletion_restores(void **state)
     world_close(&w);
 }
 
-static void undoing_a_restart_replaces_nobody(void **state)
+static void rollback_of_a_restart_launches_no_instance(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 2));
@@ -581,7 +581,7 @@ static void dependency_comes_up_first(void **state)
     world_close(&w);
 }
 
-static void deleted_app_leaves_nothing(void **state)
+static void deleted_app_leaves_no_tasks_or_records(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 3));
@@ -632,7 +632,7 @@ static void empty_command_is_a_deployment_that_ends_at_once(void **state)
     world_close(&w);
 }
 
-static void abdication_is_passed_on(void **state)
+static void abdicate_command_gives_up_the_leadership(void **state)
 {
     WORLD(w);
     uint64_t c = world_ids(&w, MU_CMD_ABDICATE, NULL, false, false);
@@ -662,35 +662,36 @@ static void metrics_count_apps(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(events_come_in_order),
-        cmocka_unit_test(versions_tell_scaling_from_configuration),
-        cmocka_unit_test(unchanged_app_gives_a_deployment_that_is_over),
+        cmocka_unit_test(events_of_a_deployment_come_in_order),
+        cmocka_unit_test(scaling_and_configuration_changes_have_separate_timestamps),
+        cmocka_unit_test(deployment_of_an_unchanged_app_succeeds_at_once),
         cmocka_unit_test(old_versions_are_pruned),
         cmocka_unit_test(old_versions_of_each_app_in_a_command_are_pruned),
         cmocka_unit_test(versions_grow_though_the_clock_steps_back),
-        cmocka_unit_test(refusals_name_their_reason),
-        cmocka_unit_test(apps_of_a_group_are_found_without_the_others),
-        cmocka_unit_test(create_only_refuses_what_exists),
-        cmocka_unit_test(commands_wait_until_the_apps_are_loaded),
-        cmocka_unit_test(leadership_lost_answers_all_and_forgets_all),
-        cmocka_unit_test(commands_see_the_outcome_of_those_before),
+        cmocka_unit_test(invalid_commands_are_refused_with_a_reason),
+        cmocka_unit_test(query_for_a_group_returns_only_the_apps_below_it),
+        cmocka_unit_test(create_only_refuses_an_existing_app),
+        cmocka_unit_test(commands_are_refused_before_the_scheduler_has_started),
+        cmocka_unit_test(
+            loss_of_leadership_fails_pending_commands_and_discards_the_state),
+        cmocka_unit_test(queued_command_sees_the_result_of_earlier_commands),
         cmocka_unit_test(command_that_depends_on_a_failed_one_fails),
         cmocka_unit_test(running_deployment_locks_its_apps),
         cmocka_unit_test(force_supersedes_the_running_deployment),
         cmocka_unit_test(too_many_deployments_are_refused),
         cmocka_unit_test(service_ports_are_unique_kept_and_freed),
-        cmocka_unit_test(service_ports_run_out_with_a_clear_text),
+        cmocka_unit_test(app_is_refused_with_a_reason_when_no_service_port_is_free),
         cmocka_unit_test(scaling_down_kills_the_youngest),
-        cmocka_unit_test(scale_up_waits_until_all_run),
-        cmocka_unit_test(kill_and_scale_takes_the_named_ones),
-        cmocka_unit_test(stop_with_force_leaves_things_as_they_are),
-        cmocka_unit_test(undoing_a_creation_removes_and_of_a_deletion_restores),
-        cmocka_unit_test(undoing_a_restart_replaces_nobody),
+        cmocka_unit_test(scale_up_waits_until_all_instances_run),
+        cmocka_unit_test(kill_and_scale_kills_the_named_tasks_without_replacement),
+        cmocka_unit_test(forced_stop_of_a_deployment_does_not_roll_back),
+        cmocka_unit_test(rollback_removes_a_created_app_and_restores_a_deleted_app),
+        cmocka_unit_test(rollback_of_a_restart_launches_no_instance),
         cmocka_unit_test(dependency_comes_up_first),
-        cmocka_unit_test(deleted_app_leaves_nothing),
+        cmocka_unit_test(deleted_app_leaves_no_tasks_or_records),
         cmocka_unit_test(one_command_puts_some_apps_and_deletes_others),
         cmocka_unit_test(empty_command_is_a_deployment_that_ends_at_once),
-        cmocka_unit_test(abdication_is_passed_on),
+        cmocka_unit_test(abdicate_command_gives_up_the_leadership),
         cmocka_unit_test(metrics_count_apps),
     };
     return cmocka_run_group_tests_name("deploy", tests, NULL, NULL);

@@ -167,7 +167,7 @@ static void deleted_app_leaves_nothing_behind(void **state)
     world_close(&w);
 }
 
-static void app_made_again_while_it_is_deleted_has_its_own_version_only(void **state)
+static void app_created_again_during_its_deletion_has_only_the_new_version(void **state)
 {
     (void)state;
     struct world w;
@@ -189,7 +189,7 @@ static void app_made_again_while_it_is_deleted_has_its_own_version_only(void **s
     world_close(&w);
 }
 
-static void version_nobody_needs_is_removed_at_start(void **state)
+static void orphaned_version_record_is_removed_at_start(void **state)
 {
     (void)state;
     struct world w;
@@ -369,7 +369,7 @@ static void launch_delay_survives_a_failover(void **state)
     world_close(&w);
 }
 
-static void delay_of_a_new_leader_with_another_clock_is_no_longer_than_it_was(void **st)
+static void launch_delay_does_not_grow_if_the_new_leader_has_another_clock(void **st)
 {
     (void)st;
     struct world w;
@@ -389,7 +389,7 @@ static void delay_of_a_new_leader_with_another_clock_is_no_longer_than_it_was(vo
     world_close(&w);
 }
 
-static void delay_ends_with_the_configuration_that_failed(void **state)
+static void launch_delay_is_cleared_when_the_configuration_changes(void **state)
 {
     (void)state;
     struct world w;
@@ -408,7 +408,7 @@ static void delay_ends_with_the_configuration_that_failed(void **state)
 
 /* The leader removes the record of the delay after it has stored the change. In this
  * test, the leader dies between these two commits. */
-static void delay_of_an_older_configuration_is_not_believed(void **state)
+static void new_leader_ignores_the_launch_delay_of_an_older_configuration(void **state)
 {
     (void)state;
     struct world w;
@@ -450,7 +450,7 @@ static void delay_that_a_user_cleared_does_not_come_back(void **state)
     world_close(&w);
 }
 
-static void delay_is_forgotten_after_a_quiet_time(void **state)
+static void launch_delay_is_forgotten_after_a_time_without_failures(void **state)
 {
     (void)state;
     struct world w;
@@ -485,7 +485,7 @@ static void delay_of_a_deleted_app_is_removed(void **state)
 
 /* ---- tasks that no agent has reported yet ---- */
 
-static void kill_is_sent_again_as_soon_as_the_task_is_heard_of(void **state)
+static void kill_is_sent_again_as_soon_as_the_agent_reports_the_task(void **state)
 {
     (void)state;
     struct world w;
@@ -510,7 +510,8 @@ static void kill_is_sent_again_as_soon_as_the_task_is_heard_of(void **state)
     world_close(&w);
 }
 
-static void unreachable_task_is_not_given_up_before_news_of_it(void **state)
+static void
+new_leader_does_not_replace_an_unreachable_task_before_a_status_update(void **state)
 {
     (void)state;
     struct world w;
@@ -535,7 +536,7 @@ static void unreachable_task_is_not_given_up_before_news_of_it(void **state)
     world_close(&w);
 }
 
-static void waits_are_named_after_a_failover(void **state)
+static void waiting_for_shows_the_missing_task_statuses_after_a_failover(void **state)
 {
     (void)state;
     struct world w;
@@ -574,7 +575,7 @@ static void lead_again(struct world *w)
 /* After the commit, the registry says three instances, but the scheduler's memory says
  * one. The scheduler must not confirm a request for one instance as "no change", because
  * the next leader would run three. */
-static void nothing_is_promised_after_a_commit_of_unknown_outcome(void **state)
+static void no_command_succeeds_after_a_commit_of_unknown_outcome(void **state)
 {
     (void)state;
     struct world w;
@@ -603,7 +604,7 @@ static void nothing_is_promised_after_a_commit_of_unknown_outcome(void **state)
 /* Another leader has taken over, but this scheduler has not noticed yet. So its memory
  * may be stale. For this reason, even a command that changes nothing must wait for the
  * registry. */
-static void command_that_changes_nothing_is_answered_by_the_registry(void **state)
+static void command_that_changes_nothing_still_waits_for_a_commit(void **state)
 {
     (void)state;
     struct world w;
@@ -624,7 +625,7 @@ static void command_that_changes_nothing_is_answered_by_the_registry(void **stat
     world_close(&w);
 }
 
-static void commit_that_another_leader_fenced_ends_the_reign(void **state)
+static void scheduler_gives_up_the_leadership_after_a_fenced_commit(void **state)
 {
     (void)state;
     static const int codes[] = {MU_E_FENCED, MU_E_NOT_LEADER, -ECANCELED};
@@ -650,7 +651,7 @@ static void commit_that_another_leader_fenced_ends_the_reign(void **state)
 
 /* A driver may report a new link to the master late, when the leadership has already
  * ended. */
-static void link_news_after_the_end_of_a_reign_do_not_subscribe_the_next(void **state)
+static void late_connect_event_does_not_subscribe_the_next_leadership(void **state)
 {
     (void)state;
     struct world w;
@@ -674,7 +675,8 @@ static void link_news_after_the_end_of_a_reign_do_not_subscribe_the_next(void **
 
 /* ---- a registry that does not answer ---- */
 
-static void silent_registry_is_told_of(void **state)
+static void
+registry_that_does_not_answer_is_shown_in_waiting_for_and_metrics(void **state)
 {
     (void)state;
     struct world w;
@@ -712,7 +714,7 @@ static void explain(void *arg, struct mu_buf *out)
     (void)mu_buf_puts(out, "1 of 3 answer");
 }
 
-static void launch_that_waits_for_the_registry_says_so(void **state)
+static void deployment_reports_that_its_launch_waits_for_the_registry(void **state)
 {
     (void)state;
     struct world w;
@@ -742,28 +744,29 @@ int main(void)
         cmocka_unit_test(change_is_undone_after_a_failover),
         cmocka_unit_test(deletion_is_undone_after_a_failover),
         cmocka_unit_test(deleted_app_leaves_nothing_behind),
-        cmocka_unit_test(app_made_again_while_it_is_deleted_has_its_own_version_only),
-        cmocka_unit_test(version_nobody_needs_is_removed_at_start),
+        cmocka_unit_test(app_created_again_during_its_deletion_has_only_the_new_version),
+        cmocka_unit_test(orphaned_version_record_is_removed_at_start),
         cmocka_unit_test(deployment_with_whole_definitions_is_read),
         cmocka_unit_test(change_whose_old_version_is_lost_is_finished),
         cmocka_unit_test(three_thousand_apps_are_changed_at_once),
         cmocka_unit_test(launch_delay_survives_a_failover),
-        cmocka_unit_test(
-            delay_of_a_new_leader_with_another_clock_is_no_longer_than_it_was),
-        cmocka_unit_test(delay_ends_with_the_configuration_that_failed),
-        cmocka_unit_test(delay_of_an_older_configuration_is_not_believed),
+        cmocka_unit_test(launch_delay_does_not_grow_if_the_new_leader_has_another_clock),
+        cmocka_unit_test(launch_delay_is_cleared_when_the_configuration_changes),
+        cmocka_unit_test(new_leader_ignores_the_launch_delay_of_an_older_configuration),
         cmocka_unit_test(delay_that_a_user_cleared_does_not_come_back),
-        cmocka_unit_test(delay_is_forgotten_after_a_quiet_time),
+        cmocka_unit_test(launch_delay_is_forgotten_after_a_time_without_failures),
         cmocka_unit_test(delay_of_a_deleted_app_is_removed),
-        cmocka_unit_test(kill_is_sent_again_as_soon_as_the_task_is_heard_of),
-        cmocka_unit_test(unreachable_task_is_not_given_up_before_news_of_it),
-        cmocka_unit_test(waits_are_named_after_a_failover),
-        cmocka_unit_test(nothing_is_promised_after_a_commit_of_unknown_outcome),
-        cmocka_unit_test(command_that_changes_nothing_is_answered_by_the_registry),
-        cmocka_unit_test(commit_that_another_leader_fenced_ends_the_reign),
-        cmocka_unit_test(link_news_after_the_end_of_a_reign_do_not_subscribe_the_next),
-        cmocka_unit_test(silent_registry_is_told_of),
-        cmocka_unit_test(launch_that_waits_for_the_registry_says_so),
+        cmocka_unit_test(kill_is_sent_again_as_soon_as_the_agent_reports_the_task),
+        cmocka_unit_test(
+            new_leader_does_not_replace_an_unreachable_task_before_a_status_update),
+        cmocka_unit_test(waiting_for_shows_the_missing_task_statuses_after_a_failover),
+        cmocka_unit_test(no_command_succeeds_after_a_commit_of_unknown_outcome),
+        cmocka_unit_test(command_that_changes_nothing_still_waits_for_a_commit),
+        cmocka_unit_test(scheduler_gives_up_the_leadership_after_a_fenced_commit),
+        cmocka_unit_test(late_connect_event_does_not_subscribe_the_next_leadership),
+        cmocka_unit_test(
+            registry_that_does_not_answer_is_shown_in_waiting_for_and_metrics),
+        cmocka_unit_test(deployment_reports_that_its_launch_waits_for_the_registry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -115,7 +115,7 @@ static void roll(uint32_t n, uint32_t min_ppm, uint32_t over_ppm, size_t min, si
     world_close(&w);
 }
 
-static void minimum_and_maximum_are_kept_in_healthy_instances(void **state)
+static void rolling_upgrade_obeys_minimum_health_and_maximum_over_capacity(void **state)
 {
     (void)state;
     roll(10, 1000000, 1000000, 10, 20);
@@ -126,7 +126,7 @@ static void minimum_and_maximum_are_kept_in_healthy_instances(void **state)
     roll(4, 0, 0, 0, 4);
 }
 
-static void version_that_is_never_healthy_leaves_the_old_one(void **state)
+static void old_instances_stay_if_the_new_version_never_becomes_healthy(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app("v1", 3));
@@ -150,7 +150,7 @@ static void version_that_is_never_healthy_leaves_the_old_one(void **state)
     world_close(&w);
 }
 
-static void deployment_says_when_the_first_check_runs_and_why_it_fails(void **state)
+static void deployment_reports_when_the_first_check_runs_and_why_it_fails(void **state)
 {
     WORLD(w);
     struct mu_app *a = checked_app("v1", 1);
@@ -172,7 +172,7 @@ static void deployment_says_when_the_first_check_runs_and_why_it_fails(void **st
     world_close(&w);
 }
 
-static void healthy_instance_that_is_not_ready_frees_no_old_one(void **state)
+static void old_instance_stays_until_its_healthy_replacement_is_also_ready(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app("v1", 2));
@@ -191,7 +191,7 @@ static void healthy_instance_that_is_not_ready_frees_no_old_one(void **state)
     world_close(&w);
 }
 
-static void readiness_alone_holds_up_a_deployment(void **state)
+static void deployment_waits_for_readiness_even_without_a_health_check(void **state)
 {
     WORLD(w);
     struct mu_app *a = make_app("/a", 1);
@@ -203,7 +203,7 @@ static void readiness_alone_holds_up_a_deployment(void **state)
     world_close(&w);
 }
 
-static void unhealthy_old_instances_go_first(void **state)
+static void unhealthy_old_instances_are_killed_first(void **state)
 {
     WORLD(w);
     run_healthy(&w, rolling(checked_app("v1", 10), 500000, 0));
@@ -220,7 +220,7 @@ static void unhealthy_old_instances_go_first(void **state)
 }
 
 /* A database is down, so all instances are unhealthy. A user deploys a new version. */
-static void restart_of_unhealthy_instances_stops_them_no_faster(void **state)
+static void upgrade_strategy_also_applies_if_all_old_instances_are_unhealthy(void **state)
 {
     WORLD(w);
     run_healthy(&w, rolling(checked_app("v1", 10), 1000000, 0));
@@ -235,7 +235,7 @@ static void restart_of_unhealthy_instances_stops_them_no_faster(void **state)
     world_close(&w);
 }
 
-static void old_instances_of_unknown_health_may_serve(void **state)
+static void old_instances_of_unknown_health_stay_until_new_ones_are_healthy(void **state)
 {
     WORLD(w);
     world_put(&w, checked_app("v1", 3));
@@ -272,7 +272,7 @@ static void unhealthy_instance_does_not_hold_up_scaling(void **state)
     world_close(&w);
 }
 
-static void deployment_goes_on_with_a_new_leader(void **state)
+static void new_leader_continues_a_deployment_that_waits_for_health(void **state)
 {
     (void)state;
     for (uint64_t at = 1; at <= 10; at++) {
@@ -303,16 +303,17 @@ static void deployment_goes_on_with_a_new_leader(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(minimum_and_maximum_are_kept_in_healthy_instances),
-        cmocka_unit_test(version_that_is_never_healthy_leaves_the_old_one),
-        cmocka_unit_test(deployment_says_when_the_first_check_runs_and_why_it_fails),
-        cmocka_unit_test(healthy_instance_that_is_not_ready_frees_no_old_one),
-        cmocka_unit_test(readiness_alone_holds_up_a_deployment),
-        cmocka_unit_test(unhealthy_old_instances_go_first),
-        cmocka_unit_test(restart_of_unhealthy_instances_stops_them_no_faster),
-        cmocka_unit_test(old_instances_of_unknown_health_may_serve),
+        cmocka_unit_test(rolling_upgrade_obeys_minimum_health_and_maximum_over_capacity),
+        cmocka_unit_test(old_instances_stay_if_the_new_version_never_becomes_healthy),
+        cmocka_unit_test(deployment_reports_when_the_first_check_runs_and_why_it_fails),
+        cmocka_unit_test(old_instance_stays_until_its_healthy_replacement_is_also_ready),
+        cmocka_unit_test(deployment_waits_for_readiness_even_without_a_health_check),
+        cmocka_unit_test(unhealthy_old_instances_are_killed_first),
+        cmocka_unit_test(
+            upgrade_strategy_also_applies_if_all_old_instances_are_unhealthy),
+        cmocka_unit_test(old_instances_of_unknown_health_stay_until_new_ones_are_healthy),
         cmocka_unit_test(unhealthy_instance_does_not_hold_up_scaling),
-        cmocka_unit_test(deployment_goes_on_with_a_new_leader),
+        cmocka_unit_test(new_leader_continues_a_deployment_that_waits_for_health),
     };
     return cmocka_run_group_tests_name("gating", tests, NULL, NULL);
 }

@@ -67,7 +67,7 @@ static struct verdict judge(const char *text)
     return v;
 }
 
-static void results_together_have_one_meaning(void **state)
+static void results_of_several_checks_are_combined_into_one_verdict(void **state)
 {
     (void)state;
     static const struct {
@@ -96,7 +96,8 @@ static void results_together_have_one_meaning(void **state)
                     v.was_good == t[i].v.was_good && v.is_ready == t[i].v.is_ready &&
                     v.is_failing == t[i].v.is_failing && v.failed == t[i].v.failed;
         if (!same) {
-            fail_msg("'%s': checked %d, health %d, was good %d, ready %d, failing %d",
+            fail_msg("wrong verdict for the results '%s': checked %d, health %d, was "
+                     "good %d, ready %d, failing %d",
                      t[i].results, v.is_checked, v.health, v.was_good, v.is_ready,
                      v.is_failing);
         }
@@ -105,7 +106,7 @@ static void results_together_have_one_meaning(void **state)
 
 /* ---- reported and stored results ---- */
 
-static void changes_of_health_are_counted_and_told(void **state)
+static void changes_of_health_update_the_counts_and_send_events(void **state)
 {
     WORLD(w);
     world_put(&w, checked_app("/a", 1));
@@ -164,7 +165,7 @@ static void only_changes_of_health_are_stored(void **state)
 
 /* The agent was cut off when the check succeeded. Later the agent reports only the last
  * result, which is a failure. */
-static void success_that_nobody_heard_of_counts(void **state)
+static void earlier_success_is_stored_when_it_arrives_with_a_later_failure(void **state)
 {
     WORLD(w);
     world_put(&w, checked_app("/a", 1));
@@ -196,7 +197,7 @@ static void results_that_do_not_fit_the_checks_are_ignored(void **state)
 }
 
 /* The record must fit into the registry, even if an agent sends a long text. */
-static void long_texts_are_cut(void **state)
+static void long_body_of_a_check_result_is_truncated(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app("/a", 1));
@@ -210,7 +211,7 @@ static void long_texts_are_cut(void **state)
     world_close(&w);
 }
 
-static void checks_are_announced_while_a_version_has_them(void **state)
+static void events_report_when_health_checks_are_added_and_removed(void **state)
 {
     WORLD(w);
     struct mu_app *a = checked_app("/a", 1);
@@ -271,7 +272,7 @@ static void health_does_not_drop_with_a_new_leader(void **state)
     world_close(&w);
 }
 
-static void agents_correct_what_a_new_leader_has_loaded(void **state)
+static void results_from_agents_replace_the_health_that_a_new_leader_loaded(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app("/a", 2));
@@ -292,7 +293,7 @@ static void agents_correct_what_a_new_leader_has_loaded(void **state)
 
 /* ---- agents of older versions ---- */
 
-static void agent_that_runs_no_checks_gets_them_for_later(void **state)
+static void checks_for_an_old_agent_are_sent_and_start_after_its_upgrade(void **state)
 {
     WORLD(w);
     w.agents[0].is_old = w.agents[1].is_old = true;
@@ -326,7 +327,8 @@ static void agent_that_runs_no_checks_gets_them_for_later(void **state)
 
 /* The scheduler's process runs the checks itself, as `muster scheduler` does on a Mesos
  * cluster. */
-static void without_results_a_deployment_waits_for_own_checks(void **state)
+static void
+with_a_remote_master_a_deployment_waits_for_checks_by_the_scheduler(void **state)
 {
     struct world w;
     (void)state;
@@ -363,18 +365,19 @@ static void without_results_a_deployment_waits_for_own_checks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(results_together_have_one_meaning),
-        cmocka_unit_test(changes_of_health_are_counted_and_told),
+        cmocka_unit_test(results_of_several_checks_are_combined_into_one_verdict),
+        cmocka_unit_test(changes_of_health_update_the_counts_and_send_events),
         cmocka_unit_test(failure_as_first_result_sends_no_alive_event),
         cmocka_unit_test(only_changes_of_health_are_stored),
-        cmocka_unit_test(success_that_nobody_heard_of_counts),
+        cmocka_unit_test(earlier_success_is_stored_when_it_arrives_with_a_later_failure),
         cmocka_unit_test(results_that_do_not_fit_the_checks_are_ignored),
-        cmocka_unit_test(long_texts_are_cut),
-        cmocka_unit_test(checks_are_announced_while_a_version_has_them),
+        cmocka_unit_test(long_body_of_a_check_result_is_truncated),
+        cmocka_unit_test(events_report_when_health_checks_are_added_and_removed),
         cmocka_unit_test(health_does_not_drop_with_a_new_leader),
-        cmocka_unit_test(agents_correct_what_a_new_leader_has_loaded),
-        cmocka_unit_test(agent_that_runs_no_checks_gets_them_for_later),
-        cmocka_unit_test(without_results_a_deployment_waits_for_own_checks),
+        cmocka_unit_test(results_from_agents_replace_the_health_that_a_new_leader_loaded),
+        cmocka_unit_test(checks_for_an_old_agent_are_sent_and_start_after_its_upgrade),
+        cmocka_unit_test(
+            with_a_remote_master_a_deployment_waits_for_checks_by_the_scheduler),
     };
     return cmocka_run_group_tests_name("health", tests, NULL, NULL);
 }

@@ -272,7 +272,8 @@ static void a_new_leader_gives_a_home_to_the_later_of_two_tasks(void **state)
 
 /* The task on the drained host must not report that it waits for the restart, because the
  * restart itself waits for the drained hosts. */
-static void a_drain_during_a_restart_names_the_minimum_health(void **state)
+static void
+a_drained_task_in_a_restart_reports_that_it_waits_for_minimum_health(void **state)
 {
     (void)state;
     struct world w;
@@ -304,7 +305,7 @@ constrained_app(uint32_t instances, const char *field, uint32_t op, const char *
 }
 
 /* Each of the two agents has enough resources for all three instances. */
-static void homes_of_one_step_obey_the_constraints(void **state)
+static void homes_that_are_created_together_obey_the_constraints(void **state)
 {
     (void)state;
     struct world w;
@@ -393,8 +394,9 @@ int main(void)
         cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
         cmocka_unit_test(one_commit_stores_a_new_home_and_gives_up_the_old_one),
         cmocka_unit_test(a_new_leader_gives_a_home_to_the_later_of_two_tasks),
-        cmocka_unit_test(a_drain_during_a_restart_names_the_minimum_health),
-        cmocka_unit_test(homes_of_one_step_obey_the_constraints),
+        cmocka_unit_test(
+            a_drained_task_in_a_restart_reports_that_it_waits_for_minimum_health),
+        cmocka_unit_test(homes_that_are_created_together_obey_the_constraints),
         cmocka_unit_test(a_task_in_a_home_counts_once_for_the_constraints),
         cmocka_unit_test(a_home_keeps_its_data_if_the_end_of_its_task_is_stored_first),
     };

@@ -45,7 +45,7 @@ static void framework_id_is_stored_before_anything_is_launched(void **state)
     world_close(&w);
 }
 
-static void app_is_answered_when_durable_and_then_runs(void **state)
+static void new_app_is_confirmed_after_its_commit_and_then_runs(void **state)
 {
     WORLD(w);
     w.hold_commits = true;
@@ -69,7 +69,7 @@ static void app_is_answered_when_durable_and_then_runs(void **state)
     world_close(&w);
 }
 
-static void store_failure_refuses_and_changes_nothing(void **state)
+static void command_that_cannot_be_stored_is_refused_and_changes_nothing(void **state)
 {
     WORLD(w);
     w.fail_commits = 1;
@@ -86,7 +86,7 @@ static void store_failure_refuses_and_changes_nothing(void **state)
     world_close(&w);
 }
 
-static void fifty_instances_go_out_in_few_accepts(void **state)
+static void fifty_instances_are_launched_with_at_most_two_accepts(void **state)
 {
     WORLD(w);
     world_put(&w, make_app("/a", 50));
@@ -127,7 +127,7 @@ static void instances_spread_over_the_offers(void **state)
     world_close(&w);
 }
 
-static void limit_per_offer_is_kept(void **state)
+static void launches_obey_max_tasks_per_offer(void **state)
 {
     struct world w;
     (void)state;
@@ -182,7 +182,7 @@ static void unused_offers_are_declined_for_the_configured_time(void **state)
     world_close(&w);
 }
 
-static void app_that_fits_at_last_is_launched_at_once(void **state)
+static void waiting_app_is_launched_at_once_when_a_change_makes_it_fit(void **state)
 {
     WORLD(w);
     struct mu_app *a = make_app("/a", 1);
@@ -196,7 +196,7 @@ static void app_that_fits_at_last_is_launched_at_once(void **state)
     world_close(&w);
 }
 
-static void start_time_is_what_the_agent_says(void **state)
+static void start_time_of_a_task_comes_from_its_status_update(void **state)
 {
     WORLD(w);
     w.auto_run = false;
@@ -222,7 +222,7 @@ static void start_time_is_what_the_agent_says(void **state)
     world_close(&w);
 }
 
-static void rescinded_offer_is_launched_elsewhere(void **state)
+static void task_is_launched_with_a_new_offer_if_its_offer_is_rescinded(void **state)
 {
     WORLD(w);
     w.hold_commits = true;
@@ -265,7 +265,7 @@ static void launch_that_cannot_be_stored_is_tried_again(void **state)
     world_close(&w);
 }
 
-static void offers_taken_from_us_cost_no_delay(void **state)
+static void launch_with_a_withdrawn_offer_is_repeated_without_a_delay(void **state)
 {
     WORLD(w);
     w.hold_commits = true;
@@ -402,7 +402,7 @@ static void delay_stays_at_its_maximum(void **state)
     world_close(&w);
 }
 
-static void slow_start_is_no_quiet_time(void **state)
+static void slow_start_does_not_reset_the_launch_delay(void **state)
 {
     WORLD(w);
     w.run_state = 'f';
@@ -429,7 +429,7 @@ static void slow_start_is_no_quiet_time(void **state)
     world_close(&w);
 }
 
-static void waiting_for_room_is_no_quiet_time(void **state)
+static void waiting_for_offers_does_not_reset_the_launch_delay(void **state)
 {
     WORLD(w);
     w.run_state = 'f';
@@ -445,7 +445,7 @@ static void waiting_for_room_is_no_quiet_time(void **state)
     world_close(&w);
 }
 
-static void instance_that_ran_for_long_starts_with_the_first_delay(void **state)
+static void launch_delay_is_reset_after_an_instance_has_run_long_enough(void **state)
 {
     WORLD(w);
     w.run_state = 'f';
@@ -460,7 +460,7 @@ static void instance_that_ran_for_long_starts_with_the_first_delay(void **state)
     world_close(&w);
 }
 
-static void finishing_counts_as_failure_but_killing_does_not(void **state)
+static void finished_task_causes_a_launch_delay_but_a_killed_task_does_not(void **state)
 {
     WORLD(w);
     world_put(&w, make_app("/a", 1));
@@ -553,7 +553,7 @@ static void unknown_tasks_are_killed_or_acknowledged(void **state)
     world_close(&w);
 }
 
-static void lost_agent_is_replaced_at_once_by_default(void **state)
+static void tasks_of_an_unreachable_agent_are_replaced_at_once_by_default(void **state)
 {
     WORLD(w);
     world_put(&w, make_app("/a", 4));
@@ -587,7 +587,8 @@ static void unreachable_strategy_waits_then_replaces_then_forgets(void **state)
     world_close(&w);
 }
 
-static void task_that_comes_back_wins_over_its_replacement(void **state)
+static void
+unreachable_task_that_returns_is_kept_and_its_replacement_is_killed(void **state)
 {
     WORLD(w);
     world_advance(&w, 20000); /* after this time, surplus tasks are killed */
@@ -613,7 +614,7 @@ static void task_that_comes_back_wins_over_its_replacement(void **state)
     world_close(&w);
 }
 
-static void disabled_strategy_waits_for_ever(void **state)
+static void disabled_unreachable_strategy_never_replaces_a_task(void **state)
 {
     WORLD(w);
     struct mu_app *a = make_app("/a", 2);
@@ -627,7 +628,7 @@ static void disabled_strategy_waits_for_ever(void **state)
     world_close(&w);
 }
 
-static void task_that_never_answers_is_killed_and_replaced(void **state)
+static void task_whose_accept_is_lost_is_replaced_after_reconciliation(void **state)
 {
     WORLD(w);
     w.ignore_accepts = true;
@@ -645,7 +646,7 @@ static void task_that_never_answers_is_killed_and_replaced(void **state)
     world_close(&w);
 }
 
-static void staging_for_too_long_is_replaced(void **state)
+static void task_that_does_not_start_in_time_is_killed_and_replaced(void **state)
 {
     WORLD(w);
     w.auto_run = false;
@@ -661,7 +662,8 @@ static void staging_for_too_long_is_replaced(void **state)
     world_close(&w);
 }
 
-static void accept_lost_with_the_link_is_noticed(void **state)
+static void
+launch_interrupted_by_a_disconnection_is_repeated_after_reconnecting(void **state)
 {
     WORLD(w);
     w.hold_commits = true;
@@ -680,7 +682,7 @@ static void accept_lost_with_the_link_is_noticed(void **state)
     world_close(&w);
 }
 
-static void constraint_is_kept_and_named(void **state)
+static void unique_constraint_is_obeyed_and_shown_as_the_reason_for_waiting(void **state)
 {
     WORLD(w);
     struct mu_app *a = make_app("/a", 3);
@@ -697,7 +699,7 @@ static void constraint_is_kept_and_named(void **state)
     world_close(&w);
 }
 
-static void tasks_have_legacy_ids_in_order_of_time(void **state)
+static void tasks_have_legacy_ids_with_a_time_based_uuid(void **state)
 {
     WORLD(w);
     world_put(&w, make_app("/g/a", 3));
@@ -718,7 +720,7 @@ static void tasks_have_legacy_ids_in_order_of_time(void **state)
     world_close(&w);
 }
 
-static void framework_that_was_removed_starts_anew(void **state)
+static void scheduler_subscribes_as_a_new_framework_after_its_removal(void **state)
 {
     WORLD(w);
     world_put(&w, make_app("/a", 1));
@@ -747,41 +749,43 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(state_tables_are_sound),
         cmocka_unit_test(framework_id_is_stored_before_anything_is_launched),
-        cmocka_unit_test(app_is_answered_when_durable_and_then_runs),
-        cmocka_unit_test(store_failure_refuses_and_changes_nothing),
-        cmocka_unit_test(fifty_instances_go_out_in_few_accepts),
+        cmocka_unit_test(new_app_is_confirmed_after_its_commit_and_then_runs),
+        cmocka_unit_test(command_that_cannot_be_stored_is_refused_and_changes_nothing),
+        cmocka_unit_test(fifty_instances_are_launched_with_at_most_two_accepts),
         cmocka_unit_test(instances_spread_over_the_offers),
-        cmocka_unit_test(limit_per_offer_is_kept),
+        cmocka_unit_test(launches_obey_max_tasks_per_offer),
         cmocka_unit_test(offers_are_suppressed_when_nothing_is_wanted),
         cmocka_unit_test(unused_offers_are_declined_for_the_configured_time),
-        cmocka_unit_test(app_that_fits_at_last_is_launched_at_once),
-        cmocka_unit_test(start_time_is_what_the_agent_says),
-        cmocka_unit_test(rescinded_offer_is_launched_elsewhere),
+        cmocka_unit_test(waiting_app_is_launched_at_once_when_a_change_makes_it_fit),
+        cmocka_unit_test(start_time_of_a_task_comes_from_its_status_update),
+        cmocka_unit_test(task_is_launched_with_a_new_offer_if_its_offer_is_rescinded),
         cmocka_unit_test(launch_that_cannot_be_stored_is_tried_again),
-        cmocka_unit_test(offers_taken_from_us_cost_no_delay),
+        cmocka_unit_test(launch_with_a_withdrawn_offer_is_repeated_without_a_delay),
         cmocka_unit_test(updates_are_acknowledged_once_they_are_stored),
         cmocka_unit_test(repeated_update_is_acknowledged_again),
         cmocka_unit_test(failed_task_is_replaced_after_a_delay),
         cmocka_unit_test(delay_grows_with_each_round_of_failures),
         cmocka_unit_test(delay_stays_at_its_maximum),
-        cmocka_unit_test(slow_start_is_no_quiet_time),
-        cmocka_unit_test(waiting_for_room_is_no_quiet_time),
-        cmocka_unit_test(instance_that_ran_for_long_starts_with_the_first_delay),
-        cmocka_unit_test(finishing_counts_as_failure_but_killing_does_not),
+        cmocka_unit_test(slow_start_does_not_reset_the_launch_delay),
+        cmocka_unit_test(waiting_for_offers_does_not_reset_the_launch_delay),
+        cmocka_unit_test(launch_delay_is_reset_after_an_instance_has_run_long_enough),
+        cmocka_unit_test(finished_task_causes_a_launch_delay_but_a_killed_task_does_not),
         cmocka_unit_test(queue_reset_launches_at_once),
         cmocka_unit_test(killed_task_is_replaced_without_delay),
         cmocka_unit_test(kill_is_repeated_until_the_task_ends),
         cmocka_unit_test(unknown_tasks_are_killed_or_acknowledged),
-        cmocka_unit_test(lost_agent_is_replaced_at_once_by_default),
+        cmocka_unit_test(tasks_of_an_unreachable_agent_are_replaced_at_once_by_default),
         cmocka_unit_test(unreachable_strategy_waits_then_replaces_then_forgets),
-        cmocka_unit_test(task_that_comes_back_wins_over_its_replacement),
-        cmocka_unit_test(disabled_strategy_waits_for_ever),
-        cmocka_unit_test(task_that_never_answers_is_killed_and_replaced),
-        cmocka_unit_test(staging_for_too_long_is_replaced),
-        cmocka_unit_test(accept_lost_with_the_link_is_noticed),
-        cmocka_unit_test(constraint_is_kept_and_named),
-        cmocka_unit_test(tasks_have_legacy_ids_in_order_of_time),
-        cmocka_unit_test(framework_that_was_removed_starts_anew),
+        cmocka_unit_test(
+            unreachable_task_that_returns_is_kept_and_its_replacement_is_killed),
+        cmocka_unit_test(disabled_unreachable_strategy_never_replaces_a_task),
+        cmocka_unit_test(task_whose_accept_is_lost_is_replaced_after_reconciliation),
+        cmocka_unit_test(task_that_does_not_start_in_time_is_killed_and_replaced),
+        cmocka_unit_test(
+            launch_interrupted_by_a_disconnection_is_repeated_after_reconnecting),
+        cmocka_unit_test(unique_constraint_is_obeyed_and_shown_as_the_reason_for_waiting),
+        cmocka_unit_test(tasks_have_legacy_ids_with_a_time_based_uuid),
+        cmocka_unit_test(scheduler_subscribes_as_a_new_framework_after_its_removal),
     };
     return cmocka_run_group_tests_name("launch", tests, NULL, NULL);
 }

@@ -49,7 +49,7 @@ static void a_launch_that_makes_progress_is_not_given_up(void **state)
     world_close(&w);
 }
 
-static void one_that_makes_none_is_replaced_and_the_failure_is_shown(void **state)
+static void a_launch_without_progress_is_killed_and_the_failure_is_shown(void **state)
 {
     WORLD(w);
     progress_for(&w, TIMEOUT_MS);
@@ -65,7 +65,7 @@ static void one_that_makes_none_is_replaced_and_the_failure_is_shown(void **stat
 }
 
 /* Agents of older versions report nothing while they download. */
-static void a_silent_launch_is_repeated_less_and_less_often(void **state)
+static void a_launch_that_keeps_timing_out_is_repeated_less_and_less_often(void **state)
 {
     WORLD(w);
     world_advance(&w, TIMEOUT_MS + 1000);
@@ -78,7 +78,7 @@ static void a_silent_launch_is_repeated_less_and_less_often(void **state)
 
 /* The new leader has no reports of earlier progress. In addition, the agent may need
  * longer to return than a launch may take. */
-static void a_new_leader_does_not_give_it_up(void **state)
+static void a_new_leader_does_not_kill_a_slow_launch_that_makes_progress(void **state)
 {
     WORLD(w);
     progress_for(&w, 2 * TIMEOUT_MS);
@@ -92,7 +92,7 @@ static void a_new_leader_does_not_give_it_up(void **state)
     world_close(&w);
 }
 
-static void an_agent_that_was_away_gets_its_time_anew(void **state)
+static void the_launch_timeout_restarts_when_an_unreachable_agent_returns(void **state)
 {
     WORLD(w);
     world_advance(&w, TIMEOUT_MS - 10000);
@@ -104,7 +104,7 @@ static void an_agent_that_was_away_gets_its_time_anew(void **state)
     world_close(&w);
 }
 
-static void users_see_what_the_agent_does(void **state)
+static void the_progress_of_a_launch_is_shown_in_its_task_and_deployment(void **state)
 {
     WORLD(w);
     fake_progress(&w, fake_nth(&w, "/a", 0), doing, NEXT_MS);
@@ -120,11 +120,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_launch_that_makes_progress_is_not_given_up),
-        cmocka_unit_test(one_that_makes_none_is_replaced_and_the_failure_is_shown),
-        cmocka_unit_test(a_silent_launch_is_repeated_less_and_less_often),
-        cmocka_unit_test(a_new_leader_does_not_give_it_up),
-        cmocka_unit_test(an_agent_that_was_away_gets_its_time_anew),
-        cmocka_unit_test(users_see_what_the_agent_does),
+        cmocka_unit_test(a_launch_without_progress_is_killed_and_the_failure_is_shown),
+        cmocka_unit_test(a_launch_that_keeps_timing_out_is_repeated_less_and_less_often),
+        cmocka_unit_test(a_new_leader_does_not_kill_a_slow_launch_that_makes_progress),
+        cmocka_unit_test(the_launch_timeout_restarts_when_an_unreachable_agent_returns),
+        cmocka_unit_test(the_progress_of_a_launch_is_shown_in_its_task_and_deployment),
     };
     return cmocka_run_group_tests_name("launch_time", tests, NULL, NULL);
 }

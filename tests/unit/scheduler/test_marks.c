@@ -52,7 +52,7 @@ static void a_group_outlives_its_last_app(void **state)
     world_close(&w);
 }
 
-static void a_group_cannot_be_where_an_app_is(void **state)
+static void a_group_below_the_id_of_an_app_is_refused(void **state)
 {
     (void)state;
     struct world w;
@@ -100,7 +100,7 @@ static void a_dry_run_changes_nothing(void **state)
     world_close(&w);
 }
 
-static void callbacks_are_kept_and_limited(void **state)
+static void callbacks_survive_a_failover_and_their_number_is_limited(void **state)
 {
     (void)state;
     struct world w;
@@ -130,10 +130,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_group_stays_until_it_is_deleted),
         cmocka_unit_test(a_group_outlives_its_last_app),
-        cmocka_unit_test(a_group_cannot_be_where_an_app_is),
+        cmocka_unit_test(a_group_below_the_id_of_an_app_is_refused),
         cmocka_unit_test(an_undone_deployment_leaves_no_group),
         cmocka_unit_test(a_dry_run_changes_nothing),
-        cmocka_unit_test(callbacks_are_kept_and_limited),
+        cmocka_unit_test(callbacks_survive_a_failover_and_their_number_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -80,7 +80,7 @@ static void an_old_instance_ends_when_its_replacement_is_healthy(void **state)
     world_close(&w);
 }
 
-static void without_room_nothing_is_killed(void **state)
+static void a_drain_kills_no_instance_while_its_replacement_fits_on_no_agent(void **state)
 {
     /* The second strategy allows one missing instance. But the scheduler may only kill an
      * instance if its replacement fits on another agent. */
@@ -116,7 +116,7 @@ static void without_room_nothing_is_killed(void **state)
     }
 }
 
-static void the_strategy_limits_how_many_move_at_a_time(void **state)
+static void the_upgrade_strategy_limits_how_many_instances_move_at_a_time(void **state)
 {
     static const struct {
         uint32_t instances, min_ppm, over_ppm;
@@ -143,7 +143,7 @@ static void the_strategy_limits_how_many_move_at_a_time(void **state)
     }
 }
 
-static void a_strategy_that_forbids_the_move_is_named(void **state)
+static void a_task_reports_that_the_upgrade_strategy_forbids_its_move(void **state)
 {
     struct world w;
     (void)state;
@@ -167,7 +167,8 @@ static void a_strategy_that_forbids_the_move_is_named(void **state)
     world_close(&w);
 }
 
-static void an_agent_may_be_left_although_a_constraint_counts_its_instance(void **state)
+static void
+an_instance_with_a_unique_constraint_moves_when_a_free_host_appears(void **state)
 {
     struct world w;
     (void)state;
@@ -189,7 +190,7 @@ static void an_agent_may_be_left_although_a_constraint_counts_its_instance(void 
     world_close(&w);
 }
 
-static void unhealthy_staging_and_unreachable_instances_leave_too(void **state)
+static void a_drain_also_moves_unhealthy_staging_and_unreachable_instances(void **state)
 {
     struct world w;
     (void)state;
@@ -248,7 +249,7 @@ static void a_reactivated_agent_keeps_its_instances(void **state)
     }
 }
 
-static void the_next_leader_goes_on(void **state)
+static void a_new_leader_continues_to_move_instances_off_a_drained_agent(void **state)
 {
     struct world w;
     (void)state;
@@ -325,13 +326,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_old_instance_ends_when_its_replacement_is_healthy),
-        cmocka_unit_test(without_room_nothing_is_killed),
-        cmocka_unit_test(the_strategy_limits_how_many_move_at_a_time),
-        cmocka_unit_test(a_strategy_that_forbids_the_move_is_named),
-        cmocka_unit_test(an_agent_may_be_left_although_a_constraint_counts_its_instance),
-        cmocka_unit_test(unhealthy_staging_and_unreachable_instances_leave_too),
+        cmocka_unit_test(
+            a_drain_kills_no_instance_while_its_replacement_fits_on_no_agent),
+        cmocka_unit_test(the_upgrade_strategy_limits_how_many_instances_move_at_a_time),
+        cmocka_unit_test(a_task_reports_that_the_upgrade_strategy_forbids_its_move),
+        cmocka_unit_test(
+            an_instance_with_a_unique_constraint_moves_when_a_free_host_appears),
+        cmocka_unit_test(a_drain_also_moves_unhealthy_staging_and_unreachable_instances),
         cmocka_unit_test(a_reactivated_agent_keeps_its_instances),
-        cmocka_unit_test(the_next_leader_goes_on),
+        cmocka_unit_test(a_new_leader_continues_to_move_instances_off_a_drained_agent),
         cmocka_unit_test(instances_leave_before_maintenance_begins),
         cmocka_unit_test(an_app_can_be_scaled_while_it_moves),
     };

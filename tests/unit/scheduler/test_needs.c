@@ -55,7 +55,8 @@ static size_t work_beside(size_t waiting)
     return work;
 }
 
-static void apps_that_wait_in_vain_cost_others_nothing(void **state)
+static void
+offer_matching_does_not_grow_with_the_number_of_equal_waiting_apps(void **state)
 {
     (void)state;
     size_t work = work_beside(2);
@@ -84,7 +85,7 @@ static void apps_with_equal_needs_take_turns(void **state)
     world_close(&w);
 }
 
-static void each_app_counts_the_offers_of_its_own_time(void **state)
+static void each_app_counts_only_the_offers_since_it_began_to_wait(void **state)
 {
     (void)state;
     struct world w;
@@ -172,7 +173,7 @@ static void assert_same_match(const struct mu_app *a, const struct mu_app *b)
     }
 }
 
-static void equal_keys_match_alike(void **state)
+static void apps_with_equal_match_keys_get_equal_results_for_an_offer(void **state)
 {
     (void)state;
     struct mu_prng prng;
@@ -200,10 +201,11 @@ static void equal_keys_match_alike(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(apps_that_wait_in_vain_cost_others_nothing),
+        cmocka_unit_test(
+            offer_matching_does_not_grow_with_the_number_of_equal_waiting_apps),
         cmocka_unit_test(apps_with_equal_needs_take_turns),
-        cmocka_unit_test(each_app_counts_the_offers_of_its_own_time),
-        cmocka_unit_test(equal_keys_match_alike),
+        cmocka_unit_test(each_app_counts_only_the_offers_since_it_began_to_wait),
+        cmocka_unit_test(apps_with_equal_match_keys_get_equal_results_for_an_offer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

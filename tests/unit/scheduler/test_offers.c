@@ -60,7 +60,7 @@ static void rest_of_an_offer_is_refused_when_nothing_waits_for_it(void **state)
     world_close(&w);
 }
 
-static void room_that_a_task_leaves_is_used_at_once(void **state)
+static void resources_of_an_ended_task_are_used_at_once_by_a_waiting_app(void **state)
 {
     ONE_AGENT(w);
     world_put(&w, make_big("/a", 5));
@@ -144,7 +144,7 @@ static void instance_keeps_the_attributes_that_its_agent_had(void **state)
     world_close(&w);
 }
 
-static void next_request_for_all_offers_waits_when_many_are_declined(void **state)
+static void next_revive_is_delayed_after_many_declined_offers(void **state)
 {
     ONE_AGENT(w);
     world_put(&w, make_big("/big", 64));
@@ -183,7 +183,7 @@ static void offers_stop_during_a_deployment_when_many_are_declined(void **state)
     world_close(&w);
 }
 
-static void app_that_fits_nowhere_does_not_ask_again_and_again(void **state)
+static void app_that_fits_nowhere_causes_no_repeated_revives(void **state)
 {
     ONE_AGENT(w);
     world_put(&w, make_big("/big", 64));
@@ -200,13 +200,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(app_that_comes_while_a_launch_is_stored_starts_at_once),
         cmocka_unit_test(rest_of_an_offer_is_refused_when_nothing_waits_for_it),
-        cmocka_unit_test(room_that_a_task_leaves_is_used_at_once),
+        cmocka_unit_test(resources_of_an_ended_task_are_used_at_once_by_a_waiting_app),
         cmocka_unit_test(instance_that_waits_for_its_delay_starts_when_it_is_over),
         cmocka_unit_test(declined_rack_is_used_after_a_start_in_another_rack),
         cmocka_unit_test(instance_keeps_the_attributes_that_its_agent_had),
-        cmocka_unit_test(next_request_for_all_offers_waits_when_many_are_declined),
+        cmocka_unit_test(next_revive_is_delayed_after_many_declined_offers),
         cmocka_unit_test(offers_stop_during_a_deployment_when_many_are_declined),
-        cmocka_unit_test(app_that_fits_nowhere_does_not_ask_again_and_again),
+        cmocka_unit_test(app_that_fits_nowhere_causes_no_repeated_revives),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

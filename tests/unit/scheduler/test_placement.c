@@ -40,7 +40,7 @@ static bool allowed(uint32_t op,
     return yes;
 }
 
-static void constraints_follow_their_table(void **state)
+static void each_constraint_operator_allows_only_the_expected_racks(void **state)
 {
     (void)state;
     static const struct {
@@ -91,13 +91,15 @@ static void constraints_follow_their_table(void **state)
     for (size_t i = 0; i < COUNT_OF(t); i++) {
         if (allowed(t[i].op, t[i].value, t[i].instances, t[i].placed, t[i].rack) !=
             t[i].allowed) {
-            fail_msg("row %zu: %s %s placed '%s' offered '%s'", i,
-                     mu_constraint_op_name(t[i].op), t[i].value, t[i].placed, t[i].rack);
+            fail_msg("row %zu: wrong result for %s %s with instances on the racks '%s' "
+                     "and an offer from rack '%s'",
+                     i, mu_constraint_op_name(t[i].op), t[i].value, t[i].placed,
+                     t[i].rack);
         }
     }
 }
 
-static void hostname_is_a_field(void **state)
+static void constraint_field_hostname_gives_the_name_of_the_host(void **state)
 {
     (void)state;
     assert_string_equal(constraint_field_value("hostname", "n1", NULL), "n1");
@@ -105,7 +107,7 @@ static void hostname_is_a_field(void **state)
     assert_null(constraint_field_value("rack", "n1", NULL));
 }
 
-static void expressions_match_whole_texts(void **state)
+static void regular_expressions_match_the_whole_text(void **state)
 {
     (void)state;
     static const struct {
@@ -153,13 +155,14 @@ static void expressions_match_whole_texts(void **state)
             fail_msg("'%s': %s", t[i].expression, err.text);
         }
         if (pattern_matches(p, t[i].text) != t[i].matches) {
-            fail_msg("'%s' against '%s'", t[i].expression, t[i].text);
+            fail_msg("the expression '%s' gave the wrong result for the text '%s'",
+                     t[i].expression, t[i].text);
         }
         pattern_destroy(p);
     }
 }
 
-static void bad_expressions_are_refused(void **state)
+static void invalid_or_too_complex_regular_expressions_are_refused(void **state)
 {
     (void)state;
     static const char *const bad[] = {
@@ -184,13 +187,13 @@ static void bad_expressions_are_refused(void **state)
         struct mu_error err;
         struct pattern *p = pattern_create(bad[i], &err);
         if (p != NULL) {
-            fail_msg("'%s' was taken", bad[i]);
+            fail_msg("the invalid expression '%s' was accepted", bad[i]);
         }
         assert_int_equal(err.code, MU_E_INVALID);
     }
 }
 
-static void matching_is_linear(void **state)
+static void nested_repetitions_do_not_make_a_regular_expression_hang(void **state)
 {
     (void)state;
     struct pattern *p = pattern_create("(a*)*(a*)*(a*)*b", NULL);
@@ -263,7 +266,7 @@ static struct mu_app *with_mappings(size_t count, const uint16_t *host_ports)
     return a;
 }
 
-static void fixed_ports_are_kept_from_random_picks(void **state)
+static void random_port_is_never_one_of_the_fixed_ports(void **state)
 {
     (void)state;
     struct pick p =
@@ -335,7 +338,7 @@ static void same_seed_gives_the_same_ports(void **state)
     assert_int_not_equal(a.port[1], a.port[2]);
 }
 
-static void random_ports_wrap_over_the_ranges(void **state)
+static void random_ports_are_taken_from_all_offered_ranges(void **state)
 {
     (void)state;
     const uint16_t any[] = {0, 0, 0, 0};
@@ -387,7 +390,7 @@ static void assert_refused(const char *offer, enum match_reason reason, const ch
     mu_app_unref(a);
 }
 
-static void refusals_name_what_is_missing(void **state)
+static void offer_that_does_not_match_is_refused_with_the_missing_resource(void **state)
 {
     (void)state;
     assert_refused("cpus(dev):9", MATCH_ROLE,
@@ -464,7 +467,8 @@ assert_ability_needed(const struct mu_app *a, uint32_t ability, const char *refu
     mu_resources_release(&free);
 }
 
-static void agents_must_know_secrets_limits_volumes_and_networks(void **state)
+static void
+secrets_limits_volumes_and_networks_need_an_agent_that_supports_them(void **state)
 {
     (void)state;
     struct mu_app *a = make_app("/a", 1);
@@ -495,7 +499,7 @@ static void agents_must_know_secrets_limits_volumes_and_networks(void **state)
     mu_app_unref(a);
 }
 
-static void agents_without_checks_run_apps_that_have_some(void **state)
+static void app_with_checks_matches_an_agent_that_cannot_run_checks(void **state)
 {
     (void)state;
     struct mu_app *a = make_app("/a", 1);
@@ -510,25 +514,26 @@ static void agents_without_checks_run_apps_that_have_some(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(constraints_follow_their_table),
-        cmocka_unit_test(hostname_is_a_field),
-        cmocka_unit_test(expressions_match_whole_texts),
-        cmocka_unit_test(bad_expressions_are_refused),
-        cmocka_unit_test(matching_is_linear),
-        cmocka_unit_test(fixed_ports_are_kept_from_random_picks),
+        cmocka_unit_test(each_constraint_operator_allows_only_the_expected_racks),
+        cmocka_unit_test(constraint_field_hostname_gives_the_name_of_the_host),
+        cmocka_unit_test(regular_expressions_match_the_whole_text),
+        cmocka_unit_test(invalid_or_too_complex_regular_expressions_are_refused),
+        cmocka_unit_test(nested_repetitions_do_not_make_a_regular_expression_hang),
+        cmocka_unit_test(random_port_is_never_one_of_the_fixed_ports),
         cmocka_unit_test(required_ports_are_exact_and_in_order),
         cmocka_unit_test(too_few_ports_do_not_match),
         cmocka_unit_test(fixed_port_outside_the_offer_does_not_match),
         cmocka_unit_test(ports_of_another_role_are_not_used),
         cmocka_unit_test(dynamic_reservations_are_not_for_apps),
         cmocka_unit_test(same_seed_gives_the_same_ports),
-        cmocka_unit_test(random_ports_wrap_over_the_ranges),
+        cmocka_unit_test(random_ports_are_taken_from_all_offered_ranges),
         cmocka_unit_test(mapping_without_host_port_takes_none),
-        cmocka_unit_test(refusals_name_what_is_missing),
+        cmocka_unit_test(offer_that_does_not_match_is_refused_with_the_missing_resource),
         cmocka_unit_test(large_sizes_have_a_large_unit_unless_they_would_look_equal),
         cmocka_unit_test(reserved_resources_are_taken_first),
-        cmocka_unit_test(agents_must_know_secrets_limits_volumes_and_networks),
-        cmocka_unit_test(agents_without_checks_run_apps_that_have_some),
+        cmocka_unit_test(
+            secrets_limits_volumes_and_networks_need_an_agent_that_supports_them),
+        cmocka_unit_test(app_with_checks_matches_an_agent_that_cannot_run_checks),
     };
     return cmocka_run_group_tests_name("placement", tests, NULL, NULL);
 }

@@ -117,7 +117,7 @@ static void independent_apps_restart_in_one_step(void **state)
     assert_plan(&w, "[Restart /a, Restart /b]");
 }
 
-static void mixed_change_goes_in_layers(void **state)
+static void plan_stops_then_starts_then_follows_the_order_of_dependencies(void **state)
 {
     (void)state;
     struct world w = {0};
@@ -148,7 +148,7 @@ static void unchanged_app_makes_no_step(void **state)
     assert_plan(&w, "");
 }
 
-static void changed_args_restart(void **state)
+static void app_with_changed_args_is_restarted(void **state)
 {
     (void)state;
     struct world w = {0};
@@ -168,7 +168,7 @@ static void restart_call_restarts_the_same_definition(void **state)
     assert_plan(&w, "[Restart /a]");
 }
 
-static void changed_config_with_no_instances_scales_to_none(void **state)
+static void changed_app_with_zero_instances_is_scaled_and_not_restarted(void **state)
 {
     (void)state;
     struct world w = {0};
@@ -176,7 +176,7 @@ static void changed_config_with_no_instances_scales_to_none(void **state)
     assert_plan(&w, "[Scale /a]");
 }
 
-static void kill_and_scale_is_one_scale(void **state)
+static void kill_and_scale_is_planned_as_one_scale_step(void **state)
 {
     (void)state;
     struct world w = {.victims = {true}};
@@ -195,7 +195,7 @@ static void dependency_on_a_group_counts_for_its_apps(void **state)
                     "[Scale /backend/db] [Scale /backend/api] [Scale /web]");
 }
 
-static void layers_count_unchanged_apps_between(void **state)
+static void dependency_through_an_unchanged_app_orders_the_steps(void **state)
 {
     (void)state;
     struct world w = {0};
@@ -214,7 +214,7 @@ static void missing_dependency_is_ignored(void **state)
     assert_plan(&w, "[Start /a] [Scale /a]");
 }
 
-static void cycles_are_found(void **state)
+static void dependency_cycles_are_found(void **state)
 {
     (void)state;
     struct world w = {0};
@@ -244,7 +244,7 @@ static void app_that_depends_on_its_own_group_is_a_cycle(void **state)
     release(&w);
 }
 
-static void long_chain_does_not_exhaust_the_stack(void **state)
+static void long_dependency_chain_does_not_exhaust_the_stack(void **state)
 {
     (void)state;
     struct world w = {0};
@@ -258,7 +258,7 @@ static void long_chain_does_not_exhaust_the_stack(void **state)
     assert_plan(&w, "[Start /top] [Scale /top]");
 }
 
-static void restart_arithmetic_follows_the_vectors(void **state)
+static void rolling_limits_give_the_expected_capacity_and_number_of_kills(void **state)
 {
     (void)state;
     static const struct {
@@ -292,7 +292,8 @@ static void restart_arithmetic_follows_the_vectors(void **state)
         struct rolling_limits l;
         rolling_limits(t[i].n, &u, t[i].tied, t[i].healthy, &l);
         if (l.max_capacity != t[i].max || l.kill_now != t[i].kill) {
-            fail_msg("row %zu: max %u kill %u", i, l.max_capacity, l.kill_now);
+            fail_msg("row %zu: wrong limits: max_capacity %u, kill_now %u", i,
+                     l.max_capacity, l.kill_now);
         }
     }
 }
@@ -330,7 +331,7 @@ static void nothing_is_killed_to_scale_up(void **state)
     assert_victims(make_app("/a", 5), i, 3, 5, "");
 }
 
-static void youngest_go_first(void **state)
+static void youngest_tasks_are_killed_first(void **state)
 {
     (void)state;
     struct selection_item i[] = {item("r1", 1), item("r2", 2), item("r3", 3)};
@@ -339,7 +340,7 @@ static void youngest_go_first(void **state)
 
 /* The start time of a task comes from the agent's clock, which may be wrong by a day. So
  * the choice of tasks to kill depends on the launch time, not on the start time. */
-static void the_order_of_launching_decides(void **state)
+static void kill_order_depends_on_the_launch_time_and_not_the_start_time(void **state)
 {
     (void)state;
     struct selection_item i[] = {item("first", 1), item("second", 2), item("third", 3)};
@@ -348,7 +349,7 @@ static void the_order_of_launching_decides(void **state)
     assert_victims(make_app("/a", 0), i, 3, 1, "third,second");
 }
 
-static void oldest_go_first_when_asked(void **state)
+static void oldest_tasks_are_killed_first_if_the_app_asks_for_it(void **state)
 {
     (void)state;
     struct mu_app *a = make_app("/a", 0);
@@ -358,14 +359,14 @@ static void oldest_go_first_when_asked(void **state)
     assert_victims(a, i, 3, 1, "r1,r2");
 }
 
-static void never_started_is_the_youngest(void **state)
+static void task_that_never_started_counts_as_the_youngest(void **state)
 {
     (void)state;
     struct selection_item i[] = {item("r2", 2), item("never", 0), item("r1", 1)};
     assert_victims(make_app("/a", 2), i, 3, 2, "never");
 }
 
-static void listed_go_even_when_the_count_is_right(void **state)
+static void listed_tasks_are_killed_even_if_the_instance_count_is_right(void **state)
 {
     (void)state;
     struct selection_item i[] = {item("1", 1), item("2", 2), item("3", 3)};
@@ -373,14 +374,14 @@ static void listed_go_even_when_the_count_is_right(void **state)
     assert_victims(make_app("/a", 3), i, 3, 3, "3,2");
 }
 
-static void without_listed_ones_left_the_youngest_goes(void **state)
+static void youngest_task_is_killed_if_no_task_is_listed(void **state)
 {
     (void)state;
     struct selection_item i[] = {item("1", 1), item("2", 2), item("3", 3), item("4", 4)};
     assert_victims(make_app("/a", 3), i, 4, 3, "4");
 }
 
-static void listed_then_even_groups_then_age(void **state)
+static void victims_are_chosen_by_list_then_by_group_balance_then_by_age(void **state)
 {
     (void)state;
     struct mu_app *a = make_app("/a", 1);
@@ -401,7 +402,7 @@ static void listed_then_even_groups_then_age(void **state)
     mu_pairs_release(&r2);
 }
 
-static void groups_stay_even(void **state)
+static void scaling_down_keeps_the_groups_of_group_by_balanced(void **state)
 {
     (void)state;
     struct mu_app *a = make_app("/a", 3);
@@ -417,7 +418,8 @@ static void groups_stay_even(void **state)
     assert_victims(a, i, 6, 3, "4,3,6");
 }
 
-static void least_alive_go_first(void **state)
+static void
+kill_order_is_unreachable_then_staging_then_starting_then_running(void **state)
 {
     (void)state;
     struct selection_item i[] = {item("run", 9), item("starting", 0), item("lost", 1),
@@ -435,30 +437,31 @@ int main(void)
         cmocka_unit_test(new_app_without_instances_is_only_started),
         cmocka_unit_test(dependency_restarts_first),
         cmocka_unit_test(independent_apps_restart_in_one_step),
-        cmocka_unit_test(mixed_change_goes_in_layers),
+        cmocka_unit_test(plan_stops_then_starts_then_follows_the_order_of_dependencies),
         cmocka_unit_test(several_new_apps_start_then_scale_together),
         cmocka_unit_test(unchanged_app_makes_no_step),
-        cmocka_unit_test(changed_args_restart),
+        cmocka_unit_test(app_with_changed_args_is_restarted),
         cmocka_unit_test(restart_call_restarts_the_same_definition),
-        cmocka_unit_test(changed_config_with_no_instances_scales_to_none),
-        cmocka_unit_test(kill_and_scale_is_one_scale),
+        cmocka_unit_test(changed_app_with_zero_instances_is_scaled_and_not_restarted),
+        cmocka_unit_test(kill_and_scale_is_planned_as_one_scale_step),
         cmocka_unit_test(dependency_on_a_group_counts_for_its_apps),
-        cmocka_unit_test(layers_count_unchanged_apps_between),
+        cmocka_unit_test(dependency_through_an_unchanged_app_orders_the_steps),
         cmocka_unit_test(missing_dependency_is_ignored),
-        cmocka_unit_test(cycles_are_found),
+        cmocka_unit_test(dependency_cycles_are_found),
         cmocka_unit_test(app_that_depends_on_its_own_group_is_a_cycle),
-        cmocka_unit_test(long_chain_does_not_exhaust_the_stack),
-        cmocka_unit_test(restart_arithmetic_follows_the_vectors),
+        cmocka_unit_test(long_dependency_chain_does_not_exhaust_the_stack),
+        cmocka_unit_test(rolling_limits_give_the_expected_capacity_and_number_of_kills),
         cmocka_unit_test(nothing_is_killed_to_scale_up),
-        cmocka_unit_test(youngest_go_first),
-        cmocka_unit_test(the_order_of_launching_decides),
-        cmocka_unit_test(oldest_go_first_when_asked),
-        cmocka_unit_test(never_started_is_the_youngest),
-        cmocka_unit_test(listed_go_even_when_the_count_is_right),
-        cmocka_unit_test(without_listed_ones_left_the_youngest_goes),
-        cmocka_unit_test(listed_then_even_groups_then_age),
-        cmocka_unit_test(groups_stay_even),
-        cmocka_unit_test(least_alive_go_first),
+        cmocka_unit_test(youngest_tasks_are_killed_first),
+        cmocka_unit_test(kill_order_depends_on_the_launch_time_and_not_the_start_time),
+        cmocka_unit_test(oldest_tasks_are_killed_first_if_the_app_asks_for_it),
+        cmocka_unit_test(task_that_never_started_counts_as_the_youngest),
+        cmocka_unit_test(listed_tasks_are_killed_even_if_the_instance_count_is_right),
+        cmocka_unit_test(youngest_task_is_killed_if_no_task_is_listed),
+        cmocka_unit_test(victims_are_chosen_by_list_then_by_group_balance_then_by_age),
+        cmocka_unit_test(scaling_down_keeps_the_groups_of_group_by_balanced),
+        cmocka_unit_test(
+            kill_order_is_unreachable_then_staging_then_starting_then_running),
     };
     return cmocka_run_group_tests_name("planner", tests, NULL, NULL);
 }

@@ -80,7 +80,7 @@ static void an_app_does_not_become_a_pod(void **state)
 
 /* An older master would read a pod as an app without a command. But it skips records
  * without `id`, so the record of a pod has `pod_id` instead. */
-static void masters_that_do_not_know_pods_leave_out_the_record(void **state)
+static void the_record_of_a_pod_has_no_id_field_so_older_masters_skip_it(void **state)
 {
     (void)state;
     struct mu_buf text;
@@ -94,7 +94,7 @@ static void masters_that_do_not_know_pods_leave_out_the_record(void **state)
     mu_app_unref(pod);
 }
 
-static void a_pod_has_no_versions_of_an_app(void **state)
+static void an_app_version_cannot_be_added_to_a_pod(void **state)
 {
     (void)state;
     struct world w;
@@ -263,7 +263,7 @@ static void update(struct world *w, const char *task_id, uint32_t state)
     world_run(w);
 }
 
-static void an_instance_runs_when_all_containers_do(void **state)
+static void an_instance_is_running_when_all_its_containers_run(void **state)
 {
     (void)state;
     struct world w;
@@ -317,7 +317,8 @@ static void a_failure_replaces_the_instance_and_counts_once(void **state)
 
 /* The agent may not know that a container is lost, for example after a crash. So the
  * scheduler kills the other containers itself. */
-static void the_scheduler_ends_the_rest_of_an_instance(void **state)
+static void
+the_scheduler_kills_the_other_containers_when_a_container_is_gone(void **state)
 {
     (void)state;
     struct world w;
@@ -399,7 +400,7 @@ static void pods_are_scaled_upgraded_and_deleted(void **state)
     world_close(&w);
 }
 
-static void a_user_kills_an_instance(void **state)
+static void kill_and_scale_removes_all_containers_of_a_pod_instance(void **state)
 {
     (void)state;
     struct world w;
@@ -415,7 +416,7 @@ static void a_user_kills_an_instance(void **state)
     world_close(&w);
 }
 
-static void an_unreachable_instance_returns(void **state)
+static void an_unreachable_instance_runs_again_when_its_agent_returns(void **state)
 {
     (void)state;
     struct world w;
@@ -486,7 +487,7 @@ static void an_instance_is_healthy_if_all_containers_are(void **state)
     world_close(&w);
 }
 
-static void the_exit_status_is_in_the_message(void **state)
+static void the_exit_status_is_parsed_from_the_message_of_a_container(void **state)
 {
     (void)state;
     int32_t status = -1;
@@ -503,7 +504,8 @@ static void the_exit_status_is_in_the_message(void **state)
 
 /* ---- the description for the agent ---- */
 
-static void containers_get_what_the_definition_says(void **state)
+static void
+containers_get_the_command_env_volumes_and_ports_of_the_definition(void **state)
 {
     (void)state;
     struct world w;
@@ -652,21 +654,23 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pods_and_apps_have_views_of_their_own),
         cmocka_unit_test(an_app_does_not_become_a_pod),
-        cmocka_unit_test(masters_that_do_not_know_pods_leave_out_the_record),
-        cmocka_unit_test(a_pod_has_no_versions_of_an_app),
+        cmocka_unit_test(the_record_of_a_pod_has_no_id_field_so_older_masters_skip_it),
+        cmocka_unit_test(an_app_version_cannot_be_added_to_a_pod),
         cmocka_unit_test(wrong_definitions_are_refused),
         cmocka_unit_test(requests_about_pods_have_events_of_their_own),
         cmocka_unit_test(an_endpoint_without_a_port_gets_no_service_port),
-        cmocka_unit_test(an_instance_runs_when_all_containers_do),
+        cmocka_unit_test(an_instance_is_running_when_all_its_containers_run),
         cmocka_unit_test(a_failure_replaces_the_instance_and_counts_once),
-        cmocka_unit_test(the_scheduler_ends_the_rest_of_an_instance),
+        cmocka_unit_test(
+            the_scheduler_kills_the_other_containers_when_a_container_is_gone),
         cmocka_unit_test(a_container_may_finish_before_the_others),
         cmocka_unit_test(pods_are_scaled_upgraded_and_deleted),
-        cmocka_unit_test(a_user_kills_an_instance),
-        cmocka_unit_test(an_unreachable_instance_returns),
+        cmocka_unit_test(kill_and_scale_removes_all_containers_of_a_pod_instance),
+        cmocka_unit_test(an_unreachable_instance_runs_again_when_its_agent_returns),
         cmocka_unit_test(an_instance_is_healthy_if_all_containers_are),
-        cmocka_unit_test(the_exit_status_is_in_the_message),
-        cmocka_unit_test(containers_get_what_the_definition_says),
+        cmocka_unit_test(the_exit_status_is_parsed_from_the_message_of_a_container),
+        cmocka_unit_test(
+            containers_get_the_command_env_volumes_and_ports_of_the_definition),
         cmocka_unit_test(the_executor_has_the_network_of_a_pod),
         cmocka_unit_test(a_crash_at_any_commit_loses_no_container),
     };

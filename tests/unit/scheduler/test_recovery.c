@@ -58,8 +58,9 @@ static void watch_story(struct world *w)
     size_t b = fake_count(w, "/b", false, NULL);
     if (running < story_limits[story_step].min_a || a > story_limits[story_step].max_a ||
         b > story_limits[story_step].max_b) {
-        fail_msg("step %d: /a %zu running, %zu live; /b %zu live", story_step, running, a,
-                 b);
+        fail_msg("step %d: task counts are outside their limits: /a has %zu running and "
+                 "%zu live, /b has %zu live",
+                 story_step, running, a, b);
     }
 }
 
@@ -149,26 +150,26 @@ static void interrupt_everywhere(struct interruption how)
     }
 }
 
-static void crash_before_any_answer_of_the_registry(void **state)
+static void deployments_survive_a_crash_before_the_answer_to_any_commit(void **state)
 {
     (void)state;
     interrupt_everywhere((struct interruption){.answered = false});
 }
 
-static void crash_after_any_answer_of_the_registry(void **state)
+static void deployments_survive_a_crash_after_the_answer_to_any_commit(void **state)
 {
     (void)state;
     interrupt_everywhere((struct interruption){.answered = true});
 }
 
-static void agents_that_come_back_late_lose_nothing(void **state)
+static void deployments_survive_a_crash_if_the_agents_return_late(void **state)
 {
     (void)state;
     interrupt_everywhere((struct interruption){.away_ms = 20000});
     interrupt_everywhere((struct interruption){.answered = true, .away_ms = 20000});
 }
 
-static void master_that_forgot_its_agents_loses_nothing(void **state)
+static void deployments_survive_a_crash_if_the_master_forgot_its_agents(void **state)
 {
     (void)state;
     interrupt_everywhere((struct interruption){.away_ms = 3000, .forgetful = true});
@@ -176,7 +177,7 @@ static void master_that_forgot_its_agents_loses_nothing(void **state)
         (struct interruption){.answered = true, .away_ms = 3000, .forgetful = true});
 }
 
-static void tasks_that_take_long_to_end_are_remembered(void **state)
+static void deployments_survive_a_crash_if_killed_tasks_end_slowly(void **state)
 {
     (void)state;
     interrupt_everywhere((struct interruption){.kill_takes_ms = 8000});
@@ -186,7 +187,8 @@ static void tasks_that_take_long_to_end_are_remembered(void **state)
 
 /* ---- single cases ---- */
 
-static void scaling_down_waits_for_news_before_it_kills(void **state)
+static void
+after_a_failover_scaling_down_waits_for_task_statuses_before_it_kills(void **state)
 {
     (void)state;
     struct world w;
@@ -204,7 +206,7 @@ static void scaling_down_waits_for_news_before_it_kills(void **state)
     world_close(&w);
 }
 
-static void failover_touches_no_task(void **state)
+static void failover_neither_kills_nor_launches_a_task(void **state)
 {
     (void)state;
     struct world w;
@@ -226,7 +228,7 @@ static void failover_touches_no_task(void **state)
     world_close(&w);
 }
 
-static void many_tasks_are_asked_about_in_slices(void **state)
+static void many_tasks_are_reconciled_in_batches(void **state)
 {
     (void)state;
     struct world w;
@@ -276,7 +278,7 @@ static void kill_that_was_answered_survives_a_crash(void **state)
     world_close(&w);
 }
 
-static void agent_that_never_returns_is_given_up(void **state)
+static void tasks_of_an_agent_that_never_returns_are_replaced(void **state)
 {
     (void)state;
     struct world w;
@@ -296,7 +298,8 @@ static void agent_that_never_returns_is_given_up(void **state)
     world_close(&w);
 }
 
-static void deployment_waits_for_news_before_it_kills(void **state)
+static void
+after_a_failover_an_upgrade_waits_for_task_statuses_before_it_kills(void **state)
 {
     (void)state;
     struct world w;
@@ -377,7 +380,7 @@ static void ended_deployment_does_not_come_back(void **state)
     world_close(&w);
 }
 
-static void damaged_records_do_not_stop_the_rest(void **state)
+static void records_of_missing_apps_are_removed_and_other_apps_keep_running(void **state)
 {
     (void)state;
     struct world w;
@@ -420,7 +423,7 @@ static void damaged_records_do_not_stop_the_rest(void **state)
     world_close(&w);
 }
 
-static void lost_framework_id_starts_anew(void **state)
+static void scheduler_subscribes_as_a_new_framework_if_its_id_is_lost(void **state)
 {
     (void)state;
     struct world w;
@@ -625,7 +628,8 @@ static void check_healed(struct world *w, uint64_t seed)
     assert_int_equal(world_records(w, "tasks/"), live);
     if (world_records(w, "versions/") != versions ||
         world_records(w, "deployments/") != 0) {
-        fail_msg("seed %llu: %zu versions are recorded, %zu are known, %zu deployments",
+        fail_msg("seed %llu: %zu versions are recorded, %zu are known, and %zu "
+                 "deployment records are left",
                  (unsigned long long)seed, world_records(w, "versions/"), versions,
                  world_records(w, "deployments/"));
     }
@@ -663,7 +667,7 @@ static void live_at_random(uint64_t seed, int steps)
     world_close(&w);
 }
 
-static void any_history_heals(void **state)
+static void apps_reach_their_wanted_state_after_random_commands_and_faults(void **state)
 {
     (void)state;
     const char *more = getenv("WORLD_SEEDS"), *first = getenv("WORLD_SEED");
@@ -674,7 +678,7 @@ static void any_history_heals(void **state)
     }
 }
 
-static void same_seed_gives_the_same_history(void **state)
+static void same_seed_gives_the_same_events_and_task_ids(void **state)
 {
     (void)state;
     mu_auto_free char *logs[2] = {NULL, NULL};
@@ -695,23 +699,25 @@ static void same_seed_gives_the_same_history(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(crash_before_any_answer_of_the_registry),
-        cmocka_unit_test(crash_after_any_answer_of_the_registry),
-        cmocka_unit_test(agents_that_come_back_late_lose_nothing),
-        cmocka_unit_test(master_that_forgot_its_agents_loses_nothing),
-        cmocka_unit_test(tasks_that_take_long_to_end_are_remembered),
-        cmocka_unit_test(scaling_down_waits_for_news_before_it_kills),
-        cmocka_unit_test(failover_touches_no_task),
-        cmocka_unit_test(many_tasks_are_asked_about_in_slices),
+        cmocka_unit_test(deployments_survive_a_crash_before_the_answer_to_any_commit),
+        cmocka_unit_test(deployments_survive_a_crash_after_the_answer_to_any_commit),
+        cmocka_unit_test(deployments_survive_a_crash_if_the_agents_return_late),
+        cmocka_unit_test(deployments_survive_a_crash_if_the_master_forgot_its_agents),
+        cmocka_unit_test(deployments_survive_a_crash_if_killed_tasks_end_slowly),
+        cmocka_unit_test(
+            after_a_failover_scaling_down_waits_for_task_statuses_before_it_kills),
+        cmocka_unit_test(failover_neither_kills_nor_launches_a_task),
+        cmocka_unit_test(many_tasks_are_reconciled_in_batches),
         cmocka_unit_test(kill_that_was_answered_survives_a_crash),
-        cmocka_unit_test(agent_that_never_returns_is_given_up),
-        cmocka_unit_test(deployment_waits_for_news_before_it_kills),
+        cmocka_unit_test(tasks_of_an_agent_that_never_returns_are_replaced),
+        cmocka_unit_test(
+            after_a_failover_an_upgrade_waits_for_task_statuses_before_it_kills),
         cmocka_unit_test(registry_that_cannot_be_read_is_read_again),
         cmocka_unit_test(ended_deployment_does_not_come_back),
-        cmocka_unit_test(damaged_records_do_not_stop_the_rest),
-        cmocka_unit_test(lost_framework_id_starts_anew),
-        cmocka_unit_test(any_history_heals),
-        cmocka_unit_test(same_seed_gives_the_same_history),
+        cmocka_unit_test(records_of_missing_apps_are_removed_and_other_apps_keep_running),
+        cmocka_unit_test(scheduler_subscribes_as_a_new_framework_if_its_id_is_lost),
+        cmocka_unit_test(apps_reach_their_wanted_state_after_random_commands_and_faults),
+        cmocka_unit_test(same_seed_gives_the_same_events_and_task_ids),
     };
     return cmocka_run_group_tests_name("recovery", tests, NULL, NULL);
 }

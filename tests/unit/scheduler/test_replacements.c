@@ -116,7 +116,7 @@ static void instance_that_recovers_in_time_stays(void **state)
     world_close(&w);
 }
 
-static void maximum_of_zero_replaces_nothing(void **state)
+static void unhealthy_instance_is_never_replaced_if_max_failures_is_zero(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(1, 0));
@@ -126,7 +126,7 @@ static void maximum_of_zero_replaces_nothing(void **state)
     world_close(&w);
 }
 
-static void at_most_a_tenth_is_replaced_at_a_time(void **state)
+static void at_most_a_tenth_of_the_instances_is_replaced_at_a_time(void **state)
 {
     static const struct {
         uint32_t instances;
@@ -147,7 +147,7 @@ static void at_most_a_tenth_is_replaced_at_a_time(void **state)
     }
 }
 
-static void wait_for_a_turn_is_told(void **state)
+static void unhealthy_instance_reports_that_its_replacement_must_wait(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(3, 3));
@@ -165,7 +165,7 @@ static void wait_for_a_turn_is_told(void **state)
     world_close(&w);
 }
 
-static void healthy_replacement_makes_way_for_the_next(void **state)
+static void next_instance_is_replaced_after_a_replacement_becomes_healthy(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(3, 3));
@@ -189,7 +189,7 @@ static void healthy_replacement_makes_way_for_the_next(void **state)
     world_close(&w);
 }
 
-static void replacement_that_fails_too_makes_way_for_the_next(void **state)
+static void next_instance_is_replaced_after_a_replacement_fails_its_checks(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(3, 3));
@@ -205,7 +205,7 @@ static void replacement_that_fails_too_makes_way_for_the_next(void **state)
     world_close(&w);
 }
 
-static void lonely_replacement_is_replaced_by_the_same_rule(void **state)
+static void only_instance_of_an_app_is_replaced_each_time_it_fails_too_often(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(1, 3));
@@ -219,7 +219,7 @@ static void lonely_replacement_is_replaced_by_the_same_rule(void **state)
     world_close(&w);
 }
 
-static void nothing_else_is_stopped_while_replacements_die(void **state)
+static void no_other_instance_is_killed_while_replacements_fail_to_start(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(3, 3));
@@ -254,7 +254,7 @@ static void old_instances_stay_while_a_new_version_dies(void **state)
     world_close(&w);
 }
 
-static void everything_recovers_without_more_restarts(void **state)
+static void all_instances_recover_from_an_outage_with_only_one_restart(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(10, 3));
@@ -271,7 +271,7 @@ static void everything_recovers_without_more_restarts(void **state)
 
 /* The replacement is the first to notice that the outage has ended. The results of the
  * other instances are older. */
-static void end_of_an_outage_stops_nothing_more(void **state)
+static void old_check_failures_cause_no_kill_after_an_outage_has_ended(void **state)
 {
     WORLD(w);
     run_healthy(&w, checked_app(5, 3));
@@ -318,7 +318,7 @@ static void unreachable_instance_is_not_killed_for_its_health(void **state)
     world_close(&w);
 }
 
-static void limit_holds_across_a_failover(void **state)
+static void limit_on_simultaneous_replacements_holds_across_a_failover(void **state)
 {
     (void)state;
     for (uint64_t at = 1; at <= 7; at++) {
@@ -345,18 +345,19 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_failure_more_than_allowed_replaces_an_instance),
         cmocka_unit_test(instance_that_recovers_in_time_stays),
-        cmocka_unit_test(maximum_of_zero_replaces_nothing),
-        cmocka_unit_test(at_most_a_tenth_is_replaced_at_a_time),
-        cmocka_unit_test(wait_for_a_turn_is_told),
-        cmocka_unit_test(healthy_replacement_makes_way_for_the_next),
-        cmocka_unit_test(replacement_that_fails_too_makes_way_for_the_next),
-        cmocka_unit_test(lonely_replacement_is_replaced_by_the_same_rule),
-        cmocka_unit_test(nothing_else_is_stopped_while_replacements_die),
+        cmocka_unit_test(unhealthy_instance_is_never_replaced_if_max_failures_is_zero),
+        cmocka_unit_test(at_most_a_tenth_of_the_instances_is_replaced_at_a_time),
+        cmocka_unit_test(unhealthy_instance_reports_that_its_replacement_must_wait),
+        cmocka_unit_test(next_instance_is_replaced_after_a_replacement_becomes_healthy),
+        cmocka_unit_test(next_instance_is_replaced_after_a_replacement_fails_its_checks),
+        cmocka_unit_test(
+            only_instance_of_an_app_is_replaced_each_time_it_fails_too_often),
+        cmocka_unit_test(no_other_instance_is_killed_while_replacements_fail_to_start),
         cmocka_unit_test(old_instances_stay_while_a_new_version_dies),
-        cmocka_unit_test(everything_recovers_without_more_restarts),
-        cmocka_unit_test(end_of_an_outage_stops_nothing_more),
+        cmocka_unit_test(all_instances_recover_from_an_outage_with_only_one_restart),
+        cmocka_unit_test(old_check_failures_cause_no_kill_after_an_outage_has_ended),
         cmocka_unit_test(unreachable_instance_is_not_killed_for_its_health),
-        cmocka_unit_test(limit_holds_across_a_failover),
+        cmocka_unit_test(limit_on_simultaneous_replacements_holds_across_a_failover),
     };
     return cmocka_run_group_tests_name("replacements", tests, NULL, NULL);
 }

@@ -70,7 +70,7 @@ static void scaling_down_keeps_the_data(void **state)
 
 /* After scaling down, an instance that fails must not continue with the old data of
  * another instance. */
-static void a_kept_volume_replaces_no_other(void **state)
+static void a_failed_instance_never_gets_a_volume_left_by_scaling_down(void **state)
 {
     (void)state;
     struct world w;
@@ -151,7 +151,7 @@ static void a_deletion_that_is_cancelled_leaves_nothing_behind(void **state)
 
 /* The last task ends while the registry is storing a user's request to bring the app
  * back. */
-static void an_app_that_comes_back_late_has_its_data(void **state)
+static void an_app_created_again_as_its_deletion_ends_keeps_its_volume(void **state)
 {
     (void)state;
     struct world w;
@@ -175,7 +175,8 @@ static void an_app_that_comes_back_late_has_its_data(void **state)
     world_close(&w);
 }
 
-static void an_app_comes_back_with_the_same_volumes_only(void **state)
+static void
+an_app_created_again_during_its_deletion_must_have_the_same_volumes(void **state)
 {
     (void)state;
     struct world w;
@@ -247,7 +248,8 @@ static void no_leader_shows_a_wiped_instance_as_running(void **state)
 }
 
 /* The host of the instance will not come back, so a user gives up the data. */
-static void a_wiped_instance_leaves_a_dead_host(void **state)
+static void
+a_wiped_instance_on_an_unreachable_host_is_replaced_and_cleaned_up(void **state)
 {
     (void)state;
     struct world w;
@@ -342,7 +344,8 @@ static void a_new_app_never_gets_the_volume_of_a_deleted_one(void **state)
 }
 
 /* The change of the other app removes the record of the deployment. */
-static void a_change_of_another_app_leaves_no_volume_of_a_deleted_one(void **state)
+static void
+volumes_of_a_deleted_app_are_destroyed_even_if_another_app_changes(void **state)
 {
     (void)state;
     struct world w;
@@ -402,7 +405,7 @@ static void a_volume_that_was_never_made_is_not_awaited(void **state)
 
 /* Offers for another role never contain the app's volume, so they do not prove that the
  * volume is gone. */
-static void offers_for_another_role_say_nothing_about_volumes(void **state)
+static void offers_for_another_role_do_not_prove_that_a_volume_is_gone(void **state)
 {
     (void)state;
     struct world w;
@@ -477,7 +480,7 @@ static void a_volume_in_an_offer_after_suppress_leaves_no_record(void **state)
     world_close(&w);
 }
 
-static void an_upgrade_ends_the_old_instance_first(void **state)
+static void an_upgraded_instance_keeps_its_volume(void **state)
 {
     (void)state;
     struct world w;
@@ -536,7 +539,7 @@ static void volumes_are_lost_with_an_agent_that_is_gone(void **state)
     world_close(&w);
 }
 
-static void an_instance_that_may_not_end_says_so(void **state)
+static void a_drained_instance_reports_that_minimum_health_keeps_it_running(void **state)
 {
     (void)state;
     struct world w;
@@ -555,7 +558,7 @@ static void an_instance_that_may_not_end_says_so(void **state)
     world_close(&w);
 }
 
-static void the_last_instance_that_may_not_end_is_counted_as_one(void **state)
+static void the_minimum_health_message_uses_the_singular_for_one_instance(void **state)
 {
     (void)state;
     struct world w;
@@ -608,7 +611,7 @@ static void a_crash_at_any_commit_forgets_no_volume(void **state)
     }
 }
 
-static void what_the_reservation_needs_cannot_change(void **state)
+static void resources_and_volumes_of_an_app_with_volumes_cannot_change(void **state)
 {
     (void)state;
     struct world w;
@@ -631,7 +634,7 @@ static void what_the_reservation_needs_cannot_change(void **state)
 }
 
 /* No disk would match an invalid expression, so UNLIKE would allow every disk. */
-static void an_expression_for_disks_must_be_valid(void **state)
+static void a_disk_constraint_with_an_invalid_regular_expression_is_refused(void **state)
 {
     (void)state;
     struct world w;
@@ -652,34 +655,37 @@ static void an_expression_for_disks_must_be_valid(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_expression_for_disks_must_be_valid),
+        cmocka_unit_test(a_disk_constraint_with_an_invalid_regular_expression_is_refused),
         cmocka_unit_test(an_instance_returns_to_its_volume),
         cmocka_unit_test(an_instance_waits_for_its_host),
         cmocka_unit_test(scaling_down_keeps_the_data),
-        cmocka_unit_test(a_kept_volume_replaces_no_other),
+        cmocka_unit_test(a_failed_instance_never_gets_a_volume_left_by_scaling_down),
         cmocka_unit_test(a_deleted_app_leaves_nothing_behind),
         cmocka_unit_test(undoing_a_deletion_brings_the_data_back),
         cmocka_unit_test(a_deletion_that_is_cancelled_leaves_nothing_behind),
-        cmocka_unit_test(an_app_that_comes_back_late_has_its_data),
-        cmocka_unit_test(an_app_comes_back_with_the_same_volumes_only),
+        cmocka_unit_test(an_app_created_again_as_its_deletion_ends_keeps_its_volume),
+        cmocka_unit_test(
+            an_app_created_again_during_its_deletion_must_have_the_same_volumes),
         cmocka_unit_test(a_wiped_instance_begins_with_a_new_volume),
         cmocka_unit_test(no_leader_shows_a_wiped_instance_as_running),
-        cmocka_unit_test(a_wiped_instance_leaves_a_dead_host),
+        cmocka_unit_test(
+            a_wiped_instance_on_an_unreachable_host_is_replaced_and_cleaned_up),
         cmocka_unit_test(a_volume_that_a_wiped_task_holds_keeps_its_record),
         cmocka_unit_test(a_new_app_never_gets_the_volume_of_a_deleted_one),
-        cmocka_unit_test(a_change_of_another_app_leaves_no_volume_of_a_deleted_one),
+        cmocka_unit_test(
+            volumes_of_a_deleted_app_are_destroyed_even_if_another_app_changes),
         cmocka_unit_test(a_lost_request_for_volumes_is_repeated),
         cmocka_unit_test(a_volume_that_was_never_made_is_not_awaited),
-        cmocka_unit_test(offers_for_another_role_say_nothing_about_volumes),
+        cmocka_unit_test(offers_for_another_role_do_not_prove_that_a_volume_is_gone),
         cmocka_unit_test(a_new_leader_destroys_the_volumes_of_a_deleted_app),
         cmocka_unit_test(a_volume_in_an_offer_after_suppress_leaves_no_record),
-        cmocka_unit_test(an_upgrade_ends_the_old_instance_first),
+        cmocka_unit_test(an_upgraded_instance_keeps_its_volume),
         cmocka_unit_test(an_instance_ends_on_a_drained_host_and_returns),
         cmocka_unit_test(volumes_are_lost_with_an_agent_that_is_gone),
-        cmocka_unit_test(an_instance_that_may_not_end_says_so),
-        cmocka_unit_test(the_last_instance_that_may_not_end_is_counted_as_one),
+        cmocka_unit_test(a_drained_instance_reports_that_minimum_health_keeps_it_running),
+        cmocka_unit_test(the_minimum_health_message_uses_the_singular_for_one_instance),
         cmocka_unit_test(a_crash_at_any_commit_forgets_no_volume),
-        cmocka_unit_test(what_the_reservation_needs_cannot_change),
+        cmocka_unit_test(resources_and_volumes_of_an_app_with_volumes_cannot_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -93,7 +93,8 @@ static void roll(uint32_t n, uint32_t min_ppm, uint32_t over_ppm, size_t min, si
     world_close(&w);
 }
 
-static void restarts_keep_their_minimum_and_maximum(void **state)
+static void
+rolling_restart_obeys_the_minimum_and_maximum_number_of_instances(void **state)
 {
     (void)state;
     roll(10, 1000000, 1000000, 10, 20);
@@ -105,7 +106,7 @@ static void restarts_keep_their_minimum_and_maximum(void **state)
     roll(4, 0, 0, 0, 4);
 }
 
-static void large_app_rolls_too(void **state)
+static void rolling_restart_of_600_instances_stays_within_its_limits(void **state)
 {
     WORLD(w);
     for (size_t i = 0; i < 2; i++) {
@@ -126,7 +127,7 @@ static void large_app_rolls_too(void **state)
     world_close(&w);
 }
 
-static void smaller_target_rolls_and_shrinks(void **state)
+static void new_version_with_fewer_instances_is_rolled_out_and_scaled_down(void **state)
 {
     WORLD(w);
     run_app(&w, version("/a", 10, "v1"));
@@ -208,7 +209,7 @@ static void old_instance_that_dies_is_replaced_by_the_new_version(void **state)
     world_close(&w);
 }
 
-static void old_instances_that_never_ran_do_not_block(void **state)
+static void old_instances_that_never_ran_do_not_block_a_restart(void **state)
 {
     WORLD(w);
     w.auto_run = false;
@@ -224,7 +225,7 @@ static void old_instances_that_never_ran_do_not_block(void **state)
     world_close(&w);
 }
 
-static void forced_scaling_finishes_a_broken_off_restart(void **state)
+static void forced_scaling_finishes_the_restart_that_it_interrupts(void **state)
 {
     WORLD(w);
     run_app(&w, rolling(version("/a", 4, "v1"), 1000000, 0));
@@ -240,7 +241,7 @@ static void forced_scaling_finishes_a_broken_off_restart(void **state)
     world_close(&w);
 }
 
-static void app_before_its_step_is_kept_as_it_was(void **state)
+static void app_keeps_its_old_version_until_its_deployment_step_begins(void **state)
 {
     WORLD(w);
     run_app(&w, version("/db", 1, "v1"));
@@ -271,15 +272,16 @@ static void app_before_its_step_is_kept_as_it_was(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(restarts_keep_their_minimum_and_maximum),
-        cmocka_unit_test(large_app_rolls_too),
-        cmocka_unit_test(smaller_target_rolls_and_shrinks),
+        cmocka_unit_test(
+            rolling_restart_obeys_the_minimum_and_maximum_number_of_instances),
+        cmocka_unit_test(rolling_restart_of_600_instances_stays_within_its_limits),
+        cmocka_unit_test(new_version_with_fewer_instances_is_rolled_out_and_scaled_down),
         cmocka_unit_test(broken_version_leaves_the_old_one_running),
         cmocka_unit_test(old_instances_outlive_a_version_that_dies_at_once),
         cmocka_unit_test(old_instance_that_dies_is_replaced_by_the_new_version),
-        cmocka_unit_test(old_instances_that_never_ran_do_not_block),
-        cmocka_unit_test(forced_scaling_finishes_a_broken_off_restart),
-        cmocka_unit_test(app_before_its_step_is_kept_as_it_was),
+        cmocka_unit_test(old_instances_that_never_ran_do_not_block_a_restart),
+        cmocka_unit_test(forced_scaling_finishes_the_restart_that_it_interrupts),
+        cmocka_unit_test(app_keeps_its_old_version_until_its_deployment_step_begins),
     };
     return cmocka_run_group_tests_name("rolling", tests, NULL, NULL);
 }

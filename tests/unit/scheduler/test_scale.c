@@ -27,7 +27,7 @@ static void run_app(struct world *w, struct mu_app *a)
 
 /* ---- when the deployment ends ---- */
 
-static void lower_number_that_does_not_fit_either_is_no_success(void **state)
+static void scale_down_does_not_finish_while_the_instances_still_do_not_fit(void **state)
 {
     WORLD(w);
     world_put(&w, large_app(10));
@@ -47,7 +47,7 @@ static void lower_number_that_does_not_fit_either_is_no_success(void **state)
     world_close(&w);
 }
 
-static void fewer_instances_of_an_app_that_was_never_healthy_is_a_success(void **state)
+static void scale_down_finishes_even_if_the_app_was_never_healthy(void **state)
 {
     WORLD(w);
     for (uint32_t wanted = 3; wanted > 0; wanted--) {
@@ -63,7 +63,7 @@ static void fewer_instances_of_an_app_that_was_never_healthy_is_a_success(void *
     world_close(&w);
 }
 
-static void fewer_instances_while_an_agent_is_away_is_a_success(void **state)
+static void scale_down_finishes_while_an_agent_is_unreachable(void **state)
 {
     WORLD(w);
     struct mu_app *a = large_app(4);
@@ -159,7 +159,7 @@ static struct mu_app *web_app(uint32_t instances)
     return a;
 }
 
-static void named_task_goes_though_another_deployment_takes_over(void **state)
+static void named_task_is_killed_even_if_another_deployment_takes_over(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/db", 2));
@@ -184,7 +184,7 @@ static void named_task_goes_though_another_deployment_takes_over(void **state)
     world_close(&w);
 }
 
-static void same_definition_again_names_the_deployment_under_way(void **state)
+static void repeated_definition_returns_the_id_of_the_running_deployment(void **state)
 {
     WORLD(w);
     w.offer_nothing = true;
@@ -203,14 +203,14 @@ static void same_definition_again_names_the_deployment_under_way(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lower_number_that_does_not_fit_either_is_no_success),
-        cmocka_unit_test(fewer_instances_of_an_app_that_was_never_healthy_is_a_success),
-        cmocka_unit_test(fewer_instances_while_an_agent_is_away_is_a_success),
+        cmocka_unit_test(scale_down_does_not_finish_while_the_instances_still_do_not_fit),
+        cmocka_unit_test(scale_down_finishes_even_if_the_app_was_never_healthy),
+        cmocka_unit_test(scale_down_finishes_while_an_agent_is_unreachable),
         cmocka_unit_test(repeated_kill_and_scale_counts_once),
         cmocka_unit_test(kill_and_scale_counts_once_though_other_changes_come_between),
         cmocka_unit_test(kill_and_scale_that_was_undone_counts_again),
-        cmocka_unit_test(named_task_goes_though_another_deployment_takes_over),
-        cmocka_unit_test(same_definition_again_names_the_deployment_under_way),
+        cmocka_unit_test(named_task_is_killed_even_if_another_deployment_takes_over),
+        cmocka_unit_test(repeated_definition_returns_the_id_of_the_running_deployment),
     };
     return cmocka_run_group_tests_name("scale", tests, NULL, NULL);
 }

@@ -31,7 +31,7 @@ static void assert_port_env(size_t count,
     mu_pairs_release(&env);
 }
 
-static void port_variables_follow_the_vectors(void **state)
+static void port_variables_are_set_by_index_number_and_name(void **state)
 {
     (void)state;
     const char *none[] = {NULL, NULL}, *named[] = {"http", "https"};
@@ -110,7 +110,7 @@ static void environment_describes_the_task(void **state)
     release(&b);
 }
 
-static void oversized_labels_are_no_variables(void **state)
+static void oversized_labels_do_not_become_environment_variables(void **state)
 {
     (void)state;
     struct mu_app *a = make_app("/a", 1);
@@ -127,7 +127,7 @@ static void oversized_labels_are_no_variables(void **state)
     release(&b);
 }
 
-static void names_come_from_the_path(void **state)
+static void safe_path_and_hostname_are_derived_from_the_app_id(void **state)
 {
     (void)state;
     mu_auto_free char *safe = app_id_safe_path("/a/b.c/d-e");
@@ -163,7 +163,7 @@ static struct mu_app *with_args(bool image)
     return a;
 }
 
-static void args_are_a_program_without_an_image(void **state)
+static void first_arg_is_the_program_if_the_app_has_no_image(void **state)
 {
     (void)state;
     struct built b = build(with_args(false), NULL, 0);
@@ -214,7 +214,7 @@ static void bridge_ports_become_docker_mappings(void **state)
     release(&b);
 }
 
-static void container_port_stands_for_a_missing_host_port(void **state)
+static void port_variable_has_the_container_port_if_there_is_no_host_port(void **state)
 {
     (void)state;
     struct mu_app *a = with_args(true);
@@ -262,7 +262,7 @@ static struct mu_app *with_two_ports(uint32_t network_mode)
     return a;
 }
 
-static void checks_connect_where_the_network_has_the_port(void **state)
+static void checks_use_the_host_or_container_port_that_fits_the_network_mode(void **state)
 {
     (void)state;
     static const struct {
@@ -292,7 +292,7 @@ static void checks_connect_where_the_network_has_the_port(void **state)
     }
 }
 
-static void checks_may_give_a_number_a_name_or_no_port(void **state)
+static void check_may_have_a_port_number_a_port_name_or_no_port(void **state)
 {
     (void)state;
     struct mu_app *a = with_two_ports(MU_APP_NET_BRIDGE);
@@ -369,7 +369,7 @@ static void delay_has_a_limit(void **state)
     mu_app_unref(a);
 }
 
-static void sign_of_life_keeps_the_delay(void **state)
+static void backoff_advance_postpones_the_expiry_of_the_launch_delay(void **state)
 {
     (void)state;
     struct mu_app *a = make_app("/a", 1);
@@ -386,21 +386,22 @@ static void sign_of_life_keeps_the_delay(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(port_variables_follow_the_vectors),
+        cmocka_unit_test(port_variables_are_set_by_index_number_and_name),
         cmocka_unit_test(environment_describes_the_task),
-        cmocka_unit_test(oversized_labels_are_no_variables),
-        cmocka_unit_test(names_come_from_the_path),
+        cmocka_unit_test(oversized_labels_do_not_become_environment_variables),
+        cmocka_unit_test(safe_path_and_hostname_are_derived_from_the_app_id),
         cmocka_unit_test(cmd_is_a_shell_command),
-        cmocka_unit_test(args_are_a_program_without_an_image),
+        cmocka_unit_test(first_arg_is_the_program_if_the_app_has_no_image),
         cmocka_unit_test(args_go_to_the_entrypoint_of_an_image),
         cmocka_unit_test(bridge_ports_become_docker_mappings),
-        cmocka_unit_test(container_port_stands_for_a_missing_host_port),
-        cmocka_unit_test(checks_connect_where_the_network_has_the_port),
-        cmocka_unit_test(checks_may_give_a_number_a_name_or_no_port),
+        cmocka_unit_test(port_variable_has_the_container_port_if_there_is_no_host_port),
+        cmocka_unit_test(
+            checks_use_the_host_or_container_port_that_fits_the_network_mode),
+        cmocka_unit_test(check_may_have_a_port_number_a_port_name_or_no_port),
         cmocka_unit_test(secrets_and_limits_reach_the_task),
         cmocka_unit_test(delay_grows_and_is_forgotten),
         cmocka_unit_test(delay_has_a_limit),
-        cmocka_unit_test(sign_of_life_keeps_the_delay),
+        cmocka_unit_test(backoff_advance_postpones_the_expiry_of_the_launch_delay),
     };
     return cmocka_run_group_tests_name("task_info", tests, NULL, NULL);
 }

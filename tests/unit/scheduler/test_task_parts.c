@@ -30,7 +30,7 @@ static void open_apps(struct reading *r)
     world_settle(&r->w);
 }
 
-static void reading_goes_on_behind_tasks_that_are_gone(void **state)
+static void reading_continues_after_tasks_that_have_been_removed(void **state)
 {
     (void)state;
     struct reading r;
@@ -48,7 +48,7 @@ static void reading_goes_on_behind_tasks_that_are_gone(void **state)
     world_close(&r.w);
 }
 
-static void the_tasks_of_one_app_end_with_it(void **state)
+static void reading_the_tasks_of_one_app_stops_before_the_next_app(void **state)
 {
     (void)state;
     struct reading r;
@@ -63,8 +63,8 @@ static void the_tasks_of_one_app_end_with_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reading_goes_on_behind_tasks_that_are_gone),
-        cmocka_unit_test(the_tasks_of_one_app_end_with_it),
+        cmocka_unit_test(reading_continues_after_tasks_that_have_been_removed),
+        cmocka_unit_test(reading_the_tasks_of_one_app_stops_before_the_next_app),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

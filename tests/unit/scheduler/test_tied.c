@@ -67,7 +67,7 @@ static void an_instance_ends_before_it_moves(void **state)
     world_close(&w);
 }
 
-static void an_instance_that_is_away_has_no_successor(void **state)
+static void an_unreachable_instance_with_an_exclusive_volume_is_not_replaced(void **state)
 {
     struct world w;
     (void)state;
@@ -90,7 +90,8 @@ static void an_instance_that_is_away_has_no_successor(void **state)
     world_close(&w);
 }
 
-static void a_strategy_of_the_owner_gives_it_up(void **state)
+static void
+an_unreachable_strategy_replaces_an_instance_with_an_exclusive_volume(void **state)
 {
     struct world w;
     (void)state;
@@ -108,7 +109,7 @@ static void a_strategy_of_the_owner_gives_it_up(void **state)
     world_close(&w);
 }
 
-static void a_volume_belongs_to_one_app(void **state)
+static void a_second_app_may_use_an_external_volume_only_as_a_shared_volume(void **state)
 {
     struct world w;
     (void)state;
@@ -133,9 +134,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_restart_ends_the_old_instance_first),
         cmocka_unit_test(an_instance_ends_before_it_moves),
-        cmocka_unit_test(an_instance_that_is_away_has_no_successor),
-        cmocka_unit_test(a_strategy_of_the_owner_gives_it_up),
-        cmocka_unit_test(a_volume_belongs_to_one_app),
+        cmocka_unit_test(
+            an_unreachable_instance_with_an_exclusive_volume_is_not_replaced),
+        cmocka_unit_test(
+            an_unreachable_strategy_replaces_an_instance_with_an_exclusive_volume),
+        cmocka_unit_test(a_second_app_may_use_an_external_volume_only_as_a_shared_volume),
     };
     return cmocka_run_group_tests_name("tied", tests, NULL, NULL);
 }

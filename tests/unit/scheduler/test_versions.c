@@ -124,7 +124,7 @@ static void nothing_is_stored_if_one_version_is_refused(void **state)
     world_close(&w);
 }
 
-static void the_newest_of_them_fill_the_free_places(void **state)
+static void only_the_newest_added_versions_are_stored_up_to_max_versions(void **state)
 {
     (void)state;
     struct world w;
@@ -159,7 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(older_versions_are_stored_without_a_deployment),
         cmocka_unit_test(nothing_is_stored_if_one_version_is_refused),
-        cmocka_unit_test(the_newest_of_them_fill_the_free_places),
+        cmocka_unit_test(only_the_newest_added_versions_are_stored_up_to_max_versions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,11 +17,11 @@ static struct mu_app *large_app(uint32_t instances)
 static void assert_says(const char *text, const char *part)
 {
     if (strstr(text, part) == NULL) {
-        fail_msg("'%s' does not say '%s'", text, part);
+        fail_msg("'%s' does not contain '%s'", text, part);
     }
 }
 
-static void slow_start_is_told_with_its_host(void **state)
+static void reason_names_the_host_of_a_slow_start(void **state)
 {
     static const char text[] = "2 starting, the longest for 42 s: the agent on h0 is "
                                "fetching its files, pulling its image or starting it";
@@ -43,7 +43,7 @@ static void slow_start_is_told_with_its_host(void **state)
     world_close(&w);
 }
 
-static void reason_names_the_agent_that_is_away(void **state)
+static void reason_names_the_unreachable_agent(void **state)
 {
     WORLD(w);
     struct mu_app *a = large_app(4);
@@ -81,7 +81,8 @@ static void reason_names_the_host_of_a_task_that_does_not_end(void **state)
     world_close(&w);
 }
 
-static void partial_launch_tells_why_the_rest_waits(void **state)
+static void
+queue_reports_why_the_remaining_instances_wait_after_a_partial_launch(void **state)
 {
     WORLD(w);
     world_put(&w, large_app(6));
@@ -94,7 +95,7 @@ static void partial_launch_tells_why_the_rest_waits(void **state)
     world_close(&w);
 }
 
-static void reason_says_that_the_agents_offer_nothing(void **state)
+static void reason_shows_that_no_offer_has_arrived(void **state)
 {
     WORLD(w);
     w.offer_nothing = true; /* as when the disks of all agents are full */
@@ -114,11 +115,12 @@ static void reason_says_that_the_agents_offer_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(slow_start_is_told_with_its_host),
-        cmocka_unit_test(reason_names_the_agent_that_is_away),
+        cmocka_unit_test(reason_names_the_host_of_a_slow_start),
+        cmocka_unit_test(reason_names_the_unreachable_agent),
         cmocka_unit_test(reason_names_the_host_of_a_task_that_does_not_end),
-        cmocka_unit_test(partial_launch_tells_why_the_rest_waits),
-        cmocka_unit_test(reason_says_that_the_agents_offer_nothing),
+        cmocka_unit_test(
+            queue_reports_why_the_remaining_instances_wait_after_a_partial_launch),
+        cmocka_unit_test(reason_shows_that_no_offer_has_arrived),
     };
     return cmocka_run_group_tests_name("waiting", tests, NULL, NULL);
 }

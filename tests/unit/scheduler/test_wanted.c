@@ -65,7 +65,7 @@ static void start_all(struct world *w)
 
 /* ---- a deployment that was stopped ---- */
 
-static void stopped_deployment_can_be_made_again(void **state)
+static void same_definition_again_finishes_a_stopped_upgrade(void **state)
 {
     WORLD(w);
     stop_an_update(&w, 3);
@@ -85,7 +85,7 @@ static void stopped_deployment_can_be_made_again(void **state)
     world_close(&w);
 }
 
-static void it_is_finished_by_the_next_leader(void **state)
+static void new_leader_finishes_an_upgrade_that_was_stopped_and_repeated(void **state)
 {
     WORLD(w);
     stop_an_update(&w, 3);
@@ -104,7 +104,7 @@ static void it_is_finished_by_the_next_leader(void **state)
     world_close(&w);
 }
 
-static void scaling_replaces_what_a_stopped_deployment_left(void **state)
+static void scaling_replaces_the_old_tasks_that_a_stopped_deployment_left(void **state)
 {
     WORLD(w);
     stop_an_update(&w, 2);
@@ -229,7 +229,7 @@ static void change_policy(struct mu_app *a, int n)
     }
 }
 
-static void changes_that_no_task_notices_restart_nothing(void **state)
+static void changes_of_scheduling_policy_restart_no_task(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/b", 1));
@@ -247,7 +247,7 @@ static void changes_that_no_task_notices_restart_nothing(void **state)
     world_close(&w);
 }
 
-static void shorter_delay_counts_at_once(void **state)
+static void shorter_backoff_takes_effect_at_once(void **state)
 {
     WORLD(w);
     w.run_state = 'f';
@@ -263,7 +263,7 @@ static void shorter_delay_counts_at_once(void **state)
     world_close(&w);
 }
 
-static void such_a_change_waits_for_instances_that_are_missing(void **state)
+static void deployment_of_a_policy_change_waits_for_missing_instances(void **state)
 {
     WORLD(w);
     w.offer_nothing = true;
@@ -283,7 +283,7 @@ static void such_a_change_waits_for_instances_that_are_missing(void **state)
 
 /* ---- restarts ---- */
 
-static void restart_that_is_broken_off_replaces_the_rest_only(void **state)
+static void interrupted_restart_replaces_only_the_remaining_old_tasks(void **state)
 {
     WORLD(w);
     run_app(&w, make_app("/a", 3));
@@ -328,7 +328,7 @@ static void undone_restart_waits_for_instances_that_are_missing(void **state)
 /* Constraints ignore tasks that are being replaced. When a restart is stopped, these
  * tasks count again. With a constraint such as GROUP_BY, the new counts may allow an
  * agent that was not allowed before. So the scheduler asks for offers again. */
-static void offers_are_looked_at_anew_when_a_restart_is_stopped(void **state)
+static void offers_are_revived_when_a_restart_is_stopped(void **state)
 {
     WORLD(w);
     struct mu_app *a = version("/a", 3, "v1"); /* more instances than agents */
@@ -351,17 +351,17 @@ static void offers_are_looked_at_anew_when_a_restart_is_stopped(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(stopped_deployment_can_be_made_again),
-        cmocka_unit_test(it_is_finished_by_the_next_leader),
-        cmocka_unit_test(scaling_replaces_what_a_stopped_deployment_left),
+        cmocka_unit_test(same_definition_again_finishes_a_stopped_upgrade),
+        cmocka_unit_test(new_leader_finishes_an_upgrade_that_was_stopped_and_repeated),
+        cmocka_unit_test(scaling_replaces_the_old_tasks_that_a_stopped_deployment_left),
         cmocka_unit_test(forced_change_of_a_group_finishes_its_other_apps),
         cmocka_unit_test(rollback_keeps_the_tasks_that_run_the_old_version),
         cmocka_unit_test(return_to_an_older_version_keeps_its_tasks),
-        cmocka_unit_test(changes_that_no_task_notices_restart_nothing),
-        cmocka_unit_test(shorter_delay_counts_at_once),
-        cmocka_unit_test(such_a_change_waits_for_instances_that_are_missing),
-        cmocka_unit_test(restart_that_is_broken_off_replaces_the_rest_only),
-        cmocka_unit_test(offers_are_looked_at_anew_when_a_restart_is_stopped),
+        cmocka_unit_test(changes_of_scheduling_policy_restart_no_task),
+        cmocka_unit_test(shorter_backoff_takes_effect_at_once),
+        cmocka_unit_test(deployment_of_a_policy_change_waits_for_missing_instances),
+        cmocka_unit_test(interrupted_restart_replaces_only_the_remaining_old_tasks),
+        cmocka_unit_test(offers_are_revived_when_a_restart_is_stopped),
         cmocka_unit_test(undone_restart_waits_for_instances_that_are_missing),
     };
     return cmocka_run_group_tests_name("wanted", tests, NULL, NULL);

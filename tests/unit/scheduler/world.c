@@ -244,7 +244,8 @@ static void check(struct world *w)
     struct mu_error err;
     w->unchecked = 0;
     if (scheduler_check(w->s, &err) != 0) {
-        fail_msg("at %llu: %s", (unsigned long long)w->now.mono_ms, err.text);
+        fail_msg("a scheduler invariant is violated at %llu ms: %s",
+                 (unsigned long long)w->now.mono_ms, err.text);
     }
 }
 

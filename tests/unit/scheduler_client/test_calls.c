@@ -46,7 +46,7 @@ static void a_new_framework_has_no_id(void **state)
 }
 
 /* Mesos refuses a call whose two ids differ. */
-static void a_known_framework_gives_its_id_twice(void **state)
+static void subscribe_has_the_framework_id_in_the_call_and_in_framework_info(void **state)
 {
     (void)state;
     struct mu_msg m = make(MU_MSG_SUBSCRIBE);
@@ -115,7 +115,7 @@ static void a_launch_is_an_operation_of_accept(void **state)
 }
 
 /* An instance of a pod: the volume is a directory of the executor. */
-static void a_group_has_an_executor(void **state)
+static void launch_group_contains_the_executor_and_the_tasks(void **state)
 {
     (void)state;
     struct mu_msg m = make(MU_MSG_ACCEPT);
@@ -159,7 +159,7 @@ static void add_resources(struct mu_msg *m, uint32_t type, const char *role)
     mu_operation_release(&o);
 }
 
-static void volumes_of_apps_are_operations(void **state)
+static void reservations_and_volumes_are_written_as_operations_of_accept(void **state)
 {
     (void)state;
     struct mu_msg m = make(MU_MSG_ACCEPT);
@@ -197,7 +197,7 @@ static void an_acknowledgement_has_the_uuid_as_bytes(void **state)
                "\"t\"},\"uuid\":\"AAECAwQFBgcICQoLDA0O/w==\"}}");
 }
 
-static void a_kill_without_a_known_agent_names_none(void **state)
+static void a_kill_has_no_agent_id_if_the_agent_is_unknown(void **state)
 {
     (void)state;
     struct mu_msg m = make(MU_MSG_KILL);
@@ -277,7 +277,7 @@ static void an_external_volume_is_a_volume_of_docker_for_mesos(void **state)
     mu_task_info_unref(t);
 }
 
-static void mesos_has_no_call_for_our_own_messages(void **state)
+static void mesos_has_no_call_for_messages_that_only_muster_knows(void **state)
 {
     (void)state;
     assert_true(mesos_call_exists(MU_MSG_REVIVE));
@@ -289,18 +289,19 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_framework_has_no_id),
-        cmocka_unit_test(a_known_framework_gives_its_id_twice),
+        cmocka_unit_test(
+            subscribe_has_the_framework_id_in_the_call_and_in_framework_info),
         cmocka_unit_test(offers_are_declined_for_a_time),
         cmocka_unit_test(inverse_offers_are_answered),
         cmocka_unit_test(a_launch_is_an_operation_of_accept),
-        cmocka_unit_test(a_group_has_an_executor),
-        cmocka_unit_test(volumes_of_apps_are_operations),
+        cmocka_unit_test(launch_group_contains_the_executor_and_the_tasks),
+        cmocka_unit_test(reservations_and_volumes_are_written_as_operations_of_accept),
         cmocka_unit_test(an_acknowledgement_has_the_uuid_as_bytes),
-        cmocka_unit_test(a_kill_without_a_known_agent_names_none),
+        cmocka_unit_test(a_kill_has_no_agent_id_if_the_agent_is_unknown),
         cmocka_unit_test(reconcile_with_an_empty_list_asks_about_all_tasks),
         cmocka_unit_test(agents_of_muster_get_checks_and_secrets),
         cmocka_unit_test(an_external_volume_is_a_volume_of_docker_for_mesos),
-        cmocka_unit_test(mesos_has_no_call_for_our_own_messages),
+        cmocka_unit_test(mesos_has_no_call_for_messages_that_only_muster_knows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -40,7 +40,7 @@ static void subscribed_gives_the_id_and_the_heartbeat(void **state)
     "\"10.0.0.1\",\"port\":5051}},\"attributes\":[{\"name\":\"rack\",\"type\":"          \
     "\"TEXT\",\"text\":{\"value\":\"r1\"}}],\"resources\":[" resources "]}]}}"
 
-static void an_offer_has_a_place_and_resources(void **state)
+static void an_offer_has_its_agent_address_attributes_and_resources(void **state)
 {
     (void)state;
     struct mu_msg m = read_event(
@@ -60,7 +60,7 @@ static void an_offer_has_a_place_and_resources(void **state)
 
 /* Mesos should offer revocable resources only to frameworks that ask for them, so this
  * offer would be a mistake. */
-static void a_resource_of_an_unknown_kind_does_not_hide_the_others(void **state)
+static void a_revocable_resource_is_skipped_and_the_other_resources_are_read(void **state)
 {
     (void)state;
     struct mu_msg m = read_event(
@@ -90,7 +90,7 @@ static void an_inverse_offer_names_the_agent_and_the_time(void **state)
     mu_msg_release(&m);
 }
 
-static void an_update_tells_all_about_a_task(void **state)
+static void the_fields_of_a_task_status_are_read_from_an_update(void **state)
 {
     (void)state;
     struct mu_msg m = read_event(
@@ -135,7 +135,8 @@ static void an_agent_of_muster_reports_the_results_of_checks(void **state)
     mu_check_results_release(&results);
 }
 
-static void other_events_become_messages_or_nothing(void **state)
+static void
+known_events_get_their_message_type_and_unknown_events_are_ignored(void **state)
 {
     (void)state;
     static const struct {
@@ -180,12 +181,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(subscribed_gives_the_id_and_the_heartbeat),
-        cmocka_unit_test(an_offer_has_a_place_and_resources),
-        cmocka_unit_test(a_resource_of_an_unknown_kind_does_not_hide_the_others),
+        cmocka_unit_test(an_offer_has_its_agent_address_attributes_and_resources),
+        cmocka_unit_test(
+            a_revocable_resource_is_skipped_and_the_other_resources_are_read),
         cmocka_unit_test(an_inverse_offer_names_the_agent_and_the_time),
-        cmocka_unit_test(an_update_tells_all_about_a_task),
+        cmocka_unit_test(the_fields_of_a_task_status_are_read_from_an_update),
         cmocka_unit_test(an_agent_of_muster_reports_the_results_of_checks),
-        cmocka_unit_test(other_events_become_messages_or_nothing),
+        cmocka_unit_test(
+            known_events_get_their_message_type_and_unknown_events_are_ignored),
         cmocka_unit_test(a_broken_event_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -173,11 +173,11 @@ assert_fails(const char *cert, const char *key, const char *password, const char
     struct mu_error err = {0};
     assert_true(tls_identity_read(cert, key, password, &id, &err) < 0);
     if (strstr(err.text, why) == NULL) {
-        fail_msg("'%s' does not say '%s'", err.text, why);
+        fail_msg("'%s' does not contain '%s'", err.text, why);
     }
 }
 
-static void keystores_are_read_and_java_ones_are_refused(void **state)
+static void pkcs12_keystores_are_read_and_java_keystores_are_refused(void **state)
 {
     (void)state;
     struct files f;
@@ -201,7 +201,7 @@ static void keystores_are_read_and_java_ones_are_refused(void **state)
     close_files(&f);
 }
 
-static void mistakes_in_the_files_are_named(void **state)
+static void wrong_keys_cas_and_ciphers_are_refused_with_a_reason(void **state)
 {
     (void)state;
     struct files f;
@@ -234,8 +234,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_renewed_certificate_is_used_and_a_broken_one_is_not),
         cmocka_unit_test(the_log_warns_before_the_certificate_expires),
-        cmocka_unit_test(keystores_are_read_and_java_ones_are_refused),
-        cmocka_unit_test(mistakes_in_the_files_are_named),
+        cmocka_unit_test(pkcs12_keystores_are_read_and_java_keystores_are_refused),
+        cmocka_unit_test(wrong_keys_cas_and_ciphers_are_refused_with_a_reason),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

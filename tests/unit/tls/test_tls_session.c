@@ -170,7 +170,7 @@ static void close_notify_ends_only_one_direction(void **state)
     close_pair(&p);
 }
 
-static void a_goodbye_before_the_handshake_follows_the_waiting_bytes(void **state)
+static void a_close_before_the_handshake_still_sends_the_waiting_bytes(void **state)
 {
     (void)state;
     struct pair p;
@@ -185,7 +185,7 @@ static void a_goodbye_before_the_handshake_follows_the_waiting_bytes(void **stat
     close_pair(&p);
 }
 
-static void no_changed_byte_is_taken_for_a_good_one(void **state)
+static void a_changed_handshake_byte_never_delivers_wrong_data(void **state)
 {
     (void)state;
     struct pair p;
@@ -228,7 +228,7 @@ static void assert_refused(const struct tls_session *s, const char *word)
 {
     assert_int_equal(tls_session_state(s), TLS_FAILED);
     if (strstr(tls_session_error(s), word) == NULL) {
-        fail_msg("'%s' does not say '%s'", tls_session_error(s), word);
+        fail_msg("'%s' does not contain '%s'", tls_session_error(s), word);
     }
 }
 
@@ -334,7 +334,7 @@ static void a_client_without_a_known_certificate_is_refused(void **state)
     close_pair(&p);
 }
 
-static void plain_http_is_told_from_tls(void **state)
+static void plain_http_is_distinguished_from_tls(void **state)
 {
     (void)state;
     struct pair p;
@@ -357,13 +357,13 @@ int main(void)
         cmocka_unit_test(bytes_arrive_in_both_directions_however_they_are_cut),
         cmocka_unit_test(a_large_text_arrives_whole),
         cmocka_unit_test(close_notify_ends_only_one_direction),
-        cmocka_unit_test(a_goodbye_before_the_handshake_follows_the_waiting_bytes),
-        cmocka_unit_test(no_changed_byte_is_taken_for_a_good_one),
+        cmocka_unit_test(a_close_before_the_handshake_still_sends_the_waiting_bytes),
+        cmocka_unit_test(a_changed_handshake_byte_never_delivers_wrong_data),
         cmocka_unit_test(a_server_with_another_name_or_address_is_refused),
         cmocka_unit_test(a_server_with_an_expired_certificate_is_refused),
         cmocka_unit_test(a_server_of_another_ca_is_refused_unless_nothing_is_verified),
         cmocka_unit_test(a_client_without_a_known_certificate_is_refused),
-        cmocka_unit_test(plain_http_is_told_from_tls),
+        cmocka_unit_test(plain_http_is_distinguished_from_tls),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

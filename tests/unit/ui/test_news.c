@@ -67,7 +67,7 @@ static const char *hear(struct rig *r, size_t page)
     return len > 2 ? text + 2 : "";
 }
 
-static void a_page_hears_only_of_visible_apps(void **state)
+static void a_page_is_notified_only_about_apps_that_its_user_may_see(void **state)
 {
     (void)state;
     struct rig r = {0};
@@ -98,7 +98,7 @@ static void a_page_hears_only_of_visible_apps(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_page_hears_only_of_visible_apps),
+        cmocka_unit_test(a_page_is_notified_only_about_apps_that_its_user_may_see),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

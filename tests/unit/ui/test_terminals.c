@@ -143,7 +143,7 @@ static size_t hear_page(struct rig *r, char *out, size_t cap)
 
 /* ---- tests ---- */
 
-static void input_and_output_pass(void **state)
+static void input_and_output_are_relayed_between_page_and_agent(void **state)
 {
     (void)state;
     struct rig r;
@@ -165,7 +165,7 @@ static void input_and_output_pass(void **state)
 
 /* The master may receive the program's output together with the agent's answer 101, in
  * one read. */
-static void long_output_follows_the_answer_directly(void **state)
+static void long_output_that_arrives_with_the_101_answer_is_relayed(void **state)
 {
     (void)state;
     static char text[60000], got[70000];
@@ -182,7 +182,7 @@ static void long_output_follows_the_answer_directly(void **state)
     close_rig(&r);
 }
 
-static void a_refusal_reaches_the_page_as_whole_characters(void **state)
+static void a_long_refusal_is_cut_between_utf8_characters_for_the_page(void **state)
 {
     (void)state;
     struct rig r;
@@ -220,9 +220,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_terminal_needs_a_permission),
-        cmocka_unit_test(input_and_output_pass),
-        cmocka_unit_test(long_output_follows_the_answer_directly),
-        cmocka_unit_test(a_refusal_reaches_the_page_as_whole_characters),
+        cmocka_unit_test(input_and_output_are_relayed_between_page_and_agent),
+        cmocka_unit_test(long_output_that_arrives_with_the_101_answer_is_relayed),
+        cmocka_unit_test(a_long_refusal_is_cut_between_utf8_characters_for_the_page),
         cmocka_unit_test(a_client_that_only_pings_is_cut_off),
     };
     return cmocka_run_group_tests_name("ui_terminals", tests, NULL, NULL);

@@ -19,7 +19,7 @@ admit(struct v0_dial_rules *r, const char *ip, const char *source, uint64_t now_
     return v0_dial_rules_admit(r, &to, source, now_ms, NULL);
 }
 
-static void a_driver_cannot_name_every_address(void **state)
+static void the_master_may_connect_only_to_permitted_addresses_of_a_driver(void **state)
 {
     (void)state;
     static const struct {
@@ -50,7 +50,7 @@ static void a_driver_cannot_name_every_address(void **state)
     }
 }
 
-static void one_host_cannot_use_all_attempts(void **state)
+static void connection_attempts_are_limited_per_host(void **state)
 {
     (void)state;
     struct v0_dial_rules r = {0};
@@ -65,7 +65,7 @@ static void one_host_cannot_use_all_attempts(void **state)
     v0_dial_rules_release(&r);
 }
 
-static void all_hosts_together_have_a_limit(void **state)
+static void connection_attempts_of_all_hosts_together_are_limited(void **state)
 {
     (void)state;
     struct v0_dial_rules r = {0};
@@ -81,9 +81,9 @@ static void all_hosts_together_have_a_limit(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_driver_cannot_name_every_address),
-        cmocka_unit_test(one_host_cannot_use_all_attempts),
-        cmocka_unit_test(all_hosts_together_have_a_limit),
+        cmocka_unit_test(the_master_may_connect_only_to_permitted_addresses_of_a_driver),
+        cmocka_unit_test(connection_attempts_are_limited_per_host),
+        cmocka_unit_test(connection_attempts_of_all_hosts_together_are_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -116,7 +116,7 @@ static void wait_for(struct world *w, const bool *flag)
     assert_true(test_host_run_until(w->th, flag, TEST_LIMIT_MS));
 }
 
-static void messages_keep_their_order_beyond_the_buffers(void **state)
+static void messages_keep_their_order_when_they_exceed_the_socket_buffers(void **state)
 {
     struct world *w = *state;
     struct v0_peer *p = open_peer(w);
@@ -148,7 +148,7 @@ static void single_messages_that_wait_share_a_connection(void **state)
     assert_int_equal(stats.connections_total, 1);
 }
 
-static void a_full_queue_ends_the_peer(void **state)
+static void a_full_send_queue_breaks_the_connection(void **state)
 {
     struct world *w = *state;
     send_messages(w, open_peer(w), 17, 4 * 1024 * 1024);
@@ -157,7 +157,7 @@ static void a_full_queue_ends_the_peer(void **state)
     assert_int_equal(w->status, -E2BIG);
 }
 
-static void an_unknown_name_ends_the_peer(void **state)
+static void a_message_to_an_unknown_receiver_name_breaks_the_connection(void **state)
 {
     struct world *w = *state;
     (void)snprintf(w->to.name, sizeof(w->to.name), "slave(2)");
@@ -167,7 +167,7 @@ static void an_unknown_name_ends_the_peer(void **state)
     assert_int_equal(w->received, 0);
 }
 
-static void addresses_have_one_form(void **state)
+static void addresses_are_normalized_and_invalid_addresses_are_refused(void **state)
 {
     (void)state;
     static const struct {
@@ -201,12 +201,12 @@ static void addresses_have_one_form(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_WORLD(messages_keep_their_order_beyond_the_buffers),
+        IN_WORLD(messages_keep_their_order_when_they_exceed_the_socket_buffers),
         IN_WORLD(a_closed_peer_still_sends_its_messages),
         IN_WORLD(single_messages_that_wait_share_a_connection),
-        IN_WORLD(a_full_queue_ends_the_peer),
-        IN_WORLD(an_unknown_name_ends_the_peer),
-        cmocka_unit_test(addresses_have_one_form),
+        IN_WORLD(a_full_send_queue_breaks_the_connection),
+        IN_WORLD(a_message_to_an_unknown_receiver_name_breaks_the_connection),
+        cmocka_unit_test(addresses_are_normalized_and_invalid_addresses_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 
 /* ---- joining ---- */
 
-static void nothing_is_asked_before_the_session_is_there(void **state)
+static void no_request_is_sent_before_the_session_exists(void **state)
 {
     (void)state;
     struct kit *k = kit_create();
@@ -17,7 +17,7 @@ static void nothing_is_asked_before_the_session_is_there(void **state)
     kit_destroy(k);
 }
 
-static void the_smallest_leads_once_a_quorum_has_said_so(void **state)
+static void the_lowest_znode_leads_once_a_quorum_confirms_that_it_exists(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -31,7 +31,7 @@ static void the_smallest_leads_once_a_quorum_has_said_so(void **state)
     kit_destroy(k);
 }
 
-static void a_follower_asks_no_quorum(void **state)
+static void a_standby_sends_no_quorum_request(void **state)
 {
     (void)state;
     struct kit *k = kit_following();
@@ -44,7 +44,7 @@ static void a_follower_asks_no_quorum(void **state)
     kit_destroy(k);
 }
 
-static void numbers_are_compared_over_all_labels(void **state)
+static void the_lowest_znode_number_wins_whatever_its_label_is(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -56,7 +56,7 @@ static void numbers_are_compared_over_all_labels(void **state)
     kit_destroy(k);
 }
 
-static void what_is_no_member_is_ignored(void **state)
+static void znodes_without_a_valid_member_name_are_ignored(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -94,7 +94,7 @@ static void after_a_lost_create_the_znode_is_found_by_its_session_id(void **stat
     kit_destroy(k);
 }
 
-static void a_create_that_never_was_is_made_again(void **state)
+static void a_lost_create_is_repeated_if_it_left_no_znode(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -110,7 +110,7 @@ static void a_create_that_never_was_is_made_again(void **state)
 
 /* A ZooKeeper server that lags behind may return a list that is older than the create
  * request. */
-static void a_list_that_is_not_known_to_be_new_decides_nothing(void **state)
+static void a_lost_create_is_not_repeated_until_a_sync_has_succeeded(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -124,7 +124,7 @@ static void a_list_that_is_not_known_to_be_new_decides_nothing(void **state)
     kit_destroy(k);
 }
 
-static void a_look_that_is_lost_is_repeated(void **state)
+static void a_lost_request_for_the_owner_of_a_znode_is_repeated(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -142,7 +142,7 @@ static void a_look_that_is_lost_is_repeated(void **state)
     kit_destroy(k);
 }
 
-static void among_very_many_the_newest_are_looked_at(void **state)
+static void after_a_lost_create_only_the_newest_of_many_znodes_are_checked(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -193,7 +193,8 @@ static void a_removal_without_effect_is_repeated_with_the_next_list(void **state
 }
 
 /* After a lost answer, the machine does not know yet which znode is its own. */
-static void a_znode_that_is_being_looked_for_is_not_removed(void **state)
+static void
+the_own_znode_is_not_removed_during_the_search_after_a_lost_create(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -224,7 +225,7 @@ static void answers_of_an_older_session_change_nothing(void **state)
     kit_destroy(k);
 }
 
-static void an_expired_leader_is_lost_at_once_and_stands_again(void **state)
+static void an_expired_session_ends_the_leadership_and_the_master_rejoins(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -242,7 +243,8 @@ static void an_expired_leader_is_lost_at_once_and_stands_again(void **state)
 
 /* The machine waits until the server has removed the old znode, however long that
  * takes. */
-static void an_own_znode_of_an_earlier_session_is_neither_deleted_nor_obeyed(void **state)
+static void
+the_own_znode_of_an_old_session_is_not_deleted_or_reported_as_leader(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -304,7 +306,7 @@ static void a_change_that_was_missed_is_found_after_a_reconnect(void **state)
     kit_destroy(k);
 }
 
-static void a_deleted_path_is_made_anew_by_a_new_session(void **state)
+static void a_deleted_election_path_restarts_the_session(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -320,7 +322,7 @@ static void a_deleted_path_is_made_anew_by_a_new_session(void **state)
 
 /* The znode has no session. It is left over from a former master, in a tree that was
  * copied or restored. */
-static void a_znode_of_no_session_is_left_out_and_removed(void **state)
+static void a_znode_without_a_session_is_ignored_and_removed(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -335,7 +337,7 @@ static void a_znode_of_no_session_is_left_out_and_removed(void **state)
     kit_destroy(k);
 }
 
-static void a_znode_that_may_not_be_read_is_left_out_when_it_has_no_session(void **state)
+static void an_unreadable_znode_is_removed_only_if_it_has_no_session(void **state)
 {
     (void)state;
     for (int64_t session = 0; session <= 8; session += 8) {
@@ -393,30 +395,31 @@ static void an_ignored_znode_name_counts_again_after_our_candidacy_ends(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_is_asked_before_the_session_is_there),
-        cmocka_unit_test(the_smallest_leads_once_a_quorum_has_said_so),
-        cmocka_unit_test(a_follower_asks_no_quorum),
-        cmocka_unit_test(numbers_are_compared_over_all_labels),
-        cmocka_unit_test(what_is_no_member_is_ignored),
+        cmocka_unit_test(no_request_is_sent_before_the_session_exists),
+        cmocka_unit_test(the_lowest_znode_leads_once_a_quorum_confirms_that_it_exists),
+        cmocka_unit_test(a_standby_sends_no_quorum_request),
+        cmocka_unit_test(the_lowest_znode_number_wins_whatever_its_label_is),
+        cmocka_unit_test(znodes_without_a_valid_member_name_are_ignored),
         cmocka_unit_test(after_a_lost_create_the_znode_is_found_by_its_session_id),
-        cmocka_unit_test(a_create_that_never_was_is_made_again),
-        cmocka_unit_test(a_list_that_is_not_known_to_be_new_decides_nothing),
-        cmocka_unit_test(a_look_that_is_lost_is_repeated),
-        cmocka_unit_test(among_very_many_the_newest_are_looked_at),
+        cmocka_unit_test(a_lost_create_is_repeated_if_it_left_no_znode),
+        cmocka_unit_test(a_lost_create_is_not_repeated_until_a_sync_has_succeeded),
+        cmocka_unit_test(a_lost_request_for_the_owner_of_a_znode_is_repeated),
+        cmocka_unit_test(after_a_lost_create_only_the_newest_of_many_znodes_are_checked),
         cmocka_unit_test(a_second_znode_of_this_session_is_removed),
         cmocka_unit_test(a_removal_without_effect_is_repeated_with_the_next_list),
-        cmocka_unit_test(a_znode_that_is_being_looked_for_is_not_removed),
-        cmocka_unit_test(answers_of_an_older_session_change_nothing),
-        cmocka_unit_test(an_expired_leader_is_lost_at_once_and_stands_again),
         cmocka_unit_test(
-            an_own_znode_of_an_earlier_session_is_neither_deleted_nor_obeyed),
+            the_own_znode_is_not_removed_during_the_search_after_a_lost_create),
+        cmocka_unit_test(answers_of_an_older_session_change_nothing),
+        cmocka_unit_test(an_expired_session_ends_the_leadership_and_the_master_rejoins),
+        cmocka_unit_test(
+            the_own_znode_of_an_old_session_is_not_deleted_or_reported_as_leader),
         cmocka_unit_test(
             an_earlier_process_at_the_same_address_leads_until_its_session_ends),
         cmocka_unit_test(detectors_keep_the_leader_until_the_session_is_over),
         cmocka_unit_test(a_change_that_was_missed_is_found_after_a_reconnect),
-        cmocka_unit_test(a_deleted_path_is_made_anew_by_a_new_session),
-        cmocka_unit_test(a_znode_of_no_session_is_left_out_and_removed),
-        cmocka_unit_test(a_znode_that_may_not_be_read_is_left_out_when_it_has_no_session),
+        cmocka_unit_test(a_deleted_election_path_restarts_the_session),
+        cmocka_unit_test(a_znode_without_a_session_is_ignored_and_removed),
+        cmocka_unit_test(an_unreadable_znode_is_removed_only_if_it_has_no_session),
         cmocka_unit_test(
             a_detector_ignores_a_znode_without_a_session_but_does_not_remove_it),
         cmocka_unit_test(an_ignored_znode_name_counts_again_after_our_candidacy_ends),

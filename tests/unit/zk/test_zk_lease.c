@@ -6,7 +6,7 @@
 
 /* ---- the lease ---- */
 
-static void a_leader_asks_often_and_its_lease_follows_the_time_of_asking(void **state)
+static void a_leader_renews_its_lease_often_counted_from_the_request_time(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -34,7 +34,7 @@ static void a_leader_asks_often_and_its_lease_follows_the_time_of_asking(void **
     kit_destroy(k);
 }
 
-static void a_leader_out_of_touch_leads_until_its_lease_is_over(void **state)
+static void a_disconnected_leader_leads_until_its_lease_is_over(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -58,7 +58,7 @@ static void a_leader_out_of_touch_leads_until_its_lease_is_over(void **state)
 }
 
 /* The answer to a read may come from a ZooKeeper server that has lost the quorum. */
-static void reads_alone_do_not_move_the_lease(void **state)
+static void reads_alone_do_not_extend_the_lease(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -89,7 +89,7 @@ static void after_a_freeze_the_lost_leadership_is_reported_first(void **state)
 }
 
 /* The core may have seen the end of the lease and stopped leading. */
-static void a_lease_that_was_over_for_a_moment_is_not_taken_up_again(void **state)
+static void a_late_answer_does_not_renew_an_expired_lease(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -123,7 +123,7 @@ static void a_znode_that_somebody_deleted_ends_the_leadership(void **state)
     kit_destroy(k);
 }
 
-static void a_follower_whose_znode_somebody_deleted_stands_again(void **state)
+static void a_standby_whose_znode_was_deleted_creates_a_new_znode(void **state)
 {
     (void)state;
     struct kit *k = kit_following();
@@ -134,7 +134,7 @@ static void a_follower_whose_znode_somebody_deleted_stands_again(void **state)
     kit_destroy(k);
 }
 
-static void a_smaller_number_that_appears_ends_the_leadership(void **state)
+static void a_new_znode_with_a_lower_number_ends_the_leadership(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -155,7 +155,7 @@ static void the_lost_leadership_is_reported_before_the_znode_is_deleted(void **s
 
 /* ---- the watchdog ---- */
 
-static void the_list_is_repeated_without_any_watch(void **state)
+static void the_znodes_are_listed_again_even_if_no_watch_fires(void **state)
 {
     (void)state;
     struct kit *k = kit_following();
@@ -167,7 +167,7 @@ static void the_list_is_repeated_without_any_watch(void **state)
     kit_destroy(k);
 }
 
-static void a_list_without_an_answer_ends_the_session(void **state)
+static void an_unanswered_list_request_restarts_the_session(void **state)
 {
     (void)state;
     struct kit *k = kit_following();
@@ -216,7 +216,7 @@ static void a_withdrawal_during_the_create_deletes_the_znode_afterwards(void **s
     kit_destroy(k);
 }
 
-static void a_candidacy_begun_for_another_member_is_not_taken_over(void **state)
+static void a_znode_created_with_an_earlier_member_id_is_replaced(void **state)
 {
     (void)state;
     struct kit *k = kit_creating(); /* its znode contains the id "me" */
@@ -232,7 +232,7 @@ static void a_candidacy_begun_for_another_member_is_not_taken_over(void **state)
     kit_destroy(k);
 }
 
-static void a_withdrawal_out_of_touch_does_not_wait(void **state)
+static void a_withdrawal_while_disconnected_completes_at_once(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -267,7 +267,7 @@ static void a_deletion_whose_answer_is_lost_is_repeated(void **state)
 }
 
 /* The process has withdrawn, but its znode would mislead the other masters. */
-static void a_create_without_an_answer_is_cleared_up_after_the_withdrawal(void **state)
+static void the_znode_of_a_lost_create_is_deleted_after_a_withdrawal(void **state)
 {
     (void)state;
     struct kit *k = kit_create();
@@ -286,7 +286,8 @@ static void a_create_without_an_answer_is_cleared_up_after_the_withdrawal(void *
 
 /* ---- the leader's data ---- */
 
-static void data_that_vanished_leads_to_another_list(void **state)
+static void
+a_znode_that_is_gone_before_it_is_read_causes_another_list_request(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -348,7 +349,7 @@ unreadable_data_means_no_leader_and_is_read_again_with_growing_pauses(void **sta
 
 /* ---- refusals ---- */
 
-static void a_refused_candidacy_is_logged_and_tried_ever_more_seldom(void **state)
+static void a_refused_candidacy_is_logged_and_retried_with_growing_pauses(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -373,7 +374,7 @@ static void a_refused_candidacy_is_logged_and_tried_ever_more_seldom(void **stat
     kit_destroy(k);
 }
 
-static void a_refused_list_is_logged_and_tried_ever_more_seldom(void **state)
+static void a_refused_list_is_logged_and_retried_with_growing_pauses(void **state)
 {
     (void)state;
     struct kit *k = kit_create();
@@ -404,7 +405,8 @@ static void a_refused_quorum_request_is_logged_and_gives_no_lease(void **state)
     kit_destroy(k);
 }
 
-static void numbers_that_have_run_over_are_an_error(void **state)
+static void
+a_znode_whose_sequence_number_overflowed_is_removed_with_an_error(void **state)
 {
     (void)state;
     struct kit *k = kit_creating();
@@ -438,33 +440,35 @@ static void only_the_last_reported_leader_can_be_deposed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_leader_asks_often_and_its_lease_follows_the_time_of_asking),
-        cmocka_unit_test(a_leader_out_of_touch_leads_until_its_lease_is_over),
-        cmocka_unit_test(reads_alone_do_not_move_the_lease),
+        cmocka_unit_test(a_leader_renews_its_lease_often_counted_from_the_request_time),
+        cmocka_unit_test(a_disconnected_leader_leads_until_its_lease_is_over),
+        cmocka_unit_test(reads_alone_do_not_extend_the_lease),
         cmocka_unit_test(after_a_freeze_the_lost_leadership_is_reported_first),
-        cmocka_unit_test(a_lease_that_was_over_for_a_moment_is_not_taken_up_again),
+        cmocka_unit_test(a_late_answer_does_not_renew_an_expired_lease),
         cmocka_unit_test(a_znode_that_somebody_deleted_ends_the_leadership),
-        cmocka_unit_test(a_follower_whose_znode_somebody_deleted_stands_again),
-        cmocka_unit_test(a_smaller_number_that_appears_ends_the_leadership),
+        cmocka_unit_test(a_standby_whose_znode_was_deleted_creates_a_new_znode),
+        cmocka_unit_test(a_new_znode_with_a_lower_number_ends_the_leadership),
         cmocka_unit_test(the_lost_leadership_is_reported_before_the_znode_is_deleted),
-        cmocka_unit_test(the_list_is_repeated_without_any_watch),
-        cmocka_unit_test(a_list_without_an_answer_ends_the_session),
+        cmocka_unit_test(the_znodes_are_listed_again_even_if_no_watch_fires),
+        cmocka_unit_test(an_unanswered_list_request_restarts_the_session),
         cmocka_unit_test(the_session_restarts_only_after_all_events_are_reported),
         cmocka_unit_test(a_change_during_a_list_leads_to_another_list),
         cmocka_unit_test(a_withdrawal_during_the_create_deletes_the_znode_afterwards),
-        cmocka_unit_test(a_candidacy_begun_for_another_member_is_not_taken_over),
-        cmocka_unit_test(a_withdrawal_out_of_touch_does_not_wait),
+        cmocka_unit_test(a_znode_created_with_an_earlier_member_id_is_replaced),
+        cmocka_unit_test(a_withdrawal_while_disconnected_completes_at_once),
         cmocka_unit_test(a_withdrawal_that_is_not_answered_waits_a_second_only),
         cmocka_unit_test(a_deletion_whose_answer_is_lost_is_repeated),
-        cmocka_unit_test(a_create_without_an_answer_is_cleared_up_after_the_withdrawal),
-        cmocka_unit_test(data_that_vanished_leads_to_another_list),
+        cmocka_unit_test(the_znode_of_a_lost_create_is_deleted_after_a_withdrawal),
+        cmocka_unit_test(
+            a_znode_that_is_gone_before_it_is_read_causes_another_list_request),
         cmocka_unit_test(data_is_ignored_if_its_znode_is_no_longer_the_smallest),
         cmocka_unit_test(
             unreadable_data_means_no_leader_and_is_read_again_with_growing_pauses),
-        cmocka_unit_test(a_refused_candidacy_is_logged_and_tried_ever_more_seldom),
-        cmocka_unit_test(a_refused_list_is_logged_and_tried_ever_more_seldom),
+        cmocka_unit_test(a_refused_candidacy_is_logged_and_retried_with_growing_pauses),
+        cmocka_unit_test(a_refused_list_is_logged_and_retried_with_growing_pauses),
         cmocka_unit_test(a_refused_quorum_request_is_logged_and_gives_no_lease),
-        cmocka_unit_test(numbers_that_have_run_over_are_an_error),
+        cmocka_unit_test(
+            a_znode_whose_sequence_number_overflowed_is_removed_with_an_error),
         cmocka_unit_test(only_the_last_reported_leader_can_be_deposed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,7 +24,7 @@ static struct kit *kit_of_three(void)
     return k;
 }
 
-static void members_come_by_number_and_are_read_once(void **state)
+static void members_are_reported_in_znode_order_and_read_only_once(void **state)
 {
     (void)state;
     struct kit *k = kit_of_three();
@@ -36,7 +36,7 @@ static void members_come_by_number_and_are_read_once(void **state)
     kit_destroy(k);
 }
 
-static void a_machine_that_nobody_asks_for_members_reads_only_the_leader(void **state)
+static void only_the_leader_is_read_unless_the_core_watches_the_members(void **state)
 {
     (void)state;
     struct kit *k = kit_following();
@@ -45,7 +45,7 @@ static void a_machine_that_nobody_asks_for_members_reads_only_the_leader(void **
     kit_destroy(k);
 }
 
-static void a_master_that_leaves_or_joins_is_told(void **state)
+static void the_members_are_reported_again_when_a_master_leaves_or_joins(void **state)
 {
     (void)state;
     struct kit *k = kit_of_three();
@@ -59,7 +59,7 @@ static void a_master_that_leaves_or_joins_is_told(void **state)
     kit_destroy(k);
 }
 
-static void a_lost_answer_is_asked_for_again_after_the_next_list(void **state)
+static void a_lost_read_of_a_member_is_repeated_after_the_next_list(void **state)
 {
     (void)state;
     struct kit *k = kit_of_three();
@@ -77,7 +77,7 @@ static void a_lost_answer_is_asked_for_again_after_the_next_list(void **state)
     kit_destroy(k);
 }
 
-static void znodes_that_are_no_other_master_are_left_out(void **state)
+static void stale_and_unreadable_znodes_are_not_reported_as_members(void **state)
 {
     (void)state;
     struct kit *k = kit_of_three();
@@ -94,7 +94,7 @@ static void znodes_that_are_no_other_master_are_left_out(void **state)
     kit_destroy(k);
 }
 
-static void members_outlive_a_session_of_this_master(void **state)
+static void other_masters_stay_members_when_the_own_session_expires(void **state)
 {
     (void)state;
     struct kit *k = kit_of_three();
@@ -108,7 +108,7 @@ static void members_outlive_a_session_of_this_master(void **state)
     kit_destroy(k);
 }
 
-static void a_crowd_of_znodes_is_cut_and_read_little_by_little(void **state)
+static void only_the_first_64_members_are_read_and_only_a_few_at_a_time(void **state)
 {
     (void)state;
     struct kit *k = kit_create();
@@ -146,13 +146,13 @@ static void a_crowd_of_znodes_is_cut_and_read_little_by_little(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_come_by_number_and_are_read_once),
-        cmocka_unit_test(a_machine_that_nobody_asks_for_members_reads_only_the_leader),
-        cmocka_unit_test(a_master_that_leaves_or_joins_is_told),
-        cmocka_unit_test(a_lost_answer_is_asked_for_again_after_the_next_list),
-        cmocka_unit_test(znodes_that_are_no_other_master_are_left_out),
-        cmocka_unit_test(members_outlive_a_session_of_this_master),
-        cmocka_unit_test(a_crowd_of_znodes_is_cut_and_read_little_by_little),
+        cmocka_unit_test(members_are_reported_in_znode_order_and_read_only_once),
+        cmocka_unit_test(only_the_leader_is_read_unless_the_core_watches_the_members),
+        cmocka_unit_test(the_members_are_reported_again_when_a_master_leaves_or_joins),
+        cmocka_unit_test(a_lost_read_of_a_member_is_repeated_after_the_next_list),
+        cmocka_unit_test(stale_and_unreadable_znodes_are_not_reported_as_members),
+        cmocka_unit_test(other_masters_stay_members_when_the_own_session_expires),
+        cmocka_unit_test(only_the_first_64_members_are_read_and_only_a_few_at_a_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

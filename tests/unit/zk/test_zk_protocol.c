@@ -9,7 +9,7 @@
 
 #include "zk/protocol.h"
 
-static void a_request_has_the_bytes_that_servers_read(void **state)
+static void a_delete_request_is_encoded_in_the_zookeeper_wire_format(void **state)
 {
     (void)state;
     struct mu_buf b;
@@ -24,7 +24,7 @@ static void a_request_has_the_bytes_that_servers_read(void **state)
     mu_buf_release(&b);
 }
 
-static void a_greeting_asks_to_resume_the_previous_session(void **state)
+static void a_connect_request_asks_to_resume_the_previous_session(void **state)
 {
     (void)state;
     struct zkp_session s = {.id = 0x0102030405060708, .timeout_ms = 10000};
@@ -54,7 +54,7 @@ static bool reads_welcome(size_t len, struct zkp_session *out)
     return ok;
 }
 
-static void a_cut_welcome_is_refused_at_every_byte(void **state)
+static void a_cut_connect_response_is_refused_at_every_byte(void **state)
 {
     (void)state;
     struct zkp_session s;
@@ -70,7 +70,7 @@ static void a_cut_welcome_is_refused_at_every_byte(void **state)
     }
 }
 
-static void data_gets_a_0_behind_it_and_what_follows_is_untouched(void **state)
+static void decoded_data_is_nul_terminated_and_later_fields_stay_intact(void **state)
 {
     (void)state;
     char frame[] = "\0\0\0\x03one\0\0\0\0\xff\xff\xff\xff\0\0\0\x03two\0\0\0\x05";
@@ -91,7 +91,7 @@ static void data_gets_a_0_behind_it_and_what_follows_is_untouched(void **state)
     assert_false(r.is_bad);
 }
 
-static void a_length_beyond_the_end_spoils_all_that_follows(void **state)
+static void a_length_beyond_the_frame_makes_all_later_reads_fail(void **state)
 {
     (void)state;
     char frame[] = "\x7f\xff\xff\xff"
@@ -108,11 +108,11 @@ static void a_length_beyond_the_end_spoils_all_that_follows(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_request_has_the_bytes_that_servers_read),
-        cmocka_unit_test(a_greeting_asks_to_resume_the_previous_session),
-        cmocka_unit_test(a_cut_welcome_is_refused_at_every_byte),
-        cmocka_unit_test(data_gets_a_0_behind_it_and_what_follows_is_untouched),
-        cmocka_unit_test(a_length_beyond_the_end_spoils_all_that_follows),
+        cmocka_unit_test(a_delete_request_is_encoded_in_the_zookeeper_wire_format),
+        cmocka_unit_test(a_connect_request_asks_to_resume_the_previous_session),
+        cmocka_unit_test(a_cut_connect_response_is_refused_at_every_byte),
+        cmocka_unit_test(decoded_data_is_nul_terminated_and_later_fields_stay_intact),
+        cmocka_unit_test(a_length_beyond_the_frame_makes_all_later_reads_fail),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -238,7 +238,8 @@ static const struct zks_events events = {heard_ready, heard_suspended, heard_exp
 static void run_until(struct world *w, const bool *flag)
 {
     if (!test_host_run_until(w->th, flag, WAIT_MS)) {
-        fail_msg("nothing came; ready: %d", zks_is_ready(w->session));
+        fail_msg("the expected event did not arrive in time; session is ready: %d",
+                 zks_is_ready(w->session));
     }
 }
 
@@ -341,7 +342,7 @@ static void the_server_that_was_lost_is_tried_last(void **state)
     world_destroy(w);
 }
 
-static void a_server_that_names_another_session_is_left(void **state)
+static void the_client_reconnects_if_the_server_returns_a_wrong_session_id(void **state)
 {
     (void)state;
     struct world *w = world_create(1);
@@ -361,7 +362,7 @@ static void a_server_that_names_another_session_is_left(void **state)
 
 /* The answers below are for the session's second request, so the last four contain the
  * request number 2. The first request was about the session's path. */
-static void answers_without_sense_end_the_connection_only(void **state)
+static void a_malformed_answer_ends_the_connection_but_not_the_session(void **state)
 {
     (void)state;
     const struct mu_slice answers[] = {
@@ -398,8 +399,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_second_event_of_one_change_is_requested_after_a_reconnect),
         cmocka_unit_test(the_server_that_was_lost_is_tried_last),
-        cmocka_unit_test(a_server_that_names_another_session_is_left),
-        cmocka_unit_test(answers_without_sense_end_the_connection_only),
+        cmocka_unit_test(the_client_reconnects_if_the_server_returns_a_wrong_session_id),
+        cmocka_unit_test(a_malformed_answer_ends_the_connection_but_not_the_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -86,7 +86,8 @@ static const struct zks_events events = {heard_ready, heard_suspended, heard_exp
 static void run_until(struct subject *s, const bool *flag)
 {
     if (!test_host_run_until(s->th, flag, WAIT_MS)) {
-        fail_msg("nothing came; the session is in state %d", s->session->state);
+        fail_msg("the expected event did not arrive in time; the session is in state %d",
+                 s->session->state);
     }
 }
 
@@ -122,7 +123,7 @@ static void close_session(struct subject *s)
     zks_close(s->session, set_flag, &s->is_closed);
     assert_false(s->is_closed);
     if (!test_host_run_until(s->th, &s->is_closed, WAIT_MS)) {
-        fail_msg("it does not close");
+        fail_msg("the session did not close in time");
     }
     zks_url_release(&s->url);
     s->session = NULL;
@@ -195,7 +196,7 @@ static struct asked get(struct subject *s, const char *path)
 
 /* ---- without faults ---- */
 
-static void a_session_makes_its_path_and_answers_questions(void **state)
+static void a_session_creates_its_path_and_serves_all_kinds_of_requests(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -255,7 +256,7 @@ static void a_session_makes_its_path_and_answers_questions(void **state)
 
 /* ---- faults ---- */
 
-static void a_server_that_comes_back_in_time_finds_the_same_session(void **state)
+static void a_session_survives_a_server_restart_within_its_timeout(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -349,7 +350,7 @@ static void unknown_outcomes_are_distinguished_from_refusals(void **state)
     }
 }
 
-static void questions_of_a_lost_connection_are_answered_as_lost(void **state)
+static void open_requests_of_a_lost_connection_fail_with_an_unknown_outcome(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -503,7 +504,7 @@ static void write_batches(void *arg)
 }
 
 /* With ZooKeeper's own client library, this case can free memory that is still in use. */
-static void a_session_that_ends_during_writes_only_causes_unknown_outcomes(void **state)
+static void every_write_is_answered_when_sessions_expire_during_writes(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -524,7 +525,7 @@ static void a_session_that_ends_during_writes_only_causes_unknown_outcomes(void 
     subject_destroy(s);
 }
 
-static void a_restarted_session_tells_its_end_and_comes_back(void **state)
+static void a_session_restart_reports_the_expiry_and_opens_a_new_session(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -578,7 +579,7 @@ static void look_at_look_ups(void *arg)
 }
 
 /* The server accepts connections, but does not answer. */
-static void a_server_that_never_answers_is_looked_up_anew(void **state)
+static void the_name_of_a_server_that_never_answers_is_resolved_again(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -598,7 +599,7 @@ static void a_server_that_never_answers_is_looked_up_anew(void **state)
 
 /* ---- closing at the worst moment ---- */
 
-static void closed_while_it_opens(void **state)
+static void closing_a_session_that_is_still_connecting_answers_its_request(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -612,7 +613,7 @@ static void closed_while_it_opens(void **state)
     subject_destroy(s);
 }
 
-static void closed_while_no_name_is_found(void **state)
+static void closing_a_session_with_an_unknown_host_name_answers_its_request(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -630,7 +631,7 @@ static void closed_while_no_name_is_found(void **state)
     subject_destroy(s);
 }
 
-static void closed_while_questions_are_open(void **state)
+static void closing_a_session_with_a_frozen_server_answers_its_open_requests(void **state)
 {
     (void)state;
     struct subject *s = subject_create();
@@ -647,7 +648,8 @@ static void closed_while_questions_are_open(void **state)
     subject_destroy(s);
 }
 
-static void closed_with_answers_under_way(void **state)
+static void
+closing_a_session_with_answers_in_flight_answers_each_request_once(void **state)
 {
     (void)state;
     for (int i = 0; i < 20; i++) {
@@ -728,7 +730,8 @@ static void credentials_are_still_sent_after_refused_connections(void **state)
     }
 }
 
-static void a_path_that_cannot_be_made_is_tried_again_until_it_can(void **state)
+static void
+a_client_that_may_not_create_its_path_retries_until_the_path_exists(void **state)
 {
     (void)state;
     struct subject *owner = subject_create();
@@ -774,26 +777,29 @@ static void a_client_that_only_reads_waits_until_another_creates_the_path(void *
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_session_makes_its_path_and_answers_questions),
-        cmocka_unit_test(a_server_that_comes_back_in_time_finds_the_same_session),
+        cmocka_unit_test(a_session_creates_its_path_and_serves_all_kinds_of_requests),
+        cmocka_unit_test(a_session_survives_a_server_restart_within_its_timeout),
         cmocka_unit_test(each_disconnect_starts_the_session_timer_again),
         cmocka_unit_test(unknown_outcomes_are_distinguished_from_refusals),
-        cmocka_unit_test(questions_of_a_lost_connection_are_answered_as_lost),
+        cmocka_unit_test(open_requests_of_a_lost_connection_fail_with_an_unknown_outcome),
         cmocka_unit_test(
             the_client_ends_a_session_that_is_disconnected_for_its_whole_timeout),
         cmocka_unit_test(a_session_that_the_server_ends_is_followed_by_another),
-        cmocka_unit_test(a_session_that_ends_during_writes_only_causes_unknown_outcomes),
-        cmocka_unit_test(a_restarted_session_tells_its_end_and_comes_back),
+        cmocka_unit_test(every_write_is_answered_when_sessions_expire_during_writes),
+        cmocka_unit_test(a_session_restart_reports_the_expiry_and_opens_a_new_session),
         cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),
-        cmocka_unit_test(a_server_that_never_answers_is_looked_up_anew),
-        cmocka_unit_test(closed_while_it_opens),
-        cmocka_unit_test(closed_while_no_name_is_found),
-        cmocka_unit_test(closed_while_questions_are_open),
-        cmocka_unit_test(closed_with_answers_under_way),
+        cmocka_unit_test(the_name_of_a_server_that_never_answers_is_resolved_again),
+        cmocka_unit_test(closing_a_session_that_is_still_connecting_answers_its_request),
+        cmocka_unit_test(closing_a_session_with_an_unknown_host_name_answers_its_request),
+        cmocka_unit_test(
+            closing_a_session_with_a_frozen_server_answers_its_open_requests),
+        cmocka_unit_test(
+            closing_a_session_with_answers_in_flight_answers_each_request_once),
         cmocka_unit_test(a_protected_path_is_readable_for_all_and_writable_for_its_owner),
         cmocka_unit_test(credentials_are_still_sent_after_refused_connections),
         cmocka_unit_test(a_client_that_only_reads_waits_until_another_creates_the_path),
-        cmocka_unit_test(a_path_that_cannot_be_made_is_tried_again_until_it_can),
+        cmocka_unit_test(
+            a_client_that_may_not_create_its_path_retries_until_the_path_exists),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

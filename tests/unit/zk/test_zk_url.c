@@ -31,7 +31,7 @@ static const struct taken {
     {"zk://[fe80::1],10.0.0.1/mesos", "fe80::1:2181,10.0.0.1:2181", "/mesos", NULL},
 };
 
-static void what_users_write_is_taken(void **state)
+static void valid_urls_are_parsed_into_hosts_path_and_credentials(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
@@ -89,14 +89,15 @@ static const struct refused {
     {"zk://u:secret/x@h1/mesos", "comes after the first '/'"},
 };
 
-static void what_is_wrong_is_named_and_no_password_is_shown(void **state)
+static void
+the_error_for_an_invalid_url_names_the_fault_and_hides_the_password(void **state)
 {
     (void)state;
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
         struct zks_url url;
         struct mu_error err;
         if (zks_url_parse(refused[i].text, &url, &err) == 0) {
-            fail_msg("'%s' was taken", refused[i].text);
+            fail_msg("the invalid URL '%s' was accepted", refused[i].text);
         }
         if (strstr(err.text, refused[i].says) == NULL ||
             strstr(err.text, "secret") != NULL) {
@@ -127,8 +128,9 @@ static void a_path_may_have_255_bytes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_users_write_is_taken),
-        cmocka_unit_test(what_is_wrong_is_named_and_no_password_is_shown),
+        cmocka_unit_test(valid_urls_are_parsed_into_hosts_path_and_credentials),
+        cmocka_unit_test(
+            the_error_for_an_invalid_url_names_the_fault_and_hides_the_password),
         cmocka_unit_test(a_path_may_have_255_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,7 +22,7 @@ static const char *child_of(const char *key, char *out)
     return out + 5;
 }
 
-static void key_comes_back_from_its_name(void **state)
+static void a_key_is_encoded_as_a_valid_node_name_and_decoded_again(void **state)
 {
     (void)state;
     static const char *const keys[] = {
@@ -45,7 +45,7 @@ static void key_comes_back_from_its_name(void **state)
     }
 }
 
-static void longest_key_of_escaped_bytes_has_room(void **state)
+static void the_longest_key_fits_in_a_node_name_when_every_byte_is_escaped(void **state)
 {
     (void)state;
     char key[MU_REGISTRY_KEY_MAX + 1] = {0}, back[MU_REGISTRY_KEY_MAX + 1];
@@ -56,7 +56,7 @@ static void longest_key_of_escaped_bytes_has_room(void **state)
     assert_true(strlen(name) < ZKR_NAME_MAX);
 }
 
-static void foreign_names_are_not_ours(void **state)
+static void a_node_name_that_is_not_an_encoded_key_is_refused(void **state)
 {
     (void)state;
     static const char *const names[] = {"%",   "%4",  "%zz", "%00",      "%2f", "%41",
@@ -95,7 +95,7 @@ static int parse_entry(const char *data, size_t len, struct zkr_ref *ref)
     return zkr_entry_parse(data, len, &value, ref, &err);
 }
 
-static void entry_is_a_value_or_names_its_pieces(void **state)
+static void an_entry_contains_its_value_or_a_reference_to_chunks(void **state)
 {
     (void)state;
     struct zkr_ref ref;
@@ -113,7 +113,7 @@ static void entry_is_a_value_or_names_its_pieces(void **state)
     assert_string_equal(ref.set, "4f-1-0");
 }
 
-static void foreign_entry_is_refused(void **state)
+static void a_malformed_entry_is_refused_as_corrupt(void **state)
 {
     (void)state;
     static const char *const texts[] = {
@@ -180,7 +180,7 @@ static void node_named_last_has_a_number_or_is_empty(void **state)
 /* A series is a batch that is written in several requests. During a series, the node
  * "fence" contains a special mark. Older masters, which do not support series, take this
  * mark for a very high epoch, so they do not write. */
-static void the_mark_of_a_series_reads_as_an_epoch_above_all(void **state)
+static void the_series_mark_in_the_fence_node_is_parsed_as_the_highest_epoch(void **state)
 {
     (void)state;
     char text[ZKR_SERIES_TEXT_MAX];
@@ -192,7 +192,7 @@ static void the_mark_of_a_series_reads_as_an_epoch_above_all(void **state)
     assert_true(f.epoch == UINT64_MAX && f.takeover_id == 5);
 }
 
-static void a_series_comes_back_and_a_cut_one_is_refused(void **state)
+static void a_series_is_decoded_unless_it_is_cut_inside_an_operation(void **state)
 {
     (void)state;
     const struct mu_registry_op ops[] = {
@@ -221,7 +221,7 @@ static void a_series_comes_back_and_a_cut_one_is_refused(void **state)
     free(data);
 }
 
-static void a_series_node_names_its_writer_and_its_chunks(void **state)
+static void a_series_node_contains_an_epoch_and_a_reference_to_chunks(void **state)
 {
     (void)state;
     const struct zkr_ref ref = {.set = "1f-2", .len = ZKR_CHUNK_BYTES + 1};
@@ -246,16 +246,17 @@ static void a_series_node_names_its_writer_and_its_chunks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(key_comes_back_from_its_name),
-        cmocka_unit_test(longest_key_of_escaped_bytes_has_room),
-        cmocka_unit_test(foreign_names_are_not_ours),
+        cmocka_unit_test(a_key_is_encoded_as_a_valid_node_name_and_decoded_again),
+        cmocka_unit_test(the_longest_key_fits_in_a_node_name_when_every_byte_is_escaped),
+        cmocka_unit_test(a_node_name_that_is_not_an_encoded_key_is_refused),
         cmocka_unit_test(keys_are_spread_over_the_buckets),
-        cmocka_unit_test(entry_is_a_value_or_names_its_pieces),
-        cmocka_unit_test(foreign_entry_is_refused),
+        cmocka_unit_test(an_entry_contains_its_value_or_a_reference_to_chunks),
+        cmocka_unit_test(a_malformed_entry_is_refused_as_corrupt),
         cmocka_unit_test(fence_node_has_two_numbers_or_is_empty),
-        cmocka_unit_test(the_mark_of_a_series_reads_as_an_epoch_above_all),
-        cmocka_unit_test(a_series_comes_back_and_a_cut_one_is_refused),
-        cmocka_unit_test(a_series_node_names_its_writer_and_its_chunks),
+        cmocka_unit_test(
+            the_series_mark_in_the_fence_node_is_parsed_as_the_highest_epoch),
+        cmocka_unit_test(a_series_is_decoded_unless_it_is_cut_inside_an_operation),
+        cmocka_unit_test(a_series_node_contains_an_epoch_and_a_reference_to_chunks),
         cmocka_unit_test(node_named_last_has_a_number_or_is_empty),
     };
     return cmocka_run_group_tests_name("zkr_layout", tests, NULL, NULL);

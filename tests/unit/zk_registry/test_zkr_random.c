@@ -118,7 +118,7 @@ static size_t run_seed(uint64_t seed) /* returns the number of series */
     return series;
 }
 
-static void nothing_acknowledged_is_lost_whatever_happens(void **state)
+static void no_acknowledged_batch_is_lost_under_random_faults(void **state)
 {
     (void)state;
     uint64_t from = 1, to = SEEDS, series = 0;
@@ -140,7 +140,7 @@ static void nothing_acknowledged_is_lost_whatever_happens(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_acknowledged_is_lost_whatever_happens),
+        cmocka_unit_test(no_acknowledged_batch_is_lost_under_random_faults),
     };
     return cmocka_run_group_tests_name("zkr_random", tests, NULL, NULL);
 }

@@ -97,7 +97,7 @@ static void commit_some(struct zkr_kit *k, size_t writer)
     assert_non_null(kit_commit(k, writer, many, MANY, &err));
 }
 
-/* Returns true if the story was long enough for the fault. */
+/* Returns true if the sequence had enough requests to reach the fault. */
 static bool story(struct fault *f)
 {
     struct zkr_kit k;
@@ -151,25 +151,58 @@ at_each_request(enum world_cut how, bool ends_session, bool is_behind, size_t la
         (void)state;                                                                     \
         at_each_request(how, ends_session, is_behind, late);                             \
     }
-STEPS(request_lost, WORLD_CUT_BEFORE, false, false, 0)
-STEPS(request_lost_with_the_session, WORLD_CUT_BEFORE, true, true, 0)
-STEPS(answer_lost, WORLD_CUT_AFTER, false, false, 0)
-STEPS(answer_lost_and_the_next_server_is_behind, WORLD_CUT_AFTER, false, true, 0)
-STEPS(answer_lost_with_the_session, WORLD_CUT_AFTER, true, false, 0)
-STEPS(answer_lost_with_the_session_and_the_next_server_is_behind,
+STEPS(the_store_survives_a_lost_request, WORLD_CUT_BEFORE, false, false, 0)
+STEPS(the_store_survives_a_lost_request_and_an_expired_session,
+      WORLD_CUT_BEFORE,
+      true,
+      true,
+      0)
+STEPS(the_store_survives_a_lost_answer, WORLD_CUT_AFTER, false, false, 0)
+STEPS(the_store_survives_a_lost_answer_and_a_lagging_server,
+      WORLD_CUT_AFTER,
+      false,
+      true,
+      0)
+STEPS(the_store_survives_a_lost_answer_and_an_expired_session,
+      WORLD_CUT_AFTER,
+      true,
+      false,
+      0)
+STEPS(the_store_survives_a_lost_answer_an_expired_session_and_a_lagging_server,
       WORLD_CUT_AFTER,
       true,
       true,
       0)
-STEPS(late_request_comes_before_all_others, WORLD_CUT_LATE, false, false, 0)
-STEPS(request_comes_one_later, WORLD_CUT_LATE, false, false, 1)
-STEPS(request_comes_four_later, WORLD_CUT_LATE, false, false, 4)
-STEPS(request_of_an_ended_session_comes_one_later, WORLD_CUT_LATE, true, false, 1)
-STEPS(request_of_an_ended_session_comes_three_later, WORLD_CUT_LATE, true, true, 3)
-STEPS(request_of_an_ended_session_comes_eight_later, WORLD_CUT_LATE, true, false, 8)
+STEPS(the_store_survives_a_late_write_that_arrives_before_its_retry,
+      WORLD_CUT_LATE,
+      false,
+      false,
+      0)
+STEPS(
+    the_store_survives_a_write_that_is_one_request_late, WORLD_CUT_LATE, false, false, 1)
+STEPS(the_store_survives_a_write_that_is_four_requests_late,
+      WORLD_CUT_LATE,
+      false,
+      false,
+      4)
+STEPS(the_store_survives_a_write_of_an_expired_session_one_request_late,
+      WORLD_CUT_LATE,
+      true,
+      false,
+      1)
+STEPS(the_store_survives_a_write_of_an_expired_session_three_requests_late,
+      WORLD_CUT_LATE,
+      true,
+      true,
+      3)
+STEPS(the_store_survives_a_write_of_an_expired_session_eight_requests_late,
+      WORLD_CUT_LATE,
+      true,
+      false,
+      8)
 
 /* Somebody has deleted the node that describes the unfinished series. */
-static void a_series_that_is_missing_is_told_and_not_waited_for(void **state)
+static void a_recovery_fails_as_corrupt_if_the_series_node_is_missing(void **state)
 {
     (void)state;
     struct zkr_kit k;
@@ -249,19 +282,23 @@ int main(void)
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 28);
     (void)mallopt(M_TRIM_THRESHOLD, 1 << 28);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(request_lost),
-        cmocka_unit_test(request_lost_with_the_session),
-        cmocka_unit_test(answer_lost),
-        cmocka_unit_test(answer_lost_and_the_next_server_is_behind),
-        cmocka_unit_test(answer_lost_with_the_session),
-        cmocka_unit_test(answer_lost_with_the_session_and_the_next_server_is_behind),
-        cmocka_unit_test(late_request_comes_before_all_others),
-        cmocka_unit_test(request_comes_one_later),
-        cmocka_unit_test(request_comes_four_later),
-        cmocka_unit_test(request_of_an_ended_session_comes_one_later),
-        cmocka_unit_test(request_of_an_ended_session_comes_three_later),
-        cmocka_unit_test(request_of_an_ended_session_comes_eight_later),
-        cmocka_unit_test(a_series_that_is_missing_is_told_and_not_waited_for),
+        cmocka_unit_test(the_store_survives_a_lost_request),
+        cmocka_unit_test(the_store_survives_a_lost_request_and_an_expired_session),
+        cmocka_unit_test(the_store_survives_a_lost_answer),
+        cmocka_unit_test(the_store_survives_a_lost_answer_and_a_lagging_server),
+        cmocka_unit_test(the_store_survives_a_lost_answer_and_an_expired_session),
+        cmocka_unit_test(
+            the_store_survives_a_lost_answer_an_expired_session_and_a_lagging_server),
+        cmocka_unit_test(the_store_survives_a_late_write_that_arrives_before_its_retry),
+        cmocka_unit_test(the_store_survives_a_write_that_is_one_request_late),
+        cmocka_unit_test(the_store_survives_a_write_that_is_four_requests_late),
+        cmocka_unit_test(
+            the_store_survives_a_write_of_an_expired_session_one_request_late),
+        cmocka_unit_test(
+            the_store_survives_a_write_of_an_expired_session_three_requests_late),
+        cmocka_unit_test(
+            the_store_survives_a_write_of_an_expired_session_eight_requests_late),
+        cmocka_unit_test(a_recovery_fails_as_corrupt_if_the_series_node_is_missing),
         cmocka_unit_test(a_throttled_request_only_delays_the_first_recovery),
         cmocka_unit_test(after_a_throttled_write_a_recovery_makes_the_store_work),
     };
