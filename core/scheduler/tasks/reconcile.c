@@ -13,6 +13,7 @@
 
 #include <stdio.h>
 
+#include "base/map.h"
 #include "scheduler/emit.h"
 #include "scheduler/homes/homes.h"
 #include "scheduler/machine.h"
@@ -109,22 +110,30 @@ void reconcile_soon(struct scheduler *s)
 
 /* If an operator marks an agent as gone while no task of ours runs there, the master
  * sends no update. The scheduler would then wait for the volumes on that agent for ever.
- * So for each home (homes/homes.h) that has no task, invent a task on the home's agent,
+ * So invent a task on each agent that has a home (homes/homes.h) without a task,
  * and ask about that task. If the agent is gone, the master answers
- * TASK_GONE_BY_OPERATOR. Only the first SLICE such homes are asked about. */
+ * TASK_GONE_BY_OPERATOR. The answer applies to all homes on the agent, so one question
+ * for each agent is enough. */
 static void ask_about_homes(struct scheduler *s)
 {
+    struct mu_map asked; /* agent id -> one of its homes */
+    mu_map_init(&asked, s->cfg.seed);
     struct mu_msg m;
     mu_msg_init(&m, MU_MSG_RECONCILE);
     mu_omap_foreach (e, &s->homes.all) {
-        const struct sched_home *h = e->value;
-        if (h->task == NULL && m.status_count < SLICE) {
-            struct mu_task_status st = {.agent_id = h->agent_id,
-                                        .state = MU_TASK_STAGING};
-            (void)snprintf(st.task_id.s, sizeof(st.task_id.s), "volumes.%s", h->id.s);
-            mu_msg_add_status(&m, &st);
+        struct sched_home *h = e->value;
+        if (h->task != NULL || mu_map_put(&asked, h->agent_id.s, h) != NULL) {
+            continue;
+        }
+        struct mu_task_status st = {.agent_id = h->agent_id, .state = MU_TASK_STAGING};
+        (void)snprintf(st.task_id.s, sizeof(st.task_id.s), "volumes.%s", h->id.s);
+        mu_msg_add_status(&m, &st);
+        if (m.status_count == SLICE) {
+            emit_send(s, &m);
+            mu_msg_init(&m, MU_MSG_RECONCILE);
         }
     }
+    mu_map_release(&asked);
     if (m.status_count > 0) {
         emit_send(s, &m);
     } else {

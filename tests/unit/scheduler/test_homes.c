@@ -381,6 +381,43 @@ static void a_home_keeps_its_data_if_the_end_of_its_task_is_stored_first(void **
     world_close(&w);
 }
 
+/* Put homes of "/a" into the registry, each on an agent of its own. The homes have data
+ * and no task, as after scaling down. */
+static void add_kept_homes(struct world *w, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct scheduler_home_record *h = MU_NEW(struct scheduler_home_record);
+        snprintf(h->id.s, sizeof(h->id.s), "kept-%u", (unsigned)i);
+        snprintf(h->agent_id.s, sizeof(h->agent_id.s), "other-%zu", i);
+        h->app_id = mu_xstrdup("/a");
+        h->has_data = h->is_kept = true;
+        struct scheduler_record *r = MU_NEW(struct scheduler_record);
+        *r = (struct scheduler_record){.kind = SCHED_REC_HOME, .home = h};
+        mu_auto_free char *key = mu_xasprintf("homes/%s", h->id.s);
+        mu_omap_put(&w->records, key, r);
+    }
+}
+
+static void a_gone_agent_is_noticed_among_thousands_of_homes_without_tasks(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_ok(&w, resident_app(1));
+    add_kept_homes(&w, 2500);
+    world_crash(&w);
+    world_advance(&w, MINUTE_MS);
+    size_t agent = fake_task(&w, fake_nth(&w, "/db", 0))->agent;
+    w.agents[agent].is_drained = true; /* the master stops offering this agent */
+    fake_update(&w, fake_nth(&w, "/db", 0), MU_TASK_FAILED);
+    world_run(&w);
+    w.agents[agent].is_gone = true;
+    world_advance(&w, 20 * MINUTE_MS);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
+    assert_int_not_equal(fake_task(&w, fake_nth(&w, "/db", 0))->agent, agent);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -399,6 +436,7 @@ int main(void)
         cmocka_unit_test(homes_that_are_created_together_obey_the_constraints),
         cmocka_unit_test(a_task_in_a_home_counts_once_for_the_constraints),
         cmocka_unit_test(a_home_keeps_its_data_if_the_end_of_its_task_is_stored_first),
+        cmocka_unit_test(a_gone_agent_is_noticed_among_thousands_of_homes_without_tasks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
