@@ -295,7 +295,7 @@ static void end_container(struct sim *s,
                                          .wait_status = wait_status,
                                          .oom = oom,
                                          .message = message};
-    sim_story(s, "container of %s ends: %s", c->task.s, message);
+    sim_note(s, "container of %s ends: %s", c->task.s, message);
     if (wait_status != 0) {
         sim_container_lost(s, c->task.s);
     }
@@ -350,7 +350,7 @@ static void launch(struct sim *s, size_t i, const struct agent_effect *fx)
         c->starts++;
         n->total_starts++;
         c->running = true;
-        sim_story(s, "container of %s starts on agent %zu", c->task.s, i);
+        sim_note(s, "container of %s starts on agent %zu", c->task.s, i);
         sim_check_start(s, i, c);
         sim_check_volumes(s, i, c);
         sim_program_start(s, i, c, fx->task);
@@ -709,7 +709,7 @@ void sim_agent_start(struct sim *s, size_t i)
     }
     n->a = agent_create(&cfg);
     mu_agent_info_release(&cfg.info);
-    sim_story(s, "agent %zu starts with %zu records", i, n->journal.count);
+    sim_note(s, "agent %zu starts with %zu records", i, n->journal.count);
     for (size_t k = 0; k < n->journal.count; k++) {
         struct agent_record r;
         if (agent_record_decode(n->journal.v[k].data, n->journal.v[k].len, &r, &err) <
@@ -734,7 +734,7 @@ void sim_agent_crash(struct sim *s, size_t i)
         return;
     }
     s->crashes++;
-    sim_story(s, "agent %zu dies", i);
+    sim_note(s, "agent %zu dies", i);
     sim_agent_cut(s, i);
     n->up = false;
     n->gen++;

@@ -25,7 +25,7 @@ static void make(struct sim *s, struct agent_node *n, const char *id)
 {
     if (mu_omap_get(&n->volumes, id) == NULL) {
         mu_omap_put(&n->volumes, id, MU_NEW(struct sim_volume));
-        sim_story(s, "agent %zu has a new volume: %s", (size_t)(n - s->agents), id);
+        sim_note(s, "agent %zu has a new volume: %s", (size_t)(n - s->agents), id);
     }
 }
 
@@ -33,7 +33,7 @@ static void destroy(struct sim *s, struct agent_node *n, const char *id)
 {
     struct sim_volume *v = mu_omap_remove(&n->volumes, id);
     if (v != NULL) {
-        sim_story(s, "agent %zu destroys a volume: %s", (size_t)(n - s->agents), id);
+        sim_note(s, "agent %zu destroys a volume: %s", (size_t)(n - s->agents), id);
         sim_check_destroyed(s, id, v);
         free(v);
     }

@@ -171,11 +171,6 @@ void sim_election_join(struct sim *s, size_t k)
     sim_master_later(s, k, sim_rand(s, 1, 200), "join", on_join);
 }
 
-static void on_first_ask(struct sim *s, struct event *e)
-{
-    on_ask(s, e);
-}
-
 /* ---- leaving ---- */
 
 static void on_left(struct sim *s, struct event *e)
@@ -213,7 +208,7 @@ void sim_election_leave(struct sim *s, size_t k)
 void sim_election_depose(struct sim *s, size_t k)
 {
     if (s->masters[k].znode != 0) {
-        sim_story(s, "master %zu is deposed", k);
+        sim_note(s, "master %zu is deposed", k);
         s->masters[k].znode = 0;
         tell_all(s);
     }
@@ -223,8 +218,8 @@ void sim_election_expire(struct sim *s, size_t k)
 {
     struct master_node *n = &s->masters[k];
     if (n->session != 0) {
-        sim_story(s, "session %llu of master %zu ends early",
-                  (unsigned long long)n->session, k);
+        sim_note(s, "session %llu of master %zu ends early",
+                 (unsigned long long)n->session, k);
         s->early_sessions++;
         n->session = n->znode = 0;
         tell_all(s);
@@ -265,6 +260,6 @@ void sim_election_died(struct sim *s, size_t k)
 
 void sim_election_start(struct sim *s, size_t k)
 {
-    sim_master_later(s, k, ASK_MS, "ask", on_first_ask);
+    sim_master_later(s, k, ASK_MS, "ask", on_ask);
     sim_election_join(s, k);
 }

@@ -110,7 +110,7 @@ void sim_master_elected(struct sim *s, size_t k, uint64_t epoch)
     n->abdicating = false;
     n->epoch = epoch;
     n->scheduler_link = ++s->last_link;
-    sim_story(s, "master %zu is elected, epoch %llu", k, (unsigned long long)epoch);
+    sim_note(s, "master %zu is elected, epoch %llu", k, (unsigned long long)epoch);
     struct master_event ev = {.type = MASTER_EV_ELECTED, .epoch = epoch};
     sim_master_step(s, k, &ev);
     struct scheduler_event start = {.type = SCHED_EV_START, .epoch = epoch};
@@ -135,7 +135,7 @@ void sim_master_lost(struct sim *s, size_t k, const char *why)
     n->leading = false;
     permits_reset(n->permits, false, s->now.mono_ms);
     n->scheduler_link = n->decliner_link = 0;
-    sim_story(s, "master %zu steps down: %s", k, why);
+    sim_note(s, "master %zu steps down: %s", k, why);
     sim_commits_lost(s, k);
     struct scheduler_event stop = {.type = SCHED_EV_STOP};
     sim_scheduler_step(s, k, &stop);
@@ -433,7 +433,7 @@ void sim_master_start(struct sim *s, size_t k)
     n->gen++;
     n->master = master_create(&mc);
     n->scheduler = scheduler_create(&sc);
-    sim_story(s, "master %zu starts", k);
+    sim_note(s, "master %zu starts", k);
     sim_election_start(s, k);
     sim_permits_start(s, k);
 }
@@ -444,7 +444,7 @@ void sim_master_crash(struct sim *s, size_t k)
     if (!n->up) {
         return;
     }
-    sim_story(s, "master %zu dies", k);
+    sim_note(s, "master %zu dies", k);
     s->crashes++;
     sim_commits_lost(s, k);
     n->up = n->leading = false;

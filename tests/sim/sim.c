@@ -46,34 +46,21 @@ struct event *sim_later(struct sim *s,
     return e;
 }
 
-static MU_PRINTF(3, 0) void note(struct sim *s, FILE *also, const char *fmt, va_list ap)
+void sim_note(struct sim *s, const char *fmt, ...)
 {
     char text[700];
+    va_list ap;
+    va_start(ap, fmt);
     int n = vsnprintf(text, sizeof(text), fmt, ap);
+    va_end(ap);
     size_t len = n < (int)sizeof(text) ? (size_t)n : sizeof(text) - 1;
     s->hash = mu_siphash(s->hash, s->now.mono_ms, text, len);
     if (s->trace) {
         printf("%10.3f %s\n", (double)s->now.mono_ms / 1000.0, text);
     }
-    if (also != NULL) {
-        fprintf(also, "%10.3f %s\n", (double)s->now.mono_ms / 1000.0, text);
+    if (s->golden != NULL) {
+        fprintf(s->golden, "%10.3f %s\n", (double)s->now.mono_ms / 1000.0, text);
     }
-}
-
-void sim_note(struct sim *s, const char *fmt, ...)
-{
-    va_list ap;
-    va_start(ap, fmt);
-    note(s, s->golden, fmt, ap);
-    va_end(ap);
-}
-
-void sim_story(struct sim *s, const char *fmt, ...)
-{
-    va_list ap;
-    va_start(ap, fmt);
-    note(s, s->golden, fmt, ap);
-    va_end(ap);
 }
 
 void sim_fail(struct sim *s, const char *fmt, ...)
@@ -159,9 +146,9 @@ static void cut_pair(struct sim *s)
         s->apart_until[part][k] = s->now.mono_ms + span;
     }
     s->pair_cuts++;
-    sim_story(s, "master %zu and %s %zu do not reach each other for a while", k,
-              part < MASTERS_MAX ? "master" : "agent",
-              part < MASTERS_MAX ? part : part - MASTERS_MAX);
+    sim_note(s, "master %zu and %s %zu do not reach each other for a while", k,
+             part < MASTERS_MAX ? "master" : "agent",
+             part < MASTERS_MAX ? part : part - MASTERS_MAX);
     struct event *e = sim_later(s, span, "reunited", on_reunited);
     e->master = k;
     e->number = part;
@@ -188,17 +175,17 @@ static void hurt_masters(struct sim *s)
         uint64_t until = s->now.mono_ms + sim_rand(s, 100, 30000);
         n->frozen_until = until > n->frozen_until ? until : n->frozen_until;
         s->freezes++;
-        sim_story(s, "master %zu is frozen for a while", k);
+        sim_note(s, "master %zu is frozen for a while", k);
     }
     if (sim_chance(s, s->faults.master_cut)) {
         n->cut_until = s->now.mono_ms + sim_rand(s, 500, 60000);
         s->master_cuts++;
-        sim_story(s, "master %zu is cut off for a while", k);
+        sim_note(s, "master %zu is cut off for a while", k);
     }
     if (sim_chance(s, s->faults.zk_cut)) {
         n->zk_cut_until = s->now.mono_ms + sim_rand(s, 500, 60000);
         s->master_cuts++;
-        sim_story(s, "master %zu is cut off from the election for a while", k);
+        sim_note(s, "master %zu is cut off from the election for a while", k);
         if (s->faults.session_early != 0 && sim_rand(s, 0, 1) == 0) {
             /* Another master is elected while k cannot learn of the election. Both lead
              * until k's lease ends. */
@@ -239,14 +226,14 @@ static void on_faults(struct sim *s, struct event *e)
     if (sim_chance(s, s->faults.partition)) {
         s->agents[i].silent_until = s->now.mono_ms + sim_rand(s, 1000, 200000);
         s->partitions++;
-        sim_story(s, "agent %zu is cut off for a while", i);
+        sim_note(s, "agent %zu is cut off for a while", i);
     }
     if (sim_chance(s, s->faults.pair_cut)) {
         cut_pair(s);
     }
     if (sim_chance(s, s->faults.outage)) {
         s->outage_until = s->now.mono_ms + sim_rand(s, 30000, 180000);
-        sim_story(s, "an outage makes the checks of all tasks fail for a while");
+        sim_note(s, "an outage makes the checks of all tasks fail for a while");
     }
     if (sim_rand(s, 0, 99) == 0) {
         /* The wall clock jumps by up to an hour in either direction. */
@@ -322,7 +309,7 @@ static void end_faults(struct sim *s)
             sim_master_start(s, k);
         }
     }
-    sim_story(s, "faults are over");
+    sim_note(s, "faults are over");
 }
 
 /* ---- a run ---- */

@@ -207,7 +207,7 @@ struct app_waits {
 /* The chance of each fault, in ppm per opportunity. A seed enables a random subset. */
 struct faults {
     uint32_t master_crash, agent_crash, cut, partition, slow_commit, commit_fails,
-        commit_refused, launch_fails, prepare_fails, destroy_fails, flaky, slow_launch,
+        commit_refused, launch_fails, prepare_fails, destroy_fails, slow_launch,
         duplicate, master_freeze, master_cut, zk_cut, wrong_depose, all_masters_crash,
         lost_reply, session_early, pair_cut, by_standby, stale_detector, outage;
 };
@@ -239,7 +239,7 @@ struct store {
 /* One master's process, and what ZooKeeper knows about it. */
 struct master_node {
     bool up, is_changed; /* is_changed: since the last sim_check_always() */
-    uint64_t gen, wake_gen, last_link, scheduler_link, decliner_link;
+    uint64_t gen, wake_gen, scheduler_link, decliner_link;
     struct master *master;
     struct scheduler *scheduler;
     bool leading, abdicating;
@@ -351,8 +351,6 @@ struct event *sim_later(struct sim *s,
 void sim_fail(struct sim *s, const char *fmt, ...) MU_PRINTF(2, 3);
 /* Write a line to the trace. The lines are part of the hash that two runs must share. */
 void sim_note(struct sim *s, const char *fmt, ...) MU_PRINTF(2, 3);
-/* Like sim_note(). Use it for the most important events of a trace. */
-void sim_story(struct sim *s, const char *fmt, ...) MU_PRINTF(2, 3);
 void sim_init(struct sim *s, uint64_t seed);
 void sim_run_until(struct sim *s, uint64_t mono_ms);
 void sim_release(struct sim *s);

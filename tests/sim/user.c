@@ -60,7 +60,7 @@ void sim_user_reply(struct sim *s, uint64_t token, const struct scheduler_reply 
             return;
         }
         end_wish(t);
-        sim_story(s, "the user is answered %d for %s", reply->status, t->id);
+        sim_note(s, "the user is answered %d for %s", reply->status, t->id);
         if (reply->status == 0 && !sim_chance(s, s->faults.lost_reply)) {
             s->acknowledged++;
             t->exists = t->want_exists;
@@ -178,8 +178,8 @@ static void submit(struct sim *s, struct app_truth *t)
     t->asked_ms = s->now.mono_ms;
     t->killed_ms = t->wish.type == MU_CMD_TASKS_KILL ? s->now.mono_ms : t->killed_ms;
     s->commands++;
-    sim_story(s, "the user wants %s: %s, %u instances of '%s'", t->id,
-              t->want_exists ? "there" : "gone", t->want_instances, t->want_cmd);
+    sim_note(s, "the user wants %s: %s, %u instances of '%s'", t->id,
+             t->want_exists ? "there" : "gone", t->want_instances, t->want_cmd);
     t->via = sim_chance(s, s->faults.by_standby) ? a_standby(s, t->asked) : MASTERS_MAX;
     if (t->via == MASTERS_MAX) {
         execute(s, t);
