@@ -5,7 +5,7 @@ import json
 import tempfile
 
 import executors
-from cluster import DOCKER_SOCKET, HEADERS, Cluster, check, connect, main, request, wait
+from cluster import HEADERS, Cluster, check, if_docker, connect, main, request, wait
 
 APP = {"id": "sleeper", "cmd": "echo hello; sleep 1000", "cpus": 0.1, "mem": 64, "instances": 1}
 
@@ -247,8 +247,6 @@ def invalid_container_input_is_refused_with_the_reason():
 
 
 def nested_containers_run_inside_docker_containers():
-    if not DOCKER_SOCKET:
-        return
     with Cluster() as c:
         a = Agent(c, container={"type": "DOCKER", "docker": {"image": "busybox"}})
         a.want(200, "LAUNCH_CONTAINER", launch("one", "echo out; exit 7", a))
@@ -311,6 +309,6 @@ def an_executor_runs_programs_in_its_own_container():
 
 
 if __name__ == "__main__":
-    main(the_agent_reports_its_tasks_containers_and_files, nested_containers_can_be_launched_awaited_killed_and_removed, nested_containers_run_inside_docker_containers,
-         a_session_streams_in_both_directions,
+    main(the_agent_reports_its_tasks_containers_and_files, nested_containers_can_be_launched_awaited_killed_and_removed,
+         *if_docker(nested_containers_run_inside_docker_containers), a_session_streams_in_both_directions,
          invalid_container_input_is_refused_with_the_reason, a_session_ends_with_its_connection, an_executor_runs_programs_in_its_own_container)

@@ -339,9 +339,19 @@ def docker_containers(running_only=True):
     return found
 
 
+def if_docker(test):
+    """Return a list with the test if there is a Docker engine. Otherwise say that the test is left out, and return an empty list."""
+    if not DOCKER_SOCKET:
+        print(f"left out, because there is no Docker engine: {test.__name__}", flush=True)
+    return [test] if DOCKER_SOCKET else []
+
+
 def main(*tests):
     """Run the tests (functions) one after another. Arguments on the command line select tests by name."""
     wanted = sys.argv[1:]
+    unknown = set(wanted) - {test.__name__ for test in tests}
+    if unknown:
+        sys.exit(f"no such test: {', '.join(sorted(unknown))}")
     failed = 0
     for test in tests:
         if wanted and test.__name__ not in wanted:

@@ -216,8 +216,6 @@ def the_volume_program_gets_a_frameworks_docker_driver_and_options():
 
 
 def a_docker_container_has_the_volume():
-    if not cluster.DOCKER_SOCKET:
-        return
     with Hosts(docker=None) as c:
         volume = {**VOLUME, "containerPath": "/data"}
         container = {"type": "DOCKER", "docker": {"image": "libmesos/ubuntu"}, "volumes": [volume]}
@@ -235,4 +233,5 @@ if __name__ == "__main__":
         print("skipped: this test needs root and loop devices")
         raise SystemExit(77)
     cluster.main(the_data_follows_the_task_to_another_host, a_killed_agent_loses_no_volume, a_host_that_is_cut_off_keeps_its_volume,
-                 a_volume_that_cannot_be_attached_is_reported_with_the_reason, the_volume_program_gets_a_frameworks_docker_driver_and_options, a_docker_container_has_the_volume)
+                 a_volume_that_cannot_be_attached_is_reported_with_the_reason, the_volume_program_gets_a_frameworks_docker_driver_and_options,
+                 *cluster.if_docker(a_docker_container_has_the_volume))

@@ -3,7 +3,7 @@ Then new masters are started, or old masters are stopped.
 
 Run under with-zookeeper 3. A client writes continuously. When the log grows, the leader is killed while it writes the new list of members."""
 import cluster
-from cluster import check, wait
+from cluster import wait
 from ha_cluster import HaCluster
 from ha_log_kit import LOGS, Writes, begin, log_cluster, logged, make_master, metrics
 
@@ -90,7 +90,6 @@ def the_log_shrinks_from_five_masters_to_three():
                 node.start()
         c.wait_ready()
         writes.ends_well(want)
-        check(all(not n.alive() for n in gone), "the two removed masters are not running")
 
 
 if __name__ == "__main__":

@@ -75,7 +75,7 @@ def every_master_reports_the_state_of_its_replicas():
 def answers_and_logs_explain_a_missing_quorum():
     with HaCluster(masters=3, docker="", registry=REGISTRY) as c:
         c.accepted("POST", "/v2/apps", {**NATIVE, "id": "steady", "instances": 1})
-        c.wait_running("steady", 1)
+        task = c.wait_running("steady", 1)[0]["id"]
         c.wait_quiet()
         leader = c.wait_leader()
         others = [m for m in c.masters if m is not leader]
@@ -94,7 +94,7 @@ def answers_and_logs_explain_a_missing_quorum():
         wait(lambda: c.try_ask("GET", "/v2/apps/unknown")[0] == 200, "the change of unknown outcome is made", 60)
         check(c.app("steady")["instances"] == 1, "the change that was reported as not made is never stored")
         check(c.wait_write() < 40, "changes are stored again")
-        check(len(c.running("steady")) == 1, "the same task runs")
+        check([t["id"] for t in c.running("steady")] == [task], "the same task runs")
 
 
 def an_elected_master_that_cannot_recover_reports_the_reason():

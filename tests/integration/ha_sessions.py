@@ -86,7 +86,7 @@ def masters_and_agents_recover_from_expired_sessions():
         before = znode_of(standby)
         expire(c, standby)
         wait(lambda: znode_of(standby) > before and znode_of(standby) in candidates(c), "the standby joins the election again with a newer znode")
-        check(len(wait_candidates(c)) == 2, "the standby's old znode is gone")
+        wait_candidates(c)  # until the old znode is gone
         leads_on(c, leader, elected)
         disconnects = leader.log.read_text().count("agent disconnected")
         expire(c, c.agents[0])

@@ -235,7 +235,7 @@ def the_election_znodes_have_the_names_and_json_of_mesos():
               and info["address"] == {"hostname": "127.0.0.1", "ip": "127.0.0.1", "port": leader.port}, "the first znode holds the leader's MasterInfo as JSON", info)
         old = leader
         old.stop()
-        check(c.wait_leader(not_=old) is not old, "another master leads")
+        c.wait_leader(not_=old)
         wait(lambda: len([n for n in c.zk.list(c.path) if n.startswith("json.info_")]) == 1, "a clean stop removes the master's znode", 30)
 
 

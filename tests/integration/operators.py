@@ -95,8 +95,6 @@ def tasks_may_run_as_the_agents_own_user():
 
 def docker_stop_timeout_is_the_grace_period_of_docker_tasks():
     """The task ignores SIGTERM, and its app names no grace period. The default is 3 s."""
-    if not cluster.DOCKER_SOCKET:
-        return
     marker = "ignores-sigterm-7"
     with Cluster(["--docker_stop_timeout=6secs"]) as c:
         c.accepted("POST", "/v2/apps", {"id": "slow", "cpus": 0.1, "mem": 32, "container": {"type": "DOCKER", "docker": {"image": "busybox"}},
@@ -112,4 +110,5 @@ def docker_stop_timeout_is_the_grace_period_of_docker_tasks():
 
 if __name__ == "__main__":
     cluster.main(an_agent_skips_a_dead_master_and_reads_resources_from_json, idle_processes_do_without_large_libraries, the_tasks_of_a_retired_agent_are_replaced_on_another_agent,
-                 tasks_may_run_as_the_agents_own_user, docker_stop_timeout_is_the_grace_period_of_docker_tasks)
+                 tasks_may_run_as_the_agents_own_user,
+                 *cluster.if_docker(docker_stop_timeout_is_the_grace_period_of_docker_tasks))
