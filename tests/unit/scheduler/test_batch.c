@@ -3,7 +3,6 @@
 #include "residents_kit.h"
 
 #include <errno.h>
-#include <time.h>
 
 #include "scheduler/store/commits.h"
 
@@ -243,59 +242,27 @@ static void a_deployment_that_trims_its_record_waits_for_the_registry(void **sta
     world_close(&w);
 }
 
-/* Kill `victims` of `instances` tasks with one request. Returns the processor time until
- * the tasks have ended. */
-static clock_t time_to_kill(uint32_t instances, uint32_t victims, bool scale)
+static void a_kill_with_scale_kills_each_of_many_tasks_once(void **state)
 {
+    (void)state;
+    enum { INSTANCES = 3000, VICTIMS = 500 };
     struct world w;
-    run_small_tasks(&w, instances);
-    mu_auto_free const char **ids = mu_xcalloc(victims, sizeof(*ids));
-    for (size_t i = 0; i < victims; i++) {
+    run_small_tasks(&w, INSTANCES);
+    mu_auto_free const char **ids = mu_xcalloc(VICTIMS, sizeof(*ids));
+    for (size_t i = 0; i < VICTIMS; i++) {
         ids[i] = fake_nth(&w, "/a", i);
     }
     const struct mu_command_request kill = {.struct_size = sizeof(kill),
                                             .type = MU_CMD_TASKS_KILL,
                                             .ids = ids,
-                                            .id_count = victims,
-                                            .scale = scale};
-    clock_t start = clock();
-    uint64_t c = world_command(&w, &kill);
-    world_settle(&w);
-    clock_t used = clock() - start;
-    assert_ok(&w, c);
-    assert_int_equal(w.kills, victims);
-    assert_int_equal(view_app(&w, "/a").running, instances - (scale ? victims : 0));
-    assert_false(view_deployment(&w).found);
-    world_close(&w);
-    return used;
-}
-
-/* Without scale=true, the scheduler also replaces the tasks, which is more work. */
-static void a_kill_with_scale_is_not_much_slower_than_a_plain_kill(void **state)
-{
-    (void)state;
-    clock_t plain = time_to_kill(3000, 500, false);
-    assert_in_range(time_to_kill(3000, 500, true), 0, 5 * plain + CLOCKS_PER_SEC / 10);
-}
-
-static void a_kill_with_scale_of_too_many_tasks_says_what_to_do(void **state)
-{
-    (void)state;
-    struct world w;
-    run_small_tasks(&w, 3);
-    const char *ids[] = {fake_nth(&w, "/a", 0), fake_nth(&w, "/a", 1)};
-    const struct mu_command_request kill = {.struct_size = sizeof(kill),
-                                            .type = MU_CMD_TASKS_KILL,
-                                            .ids = ids,
-                                            .id_count = COUNT_OF(ids),
+                                            .id_count = VICTIMS,
                                             .scale = true};
     uint64_t c = world_command(&w, &kill);
-    world_commit_one(&w, -E2BIG);
-    world_advance(&w, 10000);
-    assert_int_equal(world_reply(&w, c)->status, MU_E_LIMIT);
-    assert_non_null(strstr(world_reply(&w, c)->text, "kill fewer tasks"));
-    assert_int_equal(w.kills, 0);
-    assert_int_equal(view_app(&w, "/a").instances, 3);
+    world_settle(&w);
+    assert_ok(&w, c);
+    assert_int_equal(w.kills, VICTIMS);
+    assert_int_equal(view_app(&w, "/a").running, INSTANCES - VICTIMS);
+    assert_false(view_deployment(&w).found);
     world_close(&w);
 }
 
@@ -311,7 +278,7 @@ int main(void)
         cmocka_unit_test(a_new_leader_accepts_an_undo_only_while_all_volumes_exist),
         cmocka_unit_test(an_undo_keeps_the_volumes_if_a_commit_near_the_end_fails),
         cmocka_unit_test(a_deployment_that_trims_its_record_waits_for_the_registry),
-        cmocka_unit_test(a_kill_with_scale_is_not_much_slower_than_a_plain_kill),
+        cmocka_unit_test(a_kill_with_scale_kills_each_of_many_tasks_once),
         cmocka_unit_test(a_kill_with_scale_of_too_many_tasks_says_what_to_do),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
