@@ -3,8 +3,8 @@ if dep_cmocka.found()
     contract_exe = {}
     contract_world = static_library('contract_world', 'containers.c', 'containerizer_docker.c', 'containerizer_external.c', 'containerizer_mesos.c', 'contract_kit.c', 'programs.c',
         dependencies: test_dep)
-    foreach kind : ['election', 'registry', 'replicated_log']
-        contract_exe += {kind: executable('contract_' + kind, kind + '.c', link_with: contract_world,
+    foreach kind, helpers : {'election': [], 'registry': ['stores.c'], 'replicated_log': []}
+        contract_exe += {kind: executable('contract_' + kind, kind + '.c', helpers, link_with: contract_world,
             dependencies: [test_dep, dep_dl])}
     endforeach
     # [kind, plugin, name of the run, arguments]

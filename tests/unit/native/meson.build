@@ -2,7 +2,7 @@
 if dep_cmocka.found() and 'containerizer_mesos' in plugin_targets
     native_lib = plugin_parts['containerizer_mesos']
     native_inc = [inc_plugins, include_directories('../../../plugins/containerizer/mesos')]
-    native_kit = static_library('native_kit', 'kit.c', '../../../plugins/containerizer/mesos/helper/channel.c',
+    native_kit = static_library('native_kit', 'cut_output.c', 'kit.c', '../../../plugins/containerizer/mesos/helper/channel.c',
         '../../../plugins/containerizer/mesos/helper/enter.c', '../../../plugins/containerizer/mesos/helper/inside.c',
         '../../../plugins/containerizer/mesos/helper/siblings.c', include_directories: native_inc,
         c_args: '-DBUILD_ROOT="@0@"'.format(meson.project_build_root()), dependencies: test_dep)

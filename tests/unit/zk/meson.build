@@ -11,6 +11,6 @@ if dep_cmocka.found()
     endforeach
     test('zk_servers', executable('test_zk_servers', 'test_zk_servers.c', dependencies: [test_dep, dep_zk_session]), suite: 'unit', timeout: 60)
     test('zk_session', find_program('../../integration/with-zookeeper'),
-        args: executable('test_zk_session', 'look_ups.c', 'test_zk_session.c', dependencies: [test_dep, dep_zk_session]),
+        args: executable('test_zk_session', 'look_ups.c', 'session_kit.c', 'test_zk_session.c', dependencies: [test_dep, dep_zk_session]),
         suite: 'contract', timeout: 180, env: ['PYTHONDONTWRITEBYTECODE=1'])
 endif

@@ -1,0 +1,69 @@
+/* The helpers of the registry suite (registry.c). They open stores of the plugin under
+ * test, send requests, and record the answers. They fail the test if an answer comes
+ * twice, or inside the call that asked for it. */
+#ifndef TESTS_CONTRACT_STORES_H
+#define TESTS_CONTRACT_STORES_H
+
+#include <muster/buf.h>
+#include <muster/kind/registry.h>
+
+#include "contract/contract_kit.h"
+
+#define PENDING 12345 /* not a real status: there is no answer yet */
+
+/* A store, and the number of `fenced` events that it has received. */
+struct subject {
+    struct mu_registry_store *store;
+    size_t fenced;
+    bool was_fenced;
+};
+
+/* The answer to one commit() or recover(). */
+struct answer {
+    int status;
+    size_t count;
+    bool is_done;
+    struct mu_buf entries; /* from recover(), as "key=value;" */
+    size_t entry_count;
+    struct order *order; /* may be NULL */
+    void (*then)(void *arg);
+    void *then_arg;
+};
+
+/* The order in which the answers arrived. */
+struct order {
+    const struct answer *v[64];
+    size_t count;
+};
+
+extern struct kit kit;
+extern const struct mu_registry_ops *ops;
+/* The argument of these callbacks is a struct subject. */
+extern const struct mu_registry_events events;
+
+void answer_init(struct answer *a);
+/* The callbacks of recover() and commit(). arg is a struct answer. */
+void on_entry(void *arg, const char *key, const void *value, size_t len);
+void on_answer(void *arg, int status, const char *text);
+
+void open_store(struct subject *s, const char *name);
+void close_store(struct subject *s);
+
+struct mu_registry_op put(const char *key, const char *value);
+struct mu_registry_op drop(const char *key);
+
+/* Send a request without waiting for its answer. The caller releases a->entries after a
+ * recover. */
+void ask_recover(struct subject *s, uint64_t epoch, struct answer *a);
+void ask_commit(struct subject *s,
+                const struct mu_registry_op *v,
+                size_t n,
+                struct answer *a);
+
+/* Recover the store and check its entries, given as "key=value;...". */
+void recover_expect(struct subject *s, uint64_t epoch, const char *entries);
+/* Commit, wait for the answer, and return its status. */
+int commit(struct subject *s, const struct mu_registry_op *v, size_t n);
+int put_one(struct subject *s, const char *key, const char *value);
+
+#endif
