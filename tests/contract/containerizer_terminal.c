@@ -27,8 +27,11 @@ static void wait_for(struct program *p, const char *text)
             fail_msg("the terminal did not show '%s' before the program ended (%s): %s",
                      text, p->text, mu_buf_str(&p->out));
         }
-        p->has_output = false;
-        assert_true(test_host_run_until(kit.th, &p->has_output, 100) || !p->has_output);
+        p->has_news = false;
+        if (!kit_run_until(&kit, &p->has_news)) {
+            fail_msg("the terminal did not show '%s' in time: %s", text,
+                     mu_buf_str(&p->out));
+        }
     }
 }
 

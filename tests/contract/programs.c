@@ -26,7 +26,7 @@ static void on_output(void *arg, int fd, const char *data, size_t len)
     assert_true(fd == 1 || fd == 2);
     assert_true(len > 0);
     assert_int_equal(mu_buf_append(fd == 1 ? &p->out : &p->err, data, len), 0);
-    p->has_output = true;
+    p->has_output = p->has_news = true;
 }
 
 static void on_ended(void *arg, const struct mu_exec_exit *how)
@@ -39,7 +39,7 @@ static void on_ended(void *arg, const struct mu_exec_exit *how)
     p->how = *how;
     snprintf(p->text, sizeof(p->text), "%s", how->message);
     p->how.message = p->text;
-    p->ended = true;
+    p->ended = p->has_news = true;
 }
 
 static void on_writable(void *arg)

@@ -9,6 +9,7 @@
 struct program {
     struct mu_exec *x;
     bool was_asked, has_output, is_writable, ended;
+    bool has_news; /* set by each output, and by the end */
     struct mu_buf out, err;
     struct mu_exec_exit how;
     char text[512];

@@ -92,6 +92,29 @@ static void no_task_of_a_group_starts_if_the_preparation_fails(void **state)
     assert_int_equal(world_count_sent(&w, MU_MSG_EXECUTOR_EXITED), 1);
 }
 
+static void a_prepared_task_waits_until_its_whole_group_is_prepared(void **state)
+{
+    (void)state;
+    run_group("a", "b");
+    /* Handle all events, but hold back the end of the second preparation. */
+    struct happening late = {0};
+    size_t prepared = 0;
+    while (w.due.count > 0) {
+        if (w.due.v[0].ev.type == AGENT_EV_PREPARED && ++prepared == 2) {
+            late = w.due.v[0];
+            MU_VEC_REMOVE(&w.due, 0);
+        } else {
+            assert_true(world_step(&w));
+        }
+    }
+    assert_int_equal(prepared, 2);
+    assert_int_equal(w.containers.count, 0);
+    MU_VEC_PUSH(&w.due, late);
+    world_settle(&w);
+    assert_string_equal(states("a"), "TASK_RUNNING");
+    assert_string_equal(states("b"), "TASK_RUNNING");
+}
+
 static void a_failed_task_ends_the_others_of_its_group(void **state)
 {
     (void)state;
@@ -232,6 +255,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_tasks_of_a_group_have_containers_of_their_own),
         TEST(no_task_of_a_group_starts_if_the_preparation_fails),
+        TEST(a_prepared_task_waits_until_its_whole_group_is_prepared),
         TEST(a_failed_task_ends_the_others_of_its_group),
         TEST(a_finished_task_does_not_end_the_other_tasks_of_its_group),
         TEST(a_group_survives_a_crash_at_any_moment),

@@ -319,6 +319,7 @@ static void crash_and_boot(bool loses)
 static void a_crash_at_any_point_keeps_the_data_of_a_new_volume(void **state)
 {
     (void)state;
+    size_t rounds_with_data = 0;
     for (size_t steps = 0; steps < 60; steps++) {
         for (int loses = 0; loses < 2; loses++) {
             make_volume();
@@ -338,6 +339,7 @@ static void a_crash_at_any_point_keeps_the_data_of_a_new_volume(void **state)
             crash_and_boot(loses == 1);
             world_settle(&w);
             if (before == 2) {
+                rounds_with_data++;
                 assert_int_equal(world_volume(&w, VOLUME)->data, 2);
             }
             /* The master and the disk agree. */
@@ -346,6 +348,8 @@ static void a_crash_at_any_point_keeps_the_data_of_a_new_volume(void **state)
             (void)setup(NULL);
         }
     }
+    /* Some crashes came before the task wrote its data, and some after. */
+    assert_in_range(rounds_with_data, 1, 2 * 60 - 1);
 }
 
 /* The agent crashes while the old data is being removed. */
@@ -386,7 +390,7 @@ static void a_snapshot_contains_volumes_and_unacknowledged_operations(void **sta
     assert_int_equal(state_of(2), MU_OPERATION_FINISHED);
 }
 
-static void a_disk_that_is_too_small_for_the_reservations_is_an_error(void **state)
+static void the_error_for_a_disk_that_is_too_small_names_the_volume(void **state)
 {
     (void)state;
     make_volume();
@@ -399,6 +403,7 @@ static void a_disk_that_is_too_small_for_the_reservations_is_an_error(void **sta
     struct mu_error err;
     assert_int_equal(agent_check_reservations(w.a, &err), MU_E_INVALID);
     assert_non_null(strstr(err.text, "disk"));
+    assert_non_null(strstr(err.text, "data-1"));
 }
 
 int main(void)
@@ -419,7 +424,7 @@ int main(void)
         T(a_crash_at_any_point_keeps_the_data_of_a_new_volume),
         T(a_removal_that_starts_again_spares_the_new_volume),
         T(a_snapshot_contains_volumes_and_unacknowledged_operations),
-        T(a_disk_that_is_too_small_for_the_reservations_is_an_error),
+        T(the_error_for_a_disk_that_is_too_small_names_the_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -153,13 +153,15 @@ held_output_is_released_once_the_program_is_known_to_have_started(void **state)
 {
     struct life l;
     (void)state;
-    l.held = "name:\r\n";
     be_up(&l, 0);
+    l.held = "name:\r\n";
     plain(&l, DKR_RUN_EV_HELD);
     looked(&l, is_up);
     assert_true(l.fx.release && !l.fx.tell);
 
+    /* The text and the status look like a failed start, but the program had a process. */
     be_up(&l, 0);
+    l.held = "OCI runtime exec failed: exec failed: no\r\n";
     plain(&l, DKR_RUN_EV_HELD);
     plain(&l, DKR_RUN_EV_CLOSED);
     assert_false(l.fx.look); /* a lookup is already running */

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "base/alloc.h"
 #include "fake_host.h"
@@ -17,6 +18,20 @@
 
 /* With this setting, the disk never has enough free space. */
 static const char always_short[] = "{\"image_disk_headroom\":1}";
+
+static unsigned free_percent;
+
+/* Replaces the function of the C library, so that the tests decide how full the disk is.
+ */
+int statvfs(const char *file, struct statvfs *buf)
+{
+    (void)file;
+    *buf = (struct statvfs){.f_frsize = 4096,
+                            .f_blocks = 100,
+                            .f_bfree = free_percent,
+                            .f_bavail = free_percent};
+    return 0;
+}
 
 struct fixture {
     struct fake_host host;
@@ -69,6 +84,7 @@ static int setup(void **state)
     assert_non_null(mkdtemp(x->dir));
     snprintf(meta, sizeof(meta), "%s/meta", x->dir);
     assert_int_equal(mkdir(meta, 0755), 0);
+    free_percent = 10;
     *state = x;
     return 0;
 }
@@ -126,6 +142,22 @@ static void unused_images_are_removed_one_by_one_while_the_disk_is_too_full(void
     fake_answer(fake_take(&x->host, CONTAINERS), 200, "[{\"ImageID\":\"sha256:new\"}]");
     fake_answer(fake_take(&x->host, IMAGES), 200, both);
     assert_int_equal(fake_pending(&x->host), 0); /* the other image is in use */
+    end(x);
+}
+
+static void the_removal_of_images_stops_when_the_disk_has_enough_free_space(void **state)
+{
+    struct fixture *x = *state;
+    begin(x, "{\"image_disk_headroom\":0.2}");
+    pull(x, "old");
+    pull(x, "new");
+    two_looks(x);
+    fake_answer(fake_take(&x->host, CONTAINERS), 200, "[]");
+    fake_answer(fake_take(&x->host, IMAGES), 200, both);
+    free_percent = 30;
+    fake_answer(fake_take(&x->host, "DELETE " V "/images/sha256:old"), 200, "[]");
+    fake_advance(&x->host, 10 * MINUTE_MS);
+    assert_int_equal(fake_pending(&x->host), 0); /* the other unused image stays */
     end(x);
 }
 
@@ -205,6 +237,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(unused_images_are_removed_one_by_one_while_the_disk_is_too_full),
+        TEST(the_removal_of_images_stops_when_the_disk_has_enough_free_space),
         TEST(a_refused_removal_does_not_block_the_removal_of_other_images),
         TEST(an_image_that_was_pulled_before_a_restart_is_still_removed),
         TEST(no_image_is_removed_while_the_disk_has_enough_free_space),

@@ -163,17 +163,15 @@ static void a_broken_log_stream_is_resumed_without_duplicates(void **state)
 static void requests_to_an_unreachable_engine_are_retried_with_backoff(void **state)
 {
     struct fixture *x = *state;
-    unsigned asked = 0;
+    static const uint64_t pauses_ms[] = {500, 1000, 2000, 4000, 8000, 10000, 10000};
     follow(x);
-    for (int i = 0; i < 600; i++) { /* ten minutes */
-        struct mu_http_call *call = fake_find(&x->host, FOLLOW);
-        if (call != NULL) {
-            fake_fail(call, -ECONNRESET);
-            asked++;
-        }
-        fake_advance(&x->host, 1000);
+    for (size_t i = 0; i < sizeof(pauses_ms) / sizeof(pauses_ms[0]); i++) {
+        fake_fail(fake_take(&x->host, FOLLOW), -ECONNRESET);
+        fake_advance(&x->host, pauses_ms[i] - 1);
+        assert_null(fake_find(&x->host, FOLLOW));
+        fake_advance(&x->host, 1);
+        assert_non_null(fake_find(&x->host, FOLLOW));
     }
-    assert_true(asked > 50 && asked < 100);
 }
 
 static void draining_is_reported_only_after_the_last_output_is_written(void **state)

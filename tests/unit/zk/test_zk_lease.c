@@ -160,8 +160,10 @@ static void the_znodes_are_listed_again_even_if_no_watch_fires(void **state)
     (void)state;
     struct kit *k = kit_following();
     uint64_t start = k->now;
-    while (strstr(tick_due(k), "list") == NULL) {
-        assert_true(k->now <= start + T / 2);
+    bool has_listed = false;
+    while (!has_listed) {
+        has_listed = strstr(tick_due(k), "list") != NULL;
+        assert_in_range(k->now, start, start + T / 2);
     }
     assert_string_equal(listed(k, OWN), "ask " OWN ";look " OWN ";leader none;");
     kit_destroy(k);

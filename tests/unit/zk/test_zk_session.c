@@ -312,7 +312,13 @@ static void on_batch(void *arg, const struct zks_answer *a)
 {
     struct writer *w = arg;
     w->answered++;
-    w->unknown += zks_is_unknown(a->rc);
+    if (zks_is_unknown(a->rc)) {
+        w->unknown++;
+    } else {
+        /* Each batch sets a znode that does not exist. The end of a session must not
+         * look like a success, or like another refusal. */
+        assert_int_equal(a->rc, ZNONODE);
+    }
     w->is_idle = w->is_over && w->answered == w->asked;
 }
 
@@ -371,6 +377,25 @@ static void a_session_restart_reports_the_expiry_and_opens_a_new_session(void **
     assert_true(q.answered && q.rc == ZSESSIONEXPIRED);
     run_until(s, &s->is_ready);
     assert_int_equal(s->fresh, 2);
+    close_session(s);
+    subject_destroy(s);
+}
+
+static void a_new_session_creates_the_path_again_if_it_was_deleted(void **state)
+{
+    (void)state;
+    struct subject *s = subject_create();
+    open_ready(s, "/deleted/path", LONG_MS);
+    const struct zks_op ops[] = {
+        {.kind = ZKS_OP_DELETE, .path = "/deleted/path", .version = -1},
+        {.kind = ZKS_OP_DELETE, .path = "/deleted", .version = -1},
+    };
+    struct asked q = {0};
+    zks_multi(s->session, ops, 2, on_answer, &q);
+    assert_int_equal(finish(s, &q), ZOK);
+    zks_restart(s->session, "the path is gone");
+    run_until(s, &s->is_ready);
+    assert_int_equal(get(s, "/deleted/path").rc, ZOK);
     close_session(s);
     subject_destroy(s);
 }
@@ -620,6 +645,7 @@ int main(void)
         cmocka_unit_test(a_session_that_the_server_ends_is_followed_by_another),
         cmocka_unit_test(every_write_is_answered_when_sessions_expire_during_writes),
         cmocka_unit_test(a_session_restart_reports_the_expiry_and_opens_a_new_session),
+        cmocka_unit_test(a_new_session_creates_the_path_again_if_it_was_deleted),
         cmocka_unit_test(waiting_for_servers_that_are_down_uses_little_cpu),
         cmocka_unit_test(the_name_of_a_server_that_never_answers_is_resolved_again),
         cmocka_unit_test(closing_a_session_that_is_still_connecting_answers_its_request),

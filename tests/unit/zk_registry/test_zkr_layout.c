@@ -49,11 +49,14 @@ static void the_longest_key_fits_in_a_node_name_when_every_byte_is_escaped(void 
 {
     (void)state;
     char key[MU_REGISTRY_KEY_MAX + 1] = {0}, back[MU_REGISTRY_KEY_MAX + 1];
-    char name[ZKR_NAME_MAX];
+    /* The extra room lets the test measure a name that is too long for ZKR_NAME_MAX. */
+    char name[2 * ZKR_NAME_MAX];
     memset(key, '/', MU_REGISTRY_KEY_MAX);
-    assert_true(zkr_key_parse(child_of(key, name), back));
-    assert_string_equal(back, key);
+    const char *child = child_of(key, name);
+    assert_int_equal(strlen(child), 3 * MU_REGISTRY_KEY_MAX);
     assert_true(strlen(name) < ZKR_NAME_MAX);
+    assert_true(zkr_key_parse(child, back));
+    assert_string_equal(back, key);
 }
 
 static void a_node_name_that_is_not_an_encoded_key_is_refused(void **state)
@@ -211,6 +214,10 @@ static void a_series_is_decoded_unless_it_is_cut_inside_an_operation(void **stat
             assert_string_equal(read[count - 1].key, ops[count - 1].key);
             assert_int_equal(read[count - 1].value_len, ops[count - 1].value_len);
             assert_int_equal(read[count - 1].value == NULL, count == 2);
+            if (ops[count - 1].value_len > 0) {
+                assert_memory_equal(read[count - 1].value, ops[count - 1].value,
+                                    ops[count - 1].value_len);
+            }
             free(read);
         } else {
             assert_int_equal(rc, MU_E_CORRUPT);
