@@ -266,6 +266,27 @@ static void a_kill_with_scale_kills_each_of_many_tasks_once(void **state)
     world_close(&w);
 }
 
+static void a_kill_with_scale_of_too_many_tasks_says_what_to_do(void **state)
+{
+    (void)state;
+    struct world w;
+    run_small_tasks(&w, 3);
+    const char *ids[] = {fake_nth(&w, "/a", 0), fake_nth(&w, "/a", 1)};
+    const struct mu_command_request kill = {.struct_size = sizeof(kill),
+                                            .type = MU_CMD_TASKS_KILL,
+                                            .ids = ids,
+                                            .id_count = COUNT_OF(ids),
+                                            .scale = true};
+    uint64_t c = world_command(&w, &kill);
+    world_commit_one(&w, -E2BIG);
+    world_advance(&w, 10000);
+    assert_int_equal(world_reply(&w, c)->status, MU_E_LIMIT);
+    assert_non_null(strstr(world_reply(&w, c)->text, "kill fewer tasks"));
+    assert_int_equal(w.kills, 0);
+    assert_int_equal(view_app(&w, "/a").instances, 3);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
