@@ -255,16 +255,22 @@ static void attributes_are_pairs_in_order(void **state)
     assert_int_equal(p.count, 0);
 }
 
-static void bad_attributes_are_refused_and_leave_the_output_unchanged(void **state)
+static void
+bad_attributes_are_refused_by_name_and_leave_the_output_unchanged(void **state)
 {
     (void)state;
-    const char *bad[] = {"a:1;rack", "a:1;:x",
-                         "a:1;rack:", "a:1;rack: ", "a:1;rack:{x,y}"};
+    static const struct {
+        const char *text, *error;
+    } bad[] = {
+        {"a:1;rack", "attribute 'rack'"},       {"a:1;:x", "attribute ':x'"},
+        {"a:1;rack:", "attribute 'rack:'"},     {"a:1;rack: ", "attribute 'rack:'"},
+        {"a:1;rack:{x,y}", "attribute 'rack'"},
+    };
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         struct mu_pairs p = {.count = 99};
         struct mu_error err = {0};
-        assert_int_equal(mu_attributes_parse(bad[i], &p, &err), MU_E_INVALID);
-        assert_non_null(strstr(err.text, "attribute '"));
+        assert_int_equal(mu_attributes_parse(bad[i].text, &p, &err), MU_E_INVALID);
+        assert_non_null(strstr(err.text, bad[i].error));
         assert_int_equal(p.count, 99);
     }
 }
@@ -392,7 +398,8 @@ int main(void)
         cmocka_unit_test(volumes_are_copied_and_compared_and_port_mappings_are_copied),
         cmocka_unit_test(task_info_lives_until_the_last_unref),
         cmocka_unit_test(attributes_are_pairs_in_order),
-        cmocka_unit_test(bad_attributes_are_refused_and_leave_the_output_unchanged),
+        cmocka_unit_test(
+            bad_attributes_are_refused_by_name_and_leave_the_output_unchanged),
         cmocka_unit_test(a_long_message_is_cut_after_a_whole_character),
         cmocka_unit_test(a_container_in_the_host_network_has_the_host_address),
         cmocka_unit_test(an_executor_stays_the_same_when_its_agent_adds_the_user),

@@ -205,8 +205,9 @@ static void the_server_receives_exactly_the_expected_path_and_headers(void **sta
     (void)state;
     struct cx *cx = cx_open();
     static const char *const methods[] = {"GET", "POST", "PUT", "DELETE", "PATCH"};
-    static const char *const lengths[] = {
-        "", "Content-Length: 0\n", "Content-Length: 0\n", "", "Content-Length: 0\n"};
+    static const char empty[] = "Content-Length: 0\n";
+    const char *const lengths[] = {"", empty, "Content-Length: 2000000\n", "", empty};
+    static char large[2000000]; /* libcurl would add an Expect header at this size */
     for (size_t i = 0; i < 5; i++) {
         struct got g;
         char want[512];
@@ -218,6 +219,8 @@ static void the_server_receives_exactly_the_expected_path_and_headers(void **sta
         const struct mu_http_header headers[] = {{"X-One", "1"}, {"X-Empty", ""}};
         ask.headers = headers;
         ask.header_count = 2;
+        ask.body = i == 2 ? large : NULL;
+        ask.body_len = i == 2 ? sizeof(large) : 0;
         run(cx, &g, &ask);
         assert_int_equal(g.status, 200);
         snprintf(want, sizeof(want),

@@ -496,18 +496,24 @@ static void damage_before_the_tail_is_an_error_that_names_file_and_offset(void *
     assert_memory_equal(same, data, len);
 }
 
-static void a_file_that_is_not_a_journal_is_refused(void **state)
+static void a_file_that_is_not_a_journal_is_refused_and_left_unchanged(void **state)
 {
     struct fixture *f = *state;
     struct records r = {0};
     struct mu_journal *j = NULL;
     struct mu_error err;
-    kit_write_file(f->path, (const uint8_t *)"", 0);
-    assert_int_equal(journal_open(f->th->loop, f->path, records_add, &r, &j, &err),
-                     MU_E_CORRUPT);
-    kit_write_file(f->path, (const uint8_t *)"#!/bin/sh\n", 10);
-    assert_int_equal(journal_open(f->th->loop, f->path, records_add, &r, &j, &err),
-                     MU_E_CORRUPT);
+    static const char *const texts[] = {
+        "", "#!/bin/sh\n",
+        "#!/bin/sh\necho 'This file is longer than the header of a journal.'\n"};
+    for (size_t i = 0; i < MU_COUNT_OF(texts); i++) {
+        kit_write_file(f->path, (const uint8_t *)texts[i], strlen(texts[i]));
+        assert_int_equal(journal_open(f->th->loop, f->path, records_add, &r, &j, &err),
+                         MU_E_CORRUPT);
+        size_t len = 0;
+        mu_auto_free uint8_t *data = kit_read_file(f->path, &len);
+        assert_int_equal(len, strlen(texts[i]));
+        assert_memory_equal(data, texts[i], len);
+    }
     unlink(f->path);
     assert_int_equal(mkdir(f->path, 0700), 0);
     assert_int_equal(journal_open(f->th->loop, f->path, records_add, &r, &j, &err),
@@ -554,8 +560,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             damage_before_the_tail_is_an_error_that_names_file_and_offset, setup,
             teardown),
-        cmocka_unit_test_setup_teardown(a_file_that_is_not_a_journal_is_refused, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(
+            a_file_that_is_not_a_journal_is_refused_and_left_unchanged, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -371,6 +371,9 @@ void fake_close(struct fake *f)
     f->plugin->stop(f->instance, on_stopped, &f->stopped);
     assert_false(f->stopped); /* callbacks never run inside the call */
     while (f->commands != NULL) {
+        /* The plugin must wait, because the answer to a command calls into the plugin. */
+        fake_advance(f, 0);
+        assert_false(f->stopped);
         fake_fail(f, MU_E_UNAVAILABLE, "the end", NULL);
     }
     fake_advance(f, 0);

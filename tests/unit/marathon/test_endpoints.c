@@ -392,15 +392,12 @@ the_plugin_finishes_its_stop_after_submitted_commands_are_answered(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
-    struct mu_http_exchange *x =
-        fake_ask(f, "POST", "/v2/apps", "{\"id\":\"a\",\"cmd\":\"x\"}");
-    struct mu_http_exchange *y =
-        fake_ask(f, "POST", "/v2/apps", "{\"id\":\"b\",\"cmd\":\"x\"}");
-    /* fake_close() stops the plugin, and then answers the first command. It fails the
-     * test if the plugin does not finish its stop. */
+    (void)fake_ask(f, "POST", "/v2/apps", "{\"id\":\"a\",\"cmd\":\"x\"}");
+    (void)fake_ask(f, "POST", "/v2/apps", "{\"id\":\"b\",\"cmd\":\"x\"}");
+    assert_non_null(f->commands);
+    /* fake_close() stops the plugin, and then answers the open commands. It fails the
+     * test if the stop finishes before the last answer, or does not finish. */
     fake_close(f);
-    (void)x;
-    (void)y;
 }
 
 int main(void)

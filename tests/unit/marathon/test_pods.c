@@ -203,7 +203,9 @@ pod_status_lists_no_containers_for_a_task_of_an_app_with_the_same_id(void **stat
     assert_int_equal(x->status, 200);
     json_t *body = body_of(x);
     json_t *instance = json_array_get(json_object_get(body, "instances"), 0);
-    assert_int_equal(json_array_size(json_object_get(instance, "containers")), 0);
+    const json_t *containers = json_object_get(instance, "containers");
+    assert_true(json_is_array(containers));
+    assert_int_equal(json_array_size(containers), 0);
     json_decref(body);
     fake_close(f);
     mu_app_unref(earlier);

@@ -562,7 +562,7 @@ static void two_offers_of_one_agent_may_be_used_together(void **state)
     kit_destroy(&k);
 }
 
-static void accept_with_invalid_offers_drops_its_tasks(void **state)
+static void accept_with_invalid_offers_drops_its_tasks_and_ends_its_offers(void **state)
 {
     (void)state;
     enum { UNKNOWN, TWICE, TWO_AGENTS, NONE, ANOTHERS, CASES };
@@ -578,6 +578,9 @@ static void accept_with_invalid_offers_drops_its_tasks(void **state)
         uint64_t thief = kit_subscribe(&k, "thief");
         const struct mu_msg *offers = kit_expect(&k, link, MU_MSG_OFFERS);
         assert_int_equal(offers->offer_count, 2);
+        struct mu_offer first = {.id = offers->offers[0].id,
+                                 .agent_id = offers->offers[0].agent_id,
+                                 .framework_id = offers->offers[0].framework_id};
         struct mu_msg msg;
         mu_msg_init(&msg, MU_MSG_ACCEPT);
         msg.refuse_ms = 5000;
@@ -603,6 +606,14 @@ static void accept_with_invalid_offers_drops_its_tasks(void **state)
         assert_non_null(strstr(u->message, texts[c]));
         assert_int_equal(kit_count(&k, agent, MU_MSG_RUN_TASK), 0);
         assert_int_equal(kit_task_state(&k, "t1", NULL), -1);
+        /* The ACCEPT ends the offers that it names, if they belong to its sender. */
+        bool is_offer_left = c == NONE || c == ANOTHERS;
+        kit_accept(&k, link, &first, (const char *const[]){"t2", NULL}, 0);
+        assert_int_equal(kit_count(&k, agent, MU_MSG_RUN_TASK), is_offer_left ? 1 : 0);
+        if (!is_offer_left) {
+            assert_non_null(
+                strstr(kit_status(&k, link, "t2")->message, "no longer valid"));
+        }
         kit_destroy(&k);
     }
 }
@@ -757,7 +768,7 @@ int main(void)
         cmocka_unit_test(
             unused_resources_are_offered_at_once_after_a_launch_without_a_filter),
         cmocka_unit_test(two_offers_of_one_agent_may_be_used_together),
-        cmocka_unit_test(accept_with_invalid_offers_drops_its_tasks),
+        cmocka_unit_test(accept_with_invalid_offers_drops_its_tasks_and_ends_its_offers),
         cmocka_unit_test(invalid_task_gets_task_error_and_the_valid_tasks_are_launched),
         cmocka_unit_test(negative_resources_are_an_error),
         cmocka_unit_test(accepted_offer_cannot_be_used_twice),

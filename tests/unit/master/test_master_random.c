@@ -11,6 +11,7 @@
 #define AGENTS 5
 #define FRAMEWORKS 4
 #define TASKS 6
+#define LINKS (STEPS + 1) /* a step opens at most one link */
 
 struct chaos {
     struct kit k;
@@ -21,6 +22,7 @@ struct chaos {
     struct mu_offer_id offers[16]; /* some recent offers */
     struct mu_agent_id offer_agents[16];
     size_t offer_count;
+    bool is_closed[LINKS]; /* by the master or by the peer */
 };
 
 static size_t below(struct chaos *c, size_t n)
@@ -74,6 +76,8 @@ static void learn(struct chaos *c, uint64_t link, const struct mu_msg *msg)
 
 static void drop_link(struct chaos *c, uint64_t link)
 {
+    assert_true(link < LINKS);
+    c->is_closed[link] = true;
     for (size_t i = 0; i < AGENTS; i++) {
         c->agent_link[i] = c->agent_link[i] == link ? 0 : c->agent_link[i];
     }
@@ -86,14 +90,12 @@ static void read_sent(struct chaos *c)
 {
     for (size_t i = 0; i < c->k.sent.count; i++) {
         const struct sent *s = &c->k.sent.v[i];
-        assert_true(s->link != 0 && s->link < c->k.next_link);
+        assert_true(s->link != 0 && s->link < c->k.next_link && s->link < LINKS);
+        assert_false(c->is_closed[s->link]);
         if (s->closed) {
             drop_link(c, s->link);
         } else {
             learn(c, s->link, &s->msg);
-        }
-        for (size_t later = i + 1; s->closed && later < c->k.sent.count; later++) {
-            assert_true(c->k.sent.v[later].link != s->link); /* nothing after a CLOSE */
         }
     }
     kit_forget(&c->k);

@@ -259,7 +259,7 @@ static void metrics_need_the_permission_for_endpoints(void **state)
     world_close(w);
 }
 
-static void statistics_list_the_visible_task_that_follows_hidden_tasks(void **state)
+static void a_visible_task_after_hidden_tasks_has_its_own_statistics(void **state)
 {
     (void)state;
     struct cluster c;
@@ -275,12 +275,17 @@ static void statistics_list_the_visible_task_that_follows_hidden_tasks(void **st
     c.usage[0].task_id = tasks[1].id;
     c.usage[1].task_id = tasks[2].id;
     c.usage[2].task_id = tasks[0].id;
+    const struct mu_container_usage own = {.mem_rss_bytes = 12345};
+    c.usage[2].latest = &own;
     c.w->principal = "ann";
     json_t *list = world_get(c.w, "/monitor/statistics");
     assert_int_equal(json_array_size(list), 1);
     assert_string_equal(
         json_string_value(json_object_get(json_array_get(list, 0), "source")),
         tasks[0].id);
+    const json_t *statistics = json_object_get(json_array_get(list, 0), "statistics");
+    assert_int_equal(json_integer_value(json_object_get(statistics, "mem_rss_bytes")),
+                     own.mem_rss_bytes);
     json_decref(list);
     close_cluster(&c);
 }
@@ -295,7 +300,7 @@ int main(void)
         cmocka_unit_test(files_need_the_permission_for_the_user_of_the_task),
         cmocka_unit_test(files_browse_supports_jsonp),
         cmocka_unit_test(metrics_need_the_permission_for_endpoints),
-        cmocka_unit_test(statistics_list_the_visible_task_that_follows_hidden_tasks),
+        cmocka_unit_test(a_visible_task_after_hidden_tasks_has_its_own_statistics),
     };
     return cmocka_run_group_tests(tests_, NULL, NULL);
 }

@@ -277,11 +277,16 @@ static void replica_stops_if_its_disk_cannot_store_a_received_map(void **state)
     kit_durable(&k, 2, SIZE_MAX);
     assert_int_equal(kit_view(&k, 2).failed, -ENOSPC);
     kit_run(&k);
+    kit_hold(&k, 2, KIT_ANY, KIT_ANY);
     kit_lead(&k, 2, 2);
     assert_int_equal(k.nodes[2].led, -ENOSPC);
-    size_t waiting = kit_waiting(&k, 2, KIT_ANY, KIT_ANY);
+    /* A working replica would reject this old ballot at once. */
+    struct paxos_message ask = {
+        .type = PAXOS_MSG_PROMISE_ASK, .ballot = {0, 1, 1}, .position = 1};
+    kit_say(&k, 1, 2, &ask);
     kit_pass(&k, 5000); /* replica 2 sends nothing more */
-    assert_int_equal(kit_waiting(&k, 2, KIT_ANY, KIT_ANY), waiting);
+    assert_int_equal(kit_waiting(&k, 2, KIT_ANY, KIT_ANY), 0);
+    kit_no_rules(&k);
     kit_crash(&k, 2); /* its old journal is complete */
     k.nodes[2].holds_disk = false;
     kit_start(&k, 2);

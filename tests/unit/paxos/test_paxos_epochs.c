@@ -45,6 +45,8 @@ static void no_ballot_is_used_twice(void **state)
         kit_pass(&k, 50);
     }
     assert_int_equal(k.nodes[0].led, 0);
+    assert_false(kit_is_member(&k, 0, 0));
+    const struct paxos_ballot first = k.nodes[0].p->co.ballot;
     kit_drop(&k, 0, 2, PAXOS_MSG_WRITE);
     kit_drop(&k, 0, 3, PAXOS_MSG_WRITE);
     kit_drop(&k, 0, 4, PAXOS_MSG_WRITE);
@@ -54,6 +56,8 @@ static void no_ballot_is_used_twice(void **state)
     kit_no_rules(&k);
     kit_drop(&k, 1, 0, PAXOS_MSG_PROMISED);
     kit_lead(&k, 0, 2);
+    /* Compare the first attempt, before a rejection can raise the round. */
+    assert_true(paxos_ballot_cmp(&k.nodes[0].p->co.ballot, &first) > 0);
     kit_pass(&k, 3000);
     assert_int_equal(k.nodes[0].led, 0);
     kit_no_rules(&k);

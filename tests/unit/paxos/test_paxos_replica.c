@@ -238,11 +238,11 @@ static void writes_that_were_not_durable_are_gone_after_a_crash(void **state)
     k.nodes[0].holds_disk = true;
     ask_write(&k, 1, 0, b2, 1, "one");
     kit_run(&k);
+    assert_int_equal(kit_waiting(&k, 0, 1, PAXOS_MSG_WROTE), 0);
     kit_crash(&k, 0);
     kit_start(&k, 0);
     assert_int_equal(k.nodes[0].p->accepted.count, 0);
     assert_int_equal(kit_view(&k, 0).promised.epoch, 0);
-    assert_int_equal(kit_waiting(&k, 0, 1, PAXOS_MSG_WROTE), 0);
     kit_release(&k);
 }
 

@@ -373,19 +373,22 @@ static void on_answer(void *arg, const struct mu_http_answer *a)
     x->done = true;
 }
 
-int kit_ask(
-    struct kit *k, const char *method, uint16_t port, const char *path, const char *body)
+static int ask_with(struct kit *k,
+                    const char *method,
+                    uint16_t port,
+                    const char *path,
+                    const struct mu_http_header *header,
+                    const char *body)
 {
     char url[256];
     snprintf(url, sizeof(url), "http://127.0.0.1:%u%s", (unsigned)port, path);
-    const struct mu_http_header headers[] = {{"Content-Type", "application/json"}};
     struct answered x = {.kit = k};
     const struct mu_http_ask ask = {
         .struct_size = sizeof(ask),
         .method = method,
         .url = url,
-        .headers = headers,
-        .header_count = body == NULL ? 0 : 1,
+        .headers = header,
+        .header_count = header == NULL ? 0 : 1,
         .body = body,
         .body_len = body == NULL ? 0 : strlen(body),
         .on_done = on_answer,
@@ -395,6 +398,21 @@ int kit_ask(
     assert_int_equal(k->th->host->http_request(k->th->host, &ask, NULL, NULL), 0);
     assert_true(kit_run_until(k, &x.done));
     return k->status;
+}
+
+int kit_ask(
+    struct kit *k, const char *method, uint16_t port, const char *path, const char *body)
+{
+    const struct mu_http_header type = {"Content-Type", "application/json"};
+    return ask_with(k, method, port, path, body == NULL ? NULL : &type, body);
+}
+
+int kit_get_with(struct kit *k,
+                 uint16_t port,
+                 const char *path,
+                 const struct mu_http_header *header)
+{
+    return ask_with(k, "GET", port, path, header, NULL);
 }
 
 void kit_wait_for_status(struct kit *k, uint16_t port, const char *path, int status)

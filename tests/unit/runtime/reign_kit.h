@@ -82,6 +82,11 @@ void kit_probe_stopped(struct kit *k);
 /* Send an HTTP request and run the loop until the answer arrives. Returns the status. */
 int kit_ask(
     struct kit *k, const char *method, uint16_t port, const char *path, const char *body);
+/* Like kit_ask(), for a GET with one more header. The header may be NULL. */
+int kit_get_with(struct kit *k,
+                 uint16_t port,
+                 const char *path,
+                 const struct mu_http_header *header);
 /* Repeat a GET until it is answered with that status. */
 void kit_wait_for_status(struct kit *k, uint16_t port, const char *path, int status);
 double kit_metric(struct kit *k, const char *name); /* -1 if it does not exist */

@@ -305,14 +305,15 @@ static void a_channel_times_out_if_the_agent_does_not_connect(void **state)
     close_agent(a);
 }
 
-static int ask_for(struct agent *a, const char *secret)
+static int
+ask_for(struct agent *a, const char *secret, const struct mu_http_header *header)
 {
     char path[128];
     (void)snprintf(path, sizeof(path), "/api/v1/agent-channel?id=%s", secret);
-    return kit_ask(a->k, "GET", a->k->port, path, NULL);
+    return kit_get_with(a->k, a->k->port, path, header);
 }
 
-static void a_late_dial_for_a_closed_channel_does_not_break_the_next_one(void **state)
+static void a_late_dial_is_refused_and_does_not_break_the_next_channel(void **state)
 {
     (void)state;
     struct agent *a = open_agent(AGENT_ABILITIES);
@@ -320,8 +321,11 @@ static void a_late_dial_for_a_closed_channel_does_not_break_the_next_one(void **
     a->holds = true;
     connect_user(a, &u);
     assert_true(kit_run_until(a->k, &a->is_asked));
-    assert_int_equal(ask_for(a, a->secret), 400); /* without Upgrade */
+    assert_int_equal(ask_for(a, a->secret, NULL), 400); /* without Upgrade */
     a->host->stream_close(u.stream);
+    const struct mu_http_header upgrade = {"Upgrade", "muster-channel"};
+    assert_int_equal(ask_for(a, a->secret, &upgrade), 404);
+    assert_non_null(strstr(mu_buf_str(&a->k->body), "not expecting this connection"));
     channel_dialer_dial(a->dialer, a->master, a->secret);
     /* The refusal ends the dial. The next channel works. */
     a->holds = false;
@@ -448,7 +452,7 @@ int main(void)
         cmocka_unit_test(channels_end_with_the_link_of_their_agent),
         cmocka_unit_test(channels_end_with_the_leadership),
         cmocka_unit_test(a_channel_times_out_if_the_agent_does_not_connect),
-        cmocka_unit_test(a_late_dial_for_a_closed_channel_does_not_break_the_next_one),
+        cmocka_unit_test(a_late_dial_is_refused_and_does_not_break_the_next_channel),
         cmocka_unit_test(an_agent_has_a_limit_of_channels),
         cmocka_unit_test(the_agent_drops_a_channel_that_the_master_does_not_accept),
     };

@@ -20,6 +20,7 @@ struct agent {
     struct kit *k;
     struct link_client *link;
     uint32_t abilities;
+    uint16_t port;
     struct mu_agent_id id;
     uint64_t number; /* of the link */
     bool is_registered, is_wanted;
@@ -30,7 +31,7 @@ static void on_up(void *arg, uint64_t link)
 {
     struct agent *a = arg;
     struct mu_msg m;
-    struct mu_agent_info info = {.port = 5051, .abilities = a->abilities};
+    struct mu_agent_info info = {.port = a->port, .abilities = a->abilities};
     info.hostname = mu_xstrdup("host");
     info.ip = mu_xstrdup("127.0.0.1");
     a->number = link;
@@ -61,19 +62,27 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
 
 static const struct link_client_events link_events = {on_up, on_down, on_message};
 
-static struct agent *open_agent(uint32_t abilities)
+static struct agent *add_agent(struct kit *k, uint16_t port, uint32_t abilities)
 {
     struct agent *a = MU_NEW(struct agent);
     char master[32];
-    a->k = kit_open();
+    a->k = k;
+    a->port = port;
     a->abilities = abilities;
     (void)snprintf(master, sizeof(master), "127.0.0.1:%u", (unsigned)a->k->port);
-    kit_elect(a->k);
-    kit_wait_for_status(a->k, a->k->app_port, "/v2/apps", 200);
     a->link = link_client_create(a->k->th->host, &link_events, a);
     link_client_set_master(a->link, master);
     assert_true(kit_run_until(a->k, &a->is_registered));
     return a;
+}
+
+/* Start a master that leads, and register one agent. */
+static struct agent *open_agent(uint32_t abilities)
+{
+    struct kit *k = kit_open();
+    kit_elect(k);
+    kit_wait_for_status(k, k->app_port, "/v2/apps", 200);
+    return add_agent(k, 5051, abilities);
 }
 
 static void set_flag(void *arg)
@@ -81,11 +90,16 @@ static void set_flag(void *arg)
     *(bool *)arg = true;
 }
 
-static void close_agent(struct agent *a)
+static void stop_link(struct agent *a)
 {
     bool is_stopped = false;
     link_client_stop(a->link, set_flag, &is_stopped);
     assert_true(kit_run_until(a->k, &is_stopped));
+}
+
+static void close_agent(struct agent *a)
+{
+    stop_link(a);
     kit_close(a->k);
     link_client_destroy(a->link);
     free(a);
@@ -137,7 +151,7 @@ static int look(struct agent *a, const char *agent_id)
 static void wait_for_rows(struct agent *a, int rows)
 {
     /* The suite's time limit ends the test if the rows never arrive. */
-    while (look(a, NULL) != rows) {
+    while (look(a, a->id.s) != rows) {
         bool never = false;
         (void)test_host_run_until(a->k->th, &never, 5);
     }
@@ -153,7 +167,7 @@ static void a_usage_query_makes_the_master_ask_its_agents_for_reports(void **sta
     assert_int_equal(a->wanted_ms, 60000);
     report(a, a->id.s, 3);
     wait_for_rows(a, 3);
-    assert_int_equal(look(a, a->id.s), 3);
+    assert_int_equal(look(a, NULL), 3);
     assert_int_equal(look(a, "nobody"), 0);
     /* The next report leaves out a task that has ended. */
     report(a, a->id.s, 1);
@@ -161,6 +175,7 @@ static void a_usage_query_makes_the_master_ask_its_agents_for_reports(void **sta
     /* When the link is lost, the master removes the agent's rows. */
     link_client_set_master(a->link, NULL);
     wait_for_rows(a, 0);
+    assert_int_equal(look(a, NULL), 0);
     close_agent(a);
 }
 
@@ -168,14 +183,24 @@ static void an_agent_reports_only_about_itself(void **state)
 {
     (void)state;
     struct agent *a = open_agent(AGENT_ABILITIES);
+    struct agent *other = add_agent(a->k, 5052, AGENT_ABILITIES);
     assert_int_equal(look(a, NULL), 0);
-    report(a, "another", 2);
+    report(other, other->id.s, 3);
+    wait_for_rows(other, 3);
+    report(a, other->id.s, 2);
+    report(a, "unknown", 2);
     report(a, "", 2);
+    /* A link keeps the order. When this report is visible, the master has read all. */
     report(a, a->id.s, 1);
     wait_for_rows(a, 1);
+    assert_int_equal(look(other, other->id.s), 3);
+    assert_int_equal(look(a, "unknown"), 0);
+    stop_link(other);
     kit_lose(a->k, "test");
     assert_int_equal(look(a, NULL), MU_E_NOT_LEADER);
     close_agent(a);
+    link_client_destroy(other->link);
+    free(other);
 }
 
 static void an_older_agent_is_not_asked_for_usage_reports(void **state)

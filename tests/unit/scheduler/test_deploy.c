@@ -342,9 +342,8 @@ static void force_supersedes_the_running_deployment(void **state)
     world_run(&w);
     assert_ok(&w, c);
     struct deployment_view now = view_deployment(&w);
-    if (now.found) {
-        assert_string_not_equal(now.id, first.id);
-    }
+    assert_true(first.found && now.found);
+    assert_string_not_equal(now.id, first.id);
     assert_memory_equal(mu_buf_str(&w.log), "failed group_success api_post:/a info:1",
                         38);
     assert_int_equal(fake_count(&w, "/a", false, NULL), 1);

@@ -374,13 +374,6 @@ static void listed_tasks_are_killed_even_if_the_instance_count_is_right(void **s
     assert_victims(make_app("/a", 3), i, 3, 3, "3,2");
 }
 
-static void youngest_task_is_killed_if_no_task_is_listed(void **state)
-{
-    (void)state;
-    struct selection_item i[] = {item("1", 1), item("2", 2), item("3", 3), item("4", 4)};
-    assert_victims(make_app("/a", 3), i, 4, 3, "4");
-}
-
 static void victims_are_chosen_by_list_then_by_group_balance_then_by_age(void **state)
 {
     (void)state;
@@ -457,7 +450,6 @@ int main(void)
         cmocka_unit_test(oldest_tasks_are_killed_first_if_the_app_asks_for_it),
         cmocka_unit_test(task_that_never_started_counts_as_the_youngest),
         cmocka_unit_test(listed_tasks_are_killed_even_if_the_instance_count_is_right),
-        cmocka_unit_test(youngest_task_is_killed_if_no_task_is_listed),
         cmocka_unit_test(victims_are_chosen_by_list_then_by_group_balance_then_by_age),
         cmocka_unit_test(scaling_down_keeps_the_groups_of_group_by_balanced),
         cmocka_unit_test(

@@ -480,7 +480,7 @@ static void a_volume_in_an_offer_after_suppress_leaves_no_record(void **state)
     world_close(&w);
 }
 
-static void an_upgraded_instance_keeps_its_volume(void **state)
+static void an_upgrade_ends_the_old_task_first_and_keeps_the_volume(void **state)
 {
     (void)state;
     struct world w;
@@ -490,7 +490,12 @@ static void an_upgraded_instance_keeps_its_volume(void **state)
     snprintf(volume, sizeof(volume), "%s", volume_of(&w, fake_nth(&w, "/db", 0)));
     struct mu_app *a = resident_app(1);
     set_text(&a->cmd, "sleep 2000");
+    w.kill_takes_ms = 10000;
     put_ok(&w, a);
+    world_advance(&w, 5000);
+    assert_int_equal(w.kills, 1);
+    assert_int_equal(fake_count(&w, "/db", false, NULL), 1);
+    assert_int_equal(fake_count(&w, "/db", false, "sleep 2000"), 0);
     world_advance(&w, MINUTE_MS);
     assert_false(view_deployment(&w).found);
     assert_int_equal(fake_count(&w, "/db", true, "sleep 2000"), 1);
@@ -679,7 +684,7 @@ int main(void)
         cmocka_unit_test(offers_for_another_role_do_not_prove_that_a_volume_is_gone),
         cmocka_unit_test(a_new_leader_destroys_the_volumes_of_a_deleted_app),
         cmocka_unit_test(a_volume_in_an_offer_after_suppress_leaves_no_record),
-        cmocka_unit_test(an_upgraded_instance_keeps_its_volume),
+        cmocka_unit_test(an_upgrade_ends_the_old_task_first_and_keeps_the_volume),
         cmocka_unit_test(an_instance_ends_on_a_drained_host_and_returns),
         cmocka_unit_test(volumes_are_lost_with_an_agent_that_is_gone),
         cmocka_unit_test(a_drained_instance_reports_that_minimum_health_keeps_it_running),

@@ -39,7 +39,7 @@ static void scale_down_does_not_finish_while_the_instances_still_do_not_fit(void
         assert_ok(&w, c);
         assert_int_equal(view_app(&w, "/a").running, 4);
         assert_true(view_deployment(&w).found);
-        assert_null(strstr(mu_buf_str(&w.log), "success:2"));
+        assert_null(strstr(mu_buf_str(&w.log), " success"));
     }
     world_put_forced(&w, large_app(4));
     world_settle(&w);

@@ -185,16 +185,14 @@ static void a_close_before_the_handshake_still_sends_the_waiting_bytes(void **st
     close_pair(&p);
 }
 
-static void a_changed_handshake_byte_never_delivers_wrong_data(void **state)
+static void a_changed_byte_never_delivers_wrong_data(void **state)
 {
     (void)state;
     struct pair p;
     open_pair(&p);
-    begin(&p, p.context, "localhost");
-    size_t length = deliver(&p, 100000);
-    end(&p);
-    assert_true(length > 200);
-    for (size_t at = 0; at < length; at++) {
+    /* The last run changes nothing, because `at` is behind the client's last byte. */
+    bool is_changed = true;
+    for (size_t at = 0; is_changed; at++) {
         begin(&p, p.context, "localhost");
         tls_session_send(p.client, "secret", 6, &p.to_server);
         size_t before = 0;
@@ -214,9 +212,16 @@ static void a_changed_handshake_byte_never_delivers_wrong_data(void **state)
                                       &p.to_server);
             mu_buf_release(&in);
         }
-        /* The server ignores some bytes of the first message. If such a byte is changed,
-         * the text arrives intact. Otherwise, nothing arrives. */
-        assert_true(p.at_server.len == 0 || strcmp(p.at_server.data, "secret") == 0);
+        is_changed = at < before;
+        /* The client's last bytes are the encrypted text and its 16-byte tag. */
+        bool is_in_data = is_changed && before - at <= 6 + 16;
+        if (is_in_data) {
+            assert_int_equal(p.at_server.len, 0);
+        } else if (!is_changed || p.at_server.len > 0) {
+            /* The server ignores some bytes of the handshake. If such a byte is changed,
+             * the text arrives intact. */
+            assert_string_equal(mu_buf_str(&p.at_server), "secret");
+        }
         end(&p);
     }
     close_pair(&p);
@@ -358,7 +363,7 @@ int main(void)
         cmocka_unit_test(a_large_text_arrives_whole),
         cmocka_unit_test(close_notify_ends_only_one_direction),
         cmocka_unit_test(a_close_before_the_handshake_still_sends_the_waiting_bytes),
-        cmocka_unit_test(a_changed_handshake_byte_never_delivers_wrong_data),
+        cmocka_unit_test(a_changed_byte_never_delivers_wrong_data),
         cmocka_unit_test(a_server_with_another_name_or_address_is_refused),
         cmocka_unit_test(a_server_with_an_expired_certificate_is_refused),
         cmocka_unit_test(a_server_of_another_ca_is_refused_unless_nothing_is_verified),
