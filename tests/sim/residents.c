@@ -291,6 +291,21 @@ static void take_agent(void *arg, const void *data)
     }
 }
 
+/* Return true if the home is given up, but its record must stay because its agent is
+ * unreachable. After the faults, only an id that no agent has ever learned can still be
+ * unreachable. The scheduler cannot know that this agent never returns. */
+static bool waits_for_its_agent(struct sim *s, size_t k, const char *home_id)
+{
+    struct scheduler_record rec;
+    if (!read_record(s, "homes", home_id, &rec)) {
+        return false;
+    }
+    bool waits = rec.home->is_given_up && !has_volume(s, home_id, false) &&
+                 sim_is_unreachable(s, k, &rec.home->agent_id);
+    scheduler_record_release(&rec);
+    return waits;
+}
+
 void sim_check_homes(struct sim *s, size_t k)
 {
     struct owners o = {.s = s};
@@ -300,7 +315,7 @@ void sim_check_homes(struct sim *s, size_t k)
     size_t records = 0;
     for (const struct mu_omap_entry *e = mu_omap_lower_bound(&s->shared[1].map, "homes/");
          e != NULL && strncmp(e->key, "homes/", 6) == 0; e = e->next) {
-        records++;
+        records += !waits_for_its_agent(s, k, e->key + 6);
     }
     if (records != o.homes) {
         sim_fail(s, "the registry has %zu homes, and the scheduler knows %zu", records,

@@ -432,6 +432,8 @@ void sim_commit_submit(struct sim *s, size_t k, struct commit *c);
  * commits, oldest first. The other commits are lost. */
 void sim_commits_lost(struct sim *s, size_t k);
 void sim_recover(struct sim *s, size_t k, uint64_t epoch);
+/* Return true if the registry of master k lists the agent as unreachable. */
+bool sim_is_unreachable(struct sim *s, size_t k, const struct mu_agent_id *id);
 void sim_load(struct sim *s, size_t k, uint64_t epoch);
 void sim_store_release(struct store *store);
 

@@ -294,6 +294,21 @@ static void on_load(struct sim *s, struct event *e)
     sim_scheduler_step(s, k, &done);
 }
 
+bool sim_is_unreachable(struct sim *s, size_t k, const struct mu_agent_id *id)
+{
+    mu_auto_free char *key = mu_xasprintf("agents/%s", id->s);
+    const struct mu_buf *value = mu_omap_get(&store_of(s, k, false)->map, key);
+    struct master_record rec;
+    struct mu_error err;
+    if (value == NULL ||
+        master_record_decode(key, value->data, value->len, &rec, &err) < 0) {
+        return false;
+    }
+    bool is_unreachable = rec.state == MASTER_AGENT_UNREACHABLE;
+    master_record_release(&rec);
+    return is_unreachable;
+}
+
 void sim_recover(struct sim *s, size_t k, uint64_t epoch)
 {
     sim_master_later(s, k, sim_rand(s, 1, 100), "recover", on_recover)->number = epoch;
