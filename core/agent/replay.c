@@ -43,8 +43,8 @@ static char *find_sandbox(const struct agent *a, const char *stored)
     return mu_xstrdup(stored);
 }
 
-/* Find or add the executor of a task. A record of a task also describes its executor, so
- * executors have no records of their own. */
+/* Find or add the executor of a task. A TASK record also describes the task's executor,
+ * so no separate record creates an executor. */
 static struct executor *
 find_executor(struct agent *a, const struct agent_record *r, const char *sandbox)
 {
@@ -117,7 +117,8 @@ static void replay_ack(struct task *t, const struct mu_uuid *uuid)
     agent_update_remove(t, 0);
 }
 
-/* The record of a forgotten executor has only its sandbox. */
+/* The FORGET record of an executor contains no ids, so find the executor by its
+ * sandbox. */
 static void forget_executor(struct agent *a, const char *sandbox)
 {
     mu_omap_foreach (entry, &a->executors) {

@@ -63,9 +63,9 @@ static int agent_row(const struct agent *a, mu_row_cb cb, void *arg)
 }
 
 /* Return a copy of the statuses of t, which the caller frees. As in Mesos, the copy shows
- * the host's address for a container without its own address. t->history must not contain
- * the host's address, because a restarted agent reads the container's own address from
- * the journalled statuses. */
+ * the host's address for a container without its own address. The host's address must not
+ * be written into t->history, because those statuses go to the journal, and a restarted
+ * agent would take that address for the container's own. */
 static struct mu_task_status *statuses_of(const struct agent *a, const struct task *t)
 {
     struct mu_task_status *all = mu_xcalloc(t->history.count, sizeof(*all));

@@ -245,8 +245,8 @@ void app_encode(struct mu_jw *w, const struct mu_app *a)
     pod_encode(w, a->pod);
     disks_encode(w, "disks", a);
     externals_encode(w, "externals", &a->externals);
-    /* Newer properties are stored in `extra`, so that they survive an upgrade. See
-     * app_extra_json.h. */
+    /* Newer properties are stored in `extra`, because an old master that leads during an
+     * upgrade keeps `extra` but drops unknown members. See app_extra_json.h. */
     mu_auto_free char *extra = app_extra_encode(a);
     mu_jw_opt_text(w, "extra", extra);
     mu_jw_object_end(w);

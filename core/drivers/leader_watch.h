@@ -13,7 +13,7 @@
  * that another master answers at the leader's address. After a proof, `depose` is called.
  *
  * A timeout, a reset or an unreachable host proves nothing, because a firewall can cause
- * it. A refused connection also proves nothing if the stream before it went silent or was
+ * it. A refused connection also proves nothing if the previous stream went silent or was
  * reset. In these cases the client tries again, after growing pauses. If the client has
  * never reached the leader, no failure is a proof, because the address may be wrong. Use
  * this module only on the event loop's thread. */

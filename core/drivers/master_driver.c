@@ -92,8 +92,8 @@ static void apply(struct master_driver *r, struct master_effect *fx)
     case MASTER_FX_CLOSE:
         if (fx->link == r->scheduler_link && fx->link != 0) {
             /* The scheduler lives in this process, so it can subscribe again at once. The
-             * new number makes on_turn() drop the messages that it sent on the old
-             * link. */
+             * new link number makes on_turn() drop the messages that the scheduler sent
+             * on the old link. */
             r->scheduler_link = link_server_new_number(r->links);
             r->cfg.scheduler_closed(r->cfg.arg);
         } else {

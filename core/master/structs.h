@@ -28,7 +28,8 @@ enum master_timer_kind {
     TIMER_OFFER,           /* offer: it has expired */
     TIMER_ANSWER,          /* framework: send more answers to its reconciliation */
     TIMER_STALL,           /* framework: it has not answered its offers in time */
-    TIMER_MISSING_AGENTS,  /* leadership: the time to return after the failover is over */
+    /* Leadership: the deadline for agents to return after a failover has passed. */
+    TIMER_MISSING_AGENTS,
     TIMER_UNREACHABLE_TURN, /* leadership: the rate limit allows the next removal */
     TIMER_OLD_RECORDS,      /* leadership: look for old records */
     TIMER_REGISTRY_SLOW,    /* leadership: check whether the registry has answered */
@@ -314,7 +315,7 @@ struct leadership {
     uint64_t epoch;
     uint64_t elected_mono_ms;
     uint64_t began_mono_ms; /* when the registry was recovered */
-    bool may_lack_agents;   /* agents may run that the registry does not name */
+    bool may_lack_agents;   /* the registry may not list all running agents */
     struct mu_map agents, agents_by_address, frameworks, completed, offers, links;
     struct mu_map commits;      /* by token */
     struct mu_map principals;   /* struct master_principal */

@@ -274,7 +274,7 @@ static void step_on(void *arg)
     case STEP_RUNNING:
         break;
     }
-    MU_NEVER("a step behind the last one");
+    MU_NEVER("there is no step after the last one");
 }
 
 /* For the Date header. */

@@ -143,7 +143,7 @@ static bool is_detector(const struct roles *r)
 static void make_detector(struct roles *r)
 {
     const struct mu_flags *f = r->runtime->options->flags;
-    /* --master=zk://... names the election as well as --zk does. */
+    /* The election's URL can come from --master=zk://... or from --zk. */
     const char *url = options_master_url(f);
     const struct leader_detector_config cfg = {
         .host = r->host,

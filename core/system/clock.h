@@ -2,8 +2,8 @@
  * the monotonic clock and usually gets the time as an argument. The wall clock gives time
  * stamps to print or to store. Never compare the two.
  *
- * No other file reads a clock. Any thread.
- */
+ * No other file of the core reads a clock, except that core/http uses the time of libuv's
+ * loop. Any thread. */
 #ifndef MU_SYSTEM_CLOCK_H
 #define MU_SYSTEM_CLOCK_H
 

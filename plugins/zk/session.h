@@ -49,7 +49,7 @@ struct zks_answer {
     const char *path;
     const char *data; /* get: followed by a 0 byte */
     size_t len;
-    struct zks_stat stat;        /* get, exists, and the last set of a multi request */
+    struct zks_stat stat;        /* get, exists; multi: from its last ZKS_OP_SET */
     const char *const *children; /* children: names without path */
     size_t child_count;
 };

@@ -206,7 +206,7 @@ def requests_with_tls(table, rounds):
                         rates[scheme].append(meter.load(c.processes[0].popen.pid, c.port, "/health", 16, 3, scheme))
     (plain_rate, plain_core), (rate, core) = ([statistics.median(column) for column in zip(*rates[scheme])] for scheme in ("http", "https"))
     table.row("/health with TLS, 16 connections", f"{rate:.0f} req/s", "> 60 % of plain",
-              f"{100 * rate / plain_rate:.0f} % of {plain_rate:.0f}; {100 * core / plain_core:.0f} % per second of the server's processor time")
+              f"{100 * rate / plain_rate:.0f} % of {plain_rate:.0f}; {100 * core / plain_core:.0f} % of the plain requests for the same processor time of the server")
 
 
 def run(table, quick):

@@ -188,7 +188,7 @@ static void contender_is_elected_with_a_positive_epoch_after_contend_returns(voi
     assert_int_equal(s->leaders, 0); /* the test has not called detect() */
 }
 
-static void detect_reports_the_leader_and_no_leader_after_it_withdraws(void **state)
+static void detect_reports_the_leader_and_reports_none_once_it_has_withdrawn(void **state)
 {
     struct subject *s = *state;
     assert_int_equal(s->ops->detect(kit.instance, NULL), 0);
@@ -415,7 +415,7 @@ int main(int argc, char **argv)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(contender_is_elected_with_a_positive_epoch_after_contend_returns),
-        TEST(detect_reports_the_leader_and_no_leader_after_it_withdraws),
+        TEST(detect_reports_the_leader_and_reports_none_once_it_has_withdrawn),
         TEST(detect_after_the_election_reports_the_current_leader),
         TEST(second_detect_does_not_report_the_leader_again),
         TEST(candidate_is_a_member_until_it_withdraws),

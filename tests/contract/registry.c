@@ -61,7 +61,7 @@ static void entries_come_in_key_order_whatever_order_they_were_put_in(void **sta
     close_store(&s);
 }
 
-static void batch_puts_replaces_and_deletes_in_its_own_order(void **state)
+static void operations_of_a_batch_are_applied_in_the_order_given(void **state)
 {
     (void)state;
     struct subject s;
@@ -364,7 +364,7 @@ static void reopened_store_has_its_entries_and_its_epoch(void **state)
     close_store(&s);
 }
 
-static void close_first_answers_all_pending_calls(void **state)
+static void all_pending_calls_are_answered_before_the_store_is_closed(void **state)
 {
     (void)state;
     struct subject s;
@@ -625,7 +625,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         TEST(new_store_is_empty),
         TEST(entries_come_in_key_order_whatever_order_they_were_put_in),
-        TEST(batch_puts_replaces_and_deletes_in_its_own_order),
+        TEST(operations_of_a_batch_are_applied_in_the_order_given),
         TEST(empty_batch_and_empty_value_are_fine),
         TEST(values_are_bytes_and_are_copied),
         TEST(batch_over_a_limit_is_refused_with_the_limit_and_changes_nothing),
@@ -638,7 +638,7 @@ int main(int argc, char **argv)
         TEST(recover_overtaken_by_a_newer_one_is_fenced),
         TEST(fenced_store_writes_again_after_a_recover_of_a_higher_epoch),
         TEST(reopened_store_has_its_entries_and_its_epoch),
-        TEST(close_first_answers_all_pending_calls),
+        TEST(all_pending_calls_are_answered_before_the_store_is_closed),
         TEST(store_that_never_recovered_can_be_closed),
         TEST(callbacks_may_commit_recover_and_close),
         TEST(stop_answers_the_pending_commit_of_an_open_store),

@@ -185,7 +185,7 @@ def a_create_whose_answer_is_lost_leaves_one_znode():
     proxy.close()
 
 
-def watches_that_never_fire_delay_a_failover_only():
+def lost_watch_notifications_delay_a_failover_but_do_not_prevent_it():
     """MESOS-9426: a process must not wait for ever when the notification of a watch is lost."""
     silent = []
 
@@ -348,6 +348,6 @@ def leftover_znodes_of_old_masters_do_not_block_the_election():
 if __name__ == "__main__":
     cluster.main(masters_and_agents_recover_from_expired_sessions, a_session_that_moves_between_servers_causes_no_failover, a_frozen_zookeeper_server_causes_no_failover,
                  a_master_whose_znode_is_deleted_joins_the_election_again,
-                 a_create_whose_answer_is_lost_leaves_one_znode, watches_that_never_fire_delay_a_failover_only,
+                 a_create_whose_answer_is_lost_leaves_one_znode, lost_watch_notifications_delay_a_failover_but_do_not_prevent_it,
                  a_zookeeper_host_name_may_resolve_late_and_change_its_address, a_dns_server_that_stops_answering_causes_no_failover,
                  leftover_znodes_of_old_masters_do_not_block_the_election)

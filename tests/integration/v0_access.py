@@ -115,7 +115,7 @@ def a_restarted_master_asks_a_driver_to_sign_in_again():
         check(not frameworks(c), "the file of drivers restores no framework without a sign-in")
 
 
-def a_master_without_credentials_accepts_a_sign_in_unless_it_demands_one():
+def without_credentials_a_sign_in_succeeds_unless_authenticate_is_set():
     with Cluster(docker=False) as c, joe(c) as d:
         check(d.register() is None, "the driver registers", d.error)
     with Cluster(docker=False, flags=["--authenticate"]) as c, Driver(c.port) as d:
@@ -155,6 +155,6 @@ def with_tls_both_directions_are_encrypted():
 
 if __name__ == "__main__":
     main(only_a_driver_with_the_right_secret_registers, a_message_that_only_claims_a_drivers_address_is_dropped, acls_and_rate_limits_apply_to_drivers,
-         a_restarted_master_asks_a_driver_to_sign_in_again, a_master_without_credentials_accepts_a_sign_in_unless_it_demands_one,
+         a_restarted_master_asks_a_driver_to_sign_in_again, without_credentials_a_sign_in_succeeds_unless_authenticate_is_set,
          the_master_limits_its_connections_to_unauthenticated_drivers,
          with_tls_both_directions_are_encrypted)

@@ -55,7 +55,7 @@ ARROWS = {
     "core/process": (("base", "domain", "system", "access", "tls", "join", "http", "journal", "host", "files", "flags", "loader", "v0", "drivers",
                       "operator", "cli", "process"), ("uv.h",)),
 }
-# Folders below plugins that several plugins may include. Every plugin, and the ZooKeeper client, may include COMMON.
+# The shared folders in plugins/, which several plugins may include. Every plugin, and the ZooKeeper client, may include COMMON.
 COMMON = "plugins/common"
 SHARED = {folder: "plugins/zk" for folder in ("plugins/election/zk", "plugins/registry/zk", "plugins/registry/replicated_log")}
 SHARED["plugins/api/muster"] = "plugins/api/marathon"  # the form of app definitions

@@ -15,7 +15,7 @@
 #ifndef LEARNERS
 #define LEARNERS 7 /* bits: the replicas that catch up; the others keep all their records */
 #endif
-#define NOTHING 15 /* the value of a hole; a client's value is the ballot that wrote it first */
+#define NOTHING 15 /* the value of a hole. A client's value is represented by the number of the first ballot that wrote this value */
 
 #ifdef MUTANT_QUORUM_OF_ONE
 #define QUORUM(votes) ((votes) != 0)

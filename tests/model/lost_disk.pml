@@ -44,7 +44,7 @@
 #define TOP NEW
 #define IS_EXCHANGE
 #endif
-#define NOTHING 15 /* the value of a hole; a client's value is the ballot that wrote it first */
+#define NOTHING 15 /* the value of a hole. A client's value is represented by the number of the first ballot that wrote this value */
 #define ENTRY 14   /* the members entry: NEW replaces LAST, or the number of members changes */
 #define CHOSEN 64  /* replaces the votes once they are a quorum */
 

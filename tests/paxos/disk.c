@@ -96,7 +96,7 @@ void disk_tear(struct disk *d, struct mu_prng *prng, const struct mu_buf *entry)
 {
     struct mu_buf group;
     if (disk_is_empty(d)) {
-        return; /* a new journal gets its name only when it is complete */
+        return; /* a new journal cannot be torn: it is renamed into place when complete */
     }
     mu_buf_init(&group, SIZE_MAX / 2);
     put_frame(&group, entry);

@@ -136,7 +136,8 @@ struct agent_node {
     size_t durable;
     MU_VEC(struct container *) containers;
     struct mu_omap volumes; /* id -> struct sim_volume * */
-    /* Ids of the operations that have destroyed volumes. The agent may ask again. */
+    /* Ids of the operations that have destroyed volumes. The agent may repeat such an
+     * operation, and the simulated disk then destroys nothing. */
     struct mu_omap destroyed;
     struct conn conn;
     uint64_t last_link, backoff_ms;

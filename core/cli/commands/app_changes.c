@@ -35,8 +35,8 @@ static const char *force_of(struct cli_session *s)
     return cli_has(&s->args, CLI_FORCE) ? "force=true" : "force=false";
 }
 
-/* Send a change that was written for an app to the pod with the same id. Marathon's API
- * has other paths and members for pods. */
+/* Take a change that was written for an app, and send it to the pod with the same id.
+ * Marathon's API has other paths and members for pods. */
 static int change_pod(struct cli_session *s,
                       const char *method,
                       const char *id,

@@ -378,7 +378,7 @@ static int report(struct move *m, int status)
         cli_error(s, "One of the two clusters has not answered for a minute.");
     } else if (status == CLI_TIMED_OUT) {
         cli_hint(s, "Timed out.");
-        /* cli_hint() would show the line ends as text. */
+        /* Print one line at a time, because cli_hint() would escape the newlines. */
         const char *line = mu_buf_str(&m->waiting);
         for (const char *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
             cli_hint(s, "%.*s", (int)(end - line), line);

@@ -54,7 +54,7 @@ static void log_progress(struct master *m, bool known)
          * when 1, 2, 5, 10, ... of these agents have returned. */
         if (is_round(l->failover.unnamed)) {
             master_log(m, MU_INFO,
-                       "agents are back that the registry does not name: back=%" PRIu32
+                       "agents that the registry does not list are back: back=%" PRIu32
                        " after_ms=%" PRIu64,
                        l->failover.unnamed, after_ms);
         }
@@ -122,7 +122,7 @@ void master_failover_text(const struct master *m, char *out, size_t size)
                        missing, l->failover.back, l->failover.known);
     } else if (may_unnamed_agents_return(m)) {
         (void)snprintf(out, size,
-                       "agents to re-register that the registry does not name, %" PRIu32
+                       "the return of agents that the registry does not list, %" PRIu32
                        " are back",
                        l->failover.unnamed);
     } else {

@@ -478,7 +478,7 @@ void master_on_reregister(struct master *m, uint64_t link, const struct mu_msg *
     if (refuse_maintenance(m, link, msg)) {
         return;
     }
-    if (a == NULL) { /* the registry does not name it, but its tasks may run */
+    if (a == NULL) { /* the registry does not list it, but its tasks may run */
         readmit(m, master_agent_create(m, msg->agent, AGENT_READMITTING), link, msg);
     } else {
         on_return(m, a, link, msg);

@@ -123,8 +123,8 @@ fill(event *e, const struct mu_msg *msg, const struct scheduler_recipient *recip
         write_inverse_offers(e, msg);
         return true;
     case MU_MSG_UPDATE:
-        /* An UPDATE with heartbeat_ms only reports the progress of a launch. Mesos has no
-         * such updates. */
+        /* If an UPDATE has heartbeat_ms, it is only a report on the progress of a launch.
+         * Mesos has no such updates. */
         if (msg->heartbeat_ms != 0) {
             return false;
         }

@@ -19,9 +19,9 @@ bool process_form_read(const struct mu_http_request *request,
                        struct process_form *out,
                        struct mesos_refusal *out_refusal);
 
-/* End the call, and begin to stream the output. If is_session is true, the container is
- * ended when the client disconnects. If the container cannot be read, the call is
- * refused. */
+/* Answer the call with a stream of the container's output. This frees the call. If
+ * is_session is true, the container is ended when the client disconnects. If the
+ * container cannot be read, the call is refused. */
 void process_output_begin(struct nested *n,
                           const char *id,
                           bool is_session,

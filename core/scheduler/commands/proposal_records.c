@@ -41,9 +41,9 @@ static void record_change(const struct scheduler *s,
 }
 
 /* When a deployment ends, the homes (persistent volumes) of the apps that it deleted are
- * given up. Store those homes in the same commit in which record_ended() removes the
- * deployment. Otherwise the next leader would keep the volumes for ever, or give them to
- * a new app with the same id. */
+ * given up. Store that those homes are given up, and do so in the same commit in which
+ * record_ended() removes the deployment. Otherwise the next leader would keep the volumes
+ * for ever, or give them to a new app with the same id. */
 static void record_given_up(const struct scheduler *s, struct record_list *out)
 {
     if (s->homes.given_up == 0) {

@@ -67,9 +67,10 @@ static int check_constraints(const struct mu_app *app, struct outcome *o)
 }
 
 /* Persistent volumes need reserved resources, and nothing can be reserved for the role
- * "*". A Muster master in the same process lets the framework add a second role (link.c).
- * A master in another process may be a Mesos master, so the configured role must not be
- * "*" in that case. */
+ * "*". If the master is a Muster master in this process, the configured role may still be
+ * "*": the scheduler then adds a second role for the volumes (link.c). A master in
+ * another process may be a Mesos master, so the configured role must not be "*" in that
+ * case. */
 static int
 check_role(const struct scheduler *s, const struct mu_app *app, struct outcome *o)
 {

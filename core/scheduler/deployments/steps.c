@@ -115,8 +115,9 @@ void deployment_install(struct scheduler *s, struct deployment *d)
         set_restart(s, a, restart_of(&d->changes[i]));
         app_mark_dirty(s, a);
     }
-    /* The app was scaled down by one for each of these tasks. Clients repeat requests,
-     * and is_scaled keeps a repeated request from scaling the app down again. */
+    /* For each task in d->victims, its app was scaled down by one. Clients repeat
+     * requests, and is_scaled keeps a repeated request from scaling the app down
+     * again. */
     for (size_t i = 0; i < d->victims.count; i++) {
         struct sched_task *t = task_get(s, d->victims.v[i]);
         if (t != NULL) {
@@ -220,11 +221,13 @@ static bool has_doomed_volumes(const struct scheduler *s, const struct deploymen
 
 /* Return true if d must trim its record before it gives up the volumes of deleted apps.
  *
- * The homes that d gives up and the end of d may need several commits. If the leader dies
- * between these commits, the next leader finds the record of d, but some volumes are lost
- * already. That leader must not accept an undo of d. If the record only has deletions,
- * whose tasks have all ended, a leader ends d before it runs any command. With other
- * changes, d would keep running, for example until the agents have reported its tasks. */
+ * It may take several commits to store that d has given up its homes and that d has
+ * ended. If the leader dies between these commits, the next leader finds the record of d,
+ * but some volumes are lost already. That leader must not accept an undo of d. A trimmed
+ * record prevents the undo: it has only the deleted apps, and their tasks have all ended,
+ * so the next leader ends d before it runs any command. If the record still had the other
+ * changes, d would keep running, for example until the agents have reported its tasks,
+ * and a user could undo d in that time. */
 static bool needs_trim(const struct scheduler *s, const struct deployment *d)
 {
     bool keeps_an_app = false;

@@ -58,7 +58,8 @@ static void tell(struct scheduler *s, const struct mu_app *def, bool begin)
 void announce_settle(struct scheduler *s, struct sched_app *a)
 {
     if (a->def != NULL && a->def->checks.count > 0) {
-        /* The checks of the current version begin even if it has no instance yet. */
+        /* Announce the checks of the current version even if that version has no instance
+         * yet. */
         (void)make(a, a->def);
     }
     for (size_t i = 0; i < a->checked.count;) {

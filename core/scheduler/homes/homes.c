@@ -110,7 +110,8 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     mu_resources_copy(&h->resources, &r->resources);
     h->port_count = r->port_count;
     h->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
-    /* The record that a wipe writes has is_given_up, but not is_kept. */
+    /* is_kept means that the home is kept without an instance. Check is_given_up too,
+     * because a wipe writes a record that sets only is_given_up. */
     h->is_wanted = !r->is_kept && !r->is_given_up;
     h->has_data = h->is_data_stored = r->has_data;
     h->may_clear = r->is_given_up;

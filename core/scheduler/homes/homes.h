@@ -51,8 +51,8 @@ struct sched_home {
     bool is_being_given_up;
     bool may_clear;   /* the registry has stored that the home is given up */
     bool is_clearing; /* the master was asked to destroy it at least once */
-    /* A task that the scheduler does not know could hold the volumes. The flag is set if
-     * the scheduler has asked the master for all tasks, and no such task has been
+    /* The volumes could be in use by a task that is unknown to the scheduler. The flag is
+     * set if the scheduler has asked the master for all tasks, and no such task has been
      * reported on the home's agent since then. */
     bool seems_unused;
     /* The master has answered that it knows no agent with the id agent_id. */

@@ -2,8 +2,8 @@
  * declined resources again only after REVIVE, or when their filter expires. So the
  * scheduler sends REVIVE when an app begins to want instances, and when an app's
  * constraints may now allow an agent that was refused earlier. It sends SUPPRESS only
- * while no app is ready to launch, and only if no app will want instances soon or many
- * offers have been declined.
+ * while no app is ready to launch. Even then it needs one of two reasons: many offers
+ * have been declined, or no app will want instances soon.
  *
  * After REVIVE the master may offer all agents again. With thousands of agents this takes
  * a noticeable time. So the pause before the next REVIVE grows with the number of

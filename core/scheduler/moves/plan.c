@@ -95,9 +95,9 @@ void moves_plan(const struct tally *t,
     /* Pass 0 as the number of healthy instances. This turns off the exception in
      * rolling_limits() that allows one instance more than the strategy. That exception is
      * only for restarts, which the app's owner has asked for. A second exception still
-     * applies: an app whose volumes only one instance may use (a "tied" app, see
-     * deployments/rolling.h) may have one healthy instance fewer than the strategy
-     * demands. Its instances could not move otherwise. */
+     * applies: a "tied" app may have one healthy instance fewer than the strategy
+     * demands. An app is tied if only one instance may use its volumes
+     * (deployments/rolling.h). Its instances could not move otherwise. */
     rolling_limits(count, &def->upgrade, app_is_tied(def), 0, &l);
     out->min_up = l.min_healthy;
     out->extra = least(leaving, missing(l.max_capacity, count));

@@ -13,8 +13,8 @@
  * The instances of an app with persistent volumes cannot move. They are killed as far as
  * the strategy allows, and start again when their agents accept tasks again.
  *
- * An instance that is not up serves no users, and is called idle. An idle instance is
- * killed as soon as its replacement runs. */
+ * An instance is called idle if it serves no users: it is starting, not healthy, not
+ * ready, or unreachable. An idle instance is killed as soon as its replacement runs. */
 #ifndef MU_SCHEDULER_MOVES_PLAN_H
 #define MU_SCHEDULER_MOVES_PLAN_H
 

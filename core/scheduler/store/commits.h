@@ -8,7 +8,9 @@
  * registry has stored the command. A batch that is sent in between could overwrite a
  * record of the command with the old state. So the batch waits for the answer to a
  * command that writes the record of a task, a home or a launch delay. The batch also
- * waits for a command that cancels a deployment whose record is being trimmed.
+ * waits for a command that cancels a deployment, if the scheduler is storing a trimmed
+ * record of that deployment. A trimmed record has only the changes that delete an app
+ * (records.h).
  *
  * A registry limits the size of a commit, so a large batch is sent in parts. Each part is
  * sent only when the previous part is durable, because an item may depend on earlier

@@ -382,7 +382,8 @@ void task_on_update(struct scheduler *s,
     }
     if (t->phase == TASK_ENDED) {
         /* The registry is removing the record. Acknowledge the update when the removal is
-         * durable. A repeated update is already waiting for that. */
+         * durable. If the update is a repetition, do nothing, because its first copy is
+         * already waiting to be acknowledged. */
         if (!MU_ID_EMPTY(st->uuid) && !is_being_stored(t, st)) {
             store_task_update(s, t, st);
         }

@@ -18,8 +18,9 @@
 
 /* How long the sockets of pages wait for a new leader. */
 enum { LEADER_WAIT_MS = 10 * 1000 };
-/* The size limit of the HTML page. answer_page() inserts one "../" for each slash of the
- * address. The limit is enough even for an address of 8 kB that has only slashes. */
+/* The size limit of the HTML page. answer_page() inserts one "../" for each slash that
+ * follows "/ui/" in the address. The limit is enough even for an address of 8 kB that has
+ * only slashes. */
 #define PAGE_MAX ((size_t)256 * 1024)
 
 struct ui {
@@ -90,8 +91,8 @@ static void answer(const struct ui *ui,
 }
 
 /* Answer with the page itself. A proxy may show this server below a path that the server
- * does not know. So the page names its files relative to its own address: "../../files/"
- * for /ui/apps/clock. */
+ * does not know. So the page names its files relative to its own address: "../files/" for
+ * /ui/apps/clock. */
 static void answer_page(const struct ui *ui,
                         struct mu_http_exchange *x,
                         const struct mu_http_request *req)

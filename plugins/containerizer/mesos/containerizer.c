@@ -318,9 +318,10 @@ static int containerizer_exec(void *instance,
         return -ESRCH;
     }
     if (nat_rootfs_is_needed(c->task) && c->rootfs == NULL) {
-        return mu_fail(err, MU_E_NOT_FOUND,
-                       "the file '%s/image' is missing, which names the container's user",
-                       c->state_dir);
+        return mu_fail(
+            err, MU_E_NOT_FOUND,
+            "the container's user is unknown, because the file '%s/image' is missing",
+            c->state_dir);
     }
     if (spec->argv == NULL || spec->argv[0] == NULL || spec->argv[0][0] == '\0') {
         return mu_fail(err, MU_E_INVALID, "no program is given");

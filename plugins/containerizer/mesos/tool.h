@@ -30,7 +30,8 @@ struct nat_tool_ask {
 
 /* The program has ended. After a success, status is 0 and `text` is the program's output
  * (at most the last 64 KiB). After a failure, `text` gives the reason in one line,
- * usually the last line of the output. */
+ * usually the last line of the output. For a program with an input, `text` can be its
+ * stdout instead (see nat_tool_ask.input). */
 typedef void (*nat_tool_cb)(void *arg, int status, const char *text);
 
 /* cb runs exactly once, never inside this call. */

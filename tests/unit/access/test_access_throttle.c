@@ -19,7 +19,7 @@ static void guess(struct throttle *t, const char *address, const char *name, uin
     throttle_failed(t, address, name, &d, now);
 }
 
-static void waits_double_up_to_a_minute(void **state)
+static void the_wait_doubles_until_it_reaches_a_minute(void **state)
 {
     (void)state;
     struct throttle *t = throttle_create(1);
@@ -122,7 +122,7 @@ static int start(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(waits_double_up_to_a_minute),
+        cmocka_unit_test(the_wait_doubles_until_it_reaches_a_minute),
         cmocka_unit_test(a_repeated_secret_counts_once),
         cmocka_unit_test(one_address_cannot_try_all_names),
         cmocka_unit_test(many_addresses_cannot_lock_a_person_out),

@@ -92,7 +92,7 @@ static void sign(struct mu_buf *out, const char *header, const char *claims)
     base64_append(out, d.bytes, DIGEST_SIZE, BASE64_URL);
 }
 
-static void only_hs256_and_known_claims_are_accepted(void **state)
+static void only_hs256_tokens_with_valid_claims_are_accepted(void **state)
 {
     (void)state;
     static const struct {
@@ -166,7 +166,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_token_is_read_back_and_checked_for_time_and_key),
         cmocka_unit_test(the_example_of_the_rfc_is_read),
-        cmocka_unit_test(only_hs256_and_known_claims_are_accepted),
+        cmocka_unit_test(only_hs256_tokens_with_valid_claims_are_accepted),
         cmocka_unit_test(a_change_of_any_character_is_noticed),
     };
     return cmocka_run_group_tests(tests, start, NULL);

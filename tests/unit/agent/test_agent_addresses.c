@@ -207,7 +207,7 @@ the_address_is_stored_in_an_ack_record_that_older_versions_ignore(void **state)
     assert_null(strstr(record, "uuid"));
 }
 
-static void a_dropped_task_that_runs_after_all_is_killed(void **state)
+static void a_dropped_task_is_killed_if_its_executor_reports_it_as_running(void **state)
 {
     (void)state;
     start_with_a_task();
@@ -289,7 +289,7 @@ int main(void)
         TEST(a_restarted_agent_does_not_contact_an_executor_that_has_ended),
         TEST(an_executor_can_change_over_to_the_v1_api),
         TEST(the_address_is_stored_in_an_ack_record_that_older_versions_ignore),
-        TEST(a_dropped_task_that_runs_after_all_is_killed),
+        TEST(a_dropped_task_is_killed_if_its_executor_reports_it_as_running),
         TEST(a_task_group_fails_with_a_reason),
         TEST(executor_messages_go_to_the_schedulers_current_address),
         TEST(executor_messages_go_through_a_master_that_lacks_v0_support),

@@ -111,7 +111,7 @@ static void a_readiness_check_is_reported_and_stops_when_it_succeeds(void **stat
 }
 
 static void
-a_master_without_support_for_checks_gets_no_update_without_a_uuid(void **state)
+a_master_without_support_for_checks_gets_only_updates_with_a_uuid(void **state)
 {
     (void)state;
     w.master_abilities = 0;
@@ -416,7 +416,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_health_change_has_a_uuid_and_further_failures_are_sent_without_one),
         T(a_readiness_check_is_reported_and_stops_when_it_succeeds),
-        T(a_master_without_support_for_checks_gets_no_update_without_a_uuid),
+        T(a_master_without_support_for_checks_gets_only_updates_with_a_uuid),
         T(checks_end_with_the_kill),
         T(checks_end_with_the_task),
         T(a_probe_uses_the_address_that_a_client_of_the_task_would_use),

@@ -241,8 +241,9 @@ static void create_fails_if_the_directory_of_the_volume_cannot_be_created(void *
     assert_int_equal(state_of(2), MU_OPERATION_FAILED);
 }
 
-/* Frameworks free the reservation together with the volume. So if the removal fails, the
- * agent cannot take the DESTROY back, and must try again. */
+/* Frameworks send UNRESERVE together with DESTROY. If the removal of the volume then
+ * fails, the agent cannot undo the DESTROY, because the volume's reservation is already
+ * gone. So the agent must try the removal again. */
 static void a_removal_that_fails_is_tried_again(void **state)
 {
     (void)state;

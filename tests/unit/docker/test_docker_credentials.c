@@ -122,7 +122,8 @@ static void every_form_of_credentials_is_passed_on(void **state)
         {"{\"r:1\":{\"auth\":\"cmVhZGVyOnNlY3JldAA=\"}}", "r:1/a", LOGIN("r:1")},
         {"{\"r:1\":{\"identitytoken\":\"t\"}}", "r:1/a",
          "{\"identitytoken\":\"t\",\"serveraddress\":\"r:1\"}"},
-        /* "u:", and a password with a colon, a quote and letters of 2 and 3 bytes */
+        /* In the next case, `auth` decodes to "u:". In the case after that, the password
+         * has a colon, a quote, and UTF-8 characters of 2 and 3 bytes. */
         {"{\"r:1\":{\"auth\":\"dTo=\",\"identitytoken\":\"t\"}}", "r:1/a",
          "{\"username\":\"u\",\"identitytoken\":\"t\",\"serveraddress\":\"r:1\"}"},
         {"{\"r:1\":{\"auth\":\"dTphOiLDpOKCrA==\"}}", "r:1/a",

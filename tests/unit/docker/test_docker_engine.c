@@ -128,7 +128,8 @@ static void a_newer_engine_gets_the_newest_api_version_of_the_plugin(void **stat
     assert_int_equal(dkr_engine_api_version(x->engine), 143);
 }
 
-static void the_engines_oldest_api_version_is_used_if_the_plugins_is_too_old(void **state)
+static void
+an_engine_too_new_for_the_plugin_is_used_with_its_oldest_api_version(void **state)
 {
     struct fixture *x = *state;
     fake_answer(fake_take(&x->host, "GET /version"), 200, VERSION("1.52", "1.44"));
@@ -331,7 +332,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_newest_api_version_that_plugin_and_engine_support_is_used),
         TEST(a_newer_engine_gets_the_newest_api_version_of_the_plugin),
-        TEST(the_engines_oldest_api_version_is_used_if_the_plugins_is_too_old),
+        TEST(an_engine_too_new_for_the_plugin_is_used_with_its_oldest_api_version),
         TEST(an_engine_that_is_too_old_is_not_used),
         TEST(calls_wait_until_the_api_version_is_known),
         TEST(calls_to_an_unreachable_engine_fail_at_once_and_name_the_socket),

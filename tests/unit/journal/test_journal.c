@@ -216,7 +216,7 @@ static void appends_from_callbacks_of_one_loop_iteration_form_one_group(void **s
     kit_close(f->th, follower.j);
 }
 
-static void callbacks_come_in_the_order_of_the_calls_and_close_last(void **state)
+static void callbacks_run_in_call_order_and_the_close_callback_runs_last(void **state)
 {
     struct fixture *f = *state;
     struct mu_journal *j = kit_open(f->th, f->path, NULL);
@@ -540,7 +540,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             appends_from_callbacks_of_one_loop_iteration_form_one_group, setup, teardown),
         cmocka_unit_test_setup_teardown(
-            callbacks_come_in_the_order_of_the_calls_and_close_last, setup, teardown),
+            callbacks_run_in_call_order_and_the_close_callback_runs_last, setup,
+            teardown),
         cmocka_unit_test_setup_teardown(callback_may_append_and_close, setup, teardown),
         cmocka_unit_test_setup_teardown(
             rewrite_shrinks_the_file_and_leaves_no_temporary_file, setup, teardown),

@@ -179,7 +179,8 @@ static void commands_take_the_form_that_the_agent_runs(void **state)
     }
 }
 
-/* The comparison of the containers' names must not run if a name is missing. */
+/* The list of problems is full after 100 entries. A missing name must still be recorded,
+ * because that problem keeps the decoder from comparing the containers' names. */
 static void a_missing_name_is_reported_after_100_invalid_values(void **state)
 {
     (void)state;

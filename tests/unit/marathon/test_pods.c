@@ -17,8 +17,8 @@ static json_t *body_of(const struct mu_http_exchange *x)
     return body;
 }
 
-/* Clients find out with HEAD whether a server has pods. The server answers HEAD with the
- * handler of GET. */
+/* Clients find out with HEAD whether a server supports pods. The server answers HEAD with
+ * the handler of GET. */
 static void pod_lists_return_200_when_there_are_no_pods(void **state)
 {
     (void)state;
@@ -107,7 +107,7 @@ static void deleting_a_pod_returns_202_without_a_body(void **state)
     fake_close(f);
 }
 
-static void a_404_names_the_missing_pod_version_or_path(void **state)
+static void a_404_says_whether_the_pod_or_the_version_or_the_path_is_missing(void **state)
 {
     (void)state;
     struct fake *f = fake_open(NULL);
@@ -375,7 +375,8 @@ int main(void)
         cmocka_unit_test(refused_pods_never_reach_the_core),
         cmocka_unit_test(a_replaced_pod_keeps_the_dependencies_of_its_groups),
         cmocka_unit_test(deleting_a_pod_returns_202_without_a_body),
-        cmocka_unit_test(a_404_names_the_missing_pod_version_or_path),
+        cmocka_unit_test(
+            a_404_says_whether_the_pod_or_the_version_or_the_path_is_missing),
         cmocka_unit_test(the_status_shows_each_container),
         cmocka_unit_test(
             pod_status_lists_no_containers_for_a_task_of_an_app_with_the_same_id),

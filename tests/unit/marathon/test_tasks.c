@@ -69,7 +69,8 @@ static void listing_tasks_does_not_query_all_apps(void **state)
     fake_close(f);
 }
 
-static void tasks_have_waiting_for_only_if_the_embed_parameter_asks_for_it(void **state)
+static void
+the_waiting_for_member_is_shown_only_if_the_embed_parameter_asks_for_it(void **state)
 {
     (void)state;
     static const char *const urls[] = {"/v2/tasks", "/v2/apps/a/b/tasks", "/v2/apps/a/b"};
@@ -233,7 +234,7 @@ static void one_request_can_kill_tasks_of_several_apps(void **state)
     fake_expect(
         f, "POST", "/v2/tasks/delete", "{\"ids\":[\"bad id\"]}", 400,
         "{\"message\":\"Invalid task id 'bad id'. [Expected an app's id with '_' for "
-        "'/', a dot and a uuid]\"}");
+        "'/', followed by a dot and a uuid]\"}");
     fake_expect(f, "POST", "/v2/tasks/delete", "{}", 422,
                 "{\"message\":\"Invalid "
                 "JSON\",\"details\":[{\"path\":\"/ids\",\"errors\":[\"error."
@@ -314,7 +315,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tasks_are_listed_by_app_group_and_state),
         cmocka_unit_test(listing_tasks_does_not_query_all_apps),
-        cmocka_unit_test(tasks_have_waiting_for_only_if_the_embed_parameter_asks_for_it),
+        cmocka_unit_test(
+            the_waiting_for_member_is_shown_only_if_the_embed_parameter_asks_for_it),
         cmocka_unit_test(text_lists_have_a_line_per_app_and_port),
         cmocka_unit_test(the_text_line_of_an_app_with_9000_tasks_is_streamed_completely),
         cmocka_unit_test(killing_tasks_without_scale_returns_the_killed_tasks),

@@ -9,7 +9,7 @@
 #define A "99999999-9999-4999-8999-999999999999-S0"
 #define FW OLD_MASTER_ID "-0003"
 
-static void elected_master_recovers_the_registry_before_it_leads(void **state)
+static void elected_master_leads_at_once_and_then_recovers_the_registry(void **state)
 {
     (void)state;
     struct kit k;
@@ -305,7 +305,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(state_tables_are_sound),
-        cmocka_unit_test(elected_master_recovers_the_registry_before_it_leads),
+        cmocka_unit_test(elected_master_leads_at_once_and_then_recovers_the_registry),
         cmocka_unit_test(standby_or_recovering_master_closes_a_link_that_sends_a_message),
         cmocka_unit_test(loss_of_leadership_discards_the_state_and_closes_all_links),
         cmocka_unit_test(ids_are_not_used_again_after_a_second_election),

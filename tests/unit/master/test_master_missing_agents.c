@@ -430,7 +430,7 @@ static void master_with_a_private_registry_waits_for_unknown_agents(void **state
     uint64_t framework = old_framework(&k);
     assert_string_equal(
         kit_waiting_for(&k),
-        "agents to re-register that the registry does not name, 0 are back");
+        "the return of agents that the registry does not list, 0 are back");
     ask(&k, framework, "t1", S(9));
     assert_null(kit_status(&k, framework, "t1"));
     kit_wait(&k, 10 * MINUTE);

@@ -61,7 +61,8 @@ static void invalid_protobuf_is_refused(void **state)
     }
 }
 
-static void a_message_is_refused_unless_it_is_cut_between_two_fields(void **state)
+static void
+a_truncated_message_is_accepted_only_if_it_ends_at_a_field_boundary(void **state)
 {
     (void)state;
     ProtobufCMessage *whole = read_json(
@@ -124,7 +125,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unknown_numbers_of_optional_enums_count_as_unset),
         cmocka_unit_test(invalid_protobuf_is_refused),
-        cmocka_unit_test(a_message_is_refused_unless_it_is_cut_between_two_fields),
+        cmocka_unit_test(
+            a_truncated_message_is_accepted_only_if_it_ends_at_a_field_boundary),
         cmocka_unit_test(the_nesting_depth_is_limited),
         cmocka_unit_test(nothing_is_written_to_a_buffer_that_is_too_small),
     };

@@ -535,7 +535,7 @@ static void a_hidden_app_or_task_gets_404(void **state)
     close_world(w);
 }
 
-static void apps_and_tasks_have_may_change_for_a_signed_in_user(void **state)
+static void apps_and_tasks_show_the_may_change_member_to_a_signed_in_user(void **state)
 {
     static const struct {
         const char *principal, *text;
@@ -746,7 +746,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_endpoint_shows_data_of_another_team),
         cmocka_unit_test(a_hidden_app_or_task_gets_404),
-        cmocka_unit_test(apps_and_tasks_have_may_change_for_a_signed_in_user),
+        cmocka_unit_test(apps_and_tasks_show_the_may_change_member_to_a_signed_in_user),
         cmocka_unit_test(a_master_checks_permissions_before_it_forwards_to_an_agent),
         cmocka_unit_test(every_exec_route_has_the_action_run_in_containers),
         cmocka_unit_test(an_agent_checks_permissions_for_each_task),

@@ -458,7 +458,8 @@ static void value_is_kept_if_the_only_replica_that_learned_it_crashes(void **sta
     kit_release(&k);
 }
 
-static void resigning_answers_pending_appends_and_attempts_to_lead(void **state)
+static void
+pending_appends_and_lead_requests_are_answered_when_a_leader_resigns(void **state)
 {
     (void)state;
     struct kit k;
@@ -709,7 +710,8 @@ int main(void)
         cmocka_unit_test(filling_holes_without_a_quorum_waits),
         cmocka_unit_test(filling_with_inconsistent_values_takes_the_highest_ballot),
         cmocka_unit_test(value_is_kept_if_the_only_replica_that_learned_it_crashes),
-        cmocka_unit_test(resigning_answers_pending_appends_and_attempts_to_lead),
+        cmocka_unit_test(
+            pending_appends_and_lead_requests_are_answered_when_a_leader_resigns),
         cmocka_unit_test(next_election_decides_an_append_with_an_unknown_outcome),
         cmocka_unit_test(election_completes_if_the_replica_being_fetched_from_crashes),
         cmocka_unit_test(leader_finishes_settling_even_if_a_map_arrives),

@@ -325,8 +325,8 @@ static void replaced_replica_that_is_elected_asks_the_new_members(void **state)
 
 /* The log has five members. Replica 5 replaces replica 4, but replica 3 does not receive
  * that *members* entry. Two values follow the entry, and replica 3 receives only the
- * second value. Then replica 4, the replaced one, is elected. It must not fill the
- * position of the first value with the votes of the old members. */
+ * second value. Then replica 4, the replaced one, is elected. It must not use the votes
+ * of the old members to fill the position of the first value. */
 static void old_members_settle_no_position_after_a_members_entry(void **state)
 {
     (void)state;
@@ -398,8 +398,9 @@ static void vote_of_a_replica_for_its_own_replacement_does_not_count(void **stat
 }
 
 /* Replica 1, which is to stay a member, is dead. Replica 2, which is being replaced, is
- * back. This leader may not count the vote of replica 2 for the *members* entry, but the
- * next leader may. So this leader must give up, and not wait for ever. */
+ * back. The vote of replica 2 for the *members* entry does not count for this leader, but
+ * it does count for the next leader. So this leader must give up, and not wait for
+ * ever. */
 static void leader_gives_up_if_a_remaining_member_dies_during_a_replacement(void **state)
 {
     (void)state;

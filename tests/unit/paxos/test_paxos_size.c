@@ -250,8 +250,8 @@ static void earlier_epoch_cannot_lead_with_the_votes_of_new_members(void **state
     kit_release(&k);
 }
 
-/* Masters of older versions, in which logs cannot grow, do try to lead with an epoch that
- * has ended. So the new members must refuse such a leader. */
+/* Older versions cannot add members to a log, and their masters may try to lead with an
+ * epoch that has ended. So the new members must refuse such a leader. */
 static void new_members_promise_nothing_to_an_earlier_epoch(void **state)
 {
     (void)state;

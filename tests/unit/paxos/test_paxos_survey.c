@@ -212,8 +212,9 @@ static void identity_must_be_the_first_record_and_must_not_change(void **state)
     end(&f);
 }
 
-/* Masters of older versions, in which logs cannot grow, have written promises below an
- * epoch that they had read. Such records are not damaged. */
+/* Older versions of Muster cannot increase the number of a log's members. Their masters
+ * sometimes wrote a promise for a lower epoch after they had read a higher epoch in the
+ * log. Such records are not damaged. */
 static void promise_below_an_epoch_that_was_read_is_no_damage(void **state)
 {
     (void)state;

@@ -139,8 +139,8 @@ static void a_wipe_survives_the_retry_of_an_earlier_commit(void **state)
     }
 }
 
-/* The record that the wipe writes says that the home is given up, but not that the app
- * wants no instance there. */
+/* A wipe sets is_given_up in the home's record. It does not set is_kept, which means that
+ * no instance is wanted there. The new leader must still start no task in that home. */
 static void a_new_leader_starts_no_task_in_a_wiped_home(void **state)
 {
     (void)state;

@@ -129,7 +129,8 @@ static uint64_t put_two(struct world *w, const char *cmd_a, const char *cmd_b)
     return c;
 }
 
-static void forced_change_of_a_group_finishes_its_other_apps(void **state)
+static void
+forced_group_change_also_finishes_the_upgrade_of_an_unchanged_app(void **state)
 {
     WORLD(w);
     put_two(&w, "v1", "v1");
@@ -354,7 +355,8 @@ int main(void)
         cmocka_unit_test(same_definition_again_finishes_a_stopped_upgrade),
         cmocka_unit_test(new_leader_finishes_an_upgrade_that_was_stopped_and_repeated),
         cmocka_unit_test(scaling_replaces_the_old_tasks_that_a_stopped_deployment_left),
-        cmocka_unit_test(forced_change_of_a_group_finishes_its_other_apps),
+        cmocka_unit_test(
+            forced_group_change_also_finishes_the_upgrade_of_an_unchanged_app),
         cmocka_unit_test(rollback_keeps_the_tasks_that_run_the_old_version),
         cmocka_unit_test(return_to_an_older_version_keeps_its_tasks),
         cmocka_unit_test(changes_of_scheduling_policy_restart_no_task),

@@ -190,7 +190,7 @@ static void a_changed_byte_never_delivers_wrong_data(void **state)
     (void)state;
     struct pair p;
     open_pair(&p);
-    /* The last run changes nothing, because `at` is behind the client's last byte. */
+    /* The last run changes nothing, because `at` is past the client's last byte. */
     bool is_changed = true;
     for (size_t at = 0; is_changed; at++) {
         begin(&p, p.context, "localhost");

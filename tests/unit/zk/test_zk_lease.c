@@ -6,7 +6,8 @@
 
 /* ---- the lease ---- */
 
-static void a_leader_renews_its_lease_often_counted_from_the_request_time(void **state)
+static void
+the_lease_is_renewed_often_and_counts_from_the_time_of_the_request(void **state)
 {
     (void)state;
     struct kit *k = kit_leading();
@@ -442,7 +443,8 @@ static void only_the_last_reported_leader_can_be_deposed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_leader_renews_its_lease_often_counted_from_the_request_time),
+        cmocka_unit_test(
+            the_lease_is_renewed_often_and_counts_from_the_time_of_the_request),
         cmocka_unit_test(a_disconnected_leader_leads_until_its_lease_is_over),
         cmocka_unit_test(reads_alone_do_not_extend_the_lease),
         cmocka_unit_test(after_a_freeze_the_lost_leadership_is_reported_first),

@@ -54,8 +54,8 @@ static uint64_t read_number(const char *text)
     return mu_parse_u64(digits, &number, NULL) == 0 ? number : 0;
 }
 
-/* Return when the process has started, or 0 if it has ended. Together with the pid, this
- * time distinguishes a process from a later process with the same pid. */
+/* Return the start time of the process, or 0 if the process has ended. Together with the
+ * pid, this time distinguishes a process from a later process with the same pid. */
 static uint64_t start_of(int pid)
 {
     char path[64], text[STAT_MAX];

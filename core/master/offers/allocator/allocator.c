@@ -424,8 +424,8 @@ static void retry(struct allocator *al, uint64_t now_ms)
     }
 }
 
-/* Continue with the agents that have waited for a busy framework, until the framework is
- * busy again. */
+/* Offer the agents that are queued because their framework was busy. Stop at the first
+ * agent whose framework is still busy, or has become busy again. */
 static void
 run_waiting(struct allocator *al, const struct allocator_calls *calls, void *arg)
 {

@@ -239,7 +239,7 @@ static bool read_ids(struct mrt_call *c, struct mu_strings *out)
                 mrt_call_refuse(
                     c, 400,
                     "Invalid task id '%s'. [Expected an app's id with '_' for "
-                    "'/', a dot and a uuid]",
+                    "'/', followed by a dot and a uuid]",
                     given.v[i]);
             }
         }

@@ -5,7 +5,7 @@
  * If any apps differ from the previous snapshot, the ledger increments its change number
  * and marks these apps with the new number. A page sends the last number that it has
  * received, and gets only the apps with a higher number. Deleted apps stay as entries
- * without JSON text. The functions are pure. */
+ * without JSON text. The functions do no I/O and read no clock. */
 #ifndef MST_LEDGER_H
 #define MST_LEDGER_H
 

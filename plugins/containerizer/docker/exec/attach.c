@@ -111,8 +111,8 @@ int dkr_attach_write(struct dkr_attach *a, const void *data, size_t len)
         return -EPIPE;
     }
     if (len == 0) {
-        /* The owner ends the input. Before the streams begin, only record this:
-         * begin_streams() sends the end after the input. */
+        /* The owner ends the input. If the streams have not begun, only set the flag.
+         * begin_streams() then sends the buffered input and closes stdin. */
         a->has_input_end = true;
         if (a->is_streaming) {
             send_end(a);

@@ -2,9 +2,10 @@
  *
  * Each option has one line: its names, the function that reads its value, and the field
  * of the Engine API that it sets. Options with a syntax of their own are in
- * params_special.c. If an option is repeated, a path with "+" gets all values, and a path
- * with "*" gets one value for each key. Otherwise the last value wins, as on the command
- * line. The exception is `net` or `network`, whose first value wins. */
+ * params_special.c. A field is named by its path (fields.h). If an option is repeated, a
+ * field with "+" in its path gets all values, and a field with "*" in its path gets one
+ * value for each key. Otherwise the last value wins, as on the command line. The
+ * exception is `net` or `network`, whose first value wins. */
 #include "params.h"
 
 #include <stdlib.h>

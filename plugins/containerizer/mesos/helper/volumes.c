@@ -298,7 +298,8 @@ int nat_volumes_make(const struct nat_spec *spec, int root_fd, struct nat_fault 
         const struct nat_volume *v = &spec->volumes[i];
         bool is_inside = (spec->flags & NAT_IMAGE) != 0 && v->container[0] == '/';
         if (is_inside != (root_fd >= 0)) {
-            /* Created in the other of this function's two calls: see volumes.h. */
+            /* This function is called twice (see volumes.h), and the other call creates
+             * this volume. */
             continue;
         }
         int rc = (spec->flags & NAT_NAMESPACES) != 0

@@ -153,7 +153,7 @@ static void tell(struct rlog_membership *m)
 static void take(struct rlog_membership *m, const struct zks_answer *answer)
 {
     if (answer->stat.ephemeral_owner == 0) {
-        return; /* it belongs to no session, so its master is gone */
+        return; /* not ephemeral, so it is not the node of a running master */
     }
     size_t skip = sizeof(PREFIX) - 1;
     m->has_own = m->has_own || answer->stat.ephemeral_owner == zks_id(m->session);

@@ -51,7 +51,7 @@ struct paxos_member {
 /* The replicas whose votes count. They are sorted by id, so that equal sets are encoded
  * as equal bytes. */
 struct paxos_members {
-    /* The name of the log: the smallest id among its first members. 0: there is no log
+    /* The id of the log: the smallest id among its first members. 0: there is no log
      * yet. */
     uint64_t log;
     uint32_t quorum, count;

@@ -373,11 +373,11 @@ static void maybe_leading(struct paxos *p)
  * While the log is open, its owner may call recover twice in one epoch. A batch from
  * before the second recovery may have been accepted by only a minority. A later leader
  * could find this batch and choose it. The map would apply the batch, because its epoch
- * is not over. So the old batch would take effect after values that were written since
- * the second recovery. To prevent this, also fill all positions up to last_batch, the
- * last batch that this coordinator has written. (This protection does not survive a
- * failed write, because the log is then opened again and last_batch is lost. So after a
- * failed write, log.c fences the writer instead.)
+ * is not over. So the old batch could take effect late, and overwrite newer values that
+ * were written after the second recovery. To prevent this, also fill all positions up to
+ * last_batch, the last batch that this coordinator has written. (This protection does not
+ * survive a failed write, because the log is then opened again and last_batch is lost. So
+ * after a failed write, log.c fences the writer instead.)
  *
  * Stop after a members entry. The new members decide about later positions, so they must
  * first promise and report what they have accepted (members_changed). */

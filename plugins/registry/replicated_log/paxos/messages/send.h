@@ -7,7 +7,8 @@
 
 struct paxos;
 
-/* The name of this replica's log. 0: it has none yet. */
+/* The number that identifies this replica's log (paxos_members.log). 0: the replica has
+ * no log yet. */
 uint64_t paxos_own_log(const struct paxos *p);
 /* Send a message. The caller releases m afterwards. If the receiver is this replica
  * itself, this function takes over the contents of m, and paxos_step() delivers the

@@ -64,8 +64,8 @@ struct paxos_record { /* a value at its position */
 
 struct paxos_message {
     uint8_t type, status;
-    /* The name of the sender's log. 0: it has none, or does not name it. send.c sets it.
-     */
+    /* The number that identifies the sender's log (paxos_members.log). 0: the sender has
+     * no log, or leaves the number out. send.c sets this member. */
     uint64_t log;
     uint32_t quorum, part, parts;
     struct paxos_ballot ballot, promised;

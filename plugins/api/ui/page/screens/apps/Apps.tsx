@@ -7,7 +7,7 @@ import { Empty, Loading, Notice } from "../../parts/basics";
 import { wordOf } from "../../parts/instances";
 import { useMedia, usePart } from "../../parts/window";
 import { go, Link, toNode, usePlace } from "../../router";
-import { nameOf, whole } from "../../text/format";
+import { count, nameOf, whole } from "../../text/format";
 import { sortedBy } from "../../text/order";
 import { sumUpApps } from "../../text/sentences";
 import { type Filter, filterOf, healthOf, isShown, labelText, type Line, linesOf, wordsOf } from "./filter";
@@ -182,7 +182,7 @@ export function Apps() {
         </Empty>
       )}
       {lines.length > 0 && <Table lines={lines} sort={filter.sort} onFold={fold} />}
-      <p className="sr-only" role="status">{filter.text === "" ? "" : `${shown.length} apps match, such as ${nameOf(shown[0]?.id ?? "none")}`}</p>
+      <p className="sr-only" role="status">{filter.text === "" ? "" : `${count(shown.length, "app matches", "apps match")}, such as ${nameOf(shown[0]?.id ?? "none")}`}</p>
     </>
   );
 }

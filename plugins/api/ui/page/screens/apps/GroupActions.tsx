@@ -26,7 +26,7 @@ function Scale({ group, apps, onClose }: Props & { onClose: () => void }) {
         Multiply the instances of each app by
         <input type="text" inputMode="decimal" value={text} autoFocus onFocus={(e) => e.target.select()} onChange={(e) => setText(e.target.value)} />
       </label>
-      <p className="muted">{isReady ? `${count(before, "instance")} become ${after.toLocaleString("en")}.` : "Type a number, such as 2 or 0.5."}</p>
+      <p className="muted">{isReady ? `${count(before, "instance becomes", "instances become")} ${after.toLocaleString("en")}.` : "Type a number, such as 2 or 0.5."}</p>
     </ChangeDialog>
   );
 }
