@@ -305,27 +305,39 @@ void reservations_on_journalled(struct agent *a, const struct mu_uuid *operation
     drop(a, o);
 }
 
-/* Return true if a volume that o has destroyed was created again with the same id. */
-static bool is_made_again(const struct agent *a, const struct open_operation *o)
+/* Return true if the totals contain one of the volumes of o. */
+static bool has_a_volume_of(const struct agent *a, const struct open_operation *o)
 {
-    bool is = false;
+    bool has = false;
     for (size_t i = 0; i < o->operation.resources.count; i++) {
         const struct mu_resource *v = &o->operation.resources.v[i];
-        is = is || mu_resources_find(&a->info.resources, v->name, v->role) != NULL;
+        has = has || mu_resources_find(&a->info.resources, v->name, v->role) != NULL;
     }
-    return is;
+    return has;
 }
 
-/* Try again to destroy volumes. */
+/* Try again to create or destroy volumes, unless a later operation has done the
+ * opposite. */
 static void repeat(struct agent *a, struct open_operation *o)
 {
+    bool creates = o->operation.type == MU_OPERATION_CREATE;
     o->retry_at_ms = MU_NEVER_MS;
-    if (is_made_again(a, o)) {
-        fail(a, o, "the volume was created again");
-        journal_operation(a, o);
-    } else {
+    if (has_a_volume_of(a, o) == creates) {
         emit_volumes(a, o);
+        return;
     }
+    fail(a, o, creates ? "the volume was destroyed" : "the volume was created again");
+    journal_operation(a, o);
+}
+
+static void repeat_later(struct agent *a, struct open_operation *o, const char *why)
+{
+    agent_log(a, MU_WARN, "%s, trying again: operation=%s in_ms=%llu cause=%s",
+              o->operation.type == MU_OPERATION_CREATE
+                  ? "a volume could not be created"
+                  : "a volume could not be destroyed",
+              o->operation.uuid.s, (unsigned long long)o->retry_wait_ms, why);
+    o->retry_at_ms = a->now.mono_ms + o->retry_wait_ms;
 }
 
 void reservations_on_volumes(struct agent *a, const struct agent_event *ev)
@@ -336,17 +348,17 @@ void reservations_on_volumes(struct agent *a, const struct agent_event *ev)
     }
     if (ev->status == 0) {
         end(a, o, MU_OPERATION_FINISHED, NULL);
+    } else if (o->may_have_data) {
+        /* An undo would take the volume out of the totals. No framework could then use
+         * or destroy the data. */
+        repeat_later(a, o, ev->text);
+        return;
     } else if (!undo(a, o, ev->text)) {
         /* The undo has failed. For a DESTROY, this means that a later operation already
          * uses the volume's space. The master and the framework believe that the volume
          * is destroyed. Only this agent can still remove the data, so it tries again. */
         if (o->operation.type == MU_OPERATION_DESTROY) {
-            agent_log(a, MU_WARN,
-                      "a volume could not be destroyed, trying again: operation=%s "
-                      "in_ms=%llu cause=%s",
-                      o->operation.uuid.s, (unsigned long long)o->retry_wait_ms,
-                      ev->text);
-            o->retry_at_ms = a->now.mono_ms + o->retry_wait_ms;
+            repeat_later(a, o, ev->text);
             return;
         }
         fail(a, o, ev->text);
@@ -413,8 +425,13 @@ void reservations_recover(struct agent *a)
     /* Repeat the unfinished operations in their original order. The driver remembers
      * which steps it has done already. */
     for (size_t i = 0; i < r->open.count; i++) {
-        if (!has_ended(&r->open.v[i])) {
-            emit_volumes(a, &r->open.v[i]);
+        struct open_operation *o = &r->open.v[i];
+        if (!has_ended(o)) {
+            /* A task can start in a new volume before the end of the CREATE is durable.
+             */
+            o->may_have_data = o->operation.type == MU_OPERATION_CREATE &&
+                               check_unused(a, &o->operation, &err) < 0;
+            emit_volumes(a, o);
         }
     }
 }

@@ -253,9 +253,12 @@ struct open_operation {
     struct mu_framework_id framework_id;
     struct mu_operation operation;
     struct mu_operation_status status;
-    bool is_kept;                        /* its first record is durable */
-    bool is_ready;                       /* it has ended, and the end may be reported */
-    uint64_t retry_at_ms, retry_wait_ms; /* for the report of the end */
+    bool is_kept;  /* its first record is durable */
+    bool is_ready; /* it has ended, and the end may be reported */
+    /* Only for a CREATE: a task got the volume before the agent was restarted. */
+    bool may_have_data;
+    /* For the report of the end, or for the driver's next attempt. */
+    uint64_t retry_at_ms, retry_wait_ms;
 };
 
 /* reservations.c */

@@ -353,6 +353,55 @@ static void a_crash_at_any_point_keeps_the_data_of_a_new_volume(void **state)
     assert_in_range(rounds_with_data, 1, 2 * 60 - 1);
 }
 
+/* A task starts in a new volume, and the agent crashes before the end of the CREATE is
+ * durable. The disk then fails while the restarted agent repeats the CREATE. */
+static void crash_in_a_create_and_break_the_disk(void)
+{
+    order(1, MU_OPERATION_RESERVE, RESERVED, 300);
+    world_settle(&w);
+    order(2, MU_OPERATION_CREATE, VOLUME, 100);
+    run_on_volume("db");
+    while (world_container(&w, "db") == NULL || !world_container(&w, "db")->running) {
+        /* Lose the driver's report that the volume is created. */
+        for (size_t i = 0; i < w.due.count; i++) {
+            if (w.due.v[i].ev.type == AGENT_EV_VOLUMES) {
+                w.due.v[i].id.s[0] = '\0';
+            }
+        }
+        assert_true(world_step(&w));
+    }
+    world_volume(&w, VOLUME)->data = 1;
+    w.volume_status = -EIO;
+    crash_and_boot(false);
+    world_pass(&w, 15000); /* two attempts fail */
+}
+
+static void a_repeated_create_that_fails_keeps_a_used_volume(void **state)
+{
+    (void)state;
+    crash_in_a_create_and_break_the_disk();
+    assert_int_equal(registered(VOLUME), 100);
+    w.volume_status = 0;
+    world_pass(&w, 600000);
+    assert_int_equal(state_of(2), MU_OPERATION_FINISHED);
+    assert_int_equal(world_volume(&w, VOLUME)->data, 1);
+}
+
+static void a_late_create_does_not_bring_back_a_destroyed_volume(void **state)
+{
+    (void)state;
+    crash_in_a_create_and_break_the_disk();
+    world_exit(&w, world_container(&w, "db"), 0, false);
+    world_settle(&w);
+    w.volume_status = 0;
+    order(3, MU_OPERATION_DESTROY, VOLUME, 100);
+    world_pass(&w, 600000);
+    assert_int_equal(registered(VOLUME), 0);
+    assert_int_equal(state_of(3), MU_OPERATION_FINISHED);
+    assert_int_equal(state_of(2), MU_OPERATION_FAILED);
+    assert_null(world_volume(&w, VOLUME));
+}
+
 /* The agent crashes while the old data is being removed. */
 static void a_removal_that_starts_again_spares_the_new_volume(void **state)
 {
@@ -423,6 +472,8 @@ int main(void)
         T(a_late_removal_spares_a_new_volume),
         T(nothing_changes_while_the_journal_fails),
         T(a_crash_at_any_point_keeps_the_data_of_a_new_volume),
+        T(a_repeated_create_that_fails_keeps_a_used_volume),
+        T(a_late_create_does_not_bring_back_a_destroyed_volume),
         T(a_removal_that_starts_again_spares_the_new_volume),
         T(a_snapshot_contains_volumes_and_unacknowledged_operations),
         T(the_error_for_a_disk_that_is_too_small_names_the_volume),
