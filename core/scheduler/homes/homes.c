@@ -151,6 +151,7 @@ void homes_connect(struct scheduler *s)
         }
         t->home = h;
         h->task = t;
+        h->last_staged_ms = t->staged_ms;
         /* An earlier leader has launched the task, so an offer must have contained the
          * home. */
         if (h->state == HOME_ASKED) {

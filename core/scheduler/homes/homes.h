@@ -42,6 +42,7 @@ struct sched_home {
     bool has_data;
     bool is_data_stored;     /* the registry is known to have has_data */
     struct sched_task *task; /* the task that uses this home; NULL: none */
+    int64_t last_staged_ms;  /* staged_ms of the latest task in this home */
     /* Monotonic time of the last request to the master about this home. The request was
      * to make the home, to clear it, or to list the tasks that may use it. */
     uint64_t asked_ms;

@@ -132,16 +132,26 @@ static void round_begin(struct round *r, struct scheduler *s)
     r->cells = mu_xcalloc(s->offers.count * r->candidates.count, sizeof(*r->cells));
 }
 
+/* Choose the time in the id of the next task. This time never decreases, even if the
+ * clock is set back, so ids stay unique. `home` may be NULL. */
+static void advance_task_time(struct scheduler *s, const struct sched_home *home)
+{
+    int64_t ms = s->now.wall_ms;
+    /* The tasks of one home must have different times, because a new leader finds the
+     * latest of them by its time (homes_connect()). */
+    if (home != NULL && ms <= home->last_staged_ms) {
+        ms = home->last_staged_ms + 1;
+    }
+    if (ms > s->launches.last_task_ms) {
+        s->launches.last_task_ms = ms;
+        s->launches.task_seq = 0;
+    }
+}
+
 static void make_id(struct scheduler *s, const struct mu_app *app, struct mu_task_id *out)
 {
     mu_auto_free char *path = app_id_safe_path(app->id);
     struct mu_uuid uuid;
-    /* A task id contains a time, which never decreases even if the clock is set back. So
-     * ids stay unique. */
-    if (s->now.wall_ms > s->launches.last_task_ms) {
-        s->launches.last_task_ms = s->now.wall_ms;
-        s->launches.task_seq = 0;
-    }
     mu_uuid_make_time(s->launches.last_task_ms, s->launches.task_seq++,
                       mu_prng_next(&s->prng), &uuid);
     /* Truncate the app's part of the id, so that the uuid always fits. The id of a pod
@@ -248,8 +258,10 @@ static void place_instance(struct round *r,
 {
     struct scheduler *s = r->s;
     struct sched_app *a = mu_container_of(e, struct sched_app, launch);
+    advance_task_time(s, home);
     struct sched_task *t = make_task(s, a, o);
     if (home != NULL) {
+        home->last_staged_ms = t->staged_ms;
         t->home = home;
         home->task = t;
     }

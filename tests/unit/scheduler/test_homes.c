@@ -247,14 +247,14 @@ static void one_commit_stores_a_new_home_and_gives_up_the_old_one(void **state)
 
 /* The registry has two tasks for one home: one has ended, and one runs. If the new leader
  * gave the home to the ended task, a wipe of the running task would keep the data. */
-static void a_new_leader_gives_a_home_to_the_later_of_two_tasks(void **state)
+static void fail_over_with_two_tasks_in_a_home(int64_t clock_step_ms)
 {
-    (void)state;
     struct world w;
     char volume[300];
     world_open(&w);
     put_ok(&w, resident_app(1));
     snprintf(volume, sizeof(volume), "%s", volume_of(&w, fake_nth(&w, "/db", 0)));
+    w.now.wall_ms += clock_step_ms;
     w.hold_commits = w.offer_nothing = true;
     fake_update(&w, fake_nth(&w, "/db", 0), MU_TASK_KILLED);
     world_run(&w);
@@ -268,6 +268,18 @@ static void a_new_leader_gives_a_home_to_the_later_of_two_tasks(void **state)
     wipe(&w, fake_nth(&w, "/db", 0));
     assert_volume_is_replaced(&w, volume);
     world_close(&w);
+}
+
+static void a_new_leader_gives_a_home_to_the_later_of_two_tasks(void **state)
+{
+    (void)state;
+    fail_over_with_two_tasks_in_a_home(0);
+}
+
+static void the_later_task_gets_the_home_even_if_the_clock_was_set_back(void **state)
+{
+    (void)state;
+    fail_over_with_two_tasks_in_a_home(-60 * (int64_t)MINUTE_MS);
 }
 
 /* The task on the drained host must not report that it waits for the restart, because the
@@ -431,6 +443,7 @@ int main(void)
         cmocka_unit_test(an_instance_starts_after_a_wipe_has_failed),
         cmocka_unit_test(one_commit_stores_a_new_home_and_gives_up_the_old_one),
         cmocka_unit_test(a_new_leader_gives_a_home_to_the_later_of_two_tasks),
+        cmocka_unit_test(the_later_task_gets_the_home_even_if_the_clock_was_set_back),
         cmocka_unit_test(
             a_drained_task_in_a_restart_reports_that_it_waits_for_minimum_health),
         cmocka_unit_test(homes_that_are_created_together_obey_the_constraints),
