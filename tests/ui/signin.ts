@@ -36,17 +36,19 @@ export class ClosedCluster extends Cluster {
     process.env.NODE_TLS_REJECT_UNAUTHORIZED = "0";
   }
 
+  private read<T>(name: string): T {
+    return JSON.parse(readFileSync(join(this.config, `secure/${name}.json`), "utf8")) as T;
+  }
+
+  /* Call this only while Muster is not running. Muster could read a half-written file. */
   private edit<T>(name: string, change: (content: T) => void): void {
-    const path = join(this.config, `secure/${name}.json`);
-    const content = JSON.parse(readFileSync(path, "utf8")) as T;
+    const content = this.read<T>(name);
     change(content);
-    writeFileSync(path, JSON.stringify(content));
+    writeFileSync(join(this.config, `secure/${name}.json`), JSON.stringify(content));
   }
 
   get password(): string {
-    let secret = "";
-    this.edit<Credentials>("credentials", (all) => (secret = all.credentials.find((one) => one.principal === "admin")?.secret ?? ""));
-    return secret;
+    return this.read<Credentials>("credentials").credentials.find((one) => one.principal === "admin")?.secret ?? "";
   }
 
   set password(secret: string) {
