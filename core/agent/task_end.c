@@ -199,6 +199,12 @@ void agent_task_maybe_forget(struct agent *a, struct task *t)
     if (t->phase != PHASE_GONE || !t->terminal_acknowledged) {
         return;
     }
+    /* During the recovery, the agent has not yet ended the tasks of an executor whose
+     * container is gone. Keep the container until then. Otherwise these tasks would look
+     * as if they had never had a container, and would start a second time. */
+    if (t->kind == KIND_EXECUTOR && t->executor->state != EXECUTOR_TERMINATED) {
+        return;
+    }
     struct agent_record *r = agent_journal_add(a, AGENT_REC_FORGET, t);
     /* A guest (a task in a custom executor) uses the sandbox of its executor, and the
      * executor may still run. */

@@ -387,6 +387,31 @@ static void an_executor_that_ended_while_the_agent_was_away_is_noticed(void **st
     assert_int_equal(world_count_sent(&w, MU_MSG_EXECUTOR_EXITED), 1);
 }
 
+/* One containerizer can remove the executor's container while another containerizer is
+ * still recovering. */
+static void an_ended_executor_is_not_started_again_after_a_slow_recovery(void **state)
+{
+    (void)state;
+    run("a", NULL);
+    world_settle(&w);
+    subscribe(NULL);
+    world_crash(&w);
+    world_exit(&w, &w.containers.v[0], 0, false);
+    world_boot(&w);
+    for (size_t i = 0; i < w.due.count; i++) {
+        if (w.due.v[i].ev.type == AGENT_EV_RECOVERED) {
+            MU_VEC_REMOVE(&w.due, i);
+        }
+    }
+    world_settle(&w);
+    struct agent_event recovered = {.type = AGENT_EV_RECOVERED, .now = w.now};
+    world_event(&w, &recovered);
+    world_settle(&w);
+    assert_string_equal(states("a"), "TASK_GONE");
+    assert_int_equal(w.containers.count, 1);
+    assert_false(w.containers.v[0].running);
+}
+
 /* Crash the agent after each possible number of events. The task must run once and end
  * once. */
 static void a_crash_at_any_moment_loses_and_repeats_nothing(void **state)
@@ -489,6 +514,7 @@ int main(void)
         TEST(an_executor_survives_a_restart_of_the_agent),
         TEST(an_executor_that_does_not_subscribe_after_an_agent_restart_is_ended),
         TEST(an_executor_that_ended_while_the_agent_was_away_is_noticed),
+        TEST(an_ended_executor_is_not_started_again_after_a_slow_recovery),
         TEST(a_crash_at_any_moment_loses_and_repeats_nothing),
         TEST(a_group_for_a_custom_executor_is_delivered_as_one),
         TEST(messages_pass_between_framework_and_executor_in_both_directions),
