@@ -766,3 +766,19 @@ void sim_agent_release(struct sim *s, size_t i)
     mu_pairs_release(&n->attributes);
     sim_disk_release(n);
 }
+
+static void take_own_id(void *arg, const void *data)
+{
+    struct mu_agent_id *id = arg;
+    const struct mu_agent_row *row = data;
+    (void)snprintf(id->s, sizeof(id->s), "%s", row->id != NULL ? row->id : "");
+}
+
+struct mu_agent_id sim_agent_id(const struct sim *s, size_t i)
+{
+    struct mu_agent_id own = {0};
+    if (s->agents[i].up) {
+        (void)agent_query(s->agents[i].a, MU_Q_LOCAL_AGENT, NULL, take_own_id, &own);
+    }
+    return own;
+}

@@ -83,21 +83,11 @@ static void act(struct sim *s, size_t k, size_t i)
     }
 }
 
-static void take_own_id(void *arg, const void *data)
-{
-    struct mu_agent_id *id = arg;
-    const struct mu_agent_row *row = data;
-    (void)snprintf(id->s, sizeof(id->s), "%s", row->id != NULL ? row->id : "");
-}
-
 /* Return true if the agent on host i has another id than the agent in v. Then the agent
  * in v never comes back. */
 static bool is_abandoned(const struct sim *s, size_t i, const struct view *v)
 {
-    struct mu_agent_id own = {0};
-    if (s->agents[i].up) {
-        (void)agent_query(s->agents[i].a, MU_Q_LOCAL_AGENT, NULL, take_own_id, &own);
-    }
+    struct mu_agent_id own = sim_agent_id(s, i);
     return !MU_ID_EMPTY(own) && strcmp(own.s, v->id.s) != 0;
 }
 

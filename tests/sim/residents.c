@@ -291,17 +291,30 @@ static void take_agent(void *arg, const void *data)
     }
 }
 
-/* Return true if the home is given up, but its record must stay because its agent is
- * unreachable. After the faults, only an id that no agent has ever learned can still be
- * unreachable. The scheduler cannot know that this agent never returns. */
+static bool is_id_in_use(const struct sim *s, const struct mu_agent_id *id)
+{
+    bool is_used = false;
+    for (size_t i = 0; i < s->agent_count; i++) {
+        struct mu_agent_id own = sim_agent_id(s, i);
+        is_used = is_used || strcmp(own.s, id->s) == 0;
+    }
+    return is_used;
+}
+
+/* Return true if the home is given up, but its record must stay. This happens if a master
+ * has admitted an agent under an id that the agent never learned. The scheduler cannot
+ * know that this id never returns. So it keeps the record if the master lists the id as
+ * unreachable, or if the home may have data. */
 static bool waits_for_its_agent(struct sim *s, size_t k, const char *home_id)
 {
     struct scheduler_record rec;
     if (!read_record(s, "homes", home_id, &rec)) {
         return false;
     }
-    bool waits = rec.home->is_given_up && !has_volume(s, home_id, false) &&
-                 sim_is_unreachable(s, k, &rec.home->agent_id);
+    const struct scheduler_home_record *h = rec.home;
+    bool waits = h->is_given_up && !has_volume(s, home_id, false) &&
+                 !is_id_in_use(s, &h->agent_id) &&
+                 (h->has_data || sim_is_unreachable(s, k, &h->agent_id));
     scheduler_record_release(&rec);
     return waits;
 }

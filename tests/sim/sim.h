@@ -450,6 +450,8 @@ void sim_agent_new_leader(struct sim *s, size_t i);
 void sim_agent_release(struct sim *s, size_t i);
 /* Give the agent's state machine this event at once. */
 void sim_agent_step(struct sim *s, size_t i, struct agent_event *ev);
+/* Return the id of agent i. The id is empty if the agent is down or has no id yet. */
+struct mu_agent_id sim_agent_id(const struct sim *s, size_t i);
 
 /* Schedule an event of the agent's process. Its run function must begin with
  * sim_agent_runs(), which returns false if the process has ended since. */
