@@ -303,7 +303,7 @@ static void take_home(void *arg, const void *data)
 }
 
 /* Kill a task without scaling the app. The scheduler must replace the task. */
-static void kill_one(struct sim *s, struct app_truth *t, const struct mu_app *app)
+static void kill_one(struct sim *s, struct app_truth *t)
 {
     struct victim v = {{0}, {0}};
     const struct scheduler *scheduler = s->masters[t->asked].scheduler;
@@ -316,9 +316,11 @@ static void kill_one(struct sim *s, struct app_truth *t, const struct mu_app *ap
                               take_task, &v);
     }
     if (v.id[0] != '\0') {
-        t->want_exists = true;
-        t->want_instances = app->instances;
-        copy(t->want_cmd, sim_app_cmd(app));
+        /* A kill leaves the app as it was last acknowledged. The master that was just
+         * asked may show an older version, if ZooKeeper has ended its session early. */
+        t->want_exists = t->exists;
+        t->want_instances = t->instances;
+        copy(t->want_cmd, t->cmd);
         t->wish.type = MU_CMD_TASKS_KILL;
         t->wish.wipe = wipe;
         memcpy(t->wish.id, v.id, sizeof(v.id));
@@ -379,7 +381,7 @@ static void change(struct sim *s, struct app_truth *t, struct mu_app *app)
     } else if (roll < 12) {
         stop_or_tune(s, t, app);
     } else {
-        kill_one(s, t, app);
+        kill_one(s, t);
     }
 }
 
