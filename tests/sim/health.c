@@ -208,6 +208,31 @@ static void take_deployments(void *arg, const void *data)
     *(size_t *)arg = ((const struct mu_app_row *)data)->deployment_count;
 }
 
+/* The highest staged_ms of all tasks, and of the tasks that have passed all checks. */
+struct newest {
+    int64_t any_ms, good_ms;
+};
+
+static void take_newest(void *arg, const void *data)
+{
+    struct newest *n = arg;
+    const struct mu_app_task_row *row = data;
+    bool was_good = row->check_count > 0;
+    for (size_t i = 0; i < row->check_count; i++) {
+        was_good = was_good && row->checks[i].first_success_ms != 0;
+    }
+    n->any_ms = row->staged_ms > n->any_ms ? row->staged_ms : n->any_ms;
+    n->good_ms = was_good && row->staged_ms > n->good_ms ? row->staged_ms : n->good_ms;
+}
+
+static struct newest newest_of(struct sim *s, size_t k, const struct app_truth *t)
+{
+    struct newest n = {0};
+    (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_APP_TASKS, t->id,
+                          take_newest, &n);
+    return n;
+}
+
 static void check_replacement(struct sim *s,
                               size_t k,
                               const struct app_truth *t,
@@ -226,11 +251,14 @@ static void check_replacement(struct sim *s,
      * decision. */
     bool is_void = t->replaced_epoch != s->masters[k].epoch &&
                    mu_omap_get(&s->may_stop, t->replaced) == NULL;
+    /* The last replacement was healthy for a while, but no leader saw it at that time. */
+    bool was_missed = t->replaced_epoch != s->masters[k].epoch &&
+                      newest_of(s, k, t).good_ms > t->replaced_newest_ms;
     /* When an operator reactivates an agent, the last replacement may become surplus. The
      * scheduler then stops the replacement before it is healthy. */
     bool agents_leave = s->faults.partition != 0 || s->faults.pair_cut != 0 ||
                         s->seed >= SIM_OPERATOR_SEEDS;
-    if (!failed && !is_new && !is_void && !agents_leave &&
+    if (!failed && !is_new && !is_void && !was_missed && !agents_leave &&
         !user_acts(t, t->replaced_ms)) {
         sim_fail(s,
                  "unhealthy task %s is replaced, but the last replacement is not "
@@ -259,5 +287,6 @@ void sim_check_health_event(struct sim *s, size_t k, const struct mu_event *ev)
     }
     t->replaced_ms = s->now.mono_ms;
     t->replaced_epoch = s->masters[k].epoch;
+    t->replaced_newest_ms = newest_of(s, k, t).any_ms;
     (void)snprintf(t->replaced, sizeof(t->replaced), "%s", ev->task->id);
 }

@@ -195,6 +195,8 @@ struct app_truth {
      * leader. The time is 0 if there was none, or if an instance became healthy since. */
     uint64_t replaced_ms, replaced_epoch;
     char replaced[MU_ID_MAX]; /* the task that was replaced */
+    /* staged_ms of the app's newest task at the time of that replacement */
+    int64_t replaced_newest_ms;
 };
 
 /* The times at which instances began to wait, oldest first. This covers only instances
