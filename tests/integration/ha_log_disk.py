@@ -1,13 +1,15 @@
 """The disk with a master's replicated log is full. The other masters continue. The affected master reports the problem, and recovers by itself when space is free.
 
 Run under with-zookeeper 3. Each work_dir is a separate small file system, mounted in the test's own mount namespace."""
+import fcntl
 import shutil
+import signal
 import subprocess
 
 import cluster
 from cluster import check, wait
 from ha_cluster import HaCluster
-from ha_log_kit import LOGS, REGISTRY, Writes, begin, logged, metrics, third, wait_votes
+from ha_log_kit import LOGS, NATIVE, REGISTRY, Writes, begin, logged, metrics, third, wait_votes
 
 DISK_KIB = 4096
 FULL = "No space left on device"
@@ -114,5 +116,34 @@ def when_all_disks_are_full_writes_wait_for_room():
         writes.ends_well(want)
 
 
+def a_follower_that_cannot_store_a_received_map_keeps_its_log_intact():
+    """The follower is so far behind that it gets the whole map. It cannot rewrite its file with that map, but it could still append to the old file."""
+    with HaCluster(masters=3, docker="", registry=REGISTRY) as c:
+        want, node = begin(c), c.standbys()[0]
+        node.kill()
+        for n in range(30):  # more than the 8 MiB of values that a replica keeps for others
+            c.accepted("PUT", "/v2/apps/large?force=true", {**NATIVE, "instances": 0, "env": {f"V{k}": str(n) + "x" * 50000 for k in range(4)}})
+        others = [m for m in c.masters if m is not node]
+        for m in others:  # the follower must not get the map before its rewrite is blocked
+            m.freeze()
+        node.start()
+        wait(lambda: LOGS[1] + "recovered" in metrics(node), "the follower has opened its log")
+        with open(c.dir / node.name / "replicated_log" / "apps.log.tmp", "w") as tmp:
+            # The lease makes the rewrite wait in open(). When the lease is released, the lock makes the rewrite fail.
+            signal.signal(signal.SIGIO, signal.SIG_IGN)
+            fcntl.flock(tmp, fcntl.LOCK_EX)
+            fcntl.fcntl(tmp, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+            for m in others:
+                m.resume()
+            wait(lambda: logged(node, "the map was taken over"), "the follower gets the map")
+            writes = Writes(c)
+            writes.more(5)
+            fcntl.fcntl(tmp, fcntl.F_SETLEASE, fcntl.F_UNLCK)
+            wait(lambda: logged(node, "could not be rewritten"), "the follower fails to store the map")
+        wait_votes(node)
+        writes.ends_well(want)
+
+
 if __name__ == "__main__":
-    cluster.main(a_follower_with_a_full_disk_stops_voting_until_space_is_free, a_leader_whose_disk_is_full_steps_down, when_all_disks_are_full_writes_wait_for_room)
+    cluster.main(a_follower_with_a_full_disk_stops_voting_until_space_is_free, a_leader_whose_disk_is_full_steps_down, when_all_disks_are_full_writes_wait_for_room,
+                 a_follower_that_cannot_store_a_received_map_keeps_its_log_intact)

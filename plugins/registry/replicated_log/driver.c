@@ -22,7 +22,17 @@ struct rewrite {
     bool is_needed;
 };
 
+/* A STORE or REWRITE effect that the journal has not received yet. */
+struct rlog_write {
+    struct rlog_write *next;
+    bool is_rewrite, is_needed;
+    struct rlog_snapshot snapshot; /* of a rewrite */
+    char *bytes;                   /* of a store */
+    size_t len;
+};
+
 static void step(struct rlog_driver *d, struct paxos_event *ev);
+static void write_held(struct rlog_driver *d);
 
 /* ---- effects of the machine ---- */
 
@@ -50,6 +60,10 @@ static void on_rewritten(void *arg, int status)
         d->host->log(d->host, MU_INFO, "the registry's log was rewritten",
                      "path=%s bytes=%" PRIu64, d->path,
                      d->host->journal_size(d->journal));
+    }
+    if (is_needed && status == 0) {
+        d->is_holding = false;
+        write_held(d);
     }
     on_durable(d, is_needed ? status : 0);
 }
@@ -84,16 +98,77 @@ static void fail_journal(struct rlog_driver *d, int status)
     d->events->failed(d->arg);
 }
 
+static void append(struct rlog_driver *d, const char *bytes, size_t len)
+{
+    int rc = d->host->journal_append(d->journal, bytes, len, on_durable, d);
+    if (rc < 0) {
+        fail_journal(d, rc);
+    }
+}
+
+static void begin_rewrite(struct rlog_driver *d, const struct rlog_write *w)
+{
+    struct rewrite *r = plug_alloc(sizeof(*r));
+    *r = (struct rewrite){d, w->is_needed};
+    /* Entries that are stored from now on follow the snapshot in the new journal
+     * (host.h). So no entry is lost. */
+    int rc = d->host->journal_rewrite(d->journal, w->snapshot.records, w->snapshot.count,
+                                      on_rewritten, r);
+    if (rc < 0) {
+        free(r);
+        fail_journal(d, rc);
+        return;
+    }
+    /* If the rewrite fails, the journal appends later entries to the old file. After a
+     * needed rewrite, these entries do not fit the old file, and the file could never be
+     * replayed again. So they must wait until the rewrite has succeeded. */
+    d->is_holding = w->is_needed;
+}
+
+static struct rlog_write *hold(struct rlog_driver *d)
+{
+    struct rlog_write *w = PLUG_NEW(struct rlog_write);
+    *(d->held == NULL ? &d->held : d->held_end) = w;
+    d->held_end = &w->next;
+    return w;
+}
+
+static void drop_oldest_held(struct rlog_driver *d)
+{
+    struct rlog_write *w = d->held;
+    d->held = w->next;
+    if (w->is_rewrite) {
+        rlog_snapshot_release(&w->snapshot);
+    }
+    free(w->bytes);
+    free(w);
+}
+
+/* Pass the held writes to the journal, up to the next rewrite that is needed. */
+static void write_held(struct rlog_driver *d)
+{
+    while (d->held != NULL && !d->is_holding && d->status == 0 && !d->is_closing) {
+        if (d->held->is_rewrite) {
+            begin_rewrite(d, d->held);
+        } else {
+            append(d, d->held->bytes, d->held->len);
+        }
+        drop_oldest_held(d);
+    }
+}
+
 static void store(struct rlog_driver *d, const struct paxos_effect *fx)
 {
     if (d->status < 0) {
         return;
     }
-    int rc = d->host->journal_append(d->journal, mu_buf_str(&fx->bytes), fx->bytes.len,
-                                     on_durable, d);
-    if (rc < 0) {
-        fail_journal(d, rc);
+    if (!d->is_holding) {
+        append(d, mu_buf_str(&fx->bytes), fx->bytes.len);
+        return;
     }
+    struct rlog_write *w = hold(d);
+    w->len = fx->bytes.len;
+    w->bytes = memcpy(plug_alloc(w->len + 1), mu_buf_str(&fx->bytes), w->len);
 }
 
 static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
@@ -101,18 +176,11 @@ static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
     if (d->status < 0) {
         return;
     }
-    struct rlog_snapshot s;
-    struct rewrite *r = plug_alloc(sizeof(*r));
-    *r = (struct rewrite){d, fx->is_needed};
-    paxos_snapshot(d->machine, &s);
-    /* Entries that are stored from now on follow the snapshot in the new journal
-     * (host.h). So no entry is lost. */
-    int rc = d->host->journal_rewrite(d->journal, s.records, s.count, on_rewritten, r);
-    rlog_snapshot_release(&s);
-    if (rc < 0) {
-        free(r);
-        fail_journal(d, rc);
-    }
+    struct rlog_write *w = hold(d);
+    w->is_rewrite = true;
+    w->is_needed = fx->is_needed;
+    paxos_snapshot(d->machine, &w->snapshot);
+    write_held(d);
 }
 
 static void log_line(const struct rlog_driver *d, const struct paxos_effect *fx)
@@ -400,6 +468,9 @@ void rlog_driver_close(struct rlog_driver *d, mu_cb closed_cb)
 
 void rlog_driver_release(struct rlog_driver *d)
 {
+    while (d->held != NULL) {
+        drop_oldest_held(d);
+    }
     paxos_destroy(d->machine);
     free(d->path);
 }

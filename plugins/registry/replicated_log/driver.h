@@ -26,6 +26,8 @@ struct rlog_driver_events {
     void (*stepped)(void *arg, bool may_close);
 };
 
+struct rlog_write;
+
 struct rlog_driver {
     const struct mu_host *host;
     const char *name; /* of the log; borrowed */
@@ -36,6 +38,9 @@ struct rlog_driver {
     struct mu_timer *deadline;
     uint64_t deadline_ms;
     bool is_opening, is_closing;
+    /* While a rewrite with is_needed runs, later writes wait in `held`, oldest first. */
+    bool is_holding;
+    struct rlog_write *held, **held_end;
     /* The error that stopped the log. 0: it works. */
     int status;
     struct mu_error error; /* the text of status */

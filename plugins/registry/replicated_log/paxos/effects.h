@@ -15,7 +15,8 @@ enum paxos_effect_type {
     PAXOS_FX_STORE,
     /* Replace the whole journal by the entries of paxos_snapshot(). The driver calls that
      * function when it applies this effect. If is_needed is false, the old journal
-     * remains valid, so the driver reports a failed rewrite as a success. */
+     * remains valid, so the driver reports a failed rewrite as a success. Otherwise no
+     * later STORE may reach the old journal. */
     PAXOS_FX_REWRITE,
     /* token, status, text: with status 0 this replica leads, and its map is complete.
      * Otherwise the text says why it does not lead. */
