@@ -1,6 +1,7 @@
 """The disk with a master's replicated log is full. The other masters continue. The affected master reports the problem, and recovers by itself when space is free.
 
 Run under with-zookeeper 3. Each work_dir is a separate small file system, mounted in the test's own mount namespace."""
+import contextlib
 import fcntl
 import shutil
 import signal
@@ -138,7 +139,8 @@ def a_follower_that_cannot_store_a_received_map_keeps_its_log_intact():
             wait(lambda: logged(node, "the map was taken over"), "the follower gets the map")
             writes = Writes(c)
             writes.more(5)
-            fcntl.fcntl(tmp, fcntl.F_SETLEASE, fcntl.F_UNLCK)
+            with contextlib.suppress(BlockingIOError):  # the kernel ends the lease by itself after 45 s
+                fcntl.fcntl(tmp, fcntl.F_SETLEASE, fcntl.F_UNLCK)
             wait(lambda: logged(node, "could not be rewritten"), "the follower fails to store the map")
         wait_votes(node)
         writes.ends_well(want)

@@ -11,6 +11,10 @@
 #include "log_paths.h"
 #include "masters/outgoing.h"
 
+/* A replica stops if its disk hangs until the held writes are larger than this. The
+ * host's journal has the same limit for its own queue. */
+#define HELD_BYTES_MAX ((size_t)256 * 1024 * 1024)
+
 struct replay {
     struct paxos *machine;
     int status;
@@ -28,7 +32,7 @@ struct rlog_write {
     bool is_rewrite, is_needed;
     struct rlog_snapshot snapshot; /* of a rewrite */
     char *bytes;                   /* of a store */
-    size_t len;
+    size_t len;                    /* of the snapshot or the bytes */
 };
 
 static void step(struct rlog_driver *d, struct paxos_event *ev);
@@ -125,18 +129,22 @@ static void begin_rewrite(struct rlog_driver *d, const struct rlog_write *w)
     d->is_holding = w->is_needed;
 }
 
-static struct rlog_write *hold(struct rlog_driver *d)
+/* Take over w, and add it to the held writes. */
+static void hold(struct rlog_driver *d, struct rlog_write *w)
 {
-    struct rlog_write *w = PLUG_NEW(struct rlog_write);
     *(d->held == NULL ? &d->held : d->held_end) = w;
     d->held_end = &w->next;
-    return w;
+    d->held_bytes += w->len;
+    if (d->is_holding && d->held_bytes > HELD_BYTES_MAX) {
+        fail_journal(d, -ENOBUFS);
+    }
 }
 
 static void drop_oldest_held(struct rlog_driver *d)
 {
     struct rlog_write *w = d->held;
     d->held = w->next;
+    d->held_bytes -= w->len;
     if (w->is_rewrite) {
         rlog_snapshot_release(&w->snapshot);
     }
@@ -166,9 +174,10 @@ static void store(struct rlog_driver *d, const struct paxos_effect *fx)
         append(d, mu_buf_str(&fx->bytes), fx->bytes.len);
         return;
     }
-    struct rlog_write *w = hold(d);
+    struct rlog_write *w = PLUG_NEW(struct rlog_write);
     w->len = fx->bytes.len;
     w->bytes = memcpy(plug_alloc(w->len + 1), mu_buf_str(&fx->bytes), w->len);
+    hold(d, w);
 }
 
 static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
@@ -176,10 +185,12 @@ static void rewrite(struct rlog_driver *d, const struct paxos_effect *fx)
     if (d->status < 0) {
         return;
     }
-    struct rlog_write *w = hold(d);
+    struct rlog_write *w = PLUG_NEW(struct rlog_write);
     w->is_rewrite = true;
     w->is_needed = fx->is_needed;
     paxos_snapshot(d->machine, &w->snapshot);
+    w->len = w->snapshot.bytes.len;
+    hold(d, w);
     write_held(d);
 }
 

@@ -41,6 +41,7 @@ struct rlog_driver {
     /* While a rewrite with is_needed runs, later writes wait in `held`, oldest first. */
     bool is_holding;
     struct rlog_write *held, **held_end;
+    size_t held_bytes;
     /* The error that stopped the log. 0: it works. */
     int status;
     struct mu_error error; /* the text of status */
