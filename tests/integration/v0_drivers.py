@@ -377,8 +377,8 @@ def connections_schedulers_and_agents_die_and_each_task_runs_once():
     with Cluster(docker=False, two_processes=True) as c, Driver(c.port) as d:
         d.register()
         old = d.offer()
-        # A firewall cuts the connection from the master.
-        for connection in d.process.accepted:
+        # A firewall cuts the connection from the master. Copy the list, because the master's next connection is added to it at once and must not be cut.
+        for connection in list(d.process.accepted):
             connection.shutdown(socket.SHUT_RDWR)
         d.offers.clear()
         d.until(lambda: any(offer["id"] != old["id"] for offer in d.offers.values()), "the master connects again")
