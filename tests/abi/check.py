@@ -29,6 +29,7 @@ RELEASED = {
     "headers_0_5": "fda16b1b41b958f2afd17c43cd1699ab6bfb3b2b",  # 460dcd4b
     "headers_0_6": "f36bbee378054f68915f5b67cf5992ac991b36cf",  # b904bb22
     "headers_0_7": "68b082970b79d7cf182dbc0016d9449237bf4535",  # 6199f642
+    "headers_0_8": "22640899233015c75fe696d101eb958f9e6f5e5c",  # ddc266ff
 }
 
 

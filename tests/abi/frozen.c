@@ -13,7 +13,7 @@
 #include <muster/plugin.h>
 #include <muster/time.h>
 
-#if MU_ABI_MAJOR != 0 || MU_ABI_MINOR != 8
+#if MU_ABI_MAJOR != 0 || MU_ABI_MINOR != 9
 #error "a new ABI minor: freeze it with freeze.py and include the new file here"
 #endif
 
@@ -33,10 +33,11 @@
 #include "frozen_0_5.h"
 #include "frozen_0_6.h"
 #include "frozen_0_7.h"
+#include "frozen_0_8.h"
 #undef SIZE
 
 #define SIZE(type, size) FIXED(type, size)
-#include "frozen_0_8.h"
+#include "frozen_0_9.h"
 
 /* These structs may never grow, because plugins of 0.1 create them or use arrays of them.
  * A struct that is a member of another one needs no line here: if it grew, the members

@@ -4,5 +4,5 @@ if not get_option('static_plugins') and not sanitizing
             meson.current_source_dir() / '../abi/headers_0_1', meson.current_source_dir() / '../abi/headers_0_2',
             meson.current_source_dir() / '../abi/headers_0_3', meson.current_source_dir() / '../abi/headers_0_4',
             meson.current_source_dir() / '../abi/headers_0_5', meson.current_source_dir() / '../abi/headers_0_6',
-            meson.current_source_dir() / '../abi/headers_0_7'])
+            meson.current_source_dir() / '../abi/headers_0_7', meson.current_source_dir() / '../abi/headers_0_8'])
 endif

@@ -20,6 +20,7 @@
  *   0.8  marks in elections (numbers that a standby must present to depose a silent
  *        leader); views that are read in parts; the number of tasks of agents and
  *        frameworks
+ *   0.9  kept volumes, backups and recovery after disasters
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H
@@ -29,7 +30,7 @@
 #include <stdint.h>
 
 #define MU_ABI_MAJOR 0
-#define MU_ABI_MINOR 8
+#define MU_ABI_MINOR 9
 #define MU_PLUGIN_MAGIC 0x4d555354u /* "MUST" */
 
 /* Exports a symbol from libmuster.so or from a plugin. All other symbols are hidden. */

@@ -1,0 +1,139 @@
+/* Plugins of the kind "registry": they store the state of the master and of the app
+ * scheduler. A store is a durable map from string keys to bytes, sorted by key. Examples
+ * of keys are "agents/<id>" and "apps/<id>/<version>".
+ *
+ * Several stores with different names can be open at once. Only one process writes at a
+ * time: `recover` makes the caller's epoch the only writer, and commits of earlier epochs
+ * fail. A commit changes all its keys or none. The plugin acknowledges a commit when the
+ * commit is as durable as the plugin promises. The owner may commit again before the last
+ * commit is acknowledged. The callbacks run in the order of the calls. */
+#ifndef MU_KIND_REGISTRY_H
+#define MU_KIND_REGISTRY_H
+
+#include <muster/host.h>
+
+MU_EXTERN_C_BEGIN
+
+#define MU_REGISTRY_VALUE_MAX (1024u * 1024)
+#define MU_REGISTRY_KEY_MAX 512u
+
+struct mu_buf;
+struct mu_jw;
+struct mu_registry_store; /* defined by the plugin */
+
+struct mu_registry_op {
+    const char *key;
+    const void *value; /* NULL: delete the key; a missing key is no error */
+    size_t value_len;
+};
+
+struct mu_registry_events {
+    /* Either another master is now the writer, or this process cannot write any more and
+     * another master may take over. The leadership is over: all pending and later commits
+     * fail. */
+    void (*fenced)(void *arg);
+};
+
+typedef void (*mu_registry_entry_cb)(void *arg,
+                                     const char *key,
+                                     const void *value,
+                                     size_t value_len);
+/* status is 0, MU_E_FENCED, MU_E_UNKNOWN_OUTCOME, -ECANCELED (the store was closed), or
+ * an errno code of the plugin. */
+typedef void (*mu_registry_done_cb)(void *arg, int status, const char *error_text);
+
+enum mu_registry_bits {
+    /* The data exists only in this process and is lost when the process ends. The data
+     * does not include what other masters wrote while they led. */
+    MU_REGISTRY_PRIVATE = 1u << 0,
+};
+
+/* Questions of the command `muster log`, which reads a registry's files while no process
+ * has them open. */
+enum mu_registry_question {
+    MU_REGISTRY_STATUS = 1, /* a summary of each log */
+    MU_REGISTRY_DUMP,       /* every record, one per line */
+    MU_REGISTRY_VERIFY,     /* are all records intact and consistent? */
+};
+
+enum mu_registry_inspection_bits {
+    MU_REGISTRY_WHOLE_VALUES = 1u << 0, /* DUMP: do not shorten values */
+    /* DUMP: also print the map that results from the records */
+    MU_REGISTRY_MAP = 1u << 1,
+    MU_REGISTRY_JSON = 1u << 2, /* STATUS, VERIFY: each line is a JSON object */
+};
+
+struct mu_registry_inspection {
+    uint32_t struct_size;
+    uint32_t question; /* enum mu_registry_question */
+    uint32_t bits;     /* enum mu_registry_inspection_bits */
+    const char *work_dir;
+    const char *store; /* NULL: all stores */
+    void *arg;         /* for put and journal_read */
+    /* Print a line of the answer. line has no newline. */
+    void (*put)(void *arg, const char *line);
+    /* Read a journal without changing it. on_record runs before this returns. A damaged
+     * file is not an error: on_record gets the intact records, and the report shows where
+     * the damage is. Errors: -EWOULDBLOCK (a process has the file open; the error text
+     * names the process), errno codes. */
+    int (*journal_read)(void *arg,
+                        const char *path,
+                        mu_journal_visit_cb on_record,
+                        void *record_arg,
+                        struct mu_journal_report *out,
+                        struct mu_error *err);
+};
+
+struct mu_registry_ops {
+    uint32_t struct_size;
+    /* Open a store, after start. name is "master" or "apps". events must stay valid until
+     * the store is closed. */
+    int (*open)(void *instance,
+                const char *name,
+                const struct mu_registry_events *events,
+                void *arg,
+                struct mu_registry_store **out,
+                struct mu_error *err);
+    /* Become the only writer. Calls on_entry for all entries in the order of their keys
+     * (strcmp), then cb. MU_E_FENCED: the store has seen a newer epoch. */
+    int (*recover)(struct mu_registry_store *s,
+                   uint64_t epoch,
+                   mu_registry_entry_cb on_entry,
+                   mu_registry_done_cb cb,
+                   void *arg,
+                   struct mu_error *err);
+    /* Apply all of `ops` or none of them. The plugin copies `ops`. If this returns an
+     * error, cb never runs: -E2BIG (a key or value is too long; the error text names the
+     * key), MU_E_INVALID (recover has not succeeded yet). */
+    int (*commit)(struct mu_registry_store *s,
+                  const struct mu_registry_op *ops,
+                  size_t count,
+                  mu_registry_done_cb cb,
+                  void *arg,
+                  struct mu_error *err);
+    void (*close)(struct mu_registry_store *s, mu_cb closed_cb, void *arg);
+    uint32_t bits; /* enum mu_registry_bits */
+    /* Optional (NULL). Answer a question of `muster log`. This works without an instance
+     * and writes nothing. Return 0 if no problem was found, 1 if the answer reports
+     * problems, and a negative code if the files cannot be read. */
+    int (*inspect)(const struct mu_registry_inspection *what, struct mu_error *err);
+    /* explain and describe are optional (NULL). They must also work for a store that is
+     * not open, because the core also calls them on standby masters. */
+    /* Append the reason why the store does not answer, as one phrase for an operator:
+     * "nothing can be written: 1 of 3 replicas answer, 2 are needed". Append nothing if
+     * no reason is known. */
+    void (*explain)(void *instance, const char *name, struct mu_buf *out);
+    /* Describe the store's condition for an operator: add members to the JSON object that
+     * w has open. */
+    void (*describe)(void *instance, const char *name, struct mu_jw *w);
+};
+
+/* A helper for registry plugins: check that all keys and values are within the limits.
+ * Returns -E2BIG if a limit is exceeded, or MU_E_INVALID for an empty key. The error text
+ * names the key and the limit. Any thread. */
+MU_API MU_NODISCARD int mu_registry_check_ops(const struct mu_registry_op *ops,
+                                              size_t count,
+                                              struct mu_error *err);
+
+MU_EXTERN_C_END
+#endif
