@@ -14,10 +14,11 @@ import uuid
 import cluster
 import hosts
 from cluster import check, request, wait
+from howto import Page
 from zookeepers import ZooKeepers
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BLOCKS = re.findall(r"^```\w*\n(.*?)^```$", (ROOT / "docs/migration.md").read_text(), re.S | re.M)
+block = Page("migration.md").block
 WHOLE_HOST = "cpus:4;mem:8192;disk:20000;ports:[31000-32000]"
 SPREAD = [["hostname", "GROUP_BY", "2"]]
 # The test cannot answer a prompt (--yes), and has no load balancer to wait for (--settle=0s).
@@ -29,12 +30,6 @@ MUSTER = """muster() {
     $EXEC "$PROGRAM" "$@"
 }
 """
-
-
-def block(text):
-    found = [b for b in BLOCKS if text in b]
-    check(len(found) == 1, f"the page has one example with {text!r}", found)
-    return found[0]
 
 
 class Api:

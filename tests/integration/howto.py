@@ -1,0 +1,30 @@
+"""Run the commands of a page of the manual as they stand there, so that a how-to cannot become false unnoticed."""
+import os
+import pathlib
+import re
+import subprocess
+
+import cluster
+from cluster import check
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+class Page:
+    def __init__(self, name):
+        self.name = name
+        self.blocks = re.findall(r"^```\w*\n(.*?)^```$", (ROOT / "docs" / name).read_text(), re.S | re.M)
+
+    def block(self, text):
+        """The one example of the page that contains the text."""
+        found = [b for b in self.blocks if text in b]
+        check(len(found) == 1, f"{self.name} has one example with {text!r}", found)
+        return found[0]
+
+    def run(self, text, before="", code=0, cwd=None, **variables):
+        """Run the example with bash, and return its output. `before` may define functions that stand in for commands such as systemctl."""
+        path = f"{pathlib.Path(cluster.MUSTER).parent}:{os.environ['PATH']}"
+        done = subprocess.run(["bash", "-c", f"set -e\n{before}\n{self.block(text)}"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=180, check=False, cwd=cwd, env={**os.environ, "PATH": path, **variables})
+        check(done.returncode == code, f"the example with {text!r} ends with {code}", done.returncode, done.stdout)
+        return done.stdout
