@@ -20,7 +20,7 @@ def compile_only(what, command):
     return True
 
 
-# For each older minor version: git's tree id of core/include, in the last commit of that version.
+# For each older minor version: git's tree id of a folder that holds only core/include/muster of the last commit of that version.
 RELEASED = {
     "headers_0_1": "b3f9621e6b9b89a07504a00f01f9baba54b7a017",  # 9420823
     "headers_0_2": "bb5198dd88bdcc0f32854956431073a09c37c68c",  # 5b289aa
@@ -29,7 +29,7 @@ RELEASED = {
     "headers_0_5": "fda16b1b41b958f2afd17c43cd1699ab6bfb3b2b",  # 460dcd4b
     "headers_0_6": "f36bbee378054f68915f5b67cf5992ac991b36cf",  # b904bb22
     "headers_0_7": "68b082970b79d7cf182dbc0016d9449237bf4535",  # 6199f642
-    "headers_0_8": "22640899233015c75fe696d101eb958f9e6f5e5c",  # ddc266ff
+    "headers_0_8": "a36263aa4a29c4d574af6bd8ac6067b0c81ecdf6",  # ddc266ff
 }
 
 
