@@ -157,6 +157,9 @@ enum mu_query_type {
     /* Since 0.5: struct mu_role_row, by name. The view has each role with frameworks,
      * resources, a weight or a quota, and the ancestors of these roles. */
     MU_Q_ROLES,
+    /* Since 0.9: struct mu_agent_row for each agent that is marked unreachable.
+     * MU_Q_AGENTS leaves these agents out, as Mesos does. key: an agent's id. */
+    MU_Q_UNREACHABLE_AGENTS,
     MU_Q_LOCAL_AGENT = 40, /* one struct mu_agent_row: this process's agent */
     /* struct mu_local_task_row; live tasks come before completed ones */
     MU_Q_LOCAL_TASKS,
@@ -347,6 +350,9 @@ struct mu_agent_row {
     /* Since 0.8, MU_Q_AGENTS only: the number of this agent's rows in MU_Q_TASKS that are
      * not completed. */
     size_t task_count;
+    /* Since 0.9, wall-clock times; 0: none. When the deadline of a drain has passed, the
+     * master kills the tasks that are left. */
+    int64_t drain_deadline_ms, unreachable_ms;
 };
 struct mu_framework_row {
     const char *id, *name, *user, *role, *hostname, *principal, *webui_url;
