@@ -14,6 +14,7 @@ const struct acl_action acl_actions[] = {
     {"view_cluster", "cluster", ACL_NO_NAMES},
     {"change_cluster", "cluster", ACL_NO_NAMES},
     {"register_masters", "masters", ACL_NO_NAMES},
+    {"use_secrets", "secrets", ACL_PATHS},
     {"register_frameworks", "roles", ACL_PATHS},
     {"run_tasks", "users", ACL_NAMES},
     {"teardown_frameworks", "framework_principals", ACL_NAMES},

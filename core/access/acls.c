@@ -289,7 +289,9 @@ static bool set_matches(const struct set *s, const char *name, enum acl_objects 
     return false;
 }
 
-bool acls_may(const struct acls *a, int action, const char *principal, const char *object)
+/* Return the first rule that matches, or NULL. */
+static const struct rule *
+find_rule(const struct acls *a, int action, const char *principal, const char *object)
 {
     MU_PRE(action >= 0 && (size_t)action < acl_action_count);
     const struct rules *rules = &a->actions[action];
@@ -304,10 +306,25 @@ bool acls_may(const struct acls *a, int action, const char *principal, const cha
                             r->objects.type == SET_NAMES && r->objects.names.count > 0;
         if (forbids_some ||
             set_matches(&r->objects, object, acl_actions[action].objects)) {
-            return r->principals.type != SET_NONE && r->objects.type != SET_NONE;
+            return r;
         }
     }
-    return a->is_permissive;
+    return NULL;
+}
+
+bool acls_may(const struct acls *a, int action, const char *principal, const char *object)
+{
+    const struct rule *r = find_rule(a, action, principal, object);
+    return r != NULL ? r->principals.type != SET_NONE && r->objects.type != SET_NONE
+                     : a->is_permissive;
+}
+
+bool acls_has_match(const struct acls *a,
+                    int action,
+                    const char *principal,
+                    const char *object)
+{
+    return find_rule(a, action, principal, object) != NULL;
 }
 
 bool acls_may_some(const struct acls *a, int action, const char *principal)

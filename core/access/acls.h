@@ -7,7 +7,7 @@
  *
  * Among the rules of an action, the first one that matches both the principal and the
  * object decides. If none matches, "permissive" decides, which is true by default. The
- * first five keys in acl_actions.c are Muster's own.
+ * first six keys in acl_actions.c are Muster's own.
  *
  * No I/O. The struct does not change after it was parsed, so any thread may read it.
  */
@@ -35,6 +35,11 @@ bool acls_may(const struct acls *a,
               int action,
               const char *principal,
               const char *object);
+/* Return whether a rule matches this request, so that "permissive" does not decide. */
+bool acls_has_match(const struct acls *a,
+                    int action,
+                    const char *principal,
+                    const char *object);
 /* Return whether acls_may() can be true for at least one object. */
 bool acls_may_some(const struct acls *a, int action, const char *principal);
 

@@ -68,6 +68,8 @@ static const struct {
     [MU_ACTION_ORDER_DESTROY_VOLUMES] = {"destroy_volumes", ACCESS_CHANGE},
     [MU_ACTION_RESIZE_VOLUMES] = {"resize_volumes", ACCESS_CHANGE},
     [MU_ACTION_ORDER_RESIZE_VOLUMES] = {"resize_volumes", ACCESS_CHANGE},
+    [MU_ACTION_USE_SECRETS] = {"use_secrets", ACCESS_CHANGE},
+    [MU_ACTION_KEEP_SECRETS] = {"use_secrets", ACCESS_CHANGE},
 };
 
 /* A plugin of a later version may name an action that this table lacks. Treat such an
@@ -144,11 +146,85 @@ is_hidden(const struct permissions *p, const char *principal, enum mu_action act
            !permissions_may(p, principal, MU_ACTION_READ, NULL);
 }
 
+/* Return whether another right forbids a request that no rule of its own action matches.
+ * Otherwise "permissive" would open a way around the rules that the file has. */
+static bool is_way_around(const struct permissions *p,
+                          const char *principal,
+                          enum mu_action action,
+                          const char *object)
+{
+    bool is_log = action == MU_ACTION_ACCESS_LOGS;
+    bool is_in_task =
+        action == MU_ACTION_RUN_IN_CONTAINERS || action == MU_ACTION_LAUNCH_CONTAINERS ||
+        action == MU_ACTION_WRITE_TO_CONTAINERS || action == MU_ACTION_READ_CONTAINERS;
+    if (p->acls == NULL || !(is_log || is_in_task) ||
+        acls_has_match(p->acls, acls_action(permissions_key(action)), principal,
+                       object)) {
+        return false;
+    }
+    if (is_log) {
+        /* A log names all apps, and the people who have changed them. */
+        return !permissions_may(p, principal, MU_ACTION_CHANGE, NULL) ||
+               !permissions_may(p, principal, MU_ACTION_VIEW_APPS, NULL);
+    }
+    /* A program in a task runs as the task's user. */
+    return !permissions_may(p, principal, MU_ACTION_RUN_TASKS, object);
+}
+
+/* Return the source of a secret as "/a/b". Parts that are empty or "." do not change
+ * which file the agent reads, so they must not change which rule matches. */
+static char *path_of_secret(const char *source)
+{
+    char *path = mu_xcalloc(strlen(source) + 2, 1);
+    char *end = path;
+    for (const char *at = source; *at != '\0'; at += strspn(at, "/")) {
+        size_t len = strcspn(at, "/");
+        if (len > 1 || (len == 1 && at[0] != '.')) {
+            *end++ = '/';
+            memcpy(end, at, len);
+            end += len;
+        }
+        at += len;
+    }
+    return path;
+}
+
+/* Files from before use_secrets have no rules for it, and their apps must keep working.
+ * So if no rule matches, the secret "shop/db" belongs to the people who may change an app
+ * "/shop/db", and an app keeps the secrets that it has. */
+static bool may_have_secret(const struct permissions *p,
+                            const char *principal,
+                            enum mu_action action,
+                            const char *source)
+{
+    int number = acls_action(permissions_key(action));
+    mu_auto_free char *path = source != NULL ? path_of_secret(source) : NULL;
+    const char *name = path != NULL ? path + (path[0] == '/') : NULL;
+    if (acls_has_rules(p->acls, number) && !acls_may(p->acls, number, principal, name)) {
+        return false;
+    }
+    return action == MU_ACTION_KEEP_SECRETS ||
+           acls_has_match(p->acls, number, principal, name) ||
+           (permissions_may(p, principal, MU_ACTION_VIEW_APPS, path) &&
+            permissions_may(p, principal, MU_ACTION_CHANGE_APPS, path));
+}
+
+static bool is_about_secrets(enum mu_action action)
+{
+    return action == MU_ACTION_USE_SECRETS || action == MU_ACTION_KEEP_SECRETS;
+}
+
 bool permissions_may(const struct permissions *p,
                      const char *principal,
                      enum mu_action action,
                      const char *object)
 {
+    if (is_about_secrets(action)) {
+        return p->acls == NULL || may_have_secret(p, principal, action, object);
+    }
+    if (is_way_around(p, principal, action, object)) {
+        return false;
+    }
     enum mu_action asked = action;
     action = ruling_action(p, asked);
     object = action == asked ? object : NULL;
@@ -165,6 +241,14 @@ bool permissions_may_some(const struct permissions *p,
                           const char *principal,
                           enum mu_action action)
 {
+    /* Logs have no names, so "some" means "all". */
+    if (action == MU_ACTION_ACCESS_LOGS) {
+        return permissions_may(p, principal, action, NULL);
+    }
+    /* The right to a secret may follow from other rights, so the handler decides. */
+    if (is_about_secrets(action)) {
+        return true;
+    }
     action = ruling_action(p, action);
     int number = acls_action(permissions_key(action));
     bool may = false;

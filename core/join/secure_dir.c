@@ -45,10 +45,16 @@ static const char *const denied_to_agents[][2] = {
     {"view_frameworks", "users"},
     {"access_sandboxes", "users"},
     {"launch_nested_container_sessions_under_parent_with_user", "users"},
-    {"access_mesos_logs", "logs"},
     {"view_flags", "flags"},
     {"get_endpoints", "paths"},
     {"register_masters", "masters"},
+};
+
+/* A new user gets these rights only from a rule that names the user. A scheduler in a
+ * process of its own signs in as muster-master, and launches the tasks of all apps. */
+static const char *const for_administrators[][2] = {
+    {"access_mesos_logs", "logs"},
+    {"use_secrets", "secrets"},
 };
 
 /* ---- files ---- */
@@ -186,6 +192,14 @@ static int write_acls(const char *dir, struct mu_error *err)
         json_t *rule = json_pack("{s:{s:[s]}, s:{s:s}}", "principals", "values",
                                  "muster-agent", denied_to_agents[i][1], "type", "NONE");
         json_object_set_new(file, denied_to_agents[i][0], json_pack("[o]", rule));
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(for_administrators); i++) {
+        const char *object = for_administrators[i][1];
+        json_t *rules =
+            json_pack("[{s:{s:[s, s]}, s:{s:s}}, {s:{s:s}, s:{s:s}}]", "principals",
+                      "values", "admin", "muster-master", object, "type", "ANY",
+                      "principals", "type", "NONE", object, "type", "ANY");
+        json_object_set_new(file, for_administrators[i][0], rules);
     }
     mu_auto_free char *text = json_dumps(file, JSON_INDENT(1));
     json_decref(file);

@@ -48,6 +48,14 @@ bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *ob
     return v->is_process || v->host->may(v->host, v->principal, action, object);
 }
 
+bool plug_is_administrator(const struct plug_viewer *v)
+{
+    return v->sees_all && plug_may(v, MU_ACTION_CHANGE, NULL) &&
+           plug_may(v, MU_ACTION_CHANGE_APPS, NULL) &&
+           plug_may(v, MU_ACTION_RUN_TASKS, NULL) &&
+           plug_may(v, MU_ACTION_USE_SECRETS, NULL);
+}
+
 /* ---- cached permission checks ---- */
 
 struct last_answer {
@@ -110,19 +118,30 @@ static bool sees_framework(struct filter *f, const char *id)
     return f->framework.may;
 }
 
-/* Mesos' rule: a task without a user of its own runs as the user of its framework. */
+/* Mesos' rule: a task without a user of its own runs as the user of its executor, or else
+ * of its framework. */
 static const char *user_of(const struct mu_task_info *t, const char *framework_user)
 {
-    return t->command.user != NULL ? t->command.user : framework_user;
+    const char *user = t->command.user == NULL && t->executor != NULL
+                           ? t->executor->command.user
+                           : t->command.user;
+    return user != NULL ? user : framework_user;
+}
+
+/* The ids of an app's tasks, executors and reservations begin with the app's id. Other
+ * ids belong to no app. */
+static bool sees_app_of(struct filter *f, const char *id)
+{
+    struct plug_app_id app;
+    return !plug_app_of_task(id, &app) || sees_app(f, app.s);
 }
 
 /* framework_user: see user_of(). */
 static bool
 sees_task(struct filter *f, const struct mu_task_info *t, const char *framework_user)
 {
-    struct plug_app_id app;
     return ask(f, &f->user, MU_ACTION_VIEW_TASKS, user_of(t, framework_user)) &&
-           (!plug_app_of_task(t->id.s, &app) || sees_app(f, app.s));
+           sees_app_of(f, t->id.s);
 }
 
 static void filter_release(struct filter *f)
@@ -145,16 +164,38 @@ bool plug_sees_task(const struct plug_viewer *v,
     return is_visible;
 }
 
+static bool is_change_of_task(enum mu_action action)
+{
+    return action == MU_ACTION_RUN_IN_CONTAINERS ||
+           action == MU_ACTION_LAUNCH_CONTAINERS ||
+           action == MU_ACTION_WRITE_TO_CONTAINERS || action == MU_ACTION_KILL_CONTAINERS;
+}
+
+/* The object of an action on a task. If nothing names a user, a program in the task runs
+ * as root, which is also what the rules of run_tasks assume. */
+static const char *
+object_of(enum mu_action action, const struct mu_task_info *t, const char *framework_user)
+{
+    const char *user = user_of(t, framework_user);
+    bool is_program = is_change_of_task(action) || action == MU_ACTION_READ_CONTAINERS;
+    return is_program && (user == NULL || user[0] == '\0') ? "root" : user;
+}
+
 /* A program in a container can change everything that the app does. So the person also
- * needs the right to change the app. This right does not exist in Mesos' own rules. */
-static bool
-may_with_app(const struct plug_viewer *v, enum mu_action action, const char *id)
+ * needs the right to change the app. The program can also read the task's secrets. These
+ * rights do not exist in Mesos' own rules. */
+static bool may_with_app(const struct plug_viewer *v,
+                         enum mu_action action,
+                         const struct mu_task_info *t)
 {
     struct plug_app_id app;
-    bool is_change =
-        action == MU_ACTION_RUN_IN_CONTAINERS || action == MU_ACTION_LAUNCH_CONTAINERS ||
-        action == MU_ACTION_WRITE_TO_CONTAINERS || action == MU_ACTION_KILL_CONTAINERS;
-    return !is_change || !plug_app_of_task(id, &app) ||
+    bool is_change = is_change_of_task(action);
+    for (size_t i = 0; is_change && i < t->secret_env.count; i++) {
+        if (!plug_may(v, MU_ACTION_KEEP_SECRETS, t->secret_env.v[i].value)) {
+            return false;
+        }
+    }
+    return !is_change || !plug_app_of_task(t->id.s, &app) ||
            plug_may(v, MU_ACTION_CHANGE_APPS, app.s);
 }
 
@@ -163,14 +204,14 @@ bool plug_may_with_task(const struct plug_viewer *v,
                         const struct mu_task_row *t)
 {
     struct filter f = {.v = v};
-    if (!may_with_app(v, action, t->info->id.s)) {
+    if (!may_with_app(v, action, t->info)) {
         return false;
     }
     if (plug_may(v, action, NULL)) {
         return true;
     }
     (void)sees_framework(&f, t->info->framework_id.s); /* finds its user */
-    bool may = plug_may(v, action, user_of(t->info, f.framework_user));
+    bool may = plug_may(v, action, object_of(action, t->info, f.framework_user));
     filter_release(&f);
     return may;
 }
@@ -182,8 +223,8 @@ bool plug_may_with_local_task(const struct plug_viewer *v,
     /* Tasks of different apps can have the same user, so the permission for that user is
      * not enough. The person must also be allowed to see this task. */
     return plug_sees_task(v, t->info, t->framework_user) &&
-           may_with_app(v, action, t->info->id.s) &&
-           plug_may(v, action, user_of(t->info, t->framework_user));
+           may_with_app(v, action, t->info) &&
+           plug_may(v, action, object_of(action, t->info, t->framework_user));
 }
 
 /* ---- rows ---- */
@@ -246,7 +287,6 @@ static bool sees_resource(struct filter *f, const struct mu_resource *r)
     static const char label[] = ",marathon_task_id=";
     size_t role_len = strcspn(r->role, " ");
     const char *owner = strstr(r->role, label);
-    struct plug_app_id app;
     char *role = plug_copy(r->role, role_len);
     bool is_visible =
         strcmp(role, "*") == 0 || ask(f, &f->role, MU_ACTION_VIEW_ROLES, role);
@@ -254,7 +294,7 @@ static bool sees_resource(struct filter *f, const struct mu_resource *r)
     if (is_visible && owner != NULL) {
         owner += sizeof(label) - 1;
         char *id = plug_copy(owner, strcspn(owner, ", "));
-        is_visible = !plug_app_of_task(id, &app) || sees_app(f, app.s);
+        is_visible = sees_app_of(f, id);
         free(id);
     }
     return is_visible;
@@ -274,6 +314,16 @@ visible_part(struct filter *f, const struct mu_resources *all, struct mu_resourc
         }
     }
     return out;
+}
+
+void plug_view_resources(const struct plug_viewer *v,
+                         const struct mu_resources *all,
+                         struct mu_resources *out)
+{
+    struct filter f = {.v = v};
+    *out = (struct mu_resources){0};
+    (void)visible_part(&f, all, out);
+    filter_release(&f);
 }
 
 /* Everybody may see the totals of an agent's resources. But the details of its
@@ -310,7 +360,7 @@ static void on_executor(void *arg, const void *row)
     struct filter *f = arg;
     const struct mu_executor_info *e = ((const struct mu_executor_row *)row)->info;
     show(f,
-         sees_framework(f, e->framework_id.s) &&
+         sees_framework(f, e->framework_id.s) && sees_app_of(f, e->id.s) &&
              plug_may(f->v, MU_ACTION_VIEW_EXECUTORS,
                       e->command.user != NULL ? e->command.user : f->framework_user),
          row);

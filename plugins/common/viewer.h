@@ -16,7 +16,7 @@
  * - A task is visible if the person may view tasks of its user, and if its framework and
  *   its app are visible.
  * - An executor is visible if the person may view executors of its user, and if its
- *   framework is visible.
+ *   framework and its pod are visible.
  * - A role is visible if the person may view it. Hidden frameworks are left out of it.
  * - An agent is visible to everybody. The details of its reservations are visible if
  *   the reservation's role and the app that owns the reservation are visible.
@@ -60,8 +60,11 @@ void plug_viewer_init_all(struct plug_viewer *v,
 /* Return true if the person may perform the action on the object. If object is NULL, the
  * person must be allowed to perform it on every object. */
 bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *object);
+/* Return true if the person may change the cluster, and may see and change every app,
+ * with every system user and every secret. */
+bool plug_is_administrator(const struct plug_viewer *v);
 /* Like plug_may(), for an action whose object is the user of a task. To run a program in
- * the task of an app, the person also needs the right to change the app. */
+ * a task, the person also needs the rights to change its app and to have its secrets. */
 bool plug_may_with_task(const struct plug_viewer *v,
                         enum mu_action action,
                         const struct mu_task_row *t);
@@ -87,6 +90,11 @@ plug_read_begin(const struct plug_viewer *v, uint32_t type, const char *key);
 int plug_read_next(struct plug_reader *r, size_t max, mu_row_cb cb, void *arg);
 /* NULL is accepted. */
 void plug_read_end(struct plug_reader *r);
+/* Put the resources whose reservations and volumes the person may see into *out, which
+ * borrows their content from `all`. The caller frees only out->v. */
+void plug_view_resources(const struct plug_viewer *v,
+                         const struct mu_resources *all,
+                         struct mu_resources *out);
 /* Call cb with an event of the core, unless the person may not see it. */
 void plug_view_event(const struct plug_viewer *v,
                      const struct mu_event *ev,

@@ -6,6 +6,8 @@ import re
 
 from access import basic, files, signed_in
 from cluster import Cluster, check, main, request, wait
+from howto import Page
+from operator_events import Events
 
 USERS = "".join(f"{name} {name}-secret\n" for name in ("agent", "ops", "ann", "ben", "eva"))
 ANY = {"type": "ANY"}
@@ -26,6 +28,9 @@ TEAMS = {
     "run_tasks": [rule("ops ann", users=ANY)],
     "view_tasks": [rule("ops ann ben", users=ANY)],
     "view_frameworks": [rule("ops ann ben", users=ANY)],
+    "view_executors": [rule("ops ann ben", users=ANY)],
+    "view_containers": [rule("ops ann ben", users=ANY)],
+    "view_roles": [rule("ops ann ben", roles=ANY)],
     "access_sandboxes": [rule("ops ann ben", users=ANY)],
     EXEC: [rule("ops ann ben", users=ANY)],  # but Ben may not change the apps
     "view_flags": [rule("ops", flags=ANY)],
@@ -39,11 +44,20 @@ def app(app_id, **more):
     return {"id": app_id, "cmd": "echo I am $MARATHON_APP_ID; sleep 1000", "cpus": 0.1, "mem": 32, **more}
 
 
+def pod(pod_id, **more):
+    return {"id": pod_id, "labels": {"owner": pod_id}, **more,
+            "containers": [{"name": "main", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "sleep 1000"}}}]}
+
+
+def database(app_id):
+    return app(app_id, container={"type": "MESOS", "volumes": [{"containerPath": "team-b-data", "mode": "RW", "persistent": {"size": 5}}]})
+
+
 @contextlib.contextmanager
-def company():
+def company(acls=TEAMS):
     """A cluster that demands authentication, with an app of each team."""
-    with files(users=USERS, agent="agent agent-secret", acls=json.dumps(TEAMS)) as f, signed_in("ops", "ops-secret"):
-        common = ["--authenticate_http_readonly", "--authenticate_http_readwrite", f"--acls={f['acls']}", "--logging_level=TRACE"]
+    with files(users=USERS, agent="agent agent-secret", acls=json.dumps(acls)) as f, signed_in("ops", "ops-secret"):
+        common = ["--authenticate_http_readonly", "--authenticate_http_readwrite", f"--acls={f['acls']}", "--logging_level=TRACE", f"--log_dir={f['acls'].parent}"]
         with Cluster(two_processes=True, docker="", flags=[f"--credentials={f['users']}", "--authenticate_agents", *common],
                      agent_flags=[f"--http_credentials={f['users']}", f"--credential=file://{f['agent']}", *common]) as c:
             c.accepted("PUT", "/v2/groups", {"groups": [{"id": f"/team-{team}", "apps": [app(f"/team-{team}/web")]} for team in "ab"]})
@@ -78,6 +92,10 @@ class Company:
                 yield ports[listener], re.sub(r"\{[^}]*\}", f"team-{team}/web", filled)
 
 
+CALLS = {"port": "STATE AGENTS FRAMEWORKS EXECUTORS TASKS OPERATIONS ROLES MASTER METRICS QUOTA",
+         "agent_port": "STATE AGENT FRAMEWORKS EXECUTORS TASKS OPERATIONS CONTAINERS METRICS"}
+
+
 def reads(c, name, word):
     """The paths whose answer to this user contains `word`, although the path itself does not contain it."""
     found = []
@@ -86,12 +104,36 @@ def reads(c, name, word):
             status, text = c.ask(name, "GET", path, port=port)
             if status < 400 and word in text:
                 found.append(path)
+    for port, kinds in CALLS.items():
+        for kind in kinds.split():
+            status, text = c.ask(name, "POST", "/api/v1", {"type": f"GET_{kind}"}, getattr(c.cluster, port))
+            if status < 400 and word in text:
+                found.append(f"GET_{kind} on {port}")
     return found
+
+
+def add_pod_and_volumes(c):
+    """Team b gets a pod, a volume that a task uses, and a volume that is idle."""
+    c.cluster.accepted("POST", "/v2/pods", pod("/team-b/pod"))
+    for name in "db", "idle":
+        c.cluster.accepted("POST", "/v2/apps", database(f"/team-b/{name}"))
+        c.cluster.wait_running(f"team-b/{name}", 1)
+    c.cluster.accepted("PUT", "/v2/apps/team-b/idle", {"instances": 0})
+    wait(lambda: not c.cluster.running("team-b/idle"), "the volume is idle")
+    wait(lambda: c.cluster.get("/v2/pods/team-b/pod::status")["status"] == "STABLE", "the pod runs")
 
 
 def no_answer_reveals_the_apps_of_another_team():
     with company() as c:
-        check(len(reads(c, "ops", "team-b")) > 10, "the operator sees both teams")
+        events = Events(c.cluster.port, **basic("ann", "ann-secret"))
+        add_pod_and_volumes(c)
+        c.cluster.accepted("POST", "/v2/apps", app("/team-a/last"))
+        seen = [Events(c.cluster.port, **basic("ann", "ann-secret")).first]
+        while seen[-1]["type"] != "TASK_ADDED":
+            seen.append(events.next())
+        check("team-a_last" in str(seen[-1]) and "team-b" not in str(seen), "Ann's stream of the operator API is about team a only", seen)
+        found = reads(c, "ops", "team-b")
+        check(len(found) > 10 and {"GET_EXECUTORS on port", "GET_AGENTS on port", "GET_EXECUTORS on agent_port"} <= set(found), "the operator sees both teams", found)
         check(len(reads(c, "ann", "team-a")) > 10, "Ann sees her own team")
         for name in "ann", "ben":
             found = reads(c, name, "team-b")
@@ -147,5 +189,57 @@ def events_are_only_about_visible_apps():
             connection.close()
 
 
+def secrets(source):
+    return {"secrets": {"s": {"source": source}}}
+
+
+def no_way_leads_around(acls, keeps_secrets):
+    """Ann may change the apps of her team and run them as nobody. /team-a/web runs as root."""
+    with company(acls) as c:
+        c.cluster.dir.chmod(0o755)  # the user nobody must reach its sandbox
+        c.cluster.accepted("POST", "/v2/apps", app("/team-a/own", user="nobody", cmd="sleep 1000"))
+        c.cluster.accepted("POST", "/v2/apps", app("/team-a/given", user="nobody", instances=0, **secrets("shared/db")))
+        own, root = c.cluster.wait_running("team-a/own", 1)[0]["id"], c.tasks["a"]
+        wait(lambda: not c.cluster.app("team-a/given")["deployments"], "no deployment locks the app")
+        new = app("/team-a/new", user="nobody", instances=0)
+        for name, method, path, body, wanted in (
+                ("ann", "POST", "/v2/apps", {**new, **secrets("team-b/db")}, 403),
+                ("ann", "POST", "/v2/apps", {**new, **secrets("shared/db")}, 403),
+                ("ann", "POST", "/v2/pods", pod("/team-a/pod", user="nobody", **secrets("./team-b/db")), 403),
+                ("ann", "PUT", "/v2/groups/team-a/more", {"apps": [{**new, "id": "x", **secrets("team-b/db")}]}, 403),
+                ("ann", "PUT", "/v2/apps/team-a/given", secrets("team-b/db"), 403),
+                ("ann", "PUT", "/v2/apps/team-a/given", {"mem": 64}, 200 if keeps_secrets else 403),
+                ("ann", "POST", "/v2/apps", {**new, **secrets("team-a/db")}, 201),
+                ("ann", "GET", f"/muster/tasks/{root}/exec?arg=id", None, 403),
+                ("ann", "GET", f"/muster/tasks/{own}/exec?arg=id", None, 426),  # allowed, but the request has no header Upgrade
+                ("ops", "GET", f"/muster/tasks/{root}/exec?arg=id", None, 426)):
+            status, text = c.ask(name, method, path, body)
+            check(status == wanted and (status != 403 or body is None or "use_secrets" in text), f"{name}: {method} {path}", body, status, text)
+        upgrade = {"Connection": "Upgrade", "Upgrade": "muster-exec", **basic("ann", "ann-secret")}
+        status, _, text = request(c.cluster.agent_port, "GET", f"/muster/tasks/{root}/exec?arg=id", headers=upgrade)
+        check(status == 403, "Ann does not become root through the agent's own port", status, text)
+        nested = {"container_id": {"value": "x", "parent": {"value": c.cluster.executor_of(root)["container"]}}}
+        for kind, more in ("LAUNCH_NESTED_CONTAINER_SESSION", {"command": {"value": "id"}}), ("ATTACH_CONTAINER_OUTPUT", {}):
+            status, text = c.ask("ann", "POST", "/api/v1", {"type": kind, kind.lower(): {**nested, **more}}, c.cluster.agent_port)
+            check(status == 403, f"Ann does not become root with {kind}", status, text)
+        for port, log in (c.cluster.port, "/master/log"), (c.cluster.agent_port, "/slave/log"):
+            for name, wanted in ("ops", 200), ("ann", 403), ("ben", 403):
+                status, text = c.ask(name, "GET", f"/files/download?path={log}", port=port)
+                check(status == wanted, f"{name} reads {log}", status, text[:200])
+
+
+def example():
+    return json.loads(Page("security.md").block('"change_apps"'))
+
+
+def the_example_of_the_manual_is_strict():
+    no_way_leads_around(example(), keeps_secrets=False)
+
+
+def rules_that_do_not_name_secrets_and_logs_protect_them_too():
+    no_way_leads_around({key: rules for key, rules in example().items() if key not in ("use_secrets", "access_mesos_logs")}, keeps_secrets=True)
+
+
 if __name__ == "__main__":
-    main(no_answer_reveals_the_apps_of_another_team, users_can_change_only_what_the_acls_allow, events_are_only_about_visible_apps)
+    main(no_answer_reveals_the_apps_of_another_team, users_can_change_only_what_the_acls_allow, events_are_only_about_visible_apps,
+         the_example_of_the_manual_is_strict, rules_that_do_not_name_secrets_and_logs_protect_them_too)

@@ -87,6 +87,12 @@ enum mu_action {
     /* Since 0.7, for frameworks and for operators. The object is the role. */
     MU_ACTION_RESIZE_VOLUMES = 50,
     MU_ACTION_ORDER_RESIZE_VOLUMES = 51,
+    /* Since 0.9. The object is the source of a secret, such as "shop/db". Both actions
+     * have the same rules, and differ only if no rule matches. The first is for a person
+     * who adds a secret to an app. The second is for a secret that an app or task has
+     * already, and for the tasks of frameworks. */
+    MU_ACTION_USE_SECRETS = 52,
+    MU_ACTION_KEEP_SECRETS = 53,
 };
 
 MU_EXTERN_C_END

@@ -60,6 +60,13 @@ int master_user_check(const struct master *m,
     if (user == NULL && executor != NULL) {
         user = executor->command.user;
     }
+    for (size_t i = 0; i < info->secret_env.count; i++) {
+        const char *source = info->secret_env.v[i].value;
+        if (!master_may(m, f, MU_ACTION_KEEP_SECRETS, source)) {
+            return mu_fail(err, MU_E_INVALID, "Not authorized to use the secret '%.200s'",
+                           source);
+        }
+    }
     int status = check_user(m, f, user, err);
     /* A custom executor is a process of its own, which can run as another user than the
      * task. So check the executor's user too. */

@@ -29,7 +29,7 @@ int master_task_check(const struct master_launch_site *s,
                       const struct mu_task_info *info,
                       struct mu_error *err);
 /* Check that --acls and --root_submissions let the framework run the task, and its custom
- * executor, as the users that they ask for. */
+ * executor, as the users and with the secrets that they ask for. */
 int master_user_check(const struct master *m,
                       const struct master_framework *f,
                       const struct mu_task_info *info,

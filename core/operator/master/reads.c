@@ -108,8 +108,12 @@ static void add_offer(void *arg, const void *data)
     mu_auto_free char *hostname = NULL;
     (void)plug_view(lists->v, MU_Q_AGENTS, row->agent_id, take_hostname, &hostname);
     struct mu_offer_row detailed = *row;
-    detailed.resources = master_driver_offer_resources(lists->v->core->impl, row->id);
+    struct mu_resources visible;
+    plug_view_resources(
+        lists->v, master_driver_offer_resources(lists->v->core->impl, row->id), &visible);
+    detailed.resources = &visible;
     MU_VEC_PUSH(&lists->offers, (void *)mesos_offer_row_create(&detailed, hostname));
+    free(visible.v);
 }
 
 static void add_framework(void *arg, const void *data)
@@ -235,9 +239,14 @@ static void add_operation(void *arg,
                           const struct mu_operation_status *s)
 {
     struct operation_list *o = arg;
-    if (plug_view(o->v, MU_Q_FRAMEWORKS, framework->s, on_visible, NULL) > 0) {
+    struct mu_resources visible;
+    plug_view_resources(o->v, &s->converted, &visible);
+    /* The id of an operation may name the same app as its resources do. */
+    if (visible.count == s->converted.count &&
+        plug_view(o->v, MU_Q_FRAMEWORKS, framework->s, on_visible, NULL) > 0) {
         MU_VEC_PUSH(&o->list, (void *)mesos_operation_row_create(framework, type, s));
     }
+    free(visible.v);
 }
 
 /* ---- roles ---- */

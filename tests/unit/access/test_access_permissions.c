@@ -93,12 +93,82 @@ static void view_roles_falls_back_to_the_view_cluster_rules(void **state)
     acls_destroy(acls);
 }
 
+#define RULE(who, what, which) "{\"principals\":" who ",\"" what "\":" which "}"
+#define NAME(name) "{\"values\":[\"" name "\"]}"
+#define ANY "{\"type\":\"ANY\"}"
+#define NONE "{\"type\":\"NONE\"}"
+/* ops may do the action to everything, ann to one object, and others to nothing. */
+#define LIMITED(key, what, object)                                                       \
+    "\"" key "\":[" RULE(NAME("ops"), what, ANY) "," RULE(                               \
+        NAME("ann"), what, NAME(object)) "," RULE(NONE, what, ANY) "]"
+#define ONE(key, who, what, which) "\"" key "\":[" RULE(who, what, which) "]"
+#define OF_TEAM(key) LIMITED(key, "apps", "/a/%")
+#define AS_NOBODY LIMITED("run_tasks", "users", "nobody")
+#define TEAM OF_TEAM("view_apps") "," OF_TEAM("change_apps") "," AS_NOBODY
+#define EXEC "launch_nested_container_sessions_under_parent_with_user"
+#define CLOSED "\"permissive\":false,"
+
+static void a_matching_rule_decides_and_otherwise_other_rights_limit(void **state)
+{
+    static const struct {
+        const char *rules, *principal, *object;
+        enum mu_action action;
+        bool may;
+    } cases[] = {
+        {"{}", "ann", NULL, MU_ACTION_ACCESS_LOGS, true},
+        {"{" TEAM "}", "ops", NULL, MU_ACTION_ACCESS_LOGS, true},
+        {"{" TEAM "}", "ann", NULL, MU_ACTION_ACCESS_LOGS, false},
+        {"{" AGENTS_CHANGE_NOTHING "}", "agent", NULL, MU_ACTION_ACCESS_LOGS, false},
+        {"{" TEAM "," ONE("access_mesos_logs", NAME("ann"), "logs", ANY) "}", "ann", NULL,
+         MU_ACTION_ACCESS_LOGS, true},
+        {"{" TEAM "," ONE("access_mesos_logs", NAME("agent"), "logs", NONE) "}", "ann",
+         NULL, MU_ACTION_ACCESS_LOGS, false},
+        {"{" TEAM "}", "ann", "nobody", MU_ACTION_RUN_IN_CONTAINERS, true},
+        {"{" TEAM "}", "ann", "root", MU_ACTION_RUN_IN_CONTAINERS, false},
+        {"{" TEAM "}", "ann", NULL, MU_ACTION_RUN_IN_CONTAINERS, false},
+        {"{" TEAM "}", "ann", "root", MU_ACTION_LAUNCH_CONTAINERS, false},
+        {"{" TEAM "}", "ann", "root", MU_ACTION_WRITE_TO_CONTAINERS, false},
+        {"{" TEAM "}", "ann", "root", MU_ACTION_READ_CONTAINERS, false},
+        {"{" TEAM "}", "ops", "root", MU_ACTION_LAUNCH_CONTAINERS, true},
+        {"{" CLOSED ONE(EXEC, NAME("ann"), "users", ANY) "}", "ann", "root",
+         MU_ACTION_RUN_IN_CONTAINERS, true},
+        {"{}", "ann", NULL, MU_ACTION_USE_SECRETS, true},
+        {"{" TEAM "}", "ann", "a/db", MU_ACTION_USE_SECRETS, true},
+        {"{" TEAM "}", "ann", "b/db", MU_ACTION_USE_SECRETS, false},
+        {"{" TEAM "}", "ann", NULL, MU_ACTION_USE_SECRETS, false},
+        {"{" TEAM "}", "ann", "b/db", MU_ACTION_KEEP_SECRETS, true},
+        {"{" CLOSED TEAM "}", "ops", "b/db", MU_ACTION_USE_SECRETS, true},
+        {"{" CLOSED TEAM "}", "framework", "b/db", MU_ACTION_KEEP_SECRETS, true},
+        {"{" TEAM "," LIMITED("use_secrets", "secrets", "b/%") "}", "ann", "b/db",
+         MU_ACTION_USE_SECRETS, true},
+        {"{" TEAM "," LIMITED("use_secrets", "secrets", "b/%") "}", "ann", "a/db",
+         MU_ACTION_KEEP_SECRETS, false},
+        {"{" ONE("use_secrets", NONE, "secrets", NAME("b/db")) "}", "ann", "./b//./db/",
+         MU_ACTION_USE_SECRETS, false},
+        {"{" ONE("use_secrets", NONE, "secrets", NAME("b/db")) "}", "ann", ".",
+         MU_ACTION_USE_SECRETS, true},
+        {"{" ONE("use_secrets", NONE, "secrets", NAME("b/db")) "}", "ann", NULL,
+         MU_ACTION_KEEP_SECRETS, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct acls *acls = parse(cases[i].rules);
+        const struct permissions p = {.acls = acls};
+        if (permissions_may(&p, cases[i].principal, cases[i].action, cases[i].object) !=
+            cases[i].may) {
+            fail_msg("case %zu", i);
+        }
+        acls_destroy(acls);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(register_frameworks_falls_back_to_the_change_cluster_rules),
         cmocka_unit_test(operator_actions_fall_back_to_the_change_cluster_rules),
         cmocka_unit_test(register_frameworks_rules_override_the_change_cluster_rules),
+        cmocka_unit_test(a_matching_rule_decides_and_otherwise_other_rights_limit),
         cmocka_unit_test(view_roles_falls_back_to_the_view_cluster_rules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,7 +34,8 @@ static inline bool team_may(const struct mu_host *h,
         return action != MU_ACTION_ACCESS_LOGS;
     }
     if (strcmp(principal, "chief") == 0) {
-        return action != MU_ACTION_CHANGE && action < MU_ACTION_OPERATE;
+        return action != MU_ACTION_CHANGE &&
+               (action < MU_ACTION_OPERATE || action == MU_ACTION_KEEP_SECRETS);
     }
     bool is_ann = strcmp(principal, "ann") == 0;
     if (!is_ann && strcmp(principal, "ben") != 0) {

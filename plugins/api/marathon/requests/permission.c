@@ -4,8 +4,10 @@
  * not. So a refusal does not reveal which apps exist. */
 #include "requests/permission.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "definitions/app_id.h"
 
@@ -147,6 +149,74 @@ static int check_users(const struct plug_viewer *v,
     return rc;
 }
 
+/* ---- secrets ---- */
+
+struct secret_search {
+    const struct plug_viewer *v;
+    const struct mu_app *app;
+    const char *refused; /* a source of `app`; NULL: none */
+};
+
+static int compare_texts(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Find a secret that the person may not have. `had` holds the secrets of the app's stored
+ * definition. */
+static void find_refused(struct secret_search *s, const struct mu_pairs *had)
+{
+    const char **sorted = plug_alloc_array(had->count + 1, sizeof(*sorted));
+    for (size_t i = 0; i < had->count; i++) {
+        sorted[i] = had->v[i].value;
+    }
+    qsort(sorted, had->count, sizeof(*sorted), compare_texts);
+    s->refused = NULL;
+    for (size_t i = 0; i < s->app->secrets.count && s->refused == NULL; i++) {
+        const char *source = s->app->secrets.v[i].value;
+        bool is_new =
+            bsearch(&source, sorted, had->count, sizeof(*sorted), compare_texts) == NULL;
+        if (!plug_may(s->v, is_new ? MU_ACTION_USE_SECRETS : MU_ACTION_KEEP_SECRETS,
+                      source)) {
+            s->refused = source;
+        }
+    }
+    free(sorted);
+}
+
+static void on_stored_app(void *arg, const void *row)
+{
+    find_refused(arg, &((const struct mu_app_row *)row)->app->secrets);
+}
+
+/* A task can print its secrets, so naming a secret is as good as reading it. */
+static int check_secrets(const struct plug_viewer *v,
+                         const struct mu_command_request *cmd,
+                         struct mu_buf *out)
+{
+    if (plug_may(v, MU_ACTION_USE_SECRETS, NULL)) {
+        return 0;
+    }
+    for (size_t i = 0; i < cmd->app_count; i++) {
+        const struct mu_app *app = cmd->apps[i];
+        struct secret_search s = {.v = v, .app = app};
+        if (app->secrets.count > 0 &&
+            v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS, app->id,
+                           on_stored_app, &s) <= 0) {
+            find_refused(&s, &(struct mu_pairs){0});
+        }
+        if (s.refused != NULL) {
+            (void)mu_buf_printf(out,
+                                "You may not use the secret '%.200s', which the %s '%s' "
+                                "names. An administrator can allow it with a rule for "
+                                "'use_secrets' in --acls.",
+                                s.refused, app->pod != NULL ? "pod" : "app", app->id);
+            return 403;
+        }
+    }
+    return 0;
+}
+
 /* ---- the rest ---- */
 
 static int check_tasks(const struct plug_viewer *v,
@@ -248,5 +318,6 @@ int mrt_refusal(const struct plug_viewer *v,
     int rc = check_objects(v, cmd, out_text);
     bool defines_apps =
         cmd->type == MU_CMD_APPS_PUT || cmd->type == MU_CMD_APP_VERSIONS_ADD;
-    return rc == 0 && defines_apps ? check_users(v, cmd, out_text) : rc;
+    rc = rc == 0 && defines_apps ? check_users(v, cmd, out_text) : rc;
+    return rc == 0 && defines_apps ? check_secrets(v, cmd, out_text) : rc;
 }

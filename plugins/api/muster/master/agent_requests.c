@@ -47,6 +47,7 @@ static bool may_everything(const struct plug_viewer *v)
 {
     return may_with_all(v, MU_ACTION_RUN_IN_CONTAINERS) &&
            may_with_all(v, MU_ACTION_CHANGE_APPS) &&
+           may_with_all(v, MU_ACTION_KEEP_SECRETS) &&
            may_with_all(v, MU_ACTION_ACCESS_SANDBOXES) &&
            may_with_all(v, MU_ACTION_ACCESS_LOGS) &&
            may_with_all(v, MU_ACTION_VIEW_FLAGS) &&
