@@ -16,6 +16,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/utf8.h"
 
 #define SPEC_MAX 40u
 
@@ -302,7 +303,7 @@ void log_fields_each(const char *fmt, va_list ap, log_field_cb cb, void *arg)
 
 /* ---- text ---- */
 
-void log_char_put(struct mu_buf *out, unsigned char c)
+static void put_escape(struct mu_buf *out, unsigned char c)
 {
     if (c == '"' || c == '\\') {
         (void)mu_buf_printf(out, "\\%c", c);
@@ -310,29 +311,47 @@ void log_char_put(struct mu_buf *out, unsigned char c)
         (void)mu_buf_puts(out, "\\n");
     } else if (c == '\t') {
         (void)mu_buf_puts(out, "\\t");
-    } else if (c < 0x20 || c == 0x7f) {
-        (void)mu_buf_printf(out, "\\x%02x", c);
     } else {
-        (void)mu_buf_putc(out, (char)c);
+        (void)mu_buf_printf(out, "\\x%02x", c);
     }
+}
+
+/* The length of the character at s, or 0 if it is a control or not valid UTF-8. */
+static size_t visible_length(const char *s)
+{
+    size_t n = mu_utf8_sequence(s, strnlen(s, 4));
+    return n > 0 && !mu_utf8_is_control(mu_utf8_decode(s, n)) ? n : 0;
+}
+
+size_t log_char_put(struct mu_buf *out, const char *s)
+{
+    size_t n = visible_length(s);
+    /* The other bytes of a control are not valid alone, so they get escapes too. */
+    if (n == 0 || *s == '"' || *s == '\\') {
+        put_escape(out, (unsigned char)*s);
+        return 1;
+    }
+    (void)mu_buf_append(out, s, n);
+    return n;
 }
 
 void log_value_put(struct mu_buf *out, const char *s, bool must_quote)
 {
     bool quote = must_quote || *s == '\0';
-    for (const char *p = s; *p != '\0'; p++) {
-        unsigned char c = (unsigned char)*p;
+    for (const char *p = s; *p != '\0' && !quote;) {
+        size_t n = visible_length(p);
         /* Without quotes, a blank would end the value, and a '=' could look like another
          * pair. */
-        quote = quote || c <= ' ' || c == 0x7f || strchr("\"\\=", c) != NULL;
+        quote = n == 0 || strchr(" \"\\=", *p) != NULL;
+        p += n;
     }
     if (!quote) {
         (void)mu_buf_puts(out, s);
         return;
     }
     (void)mu_buf_putc(out, '"');
-    for (const char *p = s; *p != '\0'; p++) {
-        log_char_put(out, (unsigned char)*p);
+    for (const char *p = s; *p != '\0';) {
+        p += log_char_put(out, p);
     }
     (void)mu_buf_putc(out, '"');
 }

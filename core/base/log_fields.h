@@ -34,8 +34,9 @@ void log_fields_each(const char *fmt, va_list ap, log_field_cb cb, void *arg);
 /* Append the value. Quote it if must_quote is set, if it is empty, or if it contains a
  * blank, a control character, a quote, a backslash or a '='. */
 void log_value_put(struct mu_buf *out, const char *s, bool must_quote);
-/* Append a character of a quoted text, with a backslash if it needs one. */
-void log_char_put(struct mu_buf *out, unsigned char c);
+/* Append the character at s to a quoted text, with a backslash if it needs one. Returns
+ * the number of bytes that it has used. */
+size_t log_char_put(struct mu_buf *out, const char *s);
 
 /* Build a line from a format such as "agent registered: agent=%s host=%s". The caller
  * frees the line. */

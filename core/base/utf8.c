@@ -3,6 +3,8 @@
  * encodings, surrogates, and characters after U+10FFFF. */
 #include "base/utf8.h"
 
+#include <string.h>
+
 static bool in_range(unsigned char c, unsigned char low, unsigned char high)
 {
     return c >= low && c <= high;
@@ -71,4 +73,42 @@ size_t mu_utf8_whole(const char *s, size_t len)
         }
     }
     return len;
+}
+
+uint32_t mu_utf8_decode(const char *s, size_t len)
+{
+    /* The bits of the character in the first byte, by the length of the sequence (RFC
+     * 3629). */
+    static const unsigned char first_bits[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
+    uint32_t c = (unsigned char)s[0] & first_bits[len];
+    for (size_t i = 1; i < len; i++) {
+        c = c << 6 | ((unsigned char)s[i] & 0x3f);
+    }
+    return c;
+}
+
+bool mu_utf8_is_control(uint32_t c)
+{
+    return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x2028 || c == 0x2029 ||
+           c == 0x200e || c == 0x200f || c == 0x061c || (c >= 0x202a && c <= 0x202e) ||
+           (c >= 0x2066 && c <= 0x2069) || c == 0xfeff;
+}
+
+void mu_utf8_append_plain_json(struct mu_buf *out, const char *json)
+{
+    for (size_t len = strlen(json); len > 0;) {
+        size_t n = mu_utf8_sequence(json, len);
+        bool is_valid = n > 0;
+        uint32_t c = is_valid ? mu_utf8_decode(json, n) : 0xfffd;
+        n = is_valid ? n : 1;
+        if (!is_valid || (mu_utf8_is_control(c) && c != '\n')) {
+            /* Four digits are enough, because mu_utf8_is_control() knows no character
+             * above U+FFFF. */
+            (void)mu_buf_printf(out, "\\u%04x", c);
+        } else {
+            (void)mu_buf_append(out, json, n);
+        }
+        json += n;
+        len -= n;
+    }
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/utf8.h"
 #include "cli/output/plain_text.h"
 
 #define OUTPUT_MAX ((size_t)1024 * 1024 * 1024)
@@ -82,7 +83,7 @@ void cli_print_json(struct cli_session *s, json_t *json)
         /* JSON for a program is not changed. For a terminal it is escaped further,
          * because JSON allows some control characters in strings. */
         if (s->out.is_terminal) {
-            cli_plain_append_json(&out, text);
+            mu_utf8_append_plain_json(&out, text);
         } else {
             (void)mu_buf_puts(&out, text);
         }

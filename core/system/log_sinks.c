@@ -18,6 +18,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/log_fields.h"
+#include "base/utf8.h"
 #include "system/clock.h"
 
 void rt_hide_credentials(struct mu_buf *value)
@@ -86,13 +87,25 @@ put_text_head(struct mu_buf *out, const char *when, int level, const char *messa
         name[i] = (char)toupper((unsigned char)lower[i]);
     }
     (void)mu_buf_printf(out, "%s %-5s ", when, name);
-    for (const char *p = message; *p != '\0'; p++) {
+    for (const char *p = message; *p != '\0';) {
         /* The message is not in quotes, so a quote or a backslash needs no escape. */
         if (*p == '"' || *p == '\\') {
-            (void)mu_buf_putc(out, *p);
+            (void)mu_buf_putc(out, *p++);
         } else {
-            log_char_put(out, (unsigned char)*p);
+            p += log_char_put(out, p);
         }
+    }
+}
+
+/* People read JSON lines in a terminal too. */
+static void escape_controls(struct mu_buf *line)
+{
+    /* A line that has reached the buffer's limit may end inside a character. The caller
+     * replaces such a line. */
+    if (mu_buf_ok(line)) {
+        mu_auto_free char *json = mu_xstrdup(mu_buf_str(line));
+        mu_buf_clear(line);
+        mu_utf8_append_plain_json(line, json);
     }
 }
 
@@ -127,6 +140,7 @@ void rt_log_format(struct mu_buf *out,
     }
     if (json) {
         mu_jw_object_end(&jw);
+        escape_controls(out);
     }
     (void)mu_buf_putc(out, '\n');
 }

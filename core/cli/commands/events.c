@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/utf8.h"
 #include "cli/connection/api.h"
 #include "cli/connection/streams.h"
 #include "cli/exit_status.h"
@@ -62,12 +63,12 @@ print_json(struct cli_session *s, const json_t *event, const char *data, size_t 
         cli_write(s, "\n", 1);
         return;
     }
-    /* cli_plain_append_json() would also escape tabs between the members, and the result
-     * would not be valid JSON. So write the event again, without blanks. */
+    /* mu_utf8_append_plain_json() would also escape tabs between the members, and the
+     * result would not be valid JSON. So write the event again, without blanks. */
     char *text = json_dumps(event, JSON_COMPACT | JSON_REAL_PRECISION(15));
     struct mu_buf out;
     mu_buf_init(&out, EVENT_MAX);
-    cli_plain_append_json(&out, text == NULL ? "" : text);
+    mu_utf8_append_plain_json(&out, text == NULL ? "" : text);
     (void)mu_buf_putc(&out, '\n');
     cli_write(s, mu_buf_str(&out), out.len);
     mu_buf_release(&out);

@@ -11,29 +11,6 @@
 
 enum { ESCAPE = 0x1b, DELETE = 0x7f };
 
-static uint32_t decode(const char *s, size_t len)
-{
-    /* The bits of the character in the first byte, by the length of the sequence (RFC
-     * 3629). */
-    static const unsigned char first_bits[] = {0, 0x7f, 0x1f, 0x0f, 0x07};
-    uint32_t c = (unsigned char)s[0] & first_bits[len];
-    for (size_t i = 1; i < len; i++) {
-        c = c << 6 | ((unsigned char)s[i] & 0x3f);
-    }
-    return c;
-}
-
-/* Characters that a terminal obeys or that change the order of the text around them: C0
- * and C1 controls (ECMA-48), line separators, and the controls of bidirectional text
- * (Unicode, UAX 9). The byte-order mark U+FEFF is invisible, so two equal-looking names
- * could differ. */
-static bool is_control(uint32_t c)
-{
-    return c < 0x20 || (c >= DELETE && c < 0xa0) || c == 0x2028 || c == 0x2029 ||
-           c == 0x200e || c == 0x200f || c == 0x061c || (c >= 0x202a && c <= 0x202e) ||
-           (c >= 0x2066 && c <= 0x2069) || c == 0xfeff;
-}
-
 static void append_visible(struct mu_buf *out, uint32_t c)
 {
     static const char names[] = "\n\r\t";
@@ -55,8 +32,8 @@ static size_t append_character(struct mu_buf *out, const char *s, size_t len)
         append_visible(out, (unsigned char)s[0]);
         return 1;
     }
-    uint32_t c = decode(s, n);
-    if (is_control(c)) {
+    uint32_t c = mu_utf8_decode(s, n);
+    if (mu_utf8_is_control(c)) {
         append_visible(out, c);
     } else {
         (void)mu_buf_append(out, s, n);
@@ -69,24 +46,6 @@ void cli_plain_append(struct mu_buf *out, const char *s)
     for (size_t len = strlen(s); len > 0;) {
         size_t n = append_character(out, s, len);
         s += n;
-        len -= n;
-    }
-}
-
-void cli_plain_append_json(struct mu_buf *out, const char *json)
-{
-    for (size_t len = strlen(json); len > 0;) {
-        size_t n = mu_utf8_sequence(json, len);
-        MU_PRE(n > 0);
-        uint32_t c = decode(json, n);
-        if (is_control(c) && c != '\n') {
-            /* Four digits are enough, because is_control() knows no character above
-             * U+FFFF. */
-            (void)mu_buf_printf(out, "\\u%04x", c);
-        } else {
-            (void)mu_buf_append(out, json, n);
-        }
-        json += n;
         len -= n;
     }
 }
@@ -109,7 +68,7 @@ size_t cli_plain_fit(const char *s, size_t columns)
         /* The text may have been cut inside of a character. Each byte that is left counts
          * as one column. */
         n = n == 0 ? 1 : n;
-        used += width_of(decode(s + at, n));
+        used += width_of(mu_utf8_decode(s + at, n));
         if (used > columns) {
             break;
         }
@@ -124,7 +83,7 @@ size_t cli_plain_width(const char *s)
     for (size_t len = strlen(s); len > 0;) {
         size_t n = mu_utf8_sequence(s, len);
         n = n == 0 ? 1 : n;
-        width += width_of(decode(s, n));
+        width += width_of(mu_utf8_decode(s, n));
         s += n;
         len -= n;
     }

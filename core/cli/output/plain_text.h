@@ -14,9 +14,6 @@
 /* Append the text as one line. Control characters, invisible characters that change the
  * order of text, and invalid UTF-8 become visible, as in "\n", "\x1b" and "\u202e". */
 void cli_plain_append(struct mu_buf *out, const char *s);
-/* Like cli_plain_append(), but for serialized JSON. The result is still valid JSON, and
- * keeps its line breaks. */
-void cli_plain_append_json(struct mu_buf *out, const char *json);
 
 /* cli_plain_width() returns the width of a string in terminal columns. cli_plain_fit()
  * returns how many bytes of the string fit into `columns`. The string must come from

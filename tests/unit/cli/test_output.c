@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/utf8.h"
 #include "cli/output/amounts.h"
 #include "cli/output/event_text.h"
 #include "cli/output/plain_text.h"
@@ -41,7 +42,7 @@ static void control_characters_in_json_become_json_escapes(void **state)
     (void)state;
     struct mu_buf out;
     mu_buf_init(&out, 1000);
-    cli_plain_append_json(&out, "{\n\"a\": \"\xc2\x9b\x7f\"}");
+    mu_utf8_append_plain_json(&out, "{\n\"a\": \"\xc2\x9b\x7f\"}");
     assert_string_equal(mu_buf_str(&out), "{\n\"a\": \"\\u009b\\u007f\"}");
     mu_buf_release(&out);
 }

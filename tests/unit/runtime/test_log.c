@@ -62,6 +62,18 @@ static void text_values_cannot_pose_as_pairs_or_lines(void **state)
                         TEXT_HEAD " a=\"say \\\"hi\\\\\\\"\"\n");
 }
 
+static void controls_beyond_ascii_do_not_reach_the_terminal(void **state)
+{
+    (void)state;
+    /* U+009B, U+202E, a byte that is not UTF-8, and a letter */
+    static const char text[] = "\xc2\x9b,\xe2\x80\xae,\x9b,\xc3\xa4";
+    assert_string_equal(format(false, NULL, "a=%s b=%s", text, "\xc3\xa4"), TEXT_HEAD
+                        " a=\"\\xc2\\x9b,\\xe2\\x80\\xae,\\x9b,\xc3\xa4\" b=\xc3\xa4\n");
+    const char *json = format(true, NULL, "a=%s", text);
+    assert_non_null(strstr(json, "\"\\u009b,\\u202e,"));
+    assert_null(strchr(json, '\x9b'));
+}
+
 static void json_keeps_numbers_and_quotes_the_rest(void **state)
 {
     (void)state;
@@ -172,6 +184,7 @@ int main(void)
         cmocka_unit_test(text_line_without_pairs),
         cmocka_unit_test(pairs_of_all_types),
         cmocka_unit_test(text_values_cannot_pose_as_pairs_or_lines),
+        cmocka_unit_test(controls_beyond_ascii_do_not_reach_the_terminal),
         cmocka_unit_test(json_keeps_numbers_and_quotes_the_rest),
         cmocka_unit_test(a_word_without_a_key_is_logged_as_detail),
         cmocka_unit_test(credentials_in_urls_are_hidden),
