@@ -1,5 +1,6 @@
 runtime_sources += files(
     'default_dir.c',
+    'doubts.c',
     'environment.c',
     'flags.c',
     'flags_help.c',

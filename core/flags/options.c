@@ -328,6 +328,11 @@ static void check_registries(struct check *c, const struct options_selection *pl
     if (has_log && plugins->election != NULL &&
         strcmp(plugins->election, "in_memory") != 0) {
         check_log_is_shared(c);
+    } else if (has_log && mu_flags_int(c->flags, "quorum") > 1) {
+        complain(c, "--quorum above 1 is for several masters, but they have no election, "
+                    "so each of them would lead and depose the others. --log_peers only "
+                    "says where the replicas are. Give all masters "
+                    "--zk=zk://HOST:PORT,.../PATH, and do not use --election=in_memory");
     }
     if (has_log && plugins->registry != NULL &&
         mu_flags_string(c->flags, "work_dir") == NULL) {

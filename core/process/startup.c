@@ -14,6 +14,7 @@
 #include "base/nearest.h"
 #include "base/vec.h"
 #include "cli/cli.h"
+#include "flags/doubts.h"
 #include "flags/flags.h"
 #include "flags/zk_url.h"
 #include "loader/loader.h"
@@ -329,6 +330,7 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     /* If a plugin could not be loaded, its flags are unknown. In that case, do not report
      * unknown flags. */
     int parsed = parse(s, in, a, loaded < 0, &s->errors);
+    flags_doubt(s->flags, &s->warnings);
     hand_on_zk_url(s);
     int resolved = options_resolve(s->command, s->core, &s->options, &s->errors);
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);

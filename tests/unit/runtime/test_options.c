@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "flags/doubts.h"
 #include "flags/flags.h"
 #include "flags/options.h"
 #include "lib/test_host.h"
@@ -282,6 +283,28 @@ static void the_error_for_an_invalid_value_names_the_flag(void **state)
     }
 }
 
+static void a_log_of_several_masters_is_refused_without_an_election(void **state)
+{
+    (void)state;
+    struct fixture cases[] = {
+        RESOLVE(OPTIONS_MASTER, "--work_dir=%D", "--quorum=2"),
+        RESOLVE(OPTIONS_LOCAL, "--work_dir=%D", "--quorum=3"),
+        RESOLVE(OPTIONS_MASTER, "--work_dir=%D", "--quorum=2", "--zk=zk://h:2181/m",
+                "--registry=replicated_log", "--election=in_memory"),
+        RESOLVE(OPTIONS_MASTER, "--work_dir=%D", "--quorum=2", "--registry=in_memory",
+                "--app_registry=replicated_log"),
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        assert_int_equal(cases[i].status, MU_E_INVALID);
+        assert_non_null(strstr(mu_buf_str(&cases[i].errors), "each of them would lead"));
+        end(&cases[i]);
+    }
+    /* Only the replicated log uses the quorum. */
+    struct fixture x = RESOLVE(OPTIONS_MASTER, "--quorum=2", "--registry=in_memory");
+    assert_string_equal(mu_buf_str(&x.errors), "");
+    end(&x);
+}
+
 static void a_replicated_log_with_zk_needs_quorum_and_work_dir(void **state)
 {
     (void)state;
@@ -352,6 +375,41 @@ static void without_hostname_lookup_the_hostname_is_the_advertised_ip(void **sta
     assert_string_equal(x.o.advertise_ip, "10.1.2.3");
     assert_string_equal(x.o.hostname, "10.1.2.3");
     end(&x);
+}
+
+static void values_that_their_author_cannot_have_meant_get_a_warning(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *arg, *warning; /* NULL: none */
+    } cases[] = {
+        {"--resources=cpu:1", "'cpus' keeps its default"},
+        {"--resources=cpus:1;memory:100", "did you mean 'mem'?"},
+        {"--resources=CPUS:1", "did you mean 'cpus'?"},
+        {"--resources=Ram(web):1", "did you mean 'mem'?"},
+        {"--resources=disks:1", "did you mean 'disk'?"},
+        {"--resources=port:[1-2]", "did you mean 'ports'?"},
+        {"--resources=gpu:1", "did you mean 'gpus'?"},
+        {"--resources=[{\"name\":\"cpu\",\"type\":\"SCALAR\",\"scalar\":{\"value\":1}}]",
+         "did you mean 'cpus'?"},
+        {"--resources=", "offers the whole host"},
+        {"--resources=file:///dev/null", "offers the whole host"},
+        {"--resources=[]", "offers the whole host"},
+        {"--hostname=\"m1\"", "the quotes are a part of the value"},
+        {"--attributes=rack:a # north", "the comment after '#'"},
+        {"--resources=cpus:1;mem:2;disk:3;ports:[1-2];gpus:0;licenses:4;ssd:1", NULL},
+        {"--resources=cpus:1;cpu:2", NULL},
+        {"--cluster=Team #1", NULL},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct fixture x = RESOLVE(OPTIONS_LOCAL, cases[i].arg);
+        flags_doubt(x.flags, &x.warnings);
+        const char *got = mu_buf_str(&x.warnings);
+        if (cases[i].warning == NULL ? *got != '\0' : !strstr(got, cases[i].warning)) {
+            fail_msg("case %s: '%s'", cases[i].arg, got);
+        }
+        end(&x);
+    }
 }
 
 /* ---- the command line as a whole ---- */
@@ -541,6 +599,8 @@ int main(void)
         cmocka_unit_test(ip_discovery_command_sets_the_address),
         cmocka_unit_test(a_zk_url_in_the_master_flag_selects_the_election_of_a_master),
         cmocka_unit_test(the_error_for_an_invalid_value_names_the_flag),
+        cmocka_unit_test(a_log_of_several_masters_is_refused_without_an_election),
+        cmocka_unit_test(values_that_their_author_cannot_have_meant_get_a_warning),
         cmocka_unit_test(a_replicated_log_with_zk_needs_quorum_and_work_dir),
         cmocka_unit_test(zk_is_the_registry_of_several_masters_by_default),
         cmocka_unit_test(an_agent_refuses_zk_and_master_flags_that_disagree),
