@@ -17,19 +17,19 @@ ulimit -n
 """
 
 
-def flags(files, role, *more):
+def flags(files, role, *more, warning=""):
     """The command line and the variables that muster gets, if a host has these files."""
     with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
             path = pathlib.Path(root, name)
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text)
+            path.write_bytes(text if isinstance(text, bytes) else text.encode())
         program = pathlib.Path(root, "show")
         program.write_text(SHOW)
         program.chmod(0o755)
         environment = {"PATH": os.environ["PATH"], "MUSTER_CONFIG_ROOT": root, "MUSTER_PROGRAM": str(program)}
         done = subprocess.run(["bash", START, role, *more], env=environment, capture_output=True, text=True, check=True)
-        assert done.stderr == "", done.stderr
+        assert warning in done.stderr if warning else done.stderr == "", done.stderr
         return done.stdout.replace(root, "").splitlines()
 
 
@@ -91,6 +91,14 @@ def main():
     own = {**mesosphere, "etc/muster/zk": "zk://zk2/muster", "etc/muster/agent.conf": "# a comment\r\n\n port = 5099\nresources=cpus:1;mem:10\nquiet"}
     got = flags(own, "agent")
     check("Muster's own files win", got, ["--master=file:///etc/muster/zk", "--port=5099", "--resources=cpus:1;mem:10", "--quiet=true"])
+
+    for line, meant in (("a=b  # not root", "a=b"), ("a=b\t#c", "a=b"), ("a=b# c", "a=b"), ("a=b #", "a=b"), ("a= # none", "a="), ('a="b"', "a=b"),
+                        ("a = 'b c' # d \"e\"", "a=b c"), ('a="b # c"', "a=b # c"), ("a=Team #1", "a=Team #1"), ("a=u:p#q", "a=u:p#q"), ("a=u:p#", "a=u:p#"),
+                        ("a=#p", "a=#p"), ("a=b=c", "a=b=c"), ('a={"b": "c # d"} # e', 'a={"b": "c # d"}'), ("a=p:[1-2] # [3]", "a=p:[1-2]"),
+                        ("a # b=c", "a=true"), ("--a", "a=true"), ("no-a_b", "a_b=false"), ("--disable_a # b", "a=false"), ("a=$HOME *", "a=$HOME *")):
+        for encoding in ("utf-8", "utf-8-sig", "utf-16"):
+            check(f"{line!r} in {encoding}", flags({"etc/muster/master.conf": f"{line}\r\n".encode(encoding)}, "master"), [f"--{meant}"])
+    check("a flag that is set twice", flags({"etc/muster/master.conf": "port=1\nport=2"}, "master", warning="'port' is set twice"), ["--port=2"])
 
     wrong = subprocess.run(["bash", START], capture_output=True, text=True, check=False)
     assert wrong.returncode == 2 and "usage" in wrong.stderr
