@@ -246,9 +246,9 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
     return status;
 }
 
-int cli_run(int argc, const char *const *argv)
+int cli_run(int argc, const char *const *argv, cli_find_leader_fn find_leader)
 {
-    struct cli_session s = {0};
+    struct cli_session s = {.find_leader = find_leader};
     /* The width of characters comes from the locale. The user's locale may lack UTF-8, so
      * always use C.UTF-8.
      * NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread */

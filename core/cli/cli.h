@@ -1,5 +1,5 @@
-/* The commands for users: `muster app list` and others. They talk to a master over HTTP
- * and load no plugins. Main thread. */
+/* The commands for users: `muster app list` and others. They talk to a master over HTTP.
+ * Main thread. */
 #ifndef MU_CLI_CLI_H
 #define MU_CLI_CLI_H
 
@@ -7,11 +7,13 @@
 
 #include <muster/buf.h>
 
+#include "cli/connection/host_config.h"
+
 /* True if the arguments name a command for users. Options such as --url may come before
  * the command. */
 bool cli_is_called(int argc, const char *const *argv);
 /* Run the command, and return the exit status. */
-int cli_run(int argc, const char *const *argv);
+int cli_run(int argc, const char *const *argv, cli_find_leader_fn find_leader);
 /* Write the first words of the commands to `out`, which has space for `most` words, and
  * return their number. The caller uses them to suggest a correction for a misspelled
  * command. */

@@ -38,6 +38,7 @@ runtime_sources += files(
     'connection/connect.c',
     'connection/exec_frames.c',
     'connection/from_marathon.c',
+    'connection/host_config.c',
     'connection/interrupt.c',
     'connection/join_request.c',
     'connection/other_cluster.c',

@@ -109,7 +109,8 @@ static const struct option option_table[] = {
     {SCHEDULERS,
      {"marathon_port", MU_FLAG_INT, 0, "8080", "PORT",
       "Port of the app scheduler's API. With 0, the system chooses a port, which is "
-      "logged."},
+      "logged. If this flag is not given and the port is in use, muster master starts "
+      "without it and takes it as soon as it is free."},
      0,
      PORT_MAX},
     {OPTIONS_LOCAL,

@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "cli/cli.h"
 #include "drivers/agent/fetch/fetcher.h"
+#include "process/find_leader.h"
 #include "process/log_tool.h"
 #include "process/process.h"
 #include "process/startup.h"
@@ -56,6 +57,24 @@ static struct rlimit raise_descriptor_limit(void)
         (void)setrlimit(RLIMIT_NOFILE, &limit); /* if this fails, the old limit stays */
     }
     return before;
+}
+
+static int ask_zookeeper(const char *zk_url,
+                         void (*found)(void *arg, const struct mu_member *leader),
+                         void *arg,
+                         struct mu_error *err)
+{
+    struct places places = {0};
+    find_places(&places);
+    const struct loader_config plugins = {.dirs = (const char *const *)places.items,
+                                          .dir_count = MU_COUNT_OF(places.items)};
+    /* A command may end by SIGPIPE when its reader is gone, but not when ZooKeeper closes
+     * a connection. */
+    void (*before)(int) = signal(SIGPIPE, SIG_IGN);
+    int status = find_leader(&plugins, zk_url, found, arg, err);
+    (void)signal(SIGPIPE, before);
+    release_places(&places);
+    return status;
 }
 
 static void print_errors(const struct mu_buf *errors)
@@ -113,7 +132,7 @@ int main(int argc, char **argv, char **envp)
         return fetcher_run();
     }
     if (cli_is_called(argc, (const char *const *)argv)) {
-        return cli_run(argc, (const char *const *)argv);
+        return cli_run(argc, (const char *const *)argv, ask_zookeeper);
     }
     /* A write to a closed connection raises SIGPIPE, and a write beyond the file size
      * limit raises SIGXFSZ. Both signals would end the process. If they are ignored, the

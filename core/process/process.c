@@ -26,6 +26,7 @@
 #include "loader/loader.h"
 #include "process/access_setup.h"
 #include "process/certificates.h"
+#include "process/service_manager.h"
 #include "process/startup.h"
 #include "system/clock.h"
 #include "system/clock_watch.h"
@@ -34,6 +35,7 @@
 #define STOP_DEADLINE_MS 10000u
 #define HTTP_GRACE_MS 2000u
 #define SIGNAL_ECHO_MS 100u
+#define PORT_POLL_MS 200u
 #define OWN_DESCRIPTORS 256u /* reserved for journals, plugins and child processes */
 #define CONNECTIONS_MIN 64u
 #define CONNECTIONS_MAX 250000u /* 100,000 agents have up to two connections each */
@@ -67,6 +69,7 @@ struct process {
     struct clock_watch *clock_watch;
     struct access_setup *access;
     struct certificates *certificates;
+    struct mu_timer *port_poll; /* runs while the Marathon port is taken */
     enum step step;
     bool stop_requested, gave_up;
     uint64_t signalled_ms; /* when the last signal arrived */
@@ -95,6 +98,7 @@ static void begin_stop(void *arg)
 {
     struct process *p = arg;
     (void)uv_timer_start(&p->deadline, on_deadline, STOP_DEADLINE_MS, 0);
+    host_of(p)->timer_cancel(host_of(p), p->port_poll);
     step_on(p);
 }
 
@@ -427,6 +431,44 @@ static int listen_one(struct process *p,
     return mu_wrap(err, status, "--%s", place->flag);
 }
 
+static int listen_on_marathon_port(struct process *p, struct mu_error *err)
+{
+    const struct options *o = p->rt.options;
+    const struct place usual = {"marathon", "marathon_port", o->marathon_ip,
+                                o->marathon_port,
+                                certificates_for_ports(p->certificates)};
+    return listen_one(p, &usual, &p->rt.marathon_port, err);
+}
+
+static void on_port_poll(void *arg)
+{
+    struct process *p = arg;
+    const struct mu_host *h = host_of(p);
+    struct mu_error err;
+    p->port_poll = listen_on_marathon_port(p, &err) < 0
+                       ? h->timer_start(h, PORT_POLL_MS, on_port_poll, p)
+                       : NULL;
+}
+
+/* Command lines for Mesos name no Marathon port, so two masters of one host both want the
+ * default. The Mesos port serves the same API, so a master can work without that port. */
+static int listen_or_wait_for_marathon_port(struct process *p, struct mu_error *err)
+{
+    const struct mu_host *h = host_of(p);
+    const struct options *o = p->rt.options;
+    int status = listen_on_marathon_port(p, err);
+    if (status != -EADDRINUSE || o->command != OPTIONS_MASTER ||
+        mu_flags_is_set(o->flags, "marathon_port")) {
+        return status;
+    }
+    h->log(h, MU_WARN,
+           "the default of --marathon_port is in use: starting without that port, and "
+           "taking it as soon as it is free",
+           "port=%u api_meanwhile_at_port=%u", o->marathon_port, p->rt.master_port);
+    p->port_poll = h->timer_start(h, PORT_POLL_MS, on_port_poll, p);
+    return 0;
+}
+
 /* The app scheduler's API can have a second port for https. With --disable_http, it has
  * only the https port. */
 static int listen_for_marathon(struct process *p, struct mu_error *err)
@@ -434,18 +476,16 @@ static int listen_for_marathon(struct process *p, struct mu_error *err)
     const struct options *o = p->rt.options;
     const struct certificates *c = p->certificates;
     const char *ip = mu_flags_string(o->flags, "https_address");
-    const struct place usual = {"marathon", "marathon_port", o->marathon_ip,
-                                o->marathon_port, certificates_for_ports(c)};
     const struct place secure = {
         "marathon", "https_port", ip != NULL ? ip : o->marathon_ip,
         (uint16_t)mu_flags_int(o->flags, "https_port"), certificates_for_marathon(c)};
-    uint16_t *port = &p->rt.marathon_port;
-    p->rt.has_tls = usual.tls != NULL || certificates_is_plain_port_closed(c);
+    p->rt.has_tls =
+        certificates_for_ports(c) != NULL || certificates_is_plain_port_closed(c);
     uint16_t second;
     if (certificates_is_plain_port_closed(c)) {
-        return listen_one(p, &secure, port, err);
+        return listen_one(p, &secure, &p->rt.marathon_port, err);
     }
-    int status = listen_one(p, &usual, port, err);
+    int status = listen_or_wait_for_marathon_port(p, err);
     return status < 0 || secure.tls == NULL ? status
                                             : listen_one(p, &secure, &second, err);
 }
@@ -462,6 +502,8 @@ static int listen_all(struct process *p, struct mu_error *err)
     }
     if (status == 0 && (o->roles & MU_ROLE_SCHEDULER) != 0) {
         status = listen_for_marathon(p, err);
+        uint16_t mesos = o->advertise_port != 0 ? o->advertise_port : p->rt.master_port;
+        p->rt.app_port = p->rt.marathon_port != 0 ? p->rt.marathon_port : mesos;
     }
     if (status == 0 && (o->roles & MU_ROLE_AGENT) != 0) {
         const struct place place = {"agent", is_master ? "agent_port" : "port",
@@ -499,6 +541,9 @@ static int start(struct process *p, const struct startup *s, struct mu_error *er
     }
     if (status == 0) {
         status = roles_start(&p->rt, s->options.roles, err);
+    }
+    if (status == 0) {
+        service_manager_say_ready(host_of(p));
     }
     return status;
 }

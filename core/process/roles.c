@@ -287,7 +287,7 @@ static void make_self(struct roles *r, uint16_t port)
         .hostname = o->hostname,
         .ip = o->advertise_ip,
         .port = o->advertise_port != 0 ? o->advertise_port : port,
-        .app_port = rt->marathon_port,
+        .app_port = rt->app_port,
         .version = MUSTER_VERSION,
     };
     char address[MEMBER_ADDRESS_MAX];
@@ -421,7 +421,7 @@ static void make_scheduler(struct roles *r)
     const struct mu_flags *f = rt->options->flags;
     char webui[320], user[256];
     (void)snprintf(webui, sizeof(webui), "%s://%s:%u", rt->has_tls ? "https" : "http",
-                   rt->options->hostname, rt->marathon_port);
+                   rt->options->hostname, rt->app_port);
     const struct scheduler_config machine = {
         .name = mu_flags_string(f, "framework_name"),
         .user = find_user(r, user),

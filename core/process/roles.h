@@ -43,6 +43,9 @@ struct runtime {
     int64_t start_wall_ms;
     /* 0: this process does not listen there */
     uint16_t master_port, marathon_port, agent_port;
+    /* Others reach Marathon's API here for as long as this process runs. It is the Mesos
+     * port if a master has started without its Marathon port. */
+    uint16_t app_port;
     bool has_tls; /* marathon_port speaks TLS */
 
     /* One instance for each pair of kind and name, plus the instance for

@@ -62,7 +62,8 @@ int cli_profile_read(struct cli_profile *out, struct mu_error *err)
         config != NULL && config[0] != '\0'
             ? mu_xasprintf("%s/muster/client.json", config)
             : mu_xasprintf("%s/.config/muster/client.json", home != NULL ? home : "");
-    if (!read_file(own, out, &status, err)) {
+    out->is_of_user = read_file(own, out, &status, err);
+    if (!out->is_of_user) {
         (void)read_file("/etc/muster/client.json", out, &status, err);
     }
     if (ca != NULL && ca[0] != '\0') {

@@ -14,6 +14,7 @@
 /* NULL stands for a member that is not there. */
 struct cli_profile {
     char *url, *ca, *user, *password;
+    bool is_of_user; /* the user's own file, which may be for any cluster */
 };
 
 /* MU_E_INVALID: a file is malformed. Without a file, all members are NULL. The caller

@@ -36,6 +36,7 @@ struct mrt {
     bool leads;
     char role[MRT_NAME_MAX];      /* the app scheduler's Mesos role */
     char self[MRT_NAME_MAX + 16]; /* "host:port" of this process's Marathon API */
+    bool is_self_final;           /* the Marathon port is open, so `self` stays */
 
     struct mrt_binding *bindings; /* one per URL pattern, see routes.c */
     /* Requests that change something, oldest first. Only the first call runs. */

@@ -526,9 +526,10 @@ int mrt_routes_register(struct mrt *m, struct mu_error *err)
         m->bindings[i] = (struct mrt_binding){m, &patterns[i]};
         rc = add_route(m, "marathon", &m->bindings[i], err);
         /* A master serves the web UI on both of its ports, and a page can only send
-         * requests to the port that it was loaded from. So both ports serve /v2. */
-        bool is_v2 = strncmp(patterns[i].text, "/v2/", 4) == 0;
-        if (rc >= 0 && is_v2 && (m->roles & MU_ROLE_MASTER) != 0) {
+         * requests to the port that it was loaded from. So both ports serve the API. A
+         * leader without a Marathon port also gets the standbys' requests there. */
+        bool is_api = strncmp(patterns[i].text, "/v", 2) == 0;
+        if (rc >= 0 && is_api && (m->roles & MU_ROLE_MASTER) != 0) {
             rc = add_route(m, "master", &m->bindings[i], err);
         }
     }

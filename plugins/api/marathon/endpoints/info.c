@@ -191,7 +191,7 @@ static void on_process(void *arg, const void *row)
 {
     const struct mu_process_row *r = row;
     struct self *s = arg;
-    s->port = r->marathon_port;
+    s->port = r->marathon_port != 0 ? r->marathon_port : r->master_port;
     (void)snprintf(s->version, sizeof(s->version), "muster-%s",
                    r->version == NULL ? "" : r->version);
 }

@@ -36,16 +36,18 @@ static void on_process(void *arg, const void *row)
     const struct mu_process_row *r = row;
     struct mrt *m = arg;
     const char *host = is_given(r->hostname) ? r->hostname : r->ip;
-    /* Until the port is open, this process has no address to report. */
-    if (host != NULL && r->marathon_port != 0) {
-        write_address(m->self, sizeof(m->self), host, r->marathon_port);
+    /* A master that waits for its Marathon port serves this API on its Mesos port. */
+    uint32_t port = r->marathon_port != 0 ? r->marathon_port : r->master_port;
+    if (host != NULL && port != 0) {
+        write_address(m->self, sizeof(m->self), host, port);
+        m->is_self_final = r->marathon_port != 0;
     }
 }
 
 int mrt_refresh_leadership(struct mrt *m)
 {
     struct readiness x = {m, false};
-    if (m->self[0] == '\0') { /* does not change once the ports are open */
+    if (!m->is_self_final) {
         (void)m->core->query(m->core, MU_Q_PROCESS, NULL, on_process, m);
     }
     int rc = m->core->query(m->core, MU_Q_SCHEDULER, NULL, on_scheduler, &x);

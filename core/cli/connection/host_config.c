@@ -1,0 +1,185 @@
+/* See host_config.h. */
+#include "cli/connection/host_config.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "system/file.h"
+
+enum { FILE_MAX = 64 * 1024 };
+
+static char *path_of(const char *name)
+{
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */
+    const char *root = getenv("MUSTER_CONFIG_ROOT"); /* for tests */
+    return mu_xasprintf("%s%s", root != NULL ? root : "", name);
+}
+
+/* Returns NULL if the file cannot be read or is empty. */
+static char *read_path(const char *path)
+{
+    mu_auto_free char *text = NULL;
+    struct mu_error err;
+    bool has_text = file_read_text(path, FILE_MAX, &text, &err) == 0 && text[0] != '\0';
+    return has_text ? mu_steal(&text) : NULL;
+}
+
+static char *read_file(const char *name)
+{
+    mu_auto_free char *path = path_of(name);
+    return read_path(path);
+}
+
+/* If the line is "name=value", return the value without quotes and without a comment.
+ * Addresses and ports contain neither, so the rule can be simple. */
+static char *value_in_line(const char *line, const char *name)
+{
+    line += strspn(line, " \t-");
+    size_t len = strlen(name);
+    if (strncmp(line, name, len) != 0 || line[len + strspn(line + len, " \t")] != '=') {
+        return NULL;
+    }
+    const char *value = strchr(line, '=') + 1;
+    value += strspn(value, " \t\"'");
+    len = strcspn(value, "\"'\r\n");
+    for (size_t i = 1; i < len; i++) {
+        bool is_comment = value[i] == '#' &&
+                          (strchr(" \t", value[i - 1]) != NULL || value[i + 1] == ' ');
+        len = is_comment ? i : len;
+    }
+    while (len > 0 && strchr(" \t", value[len - 1]) != NULL) {
+        len--;
+    }
+    mu_auto_free char *plain = mu_xstrndup(value, len);
+    return strncmp(plain, "file://", 7) == 0 ? read_path(plain + 7) : mu_steal(&plain);
+}
+
+/* The value of a flag in /etc/muster/ROLE.conf, or NULL. The last line wins. */
+static char *own_flag(const char *role, const char *name)
+{
+    mu_auto_free char *file = mu_xasprintf("/etc/muster/%s.conf", role);
+    mu_auto_free char *text = read_file(file);
+    char *found = NULL;
+    for (const char *line = text; line != NULL; line = strchr(line, '\n')) {
+        line += *line == '\n';
+        char *value = value_in_line(line, name);
+        if (value != NULL) {
+            free(found);
+            found = value;
+        }
+    }
+    return found;
+}
+
+/* Keep `value`, or else read the file. */
+static char *or_file(char *value, const char *file)
+{
+    return value != NULL ? value : read_file(file);
+}
+
+/* Like or_file(), for a file of Mesosphere's packages. Beside a real Mesos, such files
+ * describe another cluster. */
+static char *or_mesos_file(char *value, const char *file)
+{
+    mu_auto_free char *marker = path_of("/usr/lib/muster/beside-mesos");
+    return access(marker, F_OK) == 0 ? value : or_file(value, file);
+}
+
+struct reading {
+    struct cli_host_config *out;
+    const char *scheme;
+};
+
+static void add(const struct reading *r, const char *host, const char *port)
+{
+    struct mu_buf *urls = &r->out->urls;
+    (void)mu_buf_printf(urls,
+                        strchr(host, ':') != NULL ? "%s%s://[%s]:%s" : "%s%s://%s:%s",
+                        urls->len > 0 ? "," : "", r->scheme, host, port);
+}
+
+/* The Mesos port serves all routes that the commands need, and a master always has it. */
+static void on_leader(void *arg, const struct mu_member *leader)
+{
+    mu_auto_free char *port = mu_xasprintf("%u", leader->port);
+    const char *ip = leader->ip != NULL ? leader->ip : "";
+    const char *name = leader->hostname != NULL ? leader->hostname : "";
+    /* This host may not know the name, and the certificate may not have the address. */
+    if (ip[0] != '\0') {
+        add(arg, ip, port);
+    }
+    if (name[0] != '\0' && strcmp(name, ip) != 0) {
+        add(arg, name, port);
+    }
+}
+
+/* Add this host's master, if it does not listen at the default address. */
+static void add_own_master(const struct reading *r)
+{
+    mu_auto_free char *ip =
+        or_mesos_file(own_flag("master", "ip"), "/etc/mesos-master/ip");
+    mu_auto_free char *port = or_mesos_file(own_flag("master", "marathon_port"),
+                                            "/etc/marathon/conf/http_port");
+    if (ip != NULL || port != NULL) {
+        bool is_any = ip == NULL || strcmp(ip, "0.0.0.0") == 0;
+        add(r, is_any ? "127.0.0.1" : ip, port != NULL ? port : "8080");
+    }
+}
+
+/* Add the masters of an agent's --master=HOST:PORT,... */
+static void add_fixed_masters(const struct reading *r, const char *text)
+{
+    static const char between[] = ", \t\r\n";
+    struct mu_buf *urls = &r->out->urls;
+    for (text += strspn(text, between); *text != '\0'; text += strspn(text, between)) {
+        text += strncasecmp(text, "http://", 7) == 0 ? 7 : 0;
+        size_t len = strcspn(text, between);
+        (void)mu_buf_printf(urls, "%s%s://%.*s", urls->len > 0 ? "," : "", r->scheme,
+                            (int)len, text);
+        text += len;
+    }
+}
+
+static char *of_either_role(const char *name)
+{
+    char *value = own_flag("master", name);
+    return value != NULL ? value : own_flag("agent", name);
+}
+
+/* A ZooKeeper URL or a list of masters. The order is that of the start script. */
+static char *find_masters(void)
+{
+    char *text = of_either_role("zk");
+    text = text != NULL ? text : own_flag("agent", "master");
+    text = or_file(text, "/etc/muster/zk");
+    text = or_mesos_file(text, "/etc/mesos-master/zk");
+    text = or_mesos_file(text, "/etc/mesos-slave/master");
+    return or_mesos_file(text, "/etc/mesos/zk");
+}
+
+void cli_host_config_read(cli_find_leader_fn find_leader, struct cli_host_config *out)
+{
+    mu_auto_free char *certificate = of_either_role("ssl_cert_file");
+    mu_auto_free char *masters = find_masters();
+    struct reading r = {.out = out, .scheme = certificate != NULL ? "https" : "http"};
+    *out = (struct cli_host_config){.ca = of_either_role("ssl_ca_file")};
+    mu_buf_init(&out->urls, FILE_MAX);
+    add_own_master(&r);
+    if (masters != NULL && strcasestr(masters, "zk://") == NULL) {
+        add_fixed_masters(&r, masters);
+    } else if (masters != NULL) {
+        struct mu_error err;
+        if (find_leader(masters, on_leader, &r, &err) < 0) {
+            out->zk_error = err;
+        }
+    }
+}
+
+void cli_host_config_release(struct cli_host_config *c)
+{
+    mu_buf_release(&c->urls);
+    free(c->ca);
+}

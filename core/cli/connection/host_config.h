@@ -1,0 +1,28 @@
+/* Finds the masters in the files that configure this host's services. The Debian package
+ * turns the same files into flags (scripts/debian/start). A command needs them on a host
+ * that has only an agent, and on a host whose own master is down. */
+#ifndef MU_CLI_HOST_CONFIG_H
+#define MU_CLI_HOST_CONFIG_H
+
+#include <muster/buf.h>
+#include <muster/kind/election.h>
+
+/* Ask ZooKeeper for the leading master, and call `found` before returning. */
+typedef int (*cli_find_leader_fn)(const char *zk_url,
+                                  void (*found)(void *arg,
+                                                const struct mu_member *leader),
+                                  void *arg,
+                                  struct mu_error *err);
+
+struct cli_host_config {
+    struct mu_buf urls; /* with commas between them; may be empty */
+    char *ca;           /* the file with the cluster's authority, or NULL */
+    /* Why ZooKeeper has named no leader. Empty if it has, or if it was not asked. */
+    struct mu_error zk_error;
+};
+
+/* Missing and unreadable files are skipped. The caller releases `out`. */
+void cli_host_config_read(cli_find_leader_fn find_leader, struct cli_host_config *out);
+void cli_host_config_release(struct cli_host_config *c);
+
+#endif
