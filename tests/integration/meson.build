@@ -112,7 +112,7 @@ endif
 if 'registry_replicated_log' in plugin_targets
     # `versions` also runs the released version, which is built once into the build directory.
     test('versions', own_network, suite: 'integration', timeout: 1200, priority: 1,
-        args: ['sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1") && export MUSTER_TEST_OLD_BINARY && exec "$2" "$3"',
+        args: ['sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1" 9420823) && export MUSTER_TEST_OLD_BINARY && exec "$2" "$3"',
             files('released'), meson.project_build_root(), python.full_path(), meson.current_source_dir() / 'versions.py'],
         env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'MUSTER_TEST_PLUGINS=' + meson.current_build_dir(),
             'PYTHONDONTWRITEBYTECODE=1'],
@@ -163,10 +163,12 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         test(run[0], run[3] ? find_program('with-dockerd') : find_program('with-zookeeper'), args: run[3] ? [zookeeper, command] : command,
             suite: 'integration', timeout: 600, priority: run[0] in long_tests ? 1 : 0, env: ha_env, depends: [muster, muster_container, all_plugins, tunnel, echo])
     endforeach
+    # This test builds the Debian package first.
+    test('story_of_2014', python, args: files('story_of_2014.py'), suite: 'integration', timeout: 1200, priority: 1, env: ['PYTHONDONTWRITEBYTECODE=1'])
     test('migration', find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / 'migration.py'],
         suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('ha_log_versions', find_program('with-zookeeper'), suite: 'integration', timeout: 1200,
-        args: ['3', 'sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1") && export MUSTER_TEST_OLD_BINARY && exec "$2" "$3"',
+        args: ['3', 'sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1" 9420823) && export MUSTER_TEST_OLD_BINARY && exec "$2" "$3"',
             files('released'), meson.project_build_root(), python.full_path(), meson.current_source_dir() / 'ha_log_versions.py'],
         env: ha_env, depends: [muster, muster_container, all_plugins])
 endif
