@@ -28,13 +28,13 @@
 #include "drivers/agent/disk/cleaner.h"
 #include "drivers/agent/disk/mesos_dir.h"
 #include "drivers/agent/disk/volumes.h"
+#include "drivers/agent/launches.h"
 #include "drivers/agent/limits.h"
 #include "drivers/agent/link_news.h"
 #include "drivers/agent/nested.h"
 #include "drivers/agent/preparations.h"
 #include "drivers/agent/probe/prober.h"
 #include "drivers/agent/recovery.h"
-#include "drivers/agent/secrets.h"
 #include "drivers/agent/signals.h"
 #include "drivers/agent/task_defaults.h"
 #include "drivers/agent/usage_history.h"
@@ -64,6 +64,7 @@ struct agent_driver {
     struct attacher *attacher;
     struct prober *prober; /* NULL: not started */
     struct preparations *preparations;
+    struct launches *launches;
     struct mu_timer *deadline;
     struct recovery *recovery;
     struct usage_sampler *usage;
@@ -226,6 +227,7 @@ static void on_record(void *arg, const void *data, size_t len)
     if (r->replay_status == 0) {
         struct agent_event ev = {.type = AGENT_EV_REPLAY, .record = &rec};
         step(r, &ev);
+        cleaner_note(r->cleaner, &rec);
         agent_record_release(&rec);
     }
 }
@@ -268,21 +270,6 @@ static void on_cleaned(void *arg,
 
 /* ---- containers ---- */
 
-static struct mu_container_spec spec_of(struct agent_driver *r,
-                                        const struct agent_effect *fx)
-{
-    /* Several agents can share a Docker engine. Each agent recognises its own containers
-     * by agent_label. */
-    return (struct mu_container_spec){
-        .struct_size = sizeof(struct mu_container_spec),
-        .id = fx->container_id,
-        .task = fx->task,
-        .sandbox = fx->sandbox,
-        .env = &fx->env,
-        .agent_label = r->work_dir,
-    };
-}
-
 static void
 on_prepared(void *arg, const struct mu_container_id *id, int status, const char *text)
 {
@@ -302,6 +289,7 @@ static void look(struct agent_driver *r, const struct agent_effect *fx)
      * the start makes no progress. */
     uint64_t mark = 0;
     if (preparations_look(r->preparations, &fx->container_id, &mark, &text) ||
+        launches_look(r->launches, &fx->container_id, &text) ||
         agent_containerizer_look(c, &fx->container_id, &mark, &text)) {
         struct question *q = ask(r, &fx->container_id, NULL);
         q->token = mark;
@@ -312,51 +300,18 @@ static void look(struct agent_driver *r, const struct agent_effect *fx)
 
 static void choose(struct agent_driver *r, const struct agent_effect *fx)
 {
-    struct mu_container_spec spec = spec_of(r, fx);
     struct mu_error err;
-    const struct agent_containerizer *c = agent_containerizer_choose(
-        r->containerizers, r->cfg.containerizer_count, &spec, &err);
+    const struct agent_containerizer *c = launches_choose(
+        r->launches, r->containerizers, r->cfg.containerizer_count, fx, &err);
     answer_later(ask(r, &fx->container_id, c), AGENT_EV_CHOSEN,
                  c != NULL ? 0 : MU_E_UNSUPPORTED, c != NULL ? c->name : err.text);
 }
 
-static void on_launched(void *arg,
-                        int status,
-                        const char *text,
-                        const struct mu_container_status *container)
-{
-    struct question *q = arg;
-    struct agent_event ev = {.type = AGENT_EV_LAUNCHED,
-                             .container_id = &q->id,
-                             .status = status,
-                             .text = text,
-                             .container = container};
-    step(q->run, &ev);
-    answered(q);
-}
-
 static void launch(struct agent_driver *r, struct agent_effect *fx)
 {
-    const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
-    struct question *q = ask(r, &fx->container_id, c);
-    if (c == NULL) {
-        answer_later(q, AGENT_EV_LAUNCHED, MU_E_UNSUPPORTED,
-                     "its containerizer is not among --containerizers");
-        return;
-    }
-    struct mu_error err;
-    /* The journal must not contain secrets, so read them at each launch. */
-    int rc = secrets_add(r->cfg.secrets_dir, &fx->task->secret_env, &fx->env, &err);
     executor_api_add_token(r->executors, fx);
     v0_agent_add_environment(r->v0, fx);
-    struct mu_container_spec spec = spec_of(r, fx);
-    if (rc == 0) {
-        rc = c->ops->launch(c->instance, &spec, on_launched, q, &err);
-    }
-    /* The plugin calls on_launched() only if it has accepted the call. */
-    if (rc < 0) {
-        answer_later(q, AGENT_EV_LAUNCHED, rc, err.text);
-    }
+    launches_begin(r->launches, find_containerizer(r, fx->containerizer), fx);
 }
 
 static void on_destroyed(void *arg, int status, const char *text)
@@ -374,6 +329,7 @@ static void destroy(struct agent_driver *r, const struct agent_effect *fx)
 {
     const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
     struct question *q = ask(r, &fx->container_id, c);
+    launches_cancel(r->launches, &fx->container_id);
     if (c == NULL) {
         /* No containerizer was chosen, so no container exists. */
         answer_later(q, AGENT_EV_DESTROYED, 0, "");
@@ -608,6 +564,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
     r->machine = agent_create(cfg->machine);
     r->preparations =
         preparations_create(cfg->host, r->work_dir, cfg->fetch_stall_ms, on_prepared, r);
+    r->launches = launches_create(cfg->host, r->work_dir, cfg->secrets_dir, on_event, r);
     r->cleaner = cleaner_create(cfg->host, r->work_dir, on_cleaned, r);
     r->volumes =
         volumes_create(cfg->host, r->work_dir, directories_is_mount, on_event, r);
@@ -689,6 +646,7 @@ int agent_driver_start(struct agent_driver *r, struct mu_error *err)
     if (rc < 0) {
         return mu_wrap(err, rc, "--resources");
     }
+    cleaner_survey(r->cleaner);
     struct agent_event ev = {.type = AGENT_EV_REPLAYED};
     step(r, &ev);
     cleaner_sweep(r->cleaner);
@@ -731,6 +689,7 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     /* The removal of a large sandbox would delay the stop. The next start continues the
      * removal. */
     cleaner_cancel(r->cleaner);
+    launches_cancel(r->launches, NULL);
     volumes_cancel(r->volumes);
     usage_sampler_stop(r->usage);
     usage_reporter_stop(r->usage_reporter);
@@ -769,6 +728,7 @@ void agent_driver_destroy(struct agent_driver *r)
     volumes_destroy(r->volumes);
     attacher_destroy(r->attacher);
     preparations_destroy(r->preparations);
+    launches_destroy(r->launches);
     recovery_destroy(r->recovery);
     usage_reporter_destroy(r->usage_reporter);
     usage_sampler_destroy(r->usage);

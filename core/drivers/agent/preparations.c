@@ -32,11 +32,14 @@ static void on_sandbox(void *arg, int status, const char *text)
 
 void preparations_begin(struct preparations *p, const struct agent_effect *fx)
 {
+    const struct mu_executor_info *group =
+        fx->task->group.s[0] != '\0' ? fx->task->executor : NULL;
     const struct sandbox_wish wish = {.dir = fx->sandbox,
                                       .user = fx->task->command.user,
                                       .uris = &fx->task->command.uris,
                                       .work_dir = p->work_dir,
                                       .resources = &fx->task->resources,
+                                      .shared = group != NULL ? &group->resources : NULL,
                                       .stall_ms = p->fetch_stall_ms};
     struct preparation *one = MU_NEW(struct preparation);
     *one = (struct preparation){p, fx->container_id};

@@ -24,10 +24,10 @@ struct sandbox_job {
     char *dir, *user;
     struct mu_uris uris;
     char *work_dir;
-    struct mu_resources resources; /* with the persistent volumes */
-    struct fetch_map map;          /* empty if there are no URIs */
-    bool has_fetched;              /* the fetcher was started */
-    int life[2];                   /* pipe to the fetcher; -1: closed */
+    struct mu_resources resources, shared; /* with the persistent volumes */
+    struct fetch_map map;                  /* empty if there are no URIs */
+    bool has_fetched;                      /* the fetcher was started */
+    int life[2];                           /* pipe to the fetcher; -1: closed */
     bool is_cancelled;
     int status;
     struct mu_error err;
@@ -82,7 +82,9 @@ static int make_sandbox(const struct sandbox_job *p,
 {
     int rc = make_directory(p, user, p->dir, err);
     rc = rc == 0 ? volumes_check(p->work_dir, &p->resources, err) : rc;
+    rc = rc == 0 ? volumes_check(p->work_dir, &p->shared, err) : rc;
     struct mu_strings volumes = {0};
+    volumes_directories(p->work_dir, &p->shared, &volumes);
     volumes_directories(p->work_dir, &p->resources, &volumes);
     for (size_t i = 0; rc == 0 && i < volumes.count; i++) {
         /* The directory exists already, so this call only changes its owner. */
@@ -162,6 +164,7 @@ static void finish(void *arg)
     mu_uris_release(&p->uris);
     free(p->work_dir);
     mu_resources_release(&p->resources);
+    mu_resources_release(&p->shared);
     free(p->dir);
     free(p->user);
     free(p);
@@ -202,6 +205,9 @@ struct sandbox_job *sandbox_prepare(const struct mu_host *host,
     if (wish->resources != NULL) {
         p->work_dir = mu_xstrdup(wish->work_dir);
         mu_resources_copy(&p->resources, wish->resources);
+    }
+    if (wish->shared != NULL) {
+        mu_resources_copy(&p->shared, wish->shared);
     }
     /* Do not assign the result to p->status directly, because the worker can set that
      * field before begin() returns. */

@@ -18,6 +18,9 @@ struct sandbox_wish { /* copied */
      * exist, and `user` becomes their owner too. */
     const char *work_dir;
     const struct mu_resources *resources;
+    /* The same for the executor of a task group, whose volumes its tasks can mount. NULL:
+     * none. */
+    const struct mu_resources *shared;
     /* A download fails if no byte arrives for this time. */
     uint64_t stall_ms;
 };

@@ -12,11 +12,13 @@
 
 #include "base/alloc.h"
 #include "drivers/agent/disk/remove_tree.h"
+#include "drivers/agent/mounts/stranded.h"
 
 struct cleaner {
     const struct mu_host *host;
     char *work_dir;
     char *agents; /* <work_dir>/slaves: only empty directories below it are removed */
+    struct stranded *stranded;
     atomic_bool is_cancelled;
     cleaner_cb cb;
     void *arg;
@@ -70,7 +72,10 @@ static void remove_empty_parents(const struct cleaner *c, const char *sandbox)
 static void work_remove(void *arg)
 {
     struct job *j = arg;
-    j->status = remove_tree(j->sandbox, &j->of->is_cancelled, &j->err);
+    j->status = stranded_check(j->of->stranded, j->sandbox, &j->err);
+    if (j->status == 0) {
+        j->status = remove_tree(j->sandbox, &j->of->is_cancelled, &j->err);
+    }
     if (j->status == 0) {
         remove_empty_parents(j->of, j->sandbox);
     }
@@ -106,6 +111,16 @@ static void start(struct cleaner *c, const char *sandbox)
         j->status = mu_fail(&j->err, rc, "no worker: %s", mu_strerror(rc));
         (void)c->host->timer_start(c->host, 0, on_done, j);
     }
+}
+
+void cleaner_note(struct cleaner *c, const struct agent_record *r)
+{
+    stranded_note(c->stranded, r);
+}
+
+void cleaner_survey(struct cleaner *c)
+{
+    stranded_survey(c->stranded);
 }
 
 void cleaner_remove(struct cleaner *c, const char *sandbox)
@@ -176,6 +191,7 @@ cleaner_create(const struct mu_host *host, const char *work_dir, cleaner_cb cb, 
     c->host = host;
     c->work_dir = mu_xstrdup(work_dir);
     c->agents = mu_xasprintf("%s/slaves", work_dir);
+    c->stranded = stranded_create(host, work_dir);
     c->cb = cb;
     c->arg = arg;
     return c;
@@ -193,5 +209,6 @@ void cleaner_destroy(struct cleaner *c)
     }
     free(c->work_dir);
     free(c->agents);
+    stranded_destroy(c->stranded);
     free(c);
 }

@@ -25,7 +25,12 @@ struct cleaner *cleaner_create(const struct mu_host *host,
                                const char *work_dir,
                                cleaner_cb cb,
                                void *arg);
-/* Remove a sandbox, and all directories above it that are empty afterwards. */
+/* Before the first removal, pass each record of the journal to cleaner_note(), and then
+ * call cleaner_survey(). They find the sandboxes that must stay (mounts/stranded.h). */
+void cleaner_note(struct cleaner *c, const struct agent_record *r);
+void cleaner_survey(struct cleaner *c);
+/* Remove a sandbox, and all directories above it that are empty afterwards. The status is
+ * -EBUSY if the sandbox must stay. */
 void cleaner_remove(struct cleaner *c, const char *sandbox);
 /* Only measure the space. cb gets NULL as the sandbox. */
 void cleaner_measure(struct cleaner *c);

@@ -1,0 +1,135 @@
+"""Volumes whose host path leads into another volume, in every containerizer, and the data that an agent of ddc266ff has left in sandboxes.
+
+Run under with-dockerd. MUSTER_TEST_OLD_BINARY is the `muster` of ddc266ff."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import tempfile
+from unittest import mock
+
+import cluster
+from cluster import Cluster, check, files_below, paths, request, wait
+from howto import Page
+from native_images import save_image
+
+DATA = {"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}
+DOCKER = {"type": "DOCKER", "docker": {"image": "busybox"}}
+WARNING = re.compile(r"wrote to its sandbox instead of its volume.*directory=(\S+) volume=(\S+)")
+
+
+def mount(inside, outside, mode="RW"):
+    return {"containerPath": inside, "hostPath": outside, "mode": mode}
+
+
+def create(c, name, command, container, *volumes):
+    c.accepted("POST", "/v2/apps", {"id": name, "cmd": f"{command}; exec sleep 1000", "cpus": 0.1, "mem": 32, "backoffSeconds": 300, "taskKillGracePeriodSeconds": 0,
+                                    "container": {**container, "volumes": volumes}})
+
+
+def wait_output(c, name, text):
+    def has_printed():
+        check(not c.app(name).get("lastTaskFailure"), f"{name} does not fail", c.app(name).get("lastTaskFailure"))
+        return any(c.read_sandbox(t["id"], "stdout").strip() == text for t in c.running(name))
+    wait(has_printed, f"a task of {name} prints {text!r}")
+
+
+def restart(c, name):
+    c.accepted("POST", f"/v2/apps/{name}/restart")
+
+
+def data_outlives_the_task_in_every_kind_of_container():
+    with tempfile.TemporaryDirectory() as images:
+        save_image(pathlib.Path(images), "busybox", Cmd=["sh"])
+        with Cluster(two_processes=True, agent_flags=[f"--docker_registry={images}"]) as c:
+            kinds = {"docker": (DOCKER, "/var/lib/"), "image": ({**DOCKER, "type": "MESOS"}, "/var/lib/"), "plain": ({"type": "MESOS"}, "")}
+            for name, (container, at) in kinds.items():
+                command = f"echo >>{at}db/table; echo >>{at}db/wal/log; echo $(wc -l <{at}db/table) $(wc -l <{at}ro/logs/wal/log) $(touch {at}ro/x || echo read-only)"
+                create(c, name, command, container, mount(f"{at}db/wal", "data/logs/wal"), mount(f"{at}db", "./data"), DATA, mount(f"{at}ro", "data", "RO"))
+            create(c, "whole", "echo >>$MESOS_SANDBOX/data/table; echo >>$MESOS_SANDBOX/again/table; wc -l </all/data/table", DOCKER, mount("/all", ".", "RO"), mount("again", "data"), DATA)
+            for count in (1, 2):
+                for name, text in {**{name: f"{count} {count} read-only" for name in kinds}, "whole": str(2 * count)}.items():
+                    wait_output(c, name, text)
+                    if count == 1:
+                        restart(c, name)
+            tables = files_below(c.dir / "agent", "table")
+            check(len(tables) == 4 and all("volumes" in p.parts for p in tables), "the data is in the volumes, and nowhere else", tables)
+
+            # A link that a task has left in the volume does not take the next task out of the volume.
+            outside = c.dir / "outside"
+            outside.mkdir()
+            logs = paths(c.dir, "agent/volumes/roles/*/docker#*/logs")[0]
+            shutil.rmtree(logs)
+            logs.symlink_to(outside)
+            restart(c, "docker")
+            failure = wait(lambda: c.app("docker").get("lastTaskFailure"), "the next task fails")
+            check("symbolic link that leads out of its volume" in failure["message"] and not os.listdir(outside), "the link is refused", failure)
+
+
+def an_external_containerizer_gets_resolved_paths():
+    with tempfile.TemporaryDirectory() as folder:
+        program = pathlib.Path(folder, "containerizer")
+        real = pathlib.Path(__file__).resolve().parents[1] / "lib/external-containerizer"
+        program.write_text(f'#!/bin/sh\nif [ "$1" = launch ]; then tee {folder}/launch | {real} "$@"; else exec {real} "$@"; fi\n')
+        program.chmod(0o755)
+        with Cluster(docker="", two_processes=True, agent_flags=["--containerizers=external", f"--containerizer_path={program}", "--external_format=json"]) as c:
+            create(c, "db", "true", {"type": "MESOS"}, mount("/db", "data/sub"), DATA)
+            c.wait_running("db", 1)
+            volumes = json.loads(pathlib.Path(folder, "launch").read_text())["task_info"]["container"]["volumes"]
+            volume = paths(c.dir, "agent/volumes/roles/*/db#*")
+            check([v["host_path"] for v in volumes] == [f"{volume[0]}/sub", str(volume[0])], "both paths are in the volume", volumes)
+
+
+def data_that_an_older_agent_left_in_sandboxes_is_kept_and_named():
+    c = Cluster(two_processes=True)
+    agent = c.processes[1]
+
+    def start_agent(binary, *flags):
+        agent.stop()
+        agent.args += flags
+        with mock.patch.object(cluster, "MUSTER", binary):
+            agent.start()
+        c.wait_ready()
+
+    def removals(outcome):
+        return request(c.agent_port, "GET", "/metrics/snapshot")[2][f"gc/path_removals_{outcome}"]
+
+    def named():
+        return dict(WARNING.findall(agent.log.read_text()))
+
+    with c:
+        start_agent(os.environ["MUSTER_TEST_OLD_BINARY"])
+        create(c, "other", "mkdir data; echo >data/scratch; echo up", {"type": "MESOS"})
+        create(c, "db", "echo row >>/db/table; wc -l </db/table", DOCKER, DATA, mount("/db", "data"))
+        wait_output(c, "db", "1")
+        wait_output(c, "other", "up")
+        restart(c, "db")
+        c.accepted("DELETE", "/v2/apps/other")
+        wait(lambda: len(files_below(c.dir / "agent/slaves", "table")) == 2 and removals("pending") == 2, "one task has ended, and one runs with its own copy")
+        copies = {str(p.parent) for p in files_below(c.dir / "agent/slaves", "table")}
+
+        # With this headroom the disk counts as full, so every sandbox is due at once.
+        start_agent(cluster.MUSTER, "--gc_disk_headroom=1")
+        check(set(named()) == copies, "the upgraded agent names both copies", named())
+        restart(c, "db")
+        wait(lambda: removals("failed") == 2 and not files_below(c.dir, "scratch"), "the clean-up has come to all three sandboxes")
+        check(all(os.path.exists(f"{copy}/table") for copy in copies), "both copies are kept")
+
+        c.wait_quiet()
+        directory, volume = min(named().items())
+        pathlib.Path(directory, "table").write_text("row\n" * 10)
+        Page("volumes.md").run("cp -a", MUSTER_URL=f"127.0.0.1:{c.api}", DIRECTORY=directory, VOLUME=volume)
+        wait_output(c, "db", "11")
+
+        shutil.rmtree(directory)
+        c.accepted("DELETE", "/v2/apps/db")
+        c.wait_gone("db")
+        start_agent(cluster.MUSTER)
+        wait(lambda: not os.path.exists(os.path.dirname(directory)) and removals("failed") == 1, "the sandbox without a copy goes")
+        check(os.path.exists(f"{max(copies)}/table"), "the other copy outlives its app")
+
+
+if __name__ == "__main__":
+    cluster.main(data_outlives_the_task_in_every_kind_of_container, an_external_containerizer_gets_resolved_paths,
+                 data_that_an_older_agent_left_in_sandboxes_is_kept_and_named)
