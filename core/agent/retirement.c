@@ -1,6 +1,8 @@
 /* See retirement.h. */
 #include "agent/retirement.h"
 
+#include <string.h>
+
 #include "agent/attachments.h"
 #include "agent/effects.h"
 #include "agent/executors/executors.h"
@@ -94,6 +96,15 @@ void agent_on_shutdown(struct agent *a, const struct mu_msg *m)
               "the master has expelled this agent, so its tasks are stopped: tasks=%zu "
               "reason=%s",
               a->tasks.count, a->expelled_why);
+    /* Mesos has no code for the reason, so match the text. */
+    if (strstr(a->expelled_why, "marked gone") != NULL) {
+        agent_log(
+            a, MU_ERROR,
+            "an operator has removed this agent from the cluster. To join again as a "
+            "new agent, stop the agent, delete its journal, and start it. The "
+            "directories of its volumes stay: journal=%s/meta/agent.journal",
+            a->work_dir);
+    }
     enter(a, RETIREMENT_EXPELLED, 0);
     kill_all(a);
 }

@@ -227,14 +227,16 @@ static const struct cli_command table[] = {
     {.name = "node drain",
      .arguments = "HOST",
      .summary = "move all tasks away from a host, and wait until it is free",
-     .text =
-         "New instances start on other hosts first. An old instance is stopped when "
-         "enough others are healthy. The command shows what the last tasks wait for.\n"
-         "\n"
-         "  muster node drain host-03\n"
-         "  muster node undrain host-03",
-     .options = CLI_BIT(CLI_GRACE) | CLI_BIT(CLI_GONE) | CLI_BIT(CLI_DETACH) |
-                CLI_BIT(CLI_TIMEOUT),
+     .text = "New instances start on other hosts first. An old instance is stopped when "
+             "enough others are healthy. The command shows what the last tasks wait for. "
+             "An instance with volumes cannot start elsewhere first, so it stays if its "
+             "app's minimumHealthCapacity needs it. At the deadline, all tasks that are "
+             "left are stopped. Volumes keep their data.\n"
+             "\n"
+             "  muster node drain host-03\n"
+             "  muster node undrain host-03",
+     .options = CLI_BIT(CLI_DEADLINE) | CLI_BIT(CLI_FORCE) | CLI_BIT(CLI_GRACE) |
+                CLI_BIT(CLI_GONE) | CLI_BIT(CLI_DETACH) | CLI_BIT(CLI_TIMEOUT),
      .least = 1,
      .most = 1,
      .first = CLI_NODE,
@@ -246,6 +248,18 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_undrain},
+    {.name = "node remove",
+     .arguments = "HOST",
+     .summary = "remove a dead host from the cluster",
+     .text = "Make sure that the host is switched off. Its instances start on other "
+             "hosts, and those with persistent volumes begin with empty volumes. In a "
+             "terminal, the command asks first. To remove a host that still runs, use "
+             "'muster node drain --gone'.",
+     .options = CLI_BIT(CLI_YES),
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_remove},
     {.name = "deployment list",
      .arguments = "",
      .summary = "list the running deployments, and what they wait for",

@@ -25,7 +25,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                      "Stop waiting after this time, such as 30s or 5m. A deployment or "
                      "drain continues, and the exit status is 6."},
     [CLI_FORCE] = {"force", 0, NULL, CLI_NOTHING,
-                   "Cancel running deployments that are in the way of the change."},
+                   "Cancel running deployments that are in the way of the change. For a "
+                   "drain: stop all tasks of the host now, as with --deadline=0s."},
     [CLI_YES] = {"yes", 'y', NULL, CLI_NOTHING, "Do not ask."},
     [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_NOTHING,
                      "Show what would change, and change nothing."},
@@ -93,6 +94,10 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_GRACE] = {"grace", 0, "TIME", CLI_DURATION,
                    "The longest time between a task's stop signal and its kill, such as "
                    "30s. A task with a shorter grace period keeps that period."},
+    [CLI_DEADLINE] = {"deadline", 0, "TIME", CLI_DURATION,
+                      "After this time, the master stops the tasks that are still on the "
+                      "host, whatever their apps demand. Default: the master's "
+                      "--drain_deadline, which is one hour."},
     [CLI_GONE] = {"gone", 0, NULL, CLI_NOTHING,
                   "The host will never come back. Forget its agent when the host has no "
                   "tasks left."},

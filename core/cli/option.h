@@ -61,6 +61,7 @@ enum cli_option {
     CLI_NO_TTY,
     CLI_DIR,
     CLI_GRACE,
+    CLI_DEADLINE,
     CLI_GONE,
     CLI_OPTION_COUNT
 };

@@ -29,6 +29,7 @@ static void encode_drain(struct mu_jw *w, const struct master_drain *d)
     }
     mu_jw_opt_true(w, "mark_gone", d->mark_gone);
     mu_jw_opt_int(w, "drain_since", d->began_ms);
+    mu_jw_opt_int(w, "drain_deadline", d->deadline_ms);
 }
 
 static void encode_agent(struct mu_jw *w, const struct master_record *rec)
@@ -66,6 +67,7 @@ decode_agent(struct mu_jr *r, const struct mu_jv *o, struct master_record *out)
         .grace_ms = mu_jr_uint(r, o, "grace", INT64_MAX),
         .mark_gone = mu_jr_bool(r, o, "mark_gone"),
         .began_ms = mu_jr_int(r, o, "drain_since"),
+        .deadline_ms = mu_jr_int(r, o, "drain_deadline"),
     };
     /* Without the member `agent`, the id stays empty, and the check below refuses the
      * record. */

@@ -333,6 +333,12 @@ static const struct option option_table[] = {
      SECOND,
      YEAR},
     {MASTERS,
+     {"drain_deadline", MU_FLAG_DURATION, 0, "1hrs", NULL,
+      "After this time, a drain stops the tasks that are still on the host, whatever "
+      "their apps demand. A drain can name its own deadline."},
+     SECOND,
+     10 * YEAR},
+    {MASTERS,
      {"registry_max_agent_age", MU_FLAG_DURATION, 0, "2weeks", NULL,
       "Agents that have been unreachable or gone for longer are forgotten."},
      SECOND,

@@ -120,6 +120,9 @@ static void fire(struct master *m, const struct master_timer *t, uint64_t due_ms
     case TIMER_REGISTRY_SLOW:
         master_registry_warn(m);
         break;
+    case TIMER_DRAIN:
+        master_leaving_mark(m, t->owner);
+        break;
     case TIMER_INVERSE:
         master_leaving_mark(m, ((struct master_inverse *)t->owner)->agent);
         break;

@@ -64,6 +64,8 @@ struct master_config {
      * share of the agents in the registry has come back. In millionths; 0: no limit. */
     uint32_t recovery_returns_needed_ppm;
     bool refuses_root; /* no framework, task or executor may run as root */
+    /* The length of a drain whose order names no deadline. 0: such a drain has none. */
+    uint64_t drain_deadline_ms;
     uint64_t registry_gc_interval_ms;
     /* The master deletes the record of an agent that has been unreachable or gone for
      * longer than this. */
@@ -111,6 +113,9 @@ struct master_drain {
     bool has_grace, mark_gone; /* as in struct mu_order */
     uint64_t grace_ms;
     int64_t began_ms; /* wall clock */
+    /* The wall time at which the master kills the tasks that are left. 0: never, because
+     * a master of an older version has written the record. */
+    int64_t deadline_ms;
 };
 /* The settings that operators have chosen for the whole cluster. */
 struct master_settings {

@@ -33,6 +33,7 @@ enum master_timer_kind {
     TIMER_UNREACHABLE_TURN, /* leadership: the rate limit allows the next removal */
     TIMER_OLD_RECORDS,      /* leadership: look for old records */
     TIMER_REGISTRY_SLOW,    /* leadership: check whether the registry has answered */
+    TIMER_DRAIN,            /* agent: the deadline of its drain has come */
     TIMER_INVERSE           /* inverse offer: the framework can be asked again */
 };
 struct master_timer {
@@ -111,6 +112,7 @@ struct master_agent {
      * in the registry. `drain_written` is in the latest write, which may be pending.
      * `drain_told` was sent to the agent's process. */
     struct master_drain drain, drain_written, drain_told;
+    struct master_timer drain_timer;      /* TIMER_DRAIN */
     struct mu_list leaving;               /* in leadership.leaving.agents */
     struct mu_unavailability unavailable; /* the maintenance of its machine */
     struct mu_list inverse;               /* struct master_inverse.on_agent */

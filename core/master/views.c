@@ -96,8 +96,9 @@ static const char *agent_waits_for(const struct master_agent *a, struct mu_buf *
     case AGENT_ACTIVE:
         master_drain_explain(a, scratch);
         return scratch->len > 0 ? mu_buf_str(scratch) : a->trouble;
-    case AGENT_ADMITTING:
     case AGENT_UNREACHABLE:
+        return "the agent to come back";
+    case AGENT_ADMITTING:
     case AGENT_GONE:
     case AGENT_STATES:
         break;
@@ -109,6 +110,11 @@ static bool is_listed(const struct master_agent *a)
 {
     return a->state != AGENT_ADMITTING && a->state != AGENT_UNREACHABLE &&
            a->state != AGENT_GONE;
+}
+
+static bool is_unreachable(const struct master_agent *a)
+{
+    return a->state == AGENT_UNREACHABLE;
 }
 
 static void agent_row(const struct master_agent *a, mu_row_cb cb, void *arg)
@@ -141,6 +147,8 @@ static void agent_row(const struct master_agent *a, mu_row_cb cb, void *arg)
         .drain_grace_ms = a->drain.grace_ms,
         .drain_began_ms = a->drain.began_ms,
         .task_count = a->task_count,
+        .drain_deadline_ms = a->drain.state == MU_DRAINING ? a->drain.deadline_ms : 0,
+        .unreachable_ms = is_unreachable(a) ? a->since_ms : 0,
     };
     cb(arg, &row);
     mu_buf_release(&waiting);
@@ -184,19 +192,23 @@ bool master_framework_contact(const struct master *m,
     return true;
 }
 
-static int query_agents(const struct master *m, const char *key, mu_row_cb cb, void *arg)
+static int query_agents(const struct master *m,
+                        bool (*is_wanted)(const struct master_agent *),
+                        const char *key,
+                        mu_row_cb cb,
+                        void *arg)
 {
     int count = 0;
     if (key != NULL) {
         const struct master_agent *a = mu_map_get(&m->leadership->agents, key);
-        if (a != NULL && is_listed(a)) {
+        if (a != NULL && is_wanted(a)) {
             agent_row(a, cb, arg);
             count = 1;
         }
         return count;
     }
     mu_map_foreach (e, &m->leadership->agents) {
-        if (is_listed(e->value)) {
+        if (is_wanted(e->value)) {
             agent_row(e->value, cb, arg);
             count++;
         }
@@ -363,7 +375,9 @@ int master_query(
     case MU_Q_MASTER:
         return query_master(m, cb, arg);
     case MU_Q_AGENTS:
-        return leading ? query_agents(m, key, cb, arg) : 0;
+        return leading ? query_agents(m, is_listed, key, cb, arg) : 0;
+    case MU_Q_UNREACHABLE_AGENTS:
+        return leading ? query_agents(m, is_unreachable, key, cb, arg) : 0;
     case MU_Q_FRAMEWORKS:
         return leading ? each_framework(&s, key, framework_row) : 0;
     case MU_Q_TASKS:

@@ -453,6 +453,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
         *out_is_open = v->sees_apps;
         return on_group;
     case MU_Q_AGENTS:
+    case MU_Q_UNREACHABLE_AGENTS:
         *out_is_open = v->sees_all && plug_may(v, MU_ACTION_VIEW_ROLES, NULL);
         return on_agent;
     case MU_Q_FRAMEWORKS:

@@ -114,7 +114,8 @@ def the_data_follows_the_task_to_another_host():
         c.wait_quiet()
         c.wait_output("read first\nsecond")
         port = c.add("second")
-        good(c.port, "DRAIN_AGENT", {"agent_id": named(first["slaveId"])})
+        # The only instance must stop before it moves, so it stays until the deadline.
+        good(c.port, "DRAIN_AGENT", {"agent_id": named(first["slaveId"]), "deadline": {"seconds": 1}})
         there = wait(lambda: [t for t in c.running("db") if t["slaveId"] == c.agents()[port]], "the task runs on the other host", 60)
         check(len(there) == 1 and c.storage.owner().split()[1].startswith(f"{c.dir}/second/"), "the volume is attached to the other host", c.storage.owner())
         c.wait_output("read first\nsecond\nsecond")

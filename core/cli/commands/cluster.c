@@ -266,7 +266,10 @@ int cli_node_list(struct cli_session *s)
         cli_print_json(s, answer);
         return CLI_DONE;
     }
-    json_t *nodes = json_object_get(answer, "nodes");
+    json_t *dead = json_object_get(answer, "unreachable");
+    json_t *nodes = json_array();
+    (void)json_array_extend(nodes, json_object_get(answer, "nodes"));
+    (void)json_array_extend(nodes, dead); /* fails if an older master has no such list */
     struct cli_table t;
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
     size_t i;
@@ -290,8 +293,16 @@ int cli_node_list(struct cli_session *s)
                    "--work_dir=DIR'.");
     } else {
         cli_print_table(s, &t);
-        say_room(s, nodes);
+        say_room(s, json_object_get(answer, "nodes"));
     }
+    if (json_array_size(dead) > 0) {
+        int count = (int)cli_integer(answer, "unreachable_count");
+        cli_hint(s,
+                 "%d %s unreachable. If a host will not come back: muster node remove %s",
+                 count, count == 1 ? "agent is" : "agents are",
+                 count == 1 ? cli_text(json_array_get(dead, 0), "hostname") : "HOST");
+    }
+    json_decref(nodes);
     json_decref(answer);
     return CLI_DONE;
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <muster/time.h>
 
@@ -17,6 +18,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "system/clock.h"
 
 enum {
     REASONS_MAX = 5, /* lines that say what tasks wait for */
@@ -25,27 +27,51 @@ enum {
 
 /* ---- the host ---- */
 
-/* Find an agent by its host or its id. The caller owns *out. */
-static int find_node(struct cli_session *s, const char *wanted, json_t **out)
+static bool is_unreachable(const json_t *node)
+{
+    return strcmp(cli_text(node, "status"), "unreachable") == 0;
+}
+
+static bool is_connected(const json_t *node)
+{
+    return !is_unreachable(node) && strcmp(cli_text(node, "status"), "away") != 0;
+}
+
+/* Return how many of the nodes have this host name or id. *out_found is one of them. */
+static size_t count_named(const json_t *nodes, const char *wanted, json_t **out_found)
+{
+    size_t count = 0;
+    size_t i;
+    json_t *node;
+    json_array_foreach (nodes, i, node) {
+        if (strcmp(cli_text(node, "id"), wanted) == 0) {
+            *out_found = node;
+            return 1;
+        }
+        if (strcmp(cli_text(node, "hostname"), wanted) == 0) {
+            *out_found = node;
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Find an agent by its host or its id. A host that was installed anew has a dead agent
+ * and a live one, and prefers_dead chooses between them. The caller owns *out. */
+static int
+find_node(struct cli_session *s, const char *wanted, bool prefers_dead, json_t **out)
 {
     json_t *answer;
     int status = cli_view_own(s, "/muster/nodes", &answer);
     if (status != CLI_DONE) {
         return status;
     }
+    const json_t *live = json_object_get(answer, "nodes");
+    const json_t *dead = json_object_get(answer, "unreachable");
     json_t *found = NULL;
-    size_t count = 0;
-    size_t i;
-    json_t *node;
-    json_array_foreach (json_object_get(answer, "nodes"), i, node) {
-        bool is_id = strcmp(cli_text(node, "id"), wanted) == 0;
-        if (is_id || strcmp(cli_text(node, "hostname"), wanted) == 0) {
-            found = node;
-            count = is_id ? 1 : count + 1;
-        }
-        if (is_id) {
-            break;
-        }
+    size_t count = count_named(prefers_dead ? dead : live, wanted, &found);
+    if (count == 0) {
+        count = count_named(prefers_dead ? live : dead, wanted, &found);
     }
     if (count == 0) {
         cli_error(s, "There is no node '%s'.", wanted);
@@ -86,8 +112,10 @@ struct drain {
     struct cli_session *s;
     struct cli_status_line line;
     const char *id, *host;
-    int tasks;       /* how many tasks are left */
-    bool is_unknown; /* the master does not know the agent */
+    int tasks;           /* how many tasks are left */
+    bool is_unknown;     /* the master does not know the agent */
+    bool is_late;        /* tasks were left when the deadline passed */
+    int64_t deadline_ms; /* wall clock; 0: not known */
 };
 
 /* Append lines that explain why tasks are still on the host. Most tasks of an app have
@@ -121,6 +149,11 @@ static void show(struct drain *d, const json_t *node)
         (void)mu_buf_printf(&text, ". Its agent is away, and %s", cli_text(node, "why"));
     }
     put_reasons(json_object_get(node, "task_list"), &text);
+    if (d->deadline_ms != 0) {
+        (void)mu_buf_printf(
+            &text, "\nThe deadline %s %s. Then the master stops the tasks that are left.",
+            d->is_late ? "was" : "is", cli_text(node, "drain_deadline"));
+    }
     cli_status_line_show(&d->line, mu_buf_str(&text));
     mu_buf_release(&text);
 }
@@ -136,6 +169,14 @@ static int judge(struct drain *d, long http_status, const json_t *node)
         d->is_unknown = true;
         return is_free ? CLI_DONE : CLI_FAILED;
     }
+    /* A drained host has no deadline, so keep the last one. */
+    int64_t deadline_ms;
+    if (mu_time_parse(cli_text(node, "drain_deadline"), &deadline_ms, NULL) == 0) {
+        d->deadline_ms = deadline_ms;
+    }
+    bool is_over = d->deadline_ms != 0 && d->deadline_ms <= rt_clock_wall_ms();
+    d->is_late =
+        d->is_late || (d->tasks > 0 && (is_over || cli_has(&d->s->args, CLI_FORCE)));
     d->tasks = (int)cli_integer(node, "tasks");
     if (strcmp(status, "drained") == 0) {
         return cli_has(&d->s->args, CLI_GONE) ? CLI_LOOK_AGAIN : CLI_DONE;
@@ -185,6 +226,10 @@ static int report(struct drain *d, int status)
     }
     if (status == CLI_DONE && !s->wants_json) {
         cli_say(s, "%s is free: no task runs there, and none will start.", d->host);
+        if (d->is_late) {
+            cli_hint(s, "The master has stopped the last tasks without waiting for their "
+                        "apps. 'muster status' shows which apps lack instances.");
+        }
         if (!cli_has(&s->args, CLI_GONE)) {
             cli_hint(s, "To use it again: muster node undrain %s", d->host);
         }
@@ -192,6 +237,7 @@ static int report(struct drain *d, int status)
         cli_error(s, "%s is unreachable, or was removed from the cluster.", d->host);
         cli_hint(s,
                  "The drain is stored. If its agent comes back, its tasks must leave.");
+        cli_hint(s, "If the host will not come back: muster node remove %s", d->host);
     } else if (status == CLI_FAILED) {
         cli_error(s, "%s is not being drained any more.", d->host);
         cli_hint(s, "Somebody has reactivated it, or another master leads now and the "
@@ -213,37 +259,87 @@ static int report(struct drain *d, int status)
 
 /* ---- commands ---- */
 
+static void set_duration(json_t *object, const char *name, const char *text)
+{
+    if (text == NULL) {
+        return;
+    }
+    uint64_t ms;
+    int status = mu_duration_parse(text, &ms, NULL);
+    MU_ASSERT(status == 0); /* the parser of the arguments has checked it */
+    (void)json_object_set_new(object, name,
+                              json_pack("{s:I, s:I}", "seconds", (json_int_t)(ms / 1000),
+                                        "nanos", (json_int_t)(ms % 1000 * 1000000)));
+}
+
 static json_t *drain_call(const struct cli_session *s, const char *id)
 {
     json_t *parameters = json_pack("{s:{s:s}, s:b}", "agent_id", "value", id, "mark_gone",
                                    cli_has(&s->args, CLI_GONE));
-    const char *grace = cli_value(&s->args, CLI_GRACE);
-    uint64_t grace_ms;
-    if (grace != NULL) {
-        int status = mu_duration_parse(grace, &grace_ms, NULL);
-        MU_ASSERT(status == 0); /* the parser of the arguments has checked it */
-        (void)json_object_set_new(parameters, "max_grace_period",
-                                  json_pack("{s:I, s:I}", "seconds",
-                                            (json_int_t)(grace_ms / 1000), "nanos",
-                                            (json_int_t)(grace_ms % 1000 * 1000000)));
-    }
+    set_duration(parameters, "max_grace_period", cli_value(&s->args, CLI_GRACE));
+    set_duration(parameters, "deadline",
+                 cli_has(&s->args, CLI_FORCE) ? "0s" : cli_value(&s->args, CLI_DEADLINE));
     return json_pack("{s:s, s:o}", "type", "DRAIN_AGENT", "drain_agent", parameters);
 }
 
-int cli_node_drain(struct cli_session *s)
+/* An older master would accept a deadline and ignore it. Only masters that know deadlines
+ * list unreachable agents. */
+static int check_deadline(struct cli_session *s)
 {
-    /* Ctrl-C stops waiting, and then the command says how to go on. */
-    static const int signals[] = {SIGINT, 0};
-    json_t *node;
-    int status = find_node(s, s->args.words.v[0], &node);
+    bool is_forced = cli_has(&s->args, CLI_FORCE);
+    if (is_forced && cli_has(&s->args, CLI_DEADLINE)) {
+        cli_error(s, "--force means --deadline=0s, so give only one of them.");
+        return CLI_USAGE;
+    }
+    if (!is_forced && !cli_has(&s->args, CLI_DEADLINE)) {
+        return CLI_DONE;
+    }
+    json_t *answer;
+    int status = cli_view_own(s, "/muster/nodes", &answer);
     if (status != CLI_DONE) {
         return status;
     }
+    if (json_object_get(answer, "unreachable") == NULL) {
+        cli_error(s, "%s needs a newer master. The drain has not begun.",
+                  is_forced ? "--force" : "--deadline");
+        status = CLI_FAILED;
+    }
+    json_decref(answer);
+    return status;
+}
+
+static int remove_node(struct cli_session *s, const json_t *node)
+{
+    const char *id = cli_text(node, "id"), *host = cli_text(node, "hostname");
+    mu_auto_free char *question = mu_xasprintf("Instances with persistent volumes on %s "
+                                               "will start elsewhere with empty volumes. "
+                                               "Is the host switched off for good?",
+                                               host);
+    if (isatty(STDIN_FILENO) == 1 && !cli_has(&s->args, CLI_YES) &&
+        !cli_confirm(s, question)) {
+        cli_error(s, "%s was not removed.", host);
+        return CLI_FAILED;
+    }
+    int status = operate(s, json_pack("{s:s, s:{s:{s:s}}}", "type", "MARK_AGENT_GONE",
+                                      "mark_agent_gone", "agent_id", "value", id));
+    if (status == CLI_DONE && s->wants_json) {
+        cli_print_json(s, json_pack("{s:s, s:s, s:s}", "node", id, "hostname", host,
+                                    "result", "removed"));
+    } else if (status == CLI_DONE) {
+        cli_say(s, "%s is removed from the cluster.", host);
+    }
+    return status;
+}
+
+static int drain_node(struct cli_session *s, const json_t *node)
+{
+    /* Ctrl-C stops waiting, and then the command says how to go on. */
+    static const int signals[] = {SIGINT, 0};
     struct drain d = {.s = s,
                       .id = cli_text(node, "id"),
                       .host = cli_text(node, "hostname"),
                       .tasks = (int)cli_integer(node, "tasks")};
-    status = operate(s, drain_call(s, d.id));
+    int status = operate(s, drain_call(s, d.id));
     if (status == CLI_DONE && cli_has(&s->args, CLI_DETACH)) {
         if (s->wants_json) {
             print_result(&d, "draining");
@@ -259,6 +355,40 @@ int cli_node_drain(struct cli_session *s)
         cli_interrupt_close(&s->interrupt);
         cli_status_line_release(&d.line);
     }
+    return status;
+}
+
+int cli_node_drain(struct cli_session *s)
+{
+    json_t *node = NULL;
+    int status = check_deadline(s);
+    status = status != CLI_DONE ? status : find_node(s, s->args.words.v[0], false, &node);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    /* The drain of a dead host never ends, so the host would never be removed. */
+    bool is_removal = is_unreachable(node) && cli_has(&s->args, CLI_GONE);
+    status = is_removal ? remove_node(s, node) : drain_node(s, node);
+    json_decref(node);
+    return status;
+}
+
+int cli_node_remove(struct cli_session *s)
+{
+    json_t *node;
+    int status = find_node(s, s->args.words.v[0], true, &node);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (is_connected(node)) {
+        cli_error(s, "%s is not dead: its agent is connected.",
+                  cli_text(node, "hostname"));
+        cli_hint(s, "To move its tasks away and remove it: muster node drain %s --gone",
+                 s->args.words.v[0]);
+        status = CLI_FAILED;
+    } else {
+        status = remove_node(s, node);
+    }
     json_decref(node);
     return status;
 }
@@ -266,7 +396,7 @@ int cli_node_drain(struct cli_session *s)
 int cli_node_undrain(struct cli_session *s)
 {
     json_t *node;
-    int status = find_node(s, s->args.words.v[0], &node);
+    int status = find_node(s, s->args.words.v[0], false, &node);
     if (status != CLI_DONE) {
         return status;
     }

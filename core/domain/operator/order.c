@@ -25,7 +25,9 @@ void mu_order_copy(struct mu_order *dst, const struct mu_order *src)
                              .force = src->force,
                              .mark_gone = src->mark_gone,
                              .has_grace = src->has_grace,
-                             .grace_ms = src->grace_ms};
+                             .grace_ms = src->grace_ms,
+                             .has_deadline = src->has_deadline,
+                             .deadline_ms = src->deadline_ms};
     role_weights_copy(&dst->weights, &src->weights);
     role_quotas_copy(&dst->quotas, &src->quotas);
     mu_operation_copy(&dst->operation, &src->operation);

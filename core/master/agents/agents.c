@@ -86,6 +86,7 @@ struct master_agent *master_agent_create(struct master *m,
     mu_list_init(&a->miscounted);
     mu_list_init(&a->inverse);
     master_timer_init(&a->timer, a);
+    master_timer_init(&a->drain_timer, a);
     a->info.id = info->id;
     store_info(a, info);
     a->unavailable = master_machine_when(m->leadership, &a->info);
@@ -113,6 +114,7 @@ void master_agent_destroy(struct master *m, struct master_agent *a)
     master_address_leave(m, a);
     master_link_forget(m, &a->peer);
     master_timer_stop(m, &a->timer);
+    master_timer_stop(m, &a->drain_timer);
     mu_list_remove(&a->queued);
     mu_list_remove(&a->by_age);
     mu_list_remove(&a->leaving);

@@ -18,6 +18,7 @@
 #include "master/offers/offers.h"
 #include "master/registry_writes.h"
 #include "master/tasks/kill.h"
+#include "master/timers.h"
 
 #define NS_PER_MS 1000000
 
@@ -25,7 +26,8 @@ static bool is_same(const struct master_drain *a, const struct master_drain *b)
 {
     return a->deactivated == b->deactivated && a->state == b->state &&
            a->has_grace == b->has_grace && a->grace_ms == b->grace_ms &&
-           a->mark_gone == b->mark_gone && a->began_ms == b->began_ms;
+           a->mark_gone == b->mark_gone && a->began_ms == b->began_ms &&
+           a->deadline_ms == b->deadline_ms;
 }
 
 /* ---- the registry ---- */
@@ -121,11 +123,39 @@ static void ask(struct master *m, struct master_agent *a, struct master_framewor
     master_inverse_ask(m, f, a, is_draining ? &now : &a->unavailable)->is_wanted = true;
 }
 
+/* Return true if the deadline of the agent's drain has passed. Otherwise set the timer
+ * for the deadline. */
+static bool watch_deadline(struct master *m, struct master_agent *a)
+{
+    if (a->drain.state != MU_DRAINING || a->drain.deadline_ms == 0) {
+        return false;
+    }
+    if (a->drain.deadline_ms > m->now.wall_ms) {
+        master_timer_set(m, &a->drain_timer, TIMER_DRAIN,
+                         (uint64_t)(a->drain.deadline_ms - m->now.wall_ms));
+        return false;
+    }
+    /* A pending write may be cancelling the drain, or moving its deadline. */
+    return a->drain_written.deadline_ms == a->drain.deadline_ms;
+}
+
+static void end_late_task(struct master *m, struct master_task *t)
+{
+    if (!t->kill_asked) {
+        master_log(m, MU_WARN,
+                   "the deadline of a drain has passed, so the master kills a task: "
+                   "task=%s host=%s",
+                   t->id, t->agent->info.hostname);
+    }
+    end_task(m, t);
+}
+
 /* If agent a is draining, kill its tasks or ask their frameworks to move them, and shut
  * down its idle executors. For planned maintenance, only ask the frameworks to leave. */
 static void empty(struct master *m, struct master_agent *a)
 {
     bool is_draining = a->drain.state == MU_DRAINING;
+    bool is_late = watch_deadline(m, a);
     mu_list_foreach (node, &a->tasks) {
         struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
         struct master_framework *f = t->framework;
@@ -136,8 +166,11 @@ static void empty(struct master *m, struct master_agent *a)
         enum way way = is_draining ? way_of(m, f) : WAY_MOVES;
         if (way == WAY_MOVES) {
             ask(m, a, f);
-        } else if (way == WAY_KILL) {
+        }
+        if (way == WAY_KILL) {
             end_task(m, t);
+        } else if (is_late) {
+            end_late_task(m, t);
         }
     }
     mu_list_foreach (node, &a->executors) {
@@ -218,6 +251,7 @@ static void settle(struct master *m, struct master_agent *a)
         return; /* the drain continues when the agent is back */
     }
     tell(m, a);
+    master_timer_stop(m, &a->drain_timer); /* empty() sets it again */
     if (a->drain.state != MU_DRAINING && !a->unavailable.is_set) {
         master_agent_end_inverse(m, a);
         return;

@@ -4,7 +4,8 @@
  * The master does not offer the resources of a deactivated agent. While an agent is
  * draining, the master also kills its tasks. A framework with MU_CAP_MOVES first starts
  * replacements elsewhere and then ends its tasks itself, so the master only asks it to
- * leave (offers/inverse.h). The agent is drained when all its tasks, executors and
+ * leave (offers/inverse.h). When the drain's deadline has passed, the master kills the
+ * tasks of such a framework too. The agent is drained when all its tasks, executors and
  * operations have ended and been acknowledged.
  *
  * The registry keeps the drain settings in the record of the agent. So a drain continues

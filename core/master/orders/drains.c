@@ -43,6 +43,22 @@ find(struct master *m, uint64_t token, const struct mu_order *o, const char *unk
     return NULL;
 }
 
+static int64_t deadline_of(const struct master *m,
+                           const struct master_agent *a,
+                           const struct mu_order *o)
+{
+    /* A script that repeats its call while it waits must not postpone the deadline. */
+    const struct master_drain *running = &a->drain_written;
+    if (!o->has_deadline && running->state == MU_DRAINING && running->deadline_ms != 0) {
+        return running->deadline_ms;
+    }
+    if (!o->has_deadline && m->cfg.drain_deadline_ms == 0) {
+        return 0;
+    }
+    return m->now.wall_ms +
+           (int64_t)(o->has_deadline ? o->deadline_ms : m->cfg.drain_deadline_ms);
+}
+
 void master_order_drain(struct master *m, uint64_t token, const struct mu_order *o)
 {
     if (!master_order_may(m, token, o, MU_ACTION_DRAIN_AGENTS, NULL)) {
@@ -59,7 +75,8 @@ void master_order_drain(struct master *m, uint64_t token, const struct mu_order 
                                            .has_grace = o->has_grace,
                                            .grace_ms = o->grace_ms,
                                            .mark_gone = o->mark_gone,
-                                           .began_ms = m->now.wall_ms};
+                                           .began_ms = m->now.wall_ms,
+                                           .deadline_ms = deadline_of(m, a, o)};
         master_drain_store(m, a, &drain, token);
     }
 }

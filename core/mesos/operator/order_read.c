@@ -167,27 +167,38 @@ static int read_schedule(const Mesos__V1__Maintenance__Schedule *m,
 
 /* ---- draining ---- */
 
+/* d may be NULL. */
+static int read_period(const Google__Protobuf__Duration *d,
+                       const char *name,
+                       uint64_t *out_ms,
+                       struct mu_error *err)
+{
+    if (d == NULL) {
+        return 0;
+    }
+    if (d->seconds < 0 || d->nanos < 0) {
+        return mu_fail(err, MU_E_INVALID, "'%s' is negative", name);
+    }
+    /* Limit the period to about 292 years, so that the nanoseconds do not overflow. */
+    const int64_t longest_s = INT64_MAX / 1000000000 - 2;
+    int64_t seconds = d->seconds < longest_s ? d->seconds : longest_s;
+    *out_ms = (uint64_t)mesos_ms_from_ns(seconds * 1000000000 + (int64_t)d->nanos);
+    return 0;
+}
+
 static int read_drain(const Mesos__V1__Master__Call__DrainAgent *m,
                       struct mu_order *out,
                       struct mu_error *err)
 {
-    const Google__Protobuf__Duration *grace = m->max_grace_period;
     out->type = MU_ORDER_DRAIN;
     out->mark_gone = m->mark_gone != 0;
     COPY_ID(out->agent_id, m->agent_id->value);
-    if (grace != NULL) {
-        if (grace->seconds < 0 || grace->nanos < 0) {
-            return mu_fail(err, MU_E_INVALID, "'max_grace_period' is negative");
-        }
-        /* Limit the period to about 292 years, so that the nanoseconds do not
-         * overflow. */
-        const int64_t longest_s = INT64_MAX / 1000000000 - 2;
-        int64_t seconds = grace->seconds < longest_s ? grace->seconds : longest_s;
-        out->has_grace = true;
-        out->grace_ms =
-            (uint64_t)mesos_ms_from_ns(seconds * 1000000000 + (int64_t)grace->nanos);
-    }
-    return 0;
+    out->has_grace = m->max_grace_period != NULL;
+    out->has_deadline = m->deadline != NULL;
+    int status =
+        read_period(m->max_grace_period, "max_grace_period", &out->grace_ms, err);
+    return status < 0 ? status
+                      : read_period(m->deadline, "deadline", &out->deadline_ms, err);
 }
 
 /* ---- all calls ---- */

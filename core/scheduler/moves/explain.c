@@ -18,14 +18,18 @@
     "its app to change: upgradeStrategy allows no additional instance and no missing "   \
     "one. Set maximumOverCapacity to 1, or restart the app"
 
-/* An instance with persistent volumes has no replacement elsewhere. */
-static void explain_resident(const struct moves_plan *p, struct mu_buf *out)
+/* An instance with volumes must end before another instance can use its data. */
+static void
+explain_hold(const struct mu_app *def, const struct moves_plan *p, struct mu_buf *out)
 {
     (void)mu_buf_printf(
         out,
-        "its app to change: it has persistent volumes on this host, %" PRIu32
+        "the deadline of the drain, because %s has %s. %" PRIu32
         " %s up, and minimumHealthCapacity asks for %" PRIu32
-        ". Set a lower minimumHealthCapacity, or wipe the instance",
+        ". Set a lower minimumHealthCapacity, or drain the host with --force",
+        def->id,
+        def->disk_count > 0 ? "persistent volumes on this host and cannot move"
+                            : "an external volume and must stop before it moves",
         p->up, p->up == 1 ? "instance is" : "instances are", p->min_up);
 }
 
@@ -64,10 +68,10 @@ bool moves_explain(const struct scheduler *s,
                      tally_both(&a->tally, CLASS_SETTLING) > 0;
     if (s->link != LINK_SUBSCRIBED) {
         (void)mu_buf_puts(out, "the connection to a master");
-    } else if (g.def != NULL && g.def->disk_count > 0 && p.up <= p.min_up) {
-        /* This also holds during a restart. The restart cannot replace the instance,
-         * because the new task would need the same host. */
-        explain_resident(&p, out);
+    } else if (p.is_held && (g.def->disk_count > 0 || g.mode != GOAL_RESTART)) {
+        /* A restart cannot replace an instance with persistent volumes, because the new
+         * task would need the same host. */
+        explain_hold(g.def, &p, out);
     } else if (g.mode == GOAL_RESTART) {
         (void)mu_buf_puts(out, "its app's running deployment to replace it");
     } else if (p.is_forbidden) {

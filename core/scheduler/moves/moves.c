@@ -1,8 +1,11 @@
 /* See moves.h. */
 #include "scheduler/moves/moves.h"
 
+#include <inttypes.h>
+
 #include "scheduler/apps/apps.h"
 #include "scheduler/deployments/goals.h"
+#include "scheduler/emit.h"
 #include "scheduler/launch/queue.h"
 #include "scheduler/machine.h"
 #include "scheduler/moves/plan.h"
@@ -56,11 +59,31 @@ static void kill_replaced(struct scheduler *s, struct sched_app *a, const struct
         (p.up >= p.min_up && tally_both(&a->tally, CLASS_UP) < p.min_up);
 }
 
+static void log_hold(struct scheduler *s, struct sched_app *a, const struct moves_plan *p)
+{
+    bool is_news = p->is_held && !a->moving.is_hold_logged;
+    a->moving.is_hold_logged = p->is_held;
+    if (!is_news) {
+        return;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->is_counted && t->is_leaving && t->kill == KILL_NONE) {
+            emit_log(s, MU_WARN,
+                     "an instance with volumes stays on a host that it should leave, "
+                     "because minimumHealthCapacity forbids stopping it: app=%s host=%s "
+                     "up=%" PRIu32 " minimum=%" PRIu32,
+                     a->id, t->host->name, p->up, p->min_up);
+        }
+    }
+}
+
 void moves_settle(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
     kill_replaced(s, a, g);
     struct moves_plan p;
     moves_plan(&a->tally, g->def, g->count, &p);
+    log_hold(s, a, &p);
     queue_want(s, a, g->def, p.want);
     a->launch.only_checks_room = p.asks_for_room;
 }

@@ -13,6 +13,7 @@ struct scheduler;
 struct moving {
     /* An offer was found that would fit a replacement: see asks_for_room in plan.h. */
     bool has_room;
+    bool is_hold_logged; /* see is_held in plan.h */
     /* After a kill, fewer instances were up than the app demands. This must never happen,
      * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;

@@ -30,6 +30,19 @@ static uint32_t idle(const struct tally *t)
            t->leaving[CLASS_SICK] + t->leaving[CLASS_UNREACHABLE];
 }
 
+/* rolling_limits() exceeds the strategy by one instance if a restart could not begin
+ * otherwise. The app's owner has asked for a restart, but not for a drain. So the
+ * arguments `false` and 0 turn both of these exceptions off. */
+static void
+strict_limits(const struct mu_app *def, uint32_t count, struct rolling_limits *out)
+{
+    struct mu_upgrade_strategy strategy = def->upgrade;
+    if (app_is_tied(def)) {
+        strategy.max_over_ppm = 0; /* only one instance may use a volume */
+    }
+    rolling_limits(count, &strategy, false, 0, out);
+}
+
 static void plan_kills(const struct tally *t, uint32_t count, struct moves_plan *p)
 {
     /* An instance that was healthy once has proved that the app works on its host. So it
@@ -56,18 +69,21 @@ static void plan_exchange(const struct tally *t, uint32_t count, struct moves_pl
     p->is_forbidden = !p->is_idle_next && p->min_up >= count;
 }
 
-/* The instances of a resident app cannot move. They are killed, and start again when
- * their agents accept tasks again. */
+/* The instances of a resident app cannot move. They are killed as far as the strategy
+ * allows, and start again when their agents accept tasks again. */
 static void plan_stay(const struct tally *t,
                       const struct mu_app *def,
                       uint32_t count,
                       struct moves_plan *p)
 {
     struct rolling_limits l;
-    rolling_limits(count, &def->upgrade, true, p->up, &l);
+    strict_limits(def, count, &l);
     p->min_up = l.min_healthy;
-    p->kill_idle = idle(t);
+    /* An idle instance may be a database that is still reading its data. If it is killed,
+     * it stays down for as long as the drain lasts. So keep those that the app needs. */
+    p->kill_idle = missing(idle(t), missing(p->min_up, p->up));
     p->kill_up = least(t->leaving[CLASS_UP], missing(p->up, p->min_up));
+    p->is_held = p->kill_idle + p->kill_up < idle(t) + t->leaving[CLASS_UP];
 }
 
 void moves_plan(const struct tally *t,
@@ -92,13 +108,7 @@ void moves_plan(const struct tally *t,
     }
     leaving_ending = t->leaving[CLASS_KILLING];
     struct rolling_limits l;
-    /* Pass 0 as the number of healthy instances. This turns off the exception in
-     * rolling_limits() that allows one instance more than the strategy. That exception is
-     * only for restarts, which the app's owner has asked for. A second exception still
-     * applies: a "tied" app may have one healthy instance fewer than the strategy
-     * demands. An app is tied if only one instance may use its volumes
-     * (deployments/rolling.h). Its instances could not move otherwise. */
-    rolling_limits(count, &def->upgrade, app_is_tied(def), 0, &l);
+    strict_limits(def, count, &l);
     out->min_up = l.min_healthy;
     out->extra = least(leaving, missing(l.max_capacity, count));
     plan_kills(t, count, out);
@@ -109,5 +119,6 @@ void moves_plan(const struct tally *t,
     } else {
         plan_exchange(t, count, out);
         out->want = out->asks_for_room ? 1 : out->want;
+        out->is_held = out->is_forbidden && app_is_tied(def) && t->leaving[CLASS_UP] > 0;
     }
 }

@@ -37,6 +37,9 @@ struct moves_plan {
     /* The upgradeStrategy allows neither an additional instance nor a missing instance,
      * so no instance can move. */
     bool is_forbidden;
+    /* An instance stays, because it must end before another one can use its volumes, and
+     * minimumHealthCapacity does not allow that. */
+    bool is_held;
     uint32_t up, min_up; /* instances that are up, and how many must be */
 };
 

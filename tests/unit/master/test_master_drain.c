@@ -489,6 +489,54 @@ after_a_failover_a_drain_kills_no_task_until_its_framework_subscribes(void **sta
     kit_destroy(&k);
 }
 
+/* ---- deadlines ---- */
+
+static int drain_within(struct kit *k, uint64_t deadline_ms)
+{
+    struct mu_order o = {
+        .type = MU_ORDER_DRAIN, .has_deadline = true, .deadline_ms = deadline_ms};
+    (void)snprintf(o.agent_id.s, sizeof(o.agent_id.s), "%s", S0);
+    return kit_order(k, &o);
+}
+
+static void at_the_deadline_the_master_kills_the_tasks_that_have_not_moved(void **state)
+{
+    (void)state;
+    struct kit k;
+    start(&k);
+    struct scene s = moving_scene(&k);
+    assert_int_equal(drain_within(&k, 10000), 0);
+    kit_wait(&k, 5000);
+    /* A repeated order without a deadline keeps the deadline. */
+    assert_int_equal(drain(&k, -1, false), 0);
+    kit_wait(&k, 4999);
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_KILL_TASK), 0);
+    kit_wait(&k, 1);
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_KILL_TASK), 1);
+    end_task(&k, &s);
+    assert_int_equal(view(&k).state, MU_DRAINED);
+    kit_destroy(&k);
+}
+
+static void a_cancelled_drain_has_no_deadline(void **state)
+{
+    (void)state;
+    struct kit k;
+    start(&k);
+    struct scene s = moving_scene(&k);
+    assert_int_equal(drain_within(&k, 10000), 0);
+    /* The deadline passes while the registry stores the cancellation. */
+    k.hold_commits = true;
+    struct mu_order o = {.type = MU_ORDER_REACTIVATE, .force = true, .agent_id = {S0}};
+    assert_int_equal(kit_order(&k, &o), KIT_NO_ANSWER);
+    kit_wait(&k, 11000);
+    k.hold_commits = false;
+    kit_commit(&k, 0);
+    kit_wait(&k, 11000);
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_KILL_TASK), 0);
+    kit_destroy(&k);
+}
+
 /* ---- executors ---- */
 
 static void a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it(void **state)
@@ -546,6 +594,8 @@ int main(void)
         cmocka_unit_test(a_cancelled_drain_rescinds_an_accepted_inverse_offer),
         cmocka_unit_test(
             after_a_failover_a_drain_kills_no_task_until_its_framework_subscribes),
+        cmocka_unit_test(at_the_deadline_the_master_kills_the_tasks_that_have_not_moved),
+        cmocka_unit_test(a_cancelled_drain_has_no_deadline),
         cmocka_unit_test(a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

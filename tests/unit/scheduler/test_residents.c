@@ -508,7 +508,9 @@ static void an_instance_ends_on_a_drained_host_and_returns(void **state)
     (void)state;
     struct world w;
     world_open(&w);
-    put_ok(&w, resident_app(1));
+    struct mu_app *a = resident_app(1);
+    a->upgrade.min_health_ppm = 0;
+    put_ok(&w, a);
     size_t home = fake_task(&w, fake_nth(&w, "/db", 0))->agent;
     fake_drain(&w, home);
     world_run(&w);
@@ -557,10 +559,31 @@ static void a_drained_instance_reports_that_minimum_health_keeps_it_running(void
     }
     world_run(&w);
     world_advance(&w, 5 * MINUTE_MS);
-    assert_true(fake_count(&w, "/db", true, NULL) >= 2);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 3);
     assert_non_null(strstr(view_task(&w, fake_nth(&w, "/db", 0)).waiting_for,
-                           "Set a lower minimumHealthCapacity, or wipe the instance"));
+                           "because /db has persistent volumes on this host"));
     world_close(&w);
+}
+
+static void a_drain_does_not_stop_the_only_instance(void **state)
+{
+    (void)state;
+    /* An instance that is still starting stays too. */
+    for (int runs = 0; runs < 2; runs++) {
+        struct world w;
+        world_open(&w);
+        w.auto_run = runs == 1;
+        (void)world_put(&w, resident_app(1));
+        world_run(&w);
+        world_advance(&w, 5000);
+        size_t warnings = w.warnings;
+        fake_drain(&w, fake_task(&w, fake_nth(&w, "/db", 0))->agent);
+        world_run(&w);
+        world_advance(&w, MINUTE_MS);
+        assert_int_equal(w.kills, 0);
+        assert_int_equal(w.warnings, warnings + 1);
+        world_close(&w);
+    }
 }
 
 static void the_minimum_health_message_uses_the_singular_for_one_instance(void **state)
@@ -688,6 +711,7 @@ int main(void)
         cmocka_unit_test(an_instance_ends_on_a_drained_host_and_returns),
         cmocka_unit_test(volumes_are_lost_with_an_agent_that_is_gone),
         cmocka_unit_test(a_drained_instance_reports_that_minimum_health_keeps_it_running),
+        cmocka_unit_test(a_drain_does_not_stop_the_only_instance),
         cmocka_unit_test(the_minimum_health_message_uses_the_singular_for_one_instance),
         cmocka_unit_test(a_crash_at_any_commit_forgets_no_volume),
         cmocka_unit_test(resources_and_volumes_of_an_app_with_volumes_cannot_change),

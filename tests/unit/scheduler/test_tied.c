@@ -53,11 +53,29 @@ static void a_restart_ends_the_old_instance_first(void **state)
     world_close(&w);
 }
 
+static void a_drain_does_not_stop_the_only_instance(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with_one(&w);
+    fake_drain(&w, fake_task(&w, fake_nth(&w, "/a", 0))->agent);
+    world_run(&w);
+    world_advance(&w, HOUR_MS);
+    assert_int_equal(w.kills, 0);
+    assert_non_null(strstr(view_task(&w, fake_nth(&w, "/a", 0)).waiting_for,
+                           "because /a has an external volume"));
+    world_close(&w);
+}
+
 static void an_instance_ends_before_it_moves(void **state)
 {
     struct world w;
     (void)state;
     open_with_one(&w);
+    struct mu_app *a = app_with_volume("one");
+    a->upgrade.min_health_ppm = 0;
+    put_ok(&w, a);
+    world_advance(&w, 5000);
     size_t old = fake_task(&w, fake_nth(&w, "/a", 0))->agent;
     fake_drain(&w, old);
     world_run(&w);
@@ -133,6 +151,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_restart_ends_the_old_instance_first),
+        cmocka_unit_test(a_drain_does_not_stop_the_only_instance),
         cmocka_unit_test(an_instance_ends_before_it_moves),
         cmocka_unit_test(
             an_unreachable_instance_with_an_exclusive_volume_is_not_replaced),

@@ -65,6 +65,7 @@ static void on_agent(void *arg, const void *row)
     struct mst_node *n = index_add(&c->nodes, sizeof(*n));
     n->id = keep(c, a->id);
     n->host = keep(c, a->hostname);
+    n->is_draining = a->connected && a->drain == MU_DRAINING;
     /* The core's count includes tasks that are hidden from the user, so use it only if
      * the viewer sees all tasks. */
     n->tasks = c->viewer.sees_all ? (uint32_t)a->task_count : 0;
@@ -281,6 +282,36 @@ void mst_cluster_count_tasks(struct mst_cluster *c)
         (void)read_view(c, MU_Q_TASKS, NULL, mst_cluster_count_task);
     }
     mst_cluster_add_usage(c);
+}
+
+static void on_staying(void *arg, const void *row)
+{
+    struct mst_cluster *c = arg;
+    const struct mu_app_task_row *t = row;
+    struct mst_node *n =
+        t->waiting_for != NULL ? index_find(&c->nodes, t->agent_id) : NULL;
+    if (n == NULL || !n->is_draining) {
+        return;
+    }
+    /* Prefer an app with volumes, because the others move away by themselves. */
+    bool has_volumes = t->app != NULL && t->app->disk_count + t->app->externals.count > 0;
+    if (n->staying_app == NULL || has_volumes) {
+        n->staying_app = keep(c, t->app_id);
+        n->staying_why = keep(c, t->waiting_for);
+    }
+}
+
+void mst_cluster_explain_drains(struct mst_cluster *c)
+{
+    const struct mst_node *nodes = c->nodes.v;
+    bool is_needed = false;
+    for (size_t i = 0; i < c->nodes.count; i++) {
+        is_needed = is_needed || nodes[i].is_draining;
+    }
+    if (is_needed) {
+        (void)read_view(c, MU_Q_APP_TASKS, NULL, on_staying);
+        (void)read_view(c, MU_Q_POD_INSTANCES, NULL, on_staying);
+    }
 }
 
 void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v)

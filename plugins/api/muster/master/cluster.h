@@ -25,6 +25,10 @@ struct mst_node {
     bool is_measured;
     int64_t used_cpus_milli;
     uint64_t used_mem_bytes;
+    /* An app that keeps the agent's drain waiting, and what its task waits for. Set by
+     * mst_cluster_explain_drains(). NULL: none. */
+    bool is_draining;
+    const char *staying_app, *staying_why;
 };
 
 /* The details of a task that only the app scheduler knows. One of them is the start time.
@@ -74,6 +78,8 @@ void mst_cluster_read_nodes(struct mst_cluster *c, const struct plug_viewer *v);
 void mst_cluster_read_tasks(struct mst_cluster *c, const struct plug_viewer *v);
 /* Set the number of tasks and the measured usage of each node. */
 void mst_cluster_count_tasks(struct mst_cluster *c);
+/* Set staying_app and staying_why of each draining node. */
+void mst_cluster_explain_drains(struct mst_cluster *c);
 /* These two functions do the work of mst_cluster_count_tasks() in steps. Count each row
  * of MU_Q_TASKS, and then add the usage. If the viewer sees all tasks, count no rows,
  * because the nodes already have the core's task counts. */

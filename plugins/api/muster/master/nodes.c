@@ -8,11 +8,15 @@
 #include "master/tasks.h"
 #include "requests/answers.h"
 
+/* A cluster whose hosts come and go can remember 100000 unreachable agents. */
+#define UNREACHABLE_MAX 1000u
+
 struct list {
     struct mu_jw *w;
     struct mst_cluster cluster;
     /* For one node: write its tasks, too. */
     const struct mst_page *page;
+    size_t unreachable; /* how many the list has */
 };
 
 static const char *status_of(const struct mu_agent_row *a)
@@ -20,15 +24,17 @@ static const char *status_of(const struct mu_agent_row *a)
     /* An operator can drain an agent that is away. The drain then happens when the agent
      * returns. Until then, the status is "away", and only the member `deactivated` shows
      * the operator's request. */
-    return !a->active && !a->connected ? "away"
-           : a->drain == MU_DRAINING   ? "draining"
-           : a->drain == MU_DRAINED    ? "drained"
-           : a->deactivated            ? "deactivated"
-           : a->waiting_for != NULL    ? "unwell"
-                                       : "active";
+    return a->unreachable_ms != 0        ? "unreachable"
+           : !a->active && !a->connected ? "away"
+           : a->drain == MU_DRAINING     ? "draining"
+           : a->drain == MU_DRAINED      ? "drained"
+           : a->deactivated              ? "deactivated"
+           : a->waiting_for != NULL      ? "unwell"
+                                         : "active";
 }
 
-static void write_status(struct mu_jw *w, const struct mu_agent_row *a)
+static void
+write_status(struct mu_jw *w, const struct mu_agent_row *a, const struct mst_node *n)
 {
     struct mu_buf why;
     const char *status = status_of(a);
@@ -36,16 +42,21 @@ static void write_status(struct mu_jw *w, const struct mu_agent_row *a)
     if (a->deactivated) {
         mu_jw_kv_bool(w, "deactivated", true);
         mst_write_time(w, "drained_since", a->drain_began_ms);
+        mst_write_time(w, "drain_deadline", a->drain_deadline_ms);
     }
+    mst_write_time(w, "unreachable_since", a->unreachable_ms);
     if (a->waiting_for == NULL) {
         return;
     }
     /* While the agent is away or draining, waiting_for names what has to happen, so it
      * needs the prefix "waits for". Otherwise waiting_for describes what is wrong with
      * the agent. */
-    bool is_thing = strcmp(status, "away") == 0 || strcmp(status, "draining") == 0;
+    bool is_thing = !a->connected || strcmp(status, "draining") == 0;
     mu_buf_init(&why, 8192);
     (void)mu_buf_printf(&why, "%s%s", is_thing ? "waits for " : "", a->waiting_for);
+    if (n != NULL && n->staying_app != NULL) {
+        (void)mu_buf_printf(&why, ". %s waits for %s", n->staying_app, n->staying_why);
+    }
     mu_jw_kv_string(w, "why", mu_buf_str(&why));
     mu_buf_release(&why);
 }
@@ -86,7 +97,7 @@ static void on_agent(void *arg, const void *row)
     mu_jw_kv_string(w, "hostname", a->hostname);
     mst_write_text(w, "ip", a->ip);
     mu_jw_kv_int(w, "port", a->port);
-    write_status(w, a);
+    write_status(w, a, n);
     mst_write_pairs(w, "attributes", a->attributes);
     mst_write_resources(w, "total", a->total);
     /* The core calls reserved resources "used", as Mesos does. In this API, "used" means
@@ -106,6 +117,14 @@ static void on_agent(void *arg, const void *row)
     }
 }
 
+static void on_unreachable(void *arg, const void *row)
+{
+    struct list *l = arg;
+    if (l->unreachable++ < UNREACHABLE_MAX) {
+        on_agent(l, row);
+    }
+}
+
 void mst_on_nodes(void *arg,
                   struct mu_http_exchange *x,
                   const struct mu_http_request *req)
@@ -121,10 +140,17 @@ void mst_on_nodes(void *arg,
     mst_viewer_init(m, req, &viewer);
     mst_cluster_read_nodes(&l.cluster, &viewer);
     mst_cluster_count_tasks(&l.cluster);
+    mst_cluster_explain_drains(&l.cluster);
     mu_jw_key(&o.w, "nodes");
     mu_jw_array_begin(&o.w);
     (void)plug_view(&viewer, MU_Q_AGENTS, NULL, on_agent, &l);
     mu_jw_array_end(&o.w);
+    /* A list of its own, because clients add up the resources of `nodes`. */
+    mu_jw_key(&o.w, "unreachable");
+    mu_jw_array_begin(&o.w);
+    (void)plug_view(&viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable, &l);
+    mu_jw_array_end(&o.w);
+    mu_jw_kv_int(&o.w, "unreachable_count", (int64_t)l.unreachable);
     mst_cluster_release(&l.cluster);
     mst_object_reply(&o, m, x);
 }
@@ -143,6 +169,7 @@ void mst_on_node(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     mst_viewer_init(m, req, &viewer);
     mst_cluster_read_nodes(&l.cluster, &viewer);
     mst_cluster_count_tasks(&l.cluster);
+    mst_cluster_explain_drains(&l.cluster);
     if (plug_view(&viewer, MU_Q_AGENTS, req->params[0], on_agent, &l) > 0) {
         mst_object_reply(&o, m, x);
     } else {

@@ -113,6 +113,12 @@ static void on_scheduler(void *arg, const void *row)
     problem(arg, "the app scheduler waits for ", r->waiting_for);
 }
 
+static void on_unreachable(void *arg, const void *row)
+{
+    const struct mu_agent_row *a = row;
+    add_name(arg, a->hostname);
+}
+
 static void on_master(void *arg, const void *row)
 {
     struct summary *s = arg;
@@ -121,12 +127,20 @@ static void on_master(void *arg, const void *row)
     /* Unreachable agents are not in the view MU_Q_AGENTS, so on_agent() does not report
      * them. */
     if (r->agents_unreachable > 0) {
+        struct trouble hosts = {0};
         struct mu_buf text;
-        mu_buf_init(&text, 256);
-        (void)mu_buf_printf(&text, "%" PRIu32 " %s cannot be reached",
-                            r->agents_unreachable,
-                            r->agents_unreachable == 1 ? "agent" : "agents");
+        mu_buf_init(&hosts.names, 4096);
+        mu_buf_init(&text, 8192);
+        (void)plug_view(&s->viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable,
+                        &hosts);
+        (void)mu_buf_printf(
+            &text,
+            "%" PRIu32 " %s cannot be reached: %s%s. 'muster node remove HOST' removes a "
+            "host that will not come back",
+            r->agents_unreachable, r->agents_unreachable == 1 ? "agent" : "agents",
+            mu_buf_str(&hosts.names), hosts.count > NAMES_MAX ? ", ..." : "");
         problem(s, "", mu_buf_str(&text));
+        mu_buf_release(&hosts.names);
         mu_buf_release(&text);
     }
 }
