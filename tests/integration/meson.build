@@ -167,8 +167,10 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
     test('story_of_2014', python, args: files('story_of_2014.py'), suite: 'integration', timeout: 1200, priority: 1, env: ['PYTHONDONTWRITEBYTECODE=1'])
     test('migration', find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / 'migration.py'],
         suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
-    test('ha_log_versions', find_program('with-zookeeper'), suite: 'integration', timeout: 1200,
-        args: ['3', 'sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1" 9420823) && export MUSTER_TEST_OLD_BINARY && exec "$2" "$3"',
-            files('released'), meson.project_build_root(), python.full_path(), meson.current_source_dir() / 'ha_log_versions.py'],
-        env: ha_env, depends: [muster, muster_container, all_plugins])
+    foreach run : [['ha_log_versions', '3', '9420823'], ['last_release', '1', 'ddc266ff']]
+        test(run[0], find_program('with-zookeeper'), suite: 'integration', timeout: 1200, priority: 1,
+            args: [run[1], 'sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1" "$2") && export MUSTER_TEST_OLD_BINARY && exec "$3" "$4"',
+                files('released'), meson.project_build_root(), run[2], python.full_path(), meson.current_source_dir() / run[0] + '.py'],
+            env: ha_env, depends: [muster, muster_container, all_plugins])
+    endforeach
 endif

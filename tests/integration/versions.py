@@ -136,7 +136,7 @@ def a_downgraded_master_keeps_unknown_members_of_definitions():
         wait(lambda: c.healthy("checked") == 1, "the checked app is healthy again after the upgrade")
 
 
-def plugins_that_were_compiled_for_the_old_version_work():
+def plugins_that_were_compiled_for_the_old_version_work(abi="0.1"):
     with Mixed() as c:
         # As after an upgrade: the plugins stay, and libmuster.so is the current version. The plugins look for that library beside their folder.
         for old in (pathlib.Path(OLD).parent / "plugins").glob("*.so"):
@@ -150,7 +150,7 @@ def plugins_that_were_compiled_for_the_old_version_work():
         c.wait_running("plain")
         c.scale_works("plain")
         listed = subprocess.run([cluster.MUSTER, plugins, "--list_plugins"], capture_output=True, text=True, check=True).stdout
-        check("api_marathon 0.1.0 (ABI 0.1)" in listed and "containerizer_mesos 0.1.0 (ABI 0.1)" in listed, "--list_plugins shows the plugins of the old version", listed)
+        check(all(f"{name} 0.1.0 (ABI {abi})" in listed for name in ("api_marathon", "containerizer_mesos")), "--list_plugins shows the plugins of the old version", listed)
 
 
 def an_old_agent_is_not_asked_to_open_a_channel():
@@ -198,6 +198,7 @@ def an_old_master_stops_pods_and_keeps_their_definitions():
         c.wait_back({"plain": plain})
 
 
-cluster.main(a_new_master_leads_an_old_agent_which_is_then_upgraded, a_downgraded_master_keeps_unknown_members_of_definitions,
-             plugins_that_were_compiled_for_the_old_version_work, an_old_agent_is_not_asked_to_open_a_channel,
-             an_old_master_stops_pods_and_keeps_their_definitions)
+if __name__ == "__main__":
+    cluster.main(a_new_master_leads_an_old_agent_which_is_then_upgraded, a_downgraded_master_keeps_unknown_members_of_definitions,
+                 plugins_that_were_compiled_for_the_old_version_work, an_old_agent_is_not_asked_to_open_a_channel,
+                 an_old_master_stops_pods_and_keeps_their_definitions)

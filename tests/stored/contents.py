@@ -28,6 +28,14 @@ SECRETIVE = {"id": "/secretive", "cmd": SLEEP, "cpus": 0.1, "mem": 32, "instance
 EMPTY_GROUP = {"id": "/empty/inner"}
 SUBSCRIBER = "http://127.0.0.1:9/events"
 
+# These use features that commit 5b289aa does not have.
+LEDGER = {"id": "/ledger", "cmd": "echo start >> data/log; " + SLEEP, "cpus": 0.1, "mem": 32,
+          "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}
+POD = {"id": "/site", "containers": [{"name": name, "exec": {"command": {"shell": SLEEP}}, "resources": {"cpus": 0.1, "mem": 32}} for name in ("web", "writer")]}
+SETTINGS = [("/weights", "PUT", [{"role": "batch", "weight": 2.5}]),
+            ("/api/v1", "POST", {"type": "UPDATE_QUOTA", "update_quota": {"quota_configs": [{"role": "batch", "limits": {"cpus": {"value": 2}}}]}}),
+            ("/maintenance/schedule", "POST", {"windows": [{"machine_ids": [{"hostname": "spare"}], "unavailability": {"start": {"nanoseconds": 4 * 10 ** 18}}}]})]
+
 # For each master: its own port and Marathon's port. The replicated log of three masters stores the masters' own ports in its list of members.
 MASTER_PORTS = [(5050, 8080), (5060, 8090), (5070, 8100)]
 AGENT_FLAGS = ["--attributes=rack:r2", "--containerizers=mesos", "--resources=cpus:4;mem:2048;disk:1000;ports:[31000-31099]"]
@@ -69,6 +77,11 @@ def agents(port):
     """The agents in the master's registry, whether they have registered again or not."""
     _, _, value = request(port, "GET", "/slaves")
     return {a["id"]: a["hostname"] for a in value["slaves"] + value["recovered_slaves"]}
+
+
+def pods_and_settings(port):
+    """Data that commit 5b289aa does not have. `port` is the leader's own port."""
+    return {"pods": {p["id"]: p for p in get(port, "/v2/pods")}, "settings": {path: get(port, path) for path in ("/weights", "/quota", "/maintenance/schedule")}}
 
 
 def differences(want, got, path=""):

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Let one version of Muster store data, and keep it as a set for the tests:
 
-    tests/stored/make.py MUSTER DIRECTORY [--newer]
+    tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
+--volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
 
 It runs as root in namespaces of its own, so the data has neither paths nor names of this host. See README.md for what is in a set."""
 import json
@@ -20,12 +21,14 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
 from cluster import Process, wait  # noqa: E402
-from contents import AGENT_FLAGS, BROKEN, CHECKED, CLOCK, EMPTY_GROUP, MASTER_PORTS, SECRETIVE, SHOP, SUBSCRIBER, TOO_BIG, accepted, agents, get, is_up, read  # noqa: E402
+from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, EMPTY_GROUP, LEDGER, MASTER_PORTS, POD, SECRETIVE, SETTINGS, SHOP, SUBSCRIBER, TOO_BIG,  # noqa: E402
+                      accepted, agents, get, is_up, pods_and_settings, read)
 from zookeepers import ZooKeepers  # noqa: E402
 
 HOME = pathlib.Path("/srv/muster")  # in a mount namespace of our own
 CGROUPS = "muster-stored"
 BOOT_ID = pathlib.Path("/proc/sys/kernel/random/boot_id").read_bytes().strip()
+HAS_VOLUMES = "--volumes" in sys.argv
 OLD_BOOT_ID = b"00000000-0000-4000-8000-000000000001"
 
 
@@ -63,13 +66,17 @@ def fill(api, newer):
         accepted(api, "POST", "/v2/apps", CHECKED)
         accepted(api, "POST", "/v2/apps", SECRETIVE)
         accepted(api, "POST", "/v2/groups", EMPTY_GROUP)
+    if HAS_VOLUMES:
+        accepted(api, "POST", "/v2/apps", LEDGER)
+        accepted(api, "POST", "/v2/pods", POD)
+        wait(lambda: [p for p in HOME.glob("*/volumes/roles/*/ledger*/log") if p.stat().st_size], "the volume has data")
     wait(lambda: get(api, "/v2/apps/broken?embed=app.lastTaskFailure")["app"].get("lastTaskFailure"), "an app has failed")
     wait_deployed(api)
     accepted(api, "PUT", "/v2/apps/clock", CLOCK)
     wait_deployed(api)
     accepted(api, "POST", "/v2/apps", TOO_BIG)
     accepted(api, "PUT", "/v2/apps/shop/web", {"cmd": "exec sleep 200000", "cpus": 1000})
-    steady = 6 if newer else 5
+    steady = 5 + newer + HAS_VOLUMES
     wait(lambda: len([t for t in get(api, "/v2/tasks")["tasks"] if t["state"] == "TASK_RUNNING"]) == steady, f"{steady} tasks run")
 
 
@@ -84,7 +91,9 @@ def write_lines(file, parts):
 
 def expect(out, api, port, flags):
     """Write the old version's answers about its data to expected.json. The tests compare against that file."""
-    said = {"flags": flags, "agents": agents(port), **read(api)}
+    for path, method, body in SETTINGS if HAS_VOLUMES else ():
+        accepted(port, method, path, body)
+    said = {"flags": flags, "agents": agents(port), **read(api), **(pods_and_settings(port) if HAS_VOLUMES else {})}
     write_lines(out / "expected.json", said)
 
 
@@ -107,7 +116,7 @@ def make_one(out, newer):
     a.stop()
     m.stop()
     keep("one", out / "master", ["replicated_log/*.log"])
-    keep("agent", out / "agent", ["meta/*", "containers/*/record", "slaves/**/*"])
+    keep("agent", out / "agent", ["meta/*", "containers/*/record", "slaves/**/*", "volumes/**/*"])
 
 
 def make_three(out, newer):
@@ -168,6 +177,8 @@ def main(muster, directory, newer):
         begin = time.monotonic()
         make(out, newer)
         end_tasks()
+        for volumes in HOME.glob("*/volumes"):
+            shutil.rmtree(volumes)
         print(f"{out}: {time.monotonic() - begin:.0f} s")
 
 

@@ -13,7 +13,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import cluster  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
-from contents import AGENT_FLAGS, MASTER_PORTS, accepted, agents, differences, get, is_up, read  # noqa: E402
+from contents import AGENT_FLAGS, MASTER_PORTS, accepted, agents, differences, get, is_up, pods_and_settings, read  # noqa: E402
 from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
@@ -76,7 +76,7 @@ def host(stored):
 def compare(h, port=MASTER_PORTS[0][0], api=MASTER_PORTS[0][1]):
     """Check that the master has all data of expected.json, and nothing else except the app /new. Return true if /new exists."""
     # The apps' registry may be read before that of the agents.
-    got = {"agents": wait(lambda: agents(port), "the master has read its agents"), **read(api)}
+    got = {"agents": wait(lambda: agents(port), "the master has read its agents"), **read(api), **pods_and_settings(port)}
     wrong = list(differences({k: v for k, v in h.expected.items() if k != "flags"}, got))
     check(not wrong, "the master reports all data of expected.json unchanged", *wrong[:20])
     for kind in ("agents", "apps", "deployments", "tasks"):
@@ -149,6 +149,9 @@ def an_agent_keeps_its_id_and_replaces_the_old_tasks(stored):
             running = sorted(t["id"] for t in tasks if t["state"] == "TASK_RUNNING")
             return running if len(running) == 2 and not set(running) & set(h.expected["tasks"]) else None
         tasks = wait(replaced, "the tasks are replaced")
+        for volume in (h.stored / "agent").glob("volumes/roles/*/*/log"):
+            log = h.dir / volume.relative_to(h.stored)
+            wait(lambda: log.read_text() == volume.read_text() + "start\n", "the app starts again on its old volume")
         state = json.dumps(request(MASTER_PORTS[0][0], "GET", "/state")[2])
         check(not [t for t in h.expected["tasks"] if t not in state], "the master's /state lists all old tasks")
         a.stop()
