@@ -31,9 +31,8 @@ static void get_stat(struct zkp_reader *r, struct zks_stat *out)
     out->cversion = zkp_get_int(r);
     (void)zkp_get_int(r); /* the version of the access list */
     out->ephemeral_owner = zkp_get_long(r);
-    /* The length of the data and the number of children. */
-    (void)zkp_get_int(r);
-    (void)zkp_get_int(r);
+    (void)zkp_get_int(r); /* the length of the data */
+    out->child_count = zkp_get_int(r);
     (void)zkp_get_long(r); /* the last change of the children */
 }
 
@@ -87,6 +86,19 @@ static const char **get_names(struct zkp_reader *r, size_t *out_count)
     return names;
 }
 
+/* Read an access list. Return true if it gives a right to everybody. */
+static bool get_is_public(struct zkp_reader *r)
+{
+    bool is_public = false;
+    size_t len;
+    for (int32_t left = zkp_get_int(r); left > 0 && !r->is_bad; left--) {
+        (void)zkp_get_int(r); /* the rights */
+        is_public = strcmp(zkp_get_data(r, &len), "world") == 0 || is_public;
+        (void)zkp_get_data(r, &len); /* the user */
+    }
+    return is_public;
+}
+
 static void get_fields(struct zkp_reader *r, int32_t code, struct zks_answer *out)
 {
     size_t len;
@@ -99,6 +111,11 @@ static void get_fields(struct zkp_reader *r, int32_t code, struct zks_answer *ou
         out->data = zkp_get_data(r, &out->len);
         get_stat(r, &out->stat);
         break;
+    case ZKP_GET_ACL:
+        out->is_public = get_is_public(r);
+        get_stat(r, &out->stat);
+        break;
+    case ZKP_SET_ACL:
     case ZKP_EXISTS:
         get_stat(r, &out->stat);
         break;

@@ -16,7 +16,8 @@ put_permission(struct mu_buf *out, int32_t what, const char *scheme, const char 
 }
 
 /* CreateRequest. If the URL has credentials, only clients with the same credentials may
- * change the node. Every client may read the node. */
+ * change the node. Every client may read it, unless it is private. The base path and its
+ * parents are never private, because agents and clients look for the leader there. */
 static void put_create(const struct zks *s,
                        struct mu_buf *out,
                        const char *path,
@@ -27,9 +28,12 @@ static void put_create(const struct zks *s,
     zkp_put_text(out, path);
     zkp_put_data(out, data, len);
     if (s->url->auth != NULL) {
-        zkp_put_int(out, 2);
+        bool is_private = s->has_private_nodes && strlen(path) > strlen(s->url->path);
+        zkp_put_int(out, is_private ? 1 : 2);
         put_permission(out, PERMIT_ALL, "auth", "");
-        put_permission(out, PERMIT_READ, "world", "anyone");
+        if (!is_private) {
+            put_permission(out, PERMIT_READ, "world", "anyone");
+        }
     } else {
         zkp_put_int(out, 1);
         put_permission(out, PERMIT_ALL, "world", "anyone");
@@ -90,6 +94,25 @@ void zks_children(
     struct zks *s, const char *path, bool watch, zks_answer_cb cb, void *arg)
 {
     read_node(s, ZKP_CHILDREN, path, watch, cb, arg);
+}
+
+/* GetACLRequest */
+void zks_get_acl(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
+{
+    struct zks_pending *p = zks_request_begin(s, ZKP_GET_ACL, cb, arg);
+    zkp_put_text(&p->frame, path);
+    zks_request_submit(s, p);
+}
+
+/* SetACLRequest */
+void zks_make_private(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
+{
+    struct zks_pending *p = zks_request_begin(s, ZKP_SET_ACL, cb, arg);
+    zkp_put_text(&p->frame, path);
+    zkp_put_int(&p->frame, 1);
+    put_permission(&p->frame, PERMIT_ALL, "auth", "");
+    zkp_put_int(&p->frame, -1); /* any version of the list */
+    zks_request_submit(s, p);
 }
 
 /* SyncRequest */

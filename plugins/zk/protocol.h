@@ -52,6 +52,8 @@ enum zkp_code {
     ZKP_EXISTS = 3,
     ZKP_GET = 4,
     ZKP_SET = 5,
+    ZKP_GET_ACL = 6,
+    ZKP_SET_ACL = 7,
     ZKP_CHILDREN = 8,
     ZKP_SYNC = 9,
     ZKP_PING = 11,

@@ -106,13 +106,16 @@ struct step {
     uint64_t preparation;
     /* The request is about the first `len` bytes of the path. */
     size_t len;
+    bool is_shortcut; /* it skips levels that are not known to exist */
 };
 
-static struct step *step_create(struct zks *s, size_t len)
+static void look(struct zks *s, size_t len, bool is_shortcut);
+
+/* The length of the first part of the base path that is not known to exist. ZooKeeper
+ * creates only one level at a time, so a missing path is made from the top downwards. */
+static size_t next_level(const struct zks *s)
 {
-    struct step *st = plug_alloc(sizeof(*st));
-    *st = (struct step){s, s->preparation, len};
-    return st;
+    return s->prepared + 1 + strcspn(s->url->path + s->prepared + 1, "/");
 }
 
 static void on_retry(void *arg)
@@ -171,14 +174,30 @@ static void on_looked(void *arg, const struct zks_answer *a)
         free(st);
         return;
     }
+    if (a->rc == ZNONODE && st->is_shortcut) {
+        look(s, next_level(s), false);
+        free(st);
+        return;
+    }
     if (a->rc == ZNONODE) {
         char *part = plug_copy(s->url->path, st->len);
         zks_create(s, part, "", 0, 0, on_made, st);
         free(part);
         return;
     }
-    step_done(st, a->rc);
+    /* A parent that this client may not read exists. The levels below it may be open. */
+    bool is_private_parent = a->rc == ZNOAUTH && s->url->path[st->len] != '\0';
+    step_done(st, is_private_parent ? ZOK : a->rc);
     free(st);
+}
+
+static void look(struct zks *s, size_t len, bool is_shortcut)
+{
+    char *part = plug_copy(s->url->path, len);
+    struct step *st = plug_alloc(sizeof(*st));
+    *st = (struct step){s, s->preparation, len, is_shortcut};
+    zks_exists(s, part, false, on_looked, st);
+    free(part);
 }
 
 /* Look for the next part of the base path that is not known to exist. If there is none,
@@ -194,12 +213,10 @@ static void prepare(struct zks *s)
         s->events->ready(s->arg, true);
         return;
     }
-    /* ZooKeeper creates only one level at a time, so go from the top downwards. */
-    const char *slash = strchr(path + s->prepared + 1, '/');
-    size_t len = slash != NULL ? (size_t)(slash - path) : strlen(path);
-    char *part = plug_copy(path, len);
-    zks_exists(s, part, false, on_looked, step_create(s, len));
-    free(part);
+    /* Ask for the whole path first. Since 3.8.4 and 3.9.2, ZooKeeper refuses the question
+     * about a parent that this client may not read (ZOOKEEPER-2590). */
+    size_t len = s->prepared == 0 ? strlen(path) : next_level(s);
+    look(s, len, len > next_level(s));
 }
 
 /* ---- events of the link ---- */
@@ -348,6 +365,11 @@ void zks_make_path(struct zks *s)
         /* Do not wait for the next poll of the path. */
         prepare(s);
     }
+}
+
+void zks_create_private_nodes(struct zks *s)
+{
+    s->has_private_nodes = true;
 }
 
 bool zks_is_ready(const struct zks *s)

@@ -38,7 +38,7 @@ struct zks_events {
 
 struct zks_stat {
     int64_t czxid, mzxid, ephemeral_owner;
-    int32_t version, cversion;
+    int32_t version, cversion, child_count;
 };
 
 /* Borrowed for the callback. */
@@ -49,9 +49,10 @@ struct zks_answer {
     const char *path;
     const char *data; /* get: followed by a 0 byte */
     size_t len;
-    struct zks_stat stat;        /* get, exists; multi: from its last ZKS_OP_SET */
+    struct zks_stat stat; /* get, exists, get_acl; multi: from its last ZKS_OP_SET */
     const char *const *children; /* children: names without path */
     size_t child_count;
+    bool is_public; /* get_acl: clients without credentials have a right on the node */
 };
 typedef void (*zks_answer_cb)(void *arg, const struct zks_answer *answer);
 
@@ -67,6 +68,10 @@ struct zks *zks_open(const struct mu_host *host,
  * treats a client that calls this function as a master, and checks more closely whether
  * its server is alive. */
 void zks_make_path(struct zks *s);
+/* If the URL has credentials, clients without them may read the nodes that this session
+ * creates, but not change them. After this call they have no rights on new nodes below
+ * the base path. */
+void zks_create_private_nodes(struct zks *s);
 /* Close the session here and at the server. Inside this call, all open operations are
  * answered with ZCLOSING. No function may be called on the session afterwards. closed_cb
  * is called when all its connections, timers and memory are released. */
@@ -96,6 +101,10 @@ void zks_get(struct zks *s, const char *path, bool watch, zks_answer_cb cb, void
 void zks_exists(struct zks *s, const char *path, bool watch, zks_answer_cb cb, void *arg);
 void zks_children(
     struct zks *s, const char *path, bool watch, zks_answer_cb cb, void *arg);
+
+void zks_get_acl(struct zks *s, const char *path, zks_answer_cb cb, void *arg);
+/* Replace the node's access list: only the URL's credentials have rights on the node. */
+void zks_make_private(struct zks *s, const char *path, zks_answer_cb cb, void *arg);
 
 /* Let the server catch up with the leading server. Later reads then return everything
  * that was written before this call. Without it, a server may return old data. */

@@ -31,7 +31,8 @@ struct zks {
     uint64_t preparation;
     /* Begins the next try or gives up, depending on the state. */
     struct mu_timer *timer;
-    bool makes_path; /* create the base path if it is missing */
+    bool makes_path;        /* create the base path if it is missing */
+    bool has_private_nodes; /* see zks_create_private_nodes() */
     bool is_closing;
     mu_cb closed_cb;
     void *closed_arg;

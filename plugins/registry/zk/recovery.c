@@ -6,6 +6,7 @@
 
 #include "common/alloc.h"
 #include "garbage.h"
+#include "privacy.h"
 #include "reading.h"
 #include "series.h"
 #include "writer.h"
@@ -52,6 +53,9 @@ static void end(struct mu_registry_store *s, int status, const char *text)
     zkr_store_new_round(s);
     if (status == 0) {
         zkr_writer_open(s);
+    }
+    if (status == 0 && s->privacy != NULL) {
+        zkr_privacy_begin(s->privacy);
     }
     if (status == 0 && r->series.count > 0) {
         zkr_writer_finish_series(s, r->ops, r->op_count, &r->series);

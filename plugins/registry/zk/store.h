@@ -52,6 +52,7 @@ enum zkr_phase {
 struct zkr; /* the instance: stores.c */
 
 struct zkr_batch;
+struct zkr_privacy;
 struct zkr_recovery;
 
 /* A request to ZooKeeper. It is freed when the answer arrives, even if the store is
@@ -73,6 +74,7 @@ struct mu_registry_store {
     struct zkr *instance;
     const struct mu_host *host;
     struct zks *session;
+    struct zkr_privacy *privacy; /* NULL: --zk has no credentials */
     char *name, *root;
     const struct mu_registry_events *events;
     void *arg;

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "common/alloc.h"
+#include "privacy.h"
 #include "recovery.h"
 #include "store.h"
 #include "writer.h"
@@ -15,6 +16,7 @@ struct zkr {
     char *root; /* "<path>/registry" */
     struct zks *session;
     struct mu_registry_store *stores;
+    struct zkr_privacy privacy;
     bool is_stopping;
     mu_cb stopped_cb;
     void *stopped_arg;
@@ -27,6 +29,7 @@ static void on_ready(void *arg, bool fresh)
     struct zkr *r = arg;
     /* A new session changes nothing, because only the epoch stops old writers. */
     (void)fresh;
+    zkr_privacy_resume(&r->privacy);
     for (struct mu_registry_store *s = r->stores, *next; s != NULL; s = next) {
         next = s->next;
         if (s->phase == ZKR_RECOVERING) {
@@ -85,6 +88,7 @@ static int open_store(void *instance,
                        name);
     }
     struct mu_registry_store *s = zkr_store_create(r, r->host, r->session, r->root, name);
+    s->privacy = r->url.auth != NULL ? &r->privacy : NULL;
     s->events = events;
     s->arg = arg;
     s->next = r->stores;
@@ -226,6 +230,9 @@ void zkr_start(struct zkr *r)
 {
     r->session = zks_open(r->host, &r->url, r->timeout_ms, &session_events, r);
     zks_make_path(r->session);
+    zks_create_private_nodes(r->session);
+    r->privacy =
+        (struct zkr_privacy){.host = r->host, .session = r->session, .root = r->root};
 }
 
 void zkr_stop(struct zkr *r, mu_cb stopped_cb, void *arg)
@@ -247,6 +254,7 @@ void zkr_stop(struct zkr *r, mu_cb stopped_cb, void *arg)
 void zkr_destroy(struct zkr *r)
 {
     if (r != NULL) {
+        zkr_privacy_release(&r->privacy);
         zks_url_release(&r->url);
         free(r->root);
         free(r);

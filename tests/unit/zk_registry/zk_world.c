@@ -609,6 +609,25 @@ void zks_make_path(struct zks *s)
     (void)s; /* world_open() has created the path */
 }
 
+/* The fake has no users. tests/integration/zk_access.py tests the access lists. */
+void zks_create_private_nodes(struct zks *s)
+{
+    (void)s;
+}
+
+void zks_get_acl(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
+{
+    (void)s;
+    (void)cb;
+    (void)arg;
+    fail_msg("a registry without credentials asks for the access list of %s", path);
+}
+
+void zks_make_private(struct zks *s, const char *path, zks_answer_cb cb, void *arg)
+{
+    zks_get_acl(s, path, cb, arg);
+}
+
 bool zks_is_unknown(int rc)
 {
     return rc == ZCONNECTIONLOSS || rc == ZSESSIONEXPIRED || rc == ZINVALIDSTATE;

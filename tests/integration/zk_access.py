@@ -1,0 +1,122 @@
+"""The access lists of znodes: what a client without credentials can read, and paths below a parent that Muster may not read.
+
+Run under with-zookeeper 1."""
+import socket
+import struct
+
+import cluster
+from cluster import check, wait
+from ha_cluster import HaCluster
+from zk_proxy import Proxy, end
+from zookeepers import OP_CREATE, OP_GET_CHILDREN, OP_GET_DATA, PORT, frame, greet, read_frame
+
+USER = "muster:made-up"
+OP_EXISTS, OP_SET_ACL, NO_AUTH = 3, 7, -102
+READ, CREATE, ALL = 1, 4, 31
+
+
+def rights(world, own=False):
+    return struct.pack(">i", 1 + own) + struct.pack(">i", world) + frame(b"world") + frame(b"anyone") + (struct.pack(">i", ALL) + frame(b"auth") + frame(b"")) * own
+
+
+class Client:
+    def __init__(self, user=None):
+        self.connection = socket.create_connection(("127.0.0.1", PORT + 1), timeout=60)
+        greet(self.connection)
+        if user:
+            self.exchange(struct.pack(">iii", -4, 100, 0) + frame(b"digest") + frame(user.encode()))
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *error):
+        self.connection.close()
+
+    def exchange(self, body):
+        self.connection.sendall(frame(body))
+        answer = read_frame(self.connection)
+        return struct.unpack_from(">i", answer, 12)[0], answer[16:]
+
+    def ask(self, op, path, more=b"\0"):
+        """The error code and the body of the answer."""
+        return self.exchange(struct.pack(">ii", 1, op) + frame(path.encode()) + more)
+
+    def tree(self, path):
+        code, body = self.ask(OP_GET_CHILDREN, path)
+        paths, at = [path], 4
+        for _ in range(struct.unpack_from(">i", body)[0] if code == 0 else 0):
+            size = struct.unpack_from(">i", body, at)[0]
+            paths += self.tree(f"{path}/{body[at + 4:at + 4 + size].decode()}")
+            at += 4 + size
+        return paths
+
+
+def readable(c):
+    """The znodes of the registry that a client without credentials can read if it knows their names."""
+    with Client(USER) as owner, Client() as anybody:
+        return [path for path in owner.tree(f"{c.path}/registry") if anybody.ask(OP_GET_DATA, path)[0] == 0]
+
+
+def add_app(c, name, size=10):
+    c.accepted("POST", "/v2/apps", {"id": name, "cmd": "true", "instances": 0, "env": {f"PASSWORD{n}": "x" * size for n in range(10)}})
+    c.wait_quiet()
+
+
+def with_credentials_only_the_leader_can_be_read():
+    with HaCluster(masters=1, docker="", registry=("zk", 1)) as c:  # the agent has no credentials
+        master = c.masters[0]
+        add_app(c, "before", 60000)  # so large that it is stored in chunks
+        check(any("/chunks/" in path for path in readable(c)), "without credentials, the znodes are open")
+        master.stop()
+        master.args = [word.replace("zk://", f"zk://{USER}@") for word in master.args]
+        master.start()
+        c.wait_ready()
+        wait(lambda: not readable(c), "the existing znodes are closed")
+        add_app(c, "after", 60000)
+        check(not readable(c), "new znodes are closed from the start", readable(c))
+        check(c.zk.json(c.path + "/" + next(n for n in c.zk.list(c.path) if n.startswith("json.info")))["port"] == master.port, "everybody finds the leader")
+
+        master.stop()
+        with Client(USER) as owner:  # these are the rights that an older master gives its new znodes
+            path = next(p for p in owner.tree(f"{c.path}/registry") if p.endswith("apps%2Fafter"))
+            owner.ask(OP_SET_ACL, path, rights(READ, own=True) + struct.pack(">i", -1))
+        check(readable(c) == [path], "one znode is open below its closed parents", readable(c))
+        master.start()
+        c.wait_ready()
+        wait(lambda: not readable(c), "the next leader closes it")
+        check(c.app("before") and c.app("after"), "the apps are kept")
+
+
+class NewerServer(Proxy):
+    """Since 3.8.4, `exists` needs the right to read. The proxy makes an older server check that right, by asking for the data of the private znode."""
+    private = b"/shared"
+
+    def questions(self, client, server):
+        try:
+            with client.makefile("rb") as requests:
+                while len(head := requests.read(4)) == 4:
+                    body = requests.read(struct.unpack(">i", head)[0])
+                    if body[4:-1] == struct.pack(">i", OP_EXISTS) + frame(self.private):
+                        body = body[:4] + struct.pack(">i", OP_GET_DATA) + body[8:]
+                    server.sendall(head + body)
+        except OSError:
+            pass
+        end(client, server)
+
+
+def a_private_parent_stops_neither_masters_nor_agents():
+    with Client() as anybody:
+        anybody.ask(OP_CREATE, "/shared", frame(b"") + rights(CREATE) + struct.pack(">i", 0))
+        check(anybody.ask(OP_GET_DATA, "/shared")[0] == NO_AUTH, "the parent cannot be read")
+    proxy = NewerServer([PORT + 1])
+    try:
+        # The cluster's path does not exist yet, so the master must create it while the agent waits for it.
+        with HaCluster(masters=1, docker="", registry=("zk", 1), servers=f"127.0.0.1:{proxy.port}/shared/team", auths=[USER]) as c:
+            c.wait_write()
+            check(c.zk.list("/shared/team") == [c.path[1:]], "the master has created its path")
+    finally:
+        proxy.close()
+
+
+if __name__ == "__main__":
+    cluster.main(with_credentials_only_the_leader_can_be_read, a_private_parent_stops_neither_masters_nor_agents)
