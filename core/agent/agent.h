@@ -45,6 +45,9 @@ struct agent_config {
      * the first upper limit of that time. The limit doubles with each attempt, up to one
      * minute. Usually 1000. */
     uint64_t registration_backoff_ms;
+    /* The agent connects only to the master that an election names, and does not try a
+     * list of masters. */
+    bool follows_election;
     uint64_t default_kill_grace_ms; /* usually 3000 */
     uint32_t max_completed_tasks;   /* how many ended tasks the API shows; usually 200 */
     /* How long the sandbox of an ended task stays. Usually 604800000 (7 days). */

@@ -22,6 +22,11 @@
  * a low number if ZooKeeper's data is deleted. The agent assumes such a deletion when the
  * newest known leader has been silent for this long, and then accepts an older epoch. */
 #define OLD_LEADER_MS 120000u
+/* The same time for an agent that follows an election. An election names a deposed master
+ * only for moments, so a master that it keeps naming is the leader. */
+#define ELECTED_LEADER_MS 15000u
+/* The longest pause before the agent asks again after it has rejected a master. */
+#define REJECTED_WAIT_MAX_S 5u
 
 /* A random time between 0 and f * 2^n, where f is the configured back-off and n the
  * number of attempts. The limit is one minute. */
@@ -48,6 +53,11 @@ void agent_want_registration(struct agent *a)
     a->master.register_at_ms =
         a->now.mono_ms +
         (a->master.was_registered ? mu_prng_range(&a->prng, 0, spread) : 0);
+    /* After one rejection, the next master is probably the newest one. After more, the
+     * agent probably reaches the same master again and again. */
+    unsigned wait_s = a->master.rejections > 0 ? a->master.rejections - 1 : 0;
+    a->master.register_at_ms +=
+        UINT64_C(1000) * (wait_s < REJECTED_WAIT_MAX_S ? wait_s : REJECTED_WAIT_MAX_S);
 }
 
 void agent_link_changed(struct agent *a, uint64_t link)
@@ -175,6 +185,8 @@ static void report_unknown(struct agent *a, const struct mu_msg *m)
  * that results from this leader's commands. */
 static void obey(struct agent *a, uint64_t epoch)
 {
+    a->master.rejections = 0;
+    a->master.rejected_epoch = 0;
     if (a->master.epoch != epoch) {
         a->master.epoch = epoch;
         agent_journal_add(a, AGENT_REC_EPOCH, NULL)->epoch = epoch;
@@ -189,7 +201,8 @@ static bool obey_or_reject(struct agent *a, const struct mu_msg *m)
         obey(a, m->epoch);
         return true;
     }
-    if (a->now.mono_ms - a->master.epoch_heard_ms >= OLD_LEADER_MS) {
+    uint64_t patience_ms = a->cfg.follows_election ? ELECTED_LEADER_MS : OLD_LEADER_MS;
+    if (a->now.mono_ms - a->master.epoch_heard_ms >= patience_ms) {
         agent_log(
             a, MU_WARN,
             "the agent follows a master with an older epoch, because the newest one is "
@@ -199,10 +212,12 @@ static bool obey_or_reject(struct agent *a, const struct mu_msg *m)
         return true;
     }
     agent_log(
-        a, MU_WARN,
+        a, m->epoch != a->master.rejected_epoch ? MU_WARN : MU_DEBUG,
         "the agent ignores a master that was replaced, and looks for the newest one: "
         "epoch=%llu newest_epoch=%llu",
         (unsigned long long)m->epoch, (unsigned long long)a->master.epoch);
+    a->master.rejections++;
+    a->master.rejected_epoch = m->epoch;
     agent_reconnect(a);
     return false;
 }

@@ -297,6 +297,10 @@ struct master_link {
     uint32_t abilities;      /* of the master */
     /* The epoch of the newest known leader, and the time of its last message. */
     uint64_t epoch, epoch_heard_ms;
+    /* How many leaders with older epochs the agent has rejected in a row, and the epoch
+     * of the last one. */
+    unsigned rejections;
+    uint64_t rejected_epoch;
     int64_t registered_wall_ms, reregistered_wall_ms;
 };
 

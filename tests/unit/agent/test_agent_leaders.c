@@ -70,6 +70,41 @@ static void an_older_leader_is_obeyed_when_no_newer_one_is_left(void **state)
     assert_int_equal(w.reconnects, before);
 }
 
+static void an_agent_soon_obeys_an_older_leader_that_the_election_names(void **state)
+{
+    (void)state;
+    w.follows_election = true;
+    world_crash(&w);
+    world_boot(&w);
+    world_pass(&w, 2000);
+    dial(5);
+    dial(1);
+    assert_int_equal(w.reconnects, 1);
+    world_pass(&w, 15000);
+    dial(1);
+    assert_int_equal(w.reconnects, 1);
+    world_run(&w, "t", SMALL);
+    world_settle(&w);
+    assert_non_null(world_container(&w, "t"));
+}
+
+static void an_agent_asks_a_rejected_leader_less_and_less_often(void **state)
+{
+    (void)state;
+    dial(5);
+    w.epoch = 1;
+    world_dial(&w);
+    /* The driver connects again at once after each rejection. */
+    for (size_t seen = 0, i = 0; i < 600; i++) {
+        world_pass(&w, 100);
+        if (w.reconnects > seen) {
+            seen = w.reconnects;
+            world_dial(&w);
+        }
+    }
+    assert_in_range(w.reconnects, 10, 20);
+}
+
 static void restart(uint64_t epoch)
 {
     w.epoch = epoch;
@@ -111,6 +146,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(only_the_newest_leader_is_obeyed),
         T(an_older_leader_is_obeyed_when_no_newer_one_is_left),
+        T(an_agent_soon_obeys_an_older_leader_that_the_election_names),
+        T(an_agent_asks_a_rejected_leader_less_and_less_often),
         T(a_restarted_agent_knows_the_newest_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

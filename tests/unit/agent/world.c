@@ -538,6 +538,7 @@ void world_boot(struct world *w)
         .work_dir = w->work_dir != NULL ? w->work_dir : "/w",
         .seed = ++w->seed,
         .registration_backoff_ms = 1000,
+        .follows_election = w->follows_election,
         .default_kill_grace_ms = 3000,
         .max_completed_tasks = w->max_tasks,
         .gc_delay_ms = w->gc_delay_ms,

@@ -88,6 +88,7 @@ struct world {
     char *role; /* of the framework */
     /* more_abilities are the agent's abilities besides MU_CAN_CHECK. */
     uint32_t master_abilities, more_abilities;
+    bool follows_election; /* for the next boot */
     /* The checks and the container of tasks that world_run() starts. */
     struct mu_checks checks;
     struct mu_container_info container;
