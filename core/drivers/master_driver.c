@@ -429,8 +429,7 @@ static void on_recovered(void *arg, int status, const char *text)
      * elected again, it has a higher epoch. */
     if (status == MU_E_FENCED) {
         r->host->log(r->host, MU_WARN,
-                     "the registry was written under a higher epoch (was the clock set "
-                     "back?): standing for election again",
+                     "the registry has a higher epoch: standing for election again",
                      "error=%s", text);
     } else if (status < 0 && !registry_store_is_away(status)) {
         r->cfg.failed(r->cfg.arg, text);
@@ -567,6 +566,7 @@ struct master_driver *master_driver_create(const struct master_driver_config *cf
     r->machine = master_create(&machine);
     r->store = registry_store_create(cfg->host, cfg->registry, cfg->registry_instance,
                                      "master", &store_events, r);
+    registry_store_set_election(r->store, cfg->election, cfg->election_instance);
     r->links = link_server_create(cfg->host, &link_events, r);
     r->frameworks =
         framework_server_create(cfg->host, r->links, cfg->self, &framework_events, r);
@@ -756,7 +756,10 @@ void master_driver_unwell(const struct master_driver *r, struct mu_buf *out)
     } else if (leads) {
         (void)master_query(r->machine, MU_Q_MASTER, NULL, tell_recovering, out);
         registry_store_tell_refusal(r->store, out);
-    } else if (candidate_leader(r->candidate) == NULL) {
+    }
+    /* A full disk comes first, because it may be the reason why no master leads. */
+    registry_store_tell_space(r->store, out);
+    if (out->len == 0 && !leads && candidate_leader(r->candidate) == NULL) {
         mu_buf_puts(out, "no leading master is known");
     }
 }

@@ -51,6 +51,7 @@ runtime_sources += files(
     'candidate.c',
     'channel_table.c',
     'channels.c',
+    'epoch_repair.c',
     'leader_detector.c',
     'leader_watch.c',
     'master_driver.c',

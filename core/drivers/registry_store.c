@@ -25,6 +25,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/list.h"
+#include "drivers/epoch_repair.h"
 
 #define HEAL_MIN_MS 1000u
 #define HEAL_MAX_MS 10000u
@@ -44,8 +45,10 @@ struct registry_store {
     bool healing;             /* it is being closed to repair it */
     struct question *waiting; /* a recovery that waits until the store is closed */
     uint64_t waiting_epoch;
-    /* A recovery whose entries are being passed to the owner in parts, and the timer for
-     * the next part. */
+    struct epoch_repair repair;
+    uint64_t refused_ms; /* when the registry last refused a recovery */
+    /* A recovery whose entries are being passed to the owner in parts, or whose refusal
+     * is held back for `repair`. The timer begins the next step. */
     struct question *handing;
     struct mu_timer *handing_timer;
     struct mu_timer *heal;
@@ -189,6 +192,53 @@ static void next_generation(struct registry_store *s)
     }
 }
 
+/* ---- a recovery that is refused because of a higher epoch ---- */
+
+static struct epoch_refusal refusal_of(const struct question *q)
+{
+    const struct registry_store *s = q->store;
+    return (struct epoch_refusal){s->ops,  s->instance, s->open,
+                                  s->name, q->epoch,    s->refused_ms};
+}
+
+static void on_held(void *arg)
+{
+    struct registry_store *s = arg;
+    struct question *q = s->handing;
+    const struct epoch_refusal refusal = refusal_of(q);
+    if (!epoch_repair_try(&s->repair, &refusal)) {
+        s->handing_timer =
+            s->host->timer_start(s->host, EPOCH_REPAIR_LOOK_MS, on_held, s);
+        return;
+    }
+    s->handing = NULL;
+    s->handing_timer = NULL;
+    answer(q, MU_E_FENCED, q->text);
+}
+
+/* Return true if the owner gets the refusal later. Only an elected master can raise the
+ * epochs, and the owner would give up the leadership at once. */
+static bool hold_refusal(struct question *q, const char *text)
+{
+    struct registry_store *s = q->store;
+    const struct epoch_refusal refusal = refusal_of(q);
+    if (q->generation != s->generation || !epoch_repair_applies(&s->repair, &refusal)) {
+        return false;
+    }
+    q->text = mu_xstrdup(text);
+    s->refused_ms = s->host->now_ms(s->host);
+    s->handing = q;
+    s->handing_timer = s->host->timer_start(s->host, EPOCH_REPAIR_LOOK_MS, on_held, s);
+    return true;
+}
+
+void registry_store_set_election(struct registry_store *s,
+                                 const struct mu_election_ops *ops,
+                                 void *instance)
+{
+    s->repair = (struct epoch_repair){.host = s->host, .ops = ops, .instance = instance};
+}
+
 /* ---- answers of the registry ---- */
 
 /* The disk is full, or too many changes wait in the registry's memory (ENOBUFS). Nothing
@@ -196,6 +246,24 @@ static void next_generation(struct registry_store *s)
 static bool is_full(int status)
 {
     return status == -ENOSPC || status == -EDQUOT || status == -ENOBUFS;
+}
+
+void registry_store_tell_space(const struct registry_store *s, struct mu_buf *out)
+{
+    if (out->len == 0 && MU_HAS(struct mu_registry_ops, s->ops, explain_space) &&
+        s->ops->explain_space != NULL) {
+        s->ops->explain_space(s->instance, out);
+    }
+}
+
+static bool lacks_space(const struct registry_store *s)
+{
+    struct mu_buf why;
+    mu_buf_init(&why, 8192);
+    registry_store_tell_space(s, &why);
+    bool lacks = why.len > 0;
+    mu_buf_release(&why);
+    return lacks;
 }
 
 static void on_heal(void *arg);
@@ -236,6 +304,9 @@ static void break_down(struct registry_store *s,
 static void on_answer(void *arg, int status, const char *text)
 {
     struct question *q = arg;
+    if (status == MU_E_FENCED && q->is_recover && hold_refusal(q, text)) {
+        return;
+    }
     /* A fenced store is not damaged. It only belongs to another master. */
     if (status < 0 && status != MU_E_FENCED) {
         break_down(q->store, q, status, text);
@@ -385,6 +456,11 @@ static void on_heal(void *arg)
     s->heal = NULL;
     if (!s->broken || s->closing || s->writing != s->generation) {
         return; /* another recovery is pending, or the leadership has ended */
+    }
+    /* The few bytes of a recovery may fit although the next change will not. */
+    if (lacks_space(s)) {
+        s->heal = s->host->timer_start(s->host, HEAL_MIN_MS, on_heal, s);
+        return;
     }
     s->healing = true;
     s->closing = true;

@@ -19,6 +19,7 @@
 #define REGISTRY_STORE_ENTRIES_AT_ONCE 5000u
 
 struct mu_buf;
+struct mu_election_ops;
 struct registry_store;
 
 struct registry_store_events {
@@ -41,6 +42,11 @@ struct registry_store *registry_store_create(const struct mu_host *host,
                                              const char *name,
                                              const struct registry_store_events *events,
                                              void *arg);
+/* If the registry refuses a recovery because it has seen a higher epoch, raise the epochs
+ * of this election before the owner gets the answer (epoch_repair.h). */
+void registry_store_set_election(struct registry_store *s,
+                                 const struct mu_election_ops *ops,
+                                 void *instance);
 /* Open the store if necessary, and recover it. `recovered` is always called later, also
  * after an immediate error. */
 void registry_store_recover(struct registry_store *s, uint64_t epoch);
@@ -51,6 +57,9 @@ void registry_store_commit(struct registry_store *s,
 /* If the registry could not write, append the reason why changes are refused. Does
  * nothing if `out` is not empty. */
 void registry_store_tell_refusal(const struct registry_store *s, struct mu_buf *out);
+/* If this master has no space for the registry, append a sentence that says so. This also
+ * works on a standby. Does nothing if `out` is not empty. */
+void registry_store_tell_space(const struct registry_store *s, struct mu_buf *out);
 /* Ignore all pending answers and close the registry's store. */
 void registry_store_drop(struct registry_store *s);
 void registry_store_stop(struct registry_store *s, mu_cb cb, void *arg);

@@ -454,6 +454,7 @@ scheduler_driver_create(const struct scheduler_driver_config *cfg)
     r->machine = scheduler_create(cfg->machine);
     r->store = registry_store_create(cfg->host, cfg->registry, cfg->registry_instance,
                                      "apps", &store_events, r);
+    registry_store_set_election(r->store, cfg->election, cfg->election_instance);
     mu_list_init(&r->watches);
     return r;
 }
@@ -617,6 +618,7 @@ void scheduler_driver_unwatch(struct mu_watch *w)
 void scheduler_driver_unwell(const struct scheduler_driver *r, struct mu_buf *out)
 {
     registry_store_tell_refusal(r->store, out);
+    registry_store_tell_space(r->store, out);
 }
 
 void scheduler_driver_metrics(struct scheduler_driver *r,

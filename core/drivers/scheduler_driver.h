@@ -14,12 +14,16 @@
 #include "domain/message.h"
 #include "scheduler/scheduler.h"
 
+struct mu_election_ops;
 struct scheduler_driver;
 
 struct scheduler_driver_config {
     const struct mu_host *host;
     const struct mu_registry_ops *registry;
     void *registry_instance;
+    /* The election that gives the epochs, for registry_store_set_election(). */
+    const struct mu_election_ops *election;
+    void *election_instance;
     const struct scheduler_config *machine;
     /* Send a message to the master. msg is valid during the call. This is called from the
      * loop, never inside a call of scheduler_driver. */

@@ -17,8 +17,8 @@ FULL = "No space left on device"
 
 
 class DiskCluster(HaCluster):
-    def __init__(self):
-        super().__init__(masters=3, docker="", registry=REGISTRY)
+    def __init__(self, masters=3, registry=REGISTRY):
+        super().__init__(masters=masters, docker="", registry=registry)
         for m in self.masters:
             disk = self.dir / m.name
             disk.mkdir()

@@ -20,6 +20,10 @@ model_tests = [
 foreach mutant : ['BELOW_PROMISE', 'NO_RAISE', 'FIRST_VALUE', 'ANY_RECORD', 'QUORUM_OF_ONE', 'NO_FETCH', 'EARLY_MAP', 'BALLOT_AGAIN']
     model_tests += [['mutant_' + mutant.to_lower(), 'fails', 'log.pml', ['-DMUTANT_' + mutant]]]
 endforeach
+model_tests += [['epochs', 'holds', 'epochs.pml', []]]
+foreach mutant : ['OWN_EPOCH', 'LATE_OFFSET', 'NO_CHECK']
+    model_tests += [['mutant_' + mutant.to_lower(), 'fails', 'epochs.pml', ['-DMUTANT_' + mutant]]]
+endforeach
 run_model = find_program('run_model.sh')
 foreach t : model_tests
     test(t[0], run_model, args: [t[1], files(t[2]), t[3]], suite: 'model', timeout: 300)

@@ -203,7 +203,7 @@ void faults_spare(struct world *w, bool from_the_start)
     world_later(w, world_rand(w, 2000, 60000), on_operator);
 }
 
-static void make_lead(struct world *w, size_t k, uint64_t epoch)
+void faults_lead(struct world *w, size_t k, uint64_t epoch)
 {
     if (w->nodes[k].led) {
         client_lost(w, k);
@@ -231,7 +231,7 @@ static void elect(struct world *w)
             cut(w, k, i);
         }
     }
-    make_lead(w, k, epoch);
+    faults_lead(w, k, epoch);
 }
 
 /* While the leader replaces a member, the leader's broken links are restored, and some of
@@ -250,7 +250,7 @@ static void on_exchanging(struct world *w, struct event *e)
     size_t other = (size_t)world_rand(w, 0, w->count - 1);
     uint64_t epoch = w->nodes[e->to].epoch;
     if (!w->faults_over && other != e->to && w->nodes[other].up && epoch > 1) {
-        make_lead(w, other, epoch - 1);
+        faults_lead(w, other, epoch - 1);
     }
 }
 
@@ -277,7 +277,7 @@ static void on_resized(struct world *w, struct event *e)
     }
     size_t other = (size_t)world_rand(w, 0, w->count - 1);
     if (other != e->to && w->nodes[other].up && e->number > 1) {
-        make_lead(w, other, e->number - 1);
+        faults_lead(w, other, e->number - 1);
     }
 }
 
@@ -392,8 +392,8 @@ void faults_end(struct world *w)
     if (!w->failed && w->has_spare && !has_begun(w)) {
         help_to_begin(w);
     }
-    if (!w->failed) {
-        make_lead(w, (size_t)world_rand(w, 0, w->members - 1), ++w->last_epoch);
+    if (!w->failed && w->ensemble_count == 0) {
+        faults_lead(w, (size_t)world_rand(w, 0, w->members - 1), ++w->last_epoch);
     }
 }
 
@@ -415,7 +415,7 @@ void faults_disaster(struct world *w)
     }
     for (size_t k = 0; k < w->count && !w->failed; k++) {
         if (w->nodes[k].up) { /* every node tries to lead, and none may succeed */
-            make_lead(w, k, ++w->last_epoch);
+            faults_lead(w, k, ++w->last_epoch);
         }
     }
 }

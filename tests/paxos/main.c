@@ -2,16 +2,30 @@
  *
  *     paxos_sim --seed N [--trace]
  *     paxos_sim --seeds A..B [--once | --hashes]
+ *     paxos_sim --ensembles[=MISTAKE] --seed... | --seeds...
  *
  * Without --once each seed runs twice, and both runs must have the same hash.
  * --hashes runs each seed once and prints its hashes, to compare two versions of the
- * code.
+ * code. --ensembles runs ensembles.c. With a mistake, the exit status is 0 only if a seed
+ * fails because of that mistake.
  */
 #include <inttypes.h>
 #include <string.h>
 
 #include "replicated_log/map/codec.h"
 #include "world.h"
+
+static const struct variant {
+    const char *option;
+    enum mistake mistake;
+    const char *failure; /* a part of the failure that the mistake must cause */
+} variants[] = {
+    {"--ensembles", MISTAKE_NONE, NULL},
+    {"--ensembles=own-epoch", MISTAKE_OWN_EPOCH, "writes after its successor"},
+    {"--ensembles=no-check", MISTAKE_NO_CHECK, "its own successor"},
+    {"--ensembles=no-patience", MISTAKE_NO_PATIENCE, "the leader still changes"},
+};
+static const struct variant *variant; /* NULL: the runs have no ensembles */
 
 /* ---- clients ---- */
 
@@ -20,13 +34,16 @@ void client_led(struct world *w, size_t k, int status)
     struct node *n = &w->nodes[k];
     world_note(w, "%zu: leading with epoch %" PRIu64 ": %d, at %" PRIu64, k, n->epoch,
                status, n->p->committed);
+    if (w->ensemble_count > 0) {
+        ensembles_led(w, k, status);
+    }
     if (status != 0) {
         return;
     }
     n->led = true;
     w->reigns_led++;
     check_led(w, k);
-    const struct reign r = {n->epoch, n->p->committed};
+    const struct reign r = {n->epoch, n->p->committed, n->term};
     MU_VEC_PUSH(&w->reigns, r);
 }
 
@@ -34,6 +51,7 @@ void client_lost(struct world *w, size_t k)
 {
     world_note(w, "%zu leads no more", k);
     w->nodes[k].led = false;
+    ensembles_lost(w, k);
 }
 
 void client_done(struct world *w, uint64_t token, int status)
@@ -102,11 +120,12 @@ static void run(struct world *w, uint64_t seed, bool trace)
     /* The first row is for logs that keep their size, and the second row is for logs that
      * change their size. */
     static const size_t sizes[][5] = {{1, 3, 3, 3, 5}, {1, 1, 1, 3, 5}};
-    bool resizes = seed % 5 == 0;
+    bool resizes = seed % 5 == 0 && variant == NULL;
     /* This first call only seeds the generator, which then chooses the size. */
     world_init(w, seed, 3, 0);
     size_t members = sizes[resizes][world_rand(w, 0, MU_COUNT_OF(sizes[0]) - 1)];
-    bool has_spare = members > 1 && world_rand(w, 0, 1) == 0 && !resizes;
+    bool has_spare =
+        members > 1 && world_rand(w, 0, 1) == 0 && !resizes && variant == NULL;
     bool from_the_start = world_rand(w, 0, 5) == 0;
     uint64_t keep = w->prng.s[0];
     world_init(w, seed, members, resizes ? NODES_MAX - members : has_spare);
@@ -114,6 +133,10 @@ static void run(struct world *w, uint64_t seed, bool trace)
     w->trace = trace;
     mu_prng_seed(&w->prng, keep);
     faults_begin(w);
+    if (variant != NULL) {
+        w->mistake = variant->mistake;
+        ensembles_begin(w);
+    }
     for (size_t k = 0; k < members; k++) {
         world_start(w, k);
     }
@@ -132,7 +155,7 @@ static void run(struct world *w, uint64_t seed, bool trace)
     if (!w->failed) {
         check_end(w);
     }
-    if (!w->failed && w->members > 1 && seed % 8 == 0) {
+    if (!w->failed && w->members > 1 && seed % 8 == 0 && variant == NULL) {
         size_t reigns = w->reigns.count, acked = w->acked;
         w->disasters++;
         faults_disaster(w);
@@ -144,8 +167,26 @@ static void run(struct world *w, uint64_t seed, bool trace)
 static int fail_run(const struct world *w)
 {
     printf("seed %" PRIu64 " FAILED at %.3f s after %" PRIu64
-           " events: %s\nrepeat with: paxos_sim --seed %" PRIu64 " --trace\n",
-           w->seed, (double)w->now_ms / 1000.0, w->events, w->failure, w->seed);
+           " events: %s\nrepeat with: paxos_sim %s%s--seed %" PRIu64 " --trace\n",
+           w->seed, (double)w->now_ms / 1000.0, w->events, w->failure,
+           variant != NULL ? variant->option : "", variant != NULL ? " " : "", w->seed);
+    return 1;
+}
+
+/* Return 0 if a seed finds the mistake of the variant. */
+static int find_mistake(uint64_t from, uint64_t to)
+{
+    static struct world w;
+    for (uint64_t seed = from; seed <= to; seed++) {
+        run(&w, seed, false);
+        bool is_found = w.failed && strstr(w.failure, variant->failure) != NULL;
+        world_release(&w);
+        if (is_found) {
+            printf("seed %" PRIu64 " finds the mistake: %s\n", seed, w.failure);
+            return 0;
+        }
+    }
+    printf("no seed finds the mistake\n");
     return 1;
 }
 
@@ -170,7 +211,7 @@ static int run_many(uint64_t from, uint64_t to, bool once)
     static struct world w;
     uint64_t events = 0, acked = 0, refused = 0, unknown = 0, crashes = 0, reigns = 0,
              disks = 0, cuts = 0, maps = 0, members = 0, torn = 0, damaged = 0, anew = 0,
-             disasters = 0, resized = 0;
+             disasters = 0, resized = 0, raises = 0;
     for (uint64_t seed = from; seed <= to; seed++) {
         uint64_t hash = 0;
         for (int turn = 0; turn < (once ? 1 : 2); turn++) {
@@ -197,6 +238,7 @@ static int run_many(uint64_t from, uint64_t to, bool once)
             anew += w.restarts_from_nothing;
             disasters += w.disasters;
             resized += w.resized;
+            raises += w.raises;
             world_release(&w);
         }
     }
@@ -206,17 +248,27 @@ static int run_many(uint64_t from, uint64_t to, bool once)
            " cuts, %" PRIu64 " disks lost, %" PRIu64 " of them damaged, %" PRIu64
            " torn writes, %" PRIu64 " maps taken over, %" PRIu64
            " steps with new members, %" PRIu64 " logs that could not begin, %" PRIu64
-           " quorums of disks lost, %" PRIu64 " changes of the number of masters\n",
+           " quorums of disks lost, %" PRIu64
+           " changes of the number of masters, %" PRIu64 " raises of the epochs\n",
            from, to, once ? "" : ", each twice", events, acked, refused, unknown, reigns,
-           crashes, cuts, disks, damaged, torn, maps, members, anew, disasters, resized);
+           crashes, cuts, disks, damaged, torn, maps, members, anew, disasters, resized,
+           raises);
     return 0;
 }
 
 int main(int argc, char **argv)
 {
     uint64_t from, to;
+    for (size_t i = 0; i < MU_COUNT_OF(variants) && argc > 1; i++) {
+        variant = strcmp(argv[1], variants[i].option) == 0 ? &variants[i] : variant;
+    }
+    argc -= variant != NULL;
+    argv += variant != NULL;
     if (argc >= 3 && strcmp(argv[1], "--seeds") == 0 &&
         sscanf(argv[2], "%" SCNu64 "..%" SCNu64, &from, &to) == 2) {
+        if (variant != NULL && variant->failure != NULL) {
+            return find_mistake(from, to);
+        }
         if (argc > 3 && strcmp(argv[3], "--hashes") == 0) {
             return print_hashes(from, to);
         }
@@ -231,7 +283,7 @@ int main(int argc, char **argv)
         world_release(&w);
         return rc;
     }
-    fprintf(stderr,
-            "usage: paxos_sim --seed N [--trace] | --seeds A..B [--once | --hashes]\n");
+    fprintf(stderr, "usage: paxos_sim [--ensembles[=MISTAKE]] --seed N [--trace] | "
+                    "--seeds A..B [--once | --hashes]\n");
     return 2;
 }

@@ -7,6 +7,7 @@
  *   disk.c     disks
  *   faults.c   the faults
  *   sizes.c    operators who change the number of masters
+ *   ensembles.c  ZooKeeper ensembles that are emptied or replaced
  *   main.c     clients, command line
  *   checks.c   the rules that must hold
  */
@@ -23,6 +24,7 @@
 #include "replicated_log/paxos/machine.h"
 
 #define NODES_MAX 7
+#define ENSEMBLES_MAX 8
 #define KEYS 24
 #define FAULTS_END_MS 180000u /* the end of the faults */
 #define CONVERGED_MS 400000u  /* by this time all logs must be equal */
@@ -44,6 +46,28 @@ struct disk_op {
     entries v;       /* one entry, unless it is a rewrite */
 };
 
+/* The election of a master by an ensemble. czxid 0: none. */
+struct term {
+    size_t ensemble;
+    int64_t czxid; /* of the master's znode */
+};
+
+struct ensemble {
+    int64_t czxid; /* of its last transaction */
+    uint64_t offset, last_epoch;
+    int64_t leader_czxid; /* of the leader's znode; 0: there is no leader */
+    size_t leader;
+    uint64_t leader_gen;
+};
+
+/* A wrong rule for the repair of the epochs, which the checks must find. */
+enum mistake {
+    MISTAKE_NONE,
+    MISTAKE_OWN_EPOCH,   /* a refused master goes on with a higher epoch */
+    MISTAKE_NO_CHECK,    /* a deposed master may raise the epochs */
+    MISTAKE_NO_PATIENCE, /* a master raises the epochs while its rival lives */
+};
+
 struct node {
     bool up, led;
     uint64_t gen, wake, id, epoch;
@@ -62,6 +86,11 @@ struct node {
     bool is_listed;   /* the other masters know its address */
     bool is_damaged;  /* the replica must refuse its file, which has a wrong bit */
     bool disk_failed; /* writes fail until the next start */
+    /* ensembles.c. `elected` is the latest election of this master, and `term` is the one
+     * under which it acts. */
+    size_t ensemble;
+    struct term elected, term;
+    uint64_t elected_epoch, own_epoch, refused_ms, not_before_ms;
 };
 
 /* A batch that a client has sent. `after` is the highest position that was acknowledged
@@ -90,6 +119,7 @@ struct faults {
 /* A leadership, and the committed position of the leader when the leadership began. */
 struct reign {
     uint64_t epoch, committed;
+    struct term term;
 };
 
 struct world {
@@ -115,6 +145,10 @@ struct world {
     MU_VEC(struct token) tokens;  /* index: token - 1 */
     MU_VEC(struct reign) reigns;
     uint64_t highest_acked;
+    struct ensemble ensembles[ENSEMBLES_MAX];
+    size_t ensemble_count; /* 0: faults.c elects the masters */
+    enum mistake mistake;
+    size_t raises;
     size_t acked, unknown, refused, crashes, reigns_led, disks_lost, cuts, snapshots,
         members_written, refused_disks, torn, restarts_from_nothing, disasters, resized;
 };
@@ -157,6 +191,8 @@ void faults_exchanging(struct world *w, size_t k);
 /* Called when the quorum has changed, and leader k asks the new members for their
  * promises. */
 void faults_resizing(struct world *w, size_t k);
+/* Tell node k that it is elected. */
+void faults_lead(struct world *w, size_t k, uint64_t epoch);
 void faults_begin(struct world *w);
 /* Start the spare now or later. A simulated operator starts and removes the spare. */
 void faults_spare(struct world *w, bool from_the_start);
@@ -167,6 +203,12 @@ void faults_disaster(struct world *w);
 /* sizes.c */
 void sizes_begin(struct world *w);
 void sizes_end(struct world *w);
+
+/* ensembles.c */
+void ensembles_begin(struct world *w);
+/* The log has accepted or refused the elected node k. */
+void ensembles_led(struct world *w, size_t k, int status);
+void ensembles_lost(struct world *w, size_t k);
 
 /* main.c */
 void client_led(struct world *w, size_t k, int status);

@@ -11,13 +11,16 @@
  * nothing on a disk. So the epoch is the wall clock in milliseconds. If the clock has not
  * advanced since the last epoch, the new epoch is the last epoch plus one. If the clock
  * is set back between two runs of the process, the epoch is too low. A durable registry
- * then refuses the new leader as fenced until the clock has caught up. */
+ * then refuses the new leader, and the core calls raise_epoch(). */
 #include <muster/kind/election.h>
 #include <muster/plugin.h>
 
 #include <errno.h>
 
 #include "common/member.h"
+
+/* Higher epochs are not times. They come from the election zk. */
+#define CLOCK_EPOCH_MAX (UINT64_C(1) << 62)
 
 enum eim_stand { EIM_IDLE, EIM_STANDING, EIM_LEADING };
 
@@ -222,6 +225,21 @@ static void eim_destroy(void *instance)
     free(e);
 }
 
+static int eim_raise_epoch(void *instance, uint64_t epoch, struct mu_error *err)
+{
+    struct eim *e = instance;
+    /* Masters that ZooKeeper elects may still use this registry. This plugin knows
+     * nothing of them, so it must not depose them. */
+    if (epoch >= CLOCK_EPOCH_MAX) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "the registry belongs to masters that ZooKeeper elects: start this "
+            "master with --zk and --election=zk");
+    }
+    e->epoch = epoch > e->epoch ? epoch : e->epoch;
+    return 0;
+}
+
 static const struct mu_election_ops eim_ops = {
     .struct_size = sizeof(struct mu_election_ops),
     .listen = eim_listen,
@@ -229,6 +247,7 @@ static const struct mu_election_ops eim_ops = {
     .withdraw = eim_withdraw,
     .detect = eim_detect,
     .watch_members = eim_watch_members,
+    .raise_epoch = eim_raise_epoch,
 };
 
 MU_PLUGIN_DEFINE(election_in_memory) = {

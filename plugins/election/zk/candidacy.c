@@ -174,6 +174,9 @@ void zke_on_asked(struct zke_machine *m, const struct zke_event *ev)
     if (ev->outcome == ZKE_OK) {
         uint64_t lease = ev->asked_ms + m->timeout_ms - m->timeout_ms / LEASE_MARGIN;
         m->lease_ms = lease > m->lease_ms ? lease : m->lease_ms;
+        /* The offset was read after the last leader had gone, and before the next one
+         * can come. So it is at least the last leader's, and at most the next one's. */
+        m->offset = m->elected ? m->offset : ev->offset;
     } else if (ev->outcome == ZKE_GONE) {
         m->lost_why = "the znode of this master is gone";
         own_is_gone(m);
@@ -225,7 +228,7 @@ void zke_settle_leadership(struct zke_machine *m, uint64_t now_ms)
         /* The czxid is the number of the transaction that has created the znode.
          * ZooKeeper's transactions are numbered in order, so a later leader has a higher
          * epoch. */
-        zke_act(m, ZKE_TELL_ELECTED, m->own)->epoch = (uint64_t)m->czxid | ZKE_EPOCH_BIT;
+        zke_act(m, ZKE_TELL_ELECTED, m->own)->epoch = zke_epoch(m->czxid, m->offset);
     } else {
         m->lost_why = NULL;
         return;

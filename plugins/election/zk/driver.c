@@ -9,6 +9,7 @@
 #include "common/member.h"
 #include "machine.h"
 #include "marks.h"
+#include "offsets.h"
 
 #define INFO_MAX_BYTES (64u * 1024)
 #define PATH_SIZE 512 /* zks_url allows 255 bytes, and a name follows */
@@ -51,6 +52,9 @@ struct question {
     struct zke *e;
     int type; /* the answer becomes an event of this type */
     uint64_t asked_ms;
+    /* For ASK: the offset of the epochs, and the result of reading it. */
+    uint64_t offset;
+    int offset_rc;
     char name[ZKE_NAME_MAX];
 };
 
@@ -127,10 +131,11 @@ static void on_answer(void *arg, const struct zks_answer *a)
     struct mu_member member = {0};
     bool understood =
         q->type == ZKE_EV_DATA && a->rc == ZOK && decode(e, q->name, a, &member);
+    int rc = a->rc != ZOK ? a->rc : q->offset_rc;
     struct zke_event ev = {
         .type = q->type,
-        .outcome = outcome_of(a->rc),
-        .text = zks_error_text(a->rc),
+        .outcome = outcome_of(rc),
+        .text = zks_error_text(rc),
         /* Only the answer to CREATE contains the name, because ZooKeeper has chosen the
          * number. */
         .name = q->type == ZKE_EV_CREATED ? name_in(a->path) : q->name,
@@ -139,6 +144,7 @@ static void on_answer(void *arg, const struct zks_answer *a)
         .owner = a->stat.ephemeral_owner,
         .czxid = a->stat.czxid,
         .asked_ms = q->asked_ms,
+        .offset = q->offset,
         .member = understood ? &member : NULL,
     };
     step(e, &ev);
@@ -167,6 +173,33 @@ static struct question *question(struct zke *e, const char *name, int type)
     return q;
 }
 
+static void on_offset(void *arg, const struct zks_answer *a)
+{
+    struct question *q = arg;
+    q->offset = a->rc == ZOK ? zke_offset_parse(a->data, a->len) : 0;
+    q->offset_rc = a->rc == ZNONODE ? ZOK : a->rc;
+    if (outcome_of(a->rc) == ZKE_REFUSED) {
+        q->e->host->log(q->e->host, MU_ERROR, "the offset of the epochs cannot be read",
+                        "path=%s/" ZKE_OFFSET_NAME " error=%s", q->e->url.path,
+                        zks_error_text(a->rc));
+    }
+}
+
+static void ask_for_lease(struct zke *e, const char *path, struct question *q)
+{
+    /* The answers come in order, so on_answer() finds the offset in q. */
+    if (zke_own_znode(e->machine) == NULL) {
+        char offset_path[PATH_SIZE];
+        (void)snprintf(offset_path, sizeof(offset_path), "%s/" ZKE_OFFSET_NAME,
+                       e->url.path);
+        zks_get(e->session, offset_path, false, on_offset, q);
+    }
+    /* ZooKeeper treats a multi-operation as a write, even if it only checks something.
+     * machine.h explains why this request must be a write. */
+    const struct zks_op check = {.kind = ZKS_OP_CHECK, .path = path, .version = -1};
+    zks_multi(e->session, &check, 1, on_answer, q);
+}
+
 static void ask(struct zke *e, const struct zke_action *a)
 {
     struct zks *s = e->session;
@@ -193,13 +226,9 @@ static void ask(struct zke *e, const struct zke_action *a)
     case ZKE_DO_LOOK:
         zks_exists(s, path, false, on_answer, question(e, a->name, ZKE_EV_OWNER));
         break;
-    case ZKE_DO_ASK: {
-        /* ZooKeeper treats a multi-operation as a write, even if it only checks
-         * something. machine.h explains why this request must be a write. */
-        const struct zks_op check = {.kind = ZKS_OP_CHECK, .path = path, .version = -1};
-        zks_multi(s, &check, 1, on_answer, question(e, a->name, ZKE_EV_ASKED));
+    case ZKE_DO_ASK:
+        ask_for_lease(e, path, question(e, a->name, ZKE_EV_ASKED));
         break;
-    }
     case ZKE_DO_DATA:
         zks_get(s, path, false, on_answer, question(e, a->name, ZKE_EV_DATA));
         break;
@@ -546,6 +575,24 @@ static int zke_change_mark(void *instance, mu_mark_cb cb, void *arg, struct mu_e
     return 0;
 }
 
+static int zke_raise_epoch(void *instance, uint64_t epoch, struct mu_error *err)
+{
+    struct zke *e = instance;
+    const char *own = zke_own_znode(e->machine);
+    if (own == NULL || e->session == NULL) {
+        return mu_fail(err, MU_E_UNAVAILABLE, "election zk: this master does not lead");
+    }
+    uint64_t offset = zke_raised_offset(e->machine, epoch);
+    if (offset == 0) {
+        return mu_fail(err, MU_E_INVALID,
+                       "election zk: the epochs cannot be raised above %" PRIu64
+                       ", so the registry is probably damaged",
+                       epoch);
+    }
+    zke_offset_write(e->host, e->session, e->url.path, own, offset);
+    return 0;
+}
+
 static uint64_t zke_lease(void *instance)
 {
     const struct zke *e = instance;
@@ -616,4 +663,5 @@ const struct mu_election_ops zke_ops = {
     .watch_members = zke_watch_members,
     .change_mark = zke_change_mark,
     .depose_marked = zke_depose_marked,
+    .raise_epoch = zke_raise_epoch,
 };

@@ -219,6 +219,12 @@ const char *zke_own_znode(const struct zke_machine *m)
     return m->elected ? m->own : NULL;
 }
 
+uint64_t zke_raised_offset(const struct zke_machine *m, uint64_t rival)
+{
+    uint64_t offset = zke_offset_above(m->czxid, rival);
+    return offset > m->offset ? offset : 0;
+}
+
 bool zke_stands(const struct zke_machine *m)
 {
     return m->contends;

@@ -44,6 +44,7 @@
 
 #include <muster/kind/election.h>
 
+#include "epochs.h"
 #include "names.h"
 
 enum zke_candidacy {
@@ -68,7 +69,7 @@ enum zke_event_type {
     ZKE_EV_SYNCED,
     ZKE_EV_LISTED, /* names, count */
     ZKE_EV_OWNER,  /* name, owner, czxid: answers LOOK */
-    ZKE_EV_ASKED,  /* name, asked_ms: answers ASK */
+    ZKE_EV_ASKED,  /* name, asked_ms, offset: answers ASK */
     ZKE_EV_DATA,   /* name, owner, member (NULL: the data could not be decoded) */
     ZKE_EV_WHOSE,  /* name, owner */
     /* The calls of the core. */
@@ -92,7 +93,7 @@ struct zke_event {
     int outcome;
     bool fresh;
     int64_t owner, czxid;
-    uint64_t timeout_ms, asked_ms;
+    uint64_t timeout_ms, asked_ms, offset;
     const char *text, *name;
     const char *const *names;
     size_t count;
@@ -107,15 +108,17 @@ enum zke_action_type {
     ZKE_DO_SYNC,       /* make sure that the next list is up to date */
     ZKE_DO_LIST,       /* list the children and watch them */
     ZKE_DO_LOOK,       /* name: get the owner and the czxid */
-    ZKE_DO_ASK,        /* name: ask a quorum whether this master's znode exists */
-    ZKE_DO_DATA,       /* name: read which master it is */
-    ZKE_DO_WHOSE,      /* name: get the owner of a znode whose data cannot be read */
-    ZKE_DO_REMOVE,     /* name: delete it; the answer does not matter */
-    ZKE_DO_RESTART,    /* text: replace the session; always the last action */
-    ZKE_TELL_ELECTED,  /* epoch */
-    ZKE_TELL_LOST,     /* text */
-    ZKE_TELL_LEADER,   /* member, borrowed until the next step; NULL: none */
-    ZKE_TELL_MEMBERS,  /* members, member_count */
+    /* name: ask a quorum whether this master's znode exists. Unless this master leads
+     * already, read the offset of the epochs first. */
+    ZKE_DO_ASK,
+    ZKE_DO_DATA,      /* name: read which master it is */
+    ZKE_DO_WHOSE,     /* name: get the owner of a znode whose data cannot be read */
+    ZKE_DO_REMOVE,    /* name: delete it; the answer does not matter */
+    ZKE_DO_RESTART,   /* text: replace the session; always the last action */
+    ZKE_TELL_ELECTED, /* epoch */
+    ZKE_TELL_LOST,    /* text */
+    ZKE_TELL_LEADER,  /* member, borrowed until the next step; NULL: none */
+    ZKE_TELL_MEMBERS, /* members, member_count */
     ZKE_TELL_WITHDRAWN,
     ZKE_TELL_LOG, /* level, text, name, error (may be NULL) */
 };
@@ -131,11 +134,6 @@ struct zke_action {
     size_t member_count;
 };
 
-/* This bit makes an epoch higher than all epochs of the in_memory election, which are
- * wall-clock times. So a master can switch from the in_memory election to the zk election
- * and keep its work directory. */
-#define ZKE_EPOCH_BIT (UINT64_C(1) << 62)
-
 struct zke_machine;
 
 /* self_id: the id of this process. The machine uses it to recognize znodes that the
@@ -149,6 +147,9 @@ const struct zke_action *zke_actions(const struct zke_machine *m, size_t *out_co
 uint64_t zke_deadline_ms(const struct zke_machine *m);  /* UINT64_MAX: none */
 uint64_t zke_lease_ms(const struct zke_machine *m);     /* 0: does not lead */
 const char *zke_own_znode(const struct zke_machine *m); /* NULL: does not lead */
+/* The offset that puts the epochs of later leaders above `rival`. Call this only while
+ * this master leads. 0: the offset cannot or need not be raised. */
+uint64_t zke_raised_offset(const struct zke_machine *m, uint64_t rival);
 bool zke_stands(const struct zke_machine *m);
 /* If member is the leader that was last reported to the core, and this master does not
  * lead, return the leader's znode. Otherwise return NULL. */

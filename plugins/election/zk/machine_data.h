@@ -32,6 +32,7 @@ struct zke_machine {
     char own[ZKE_NAME_MAX];
     int64_t czxid;    /* 0: not known yet */
     bool czxid_asked; /* LOOK was sent and is not answered yet */
+    uint64_t offset;  /* of the epochs; known when there is a lease */
     bool leaving_asked;
     bool synced; /* SYNC has succeeded before the current list */
     size_t looks_left;

@@ -7,6 +7,7 @@
 
 #include "common/alloc.h"
 #include "map/codec.h"
+#include "paxos/rival.h"
 
 /* The leader gives up if, in this many consecutive checks, the list of masters is long
  * enough for a quorum but the leader cannot reach a quorum. Together the checks take long
@@ -24,6 +25,7 @@ struct mu_registry_store {
     /* The token of the last call of recover. An earlier call fails with MU_E_FENCED. */
     uint64_t recovery;
     bool is_recovered; /* its last recover has succeeded */
+    bool is_refused;   /* its last recover has failed with MU_E_FENCED */
     bool owes_fenced;
     bool is_closing;
 };
@@ -170,6 +172,7 @@ static void answer_recover(struct rlog_log *log, struct rlog_request *r)
     } else if (log->writer == s && is_last) {
         log->writer = NULL;
     }
+    s->is_refused = r->status == MU_E_FENCED;
     r->done(r->arg, r->status, text_of(log, r));
 }
 
@@ -279,6 +282,7 @@ static void drain(struct rlog_log *log)
         answer_later(log);
     }
     if (log->driver.status < 0) {
+        log->failed_cb(log);
         give_up_writing(log);
     }
     tell_fenced(log);
@@ -357,6 +361,7 @@ int rlog_store_recover(struct mu_registry_store *s,
         rlog_requests_add(&log->requests, RLOG_REQUEST_RECOVER, s, arg);
     r->on_entry = on_entry;
     r->done = cb;
+    s->is_refused = false;
     struct paxos_view v;
     paxos_view(log->driver.machine, &v);
     if (epoch < v.epoch) { /* this replica has promised a later epoch */
@@ -444,6 +449,29 @@ int rlog_store_commit(struct mu_registry_store *s,
     }
     mu_buf_release(&b);
     return rc;
+}
+
+uint64_t rlog_store_rival_epoch(struct mu_registry_store *s, uint32_t *out_state)
+{
+    const struct paxos_rival rival = paxos_rival(s->log->driver.machine);
+    *out_state = rival.state;
+    return s->is_refused ? rival.epoch : 0;
+}
+
+bool rlog_log_explain_rival(const struct rlog_log *log, struct mu_buf *out)
+{
+    const struct mu_registry_store *s = log->stores;
+    while (s != NULL && !s->is_refused) {
+        s = s->next;
+    }
+    const char *leader = s != NULL ? paxos_rival(log->driver.machine).leader : NULL;
+    if (leader != NULL) {
+        mu_buf_printf(out,
+                      "%s leads the log, but this master's ZooKeeper has not elected it: "
+                      "restart the masters with the same --zk",
+                      leader);
+    }
+    return leader != NULL;
 }
 
 void rlog_store_close(struct mu_registry_store *s, mu_cb closed_cb, void *arg)

@@ -34,14 +34,16 @@ struct rlog_log {
     /* The callback that was passed when the last store was closed. It may be NULL. */
     mu_cb closed_cb;
     void *closed_arg;
+    /* The journal accepts no more entries. This may be called again and again. */
+    void (*failed_cb)(struct rlog_log *log);
     void (*gone_cb)(struct rlog_log *log); /* removes the log from the owner's list */
     void *owner;
     void (*end_cb)(void *owner); /* called last, when the log is freed */
 };
 
 /* Open or create the journal, and replay it. The caller sets name, quorum, is_replicated,
- * gone_cb, end_cb and owner. The rest of log is zeroed. The log takes the ownership of
- * name. If this fails and log->driver.is_closing is true, the log destroys itself and
+ * the three callbacks and owner. The rest of log is zeroed. The log takes the ownership
+ * of name. If this fails and log->driver.is_closing is true, the log destroys itself and
  * calls gone_cb. If this fails and is_closing is false, the caller destroys the log. */
 MU_NODISCARD int
 rlog_log_open(struct rlog_log *log, const struct mu_host *host, struct mu_error *err);
@@ -52,6 +54,9 @@ void rlog_log_destroy(struct rlog_log *log);
  * case this function fences the writer (the store that may commit). The other masters may
  * still reach each other, so one of them can take over. */
 void rlog_log_check_quorum(struct rlog_log *log, size_t listed);
+/* If this master was elected, but another master leads the log under a higher epoch,
+ * append that reason and return true. */
+bool rlog_log_explain_rival(const struct rlog_log *log, struct mu_buf *out);
 
 /* The methods of the registry. See kind/registry.h. */
 struct mu_registry_store *rlog_store_create(struct rlog_log *log,
@@ -69,6 +74,7 @@ int rlog_store_commit(struct mu_registry_store *s,
                       mu_registry_done_cb cb,
                       void *arg,
                       struct mu_error *err);
+uint64_t rlog_store_rival_epoch(struct mu_registry_store *s, uint32_t *out_state);
 /* closed_cb may be NULL. */
 void rlog_store_close(struct mu_registry_store *s, mu_cb closed_cb, void *arg);
 /* The plugin stops. Close all stores, and then the log. */

@@ -20,6 +20,7 @@
 #include "masters/outgoing.h"
 #include "masters/zk_members.h"
 #include "paxos/types.h"
+#include "space.h"
 
 #define REOPEN_MS 5000u
 #define TELL_AGAIN_MS 30000u
@@ -48,6 +49,8 @@ struct rlog {
     const char *zk_url; /* the flag --zk; NULL: it is not set */
     uint64_t zk_timeout_ms;
     struct rlog_membership *membership;
+    struct rlog_space *space;
+    bool is_space_closed;
     struct mu_timer *reopen;
     struct name *names; /* the logs that must be open */
     size_t name_count, name_cap;
@@ -110,6 +113,12 @@ static void on_gone(struct rlog_log *log)
     *at = log->next;
 }
 
+static void on_log_failed(struct rlog_log *log)
+{
+    struct rlog *p = log->owner;
+    rlog_space_failed(p->space, log->driver.status);
+}
+
 static void on_stop_turn(void *arg)
 {
     struct rlog *p = arg;
@@ -121,7 +130,7 @@ static void maybe_stopped(void *owner)
 {
     struct rlog *p = owner;
     if (p->is_stopping && p->logs == NULL && p->membership == NULL &&
-        p->stop_turn == NULL) {
+        p->is_space_closed && p->stop_turn == NULL) {
         /* This may run inside rlog_stop(), and stopped_cb must not be called inside that
          * function. */
         p->stop_turn = p->host->timer_start(p->host, 0, on_stop_turn, p);
@@ -145,6 +154,7 @@ static struct rlog_log *make_log(struct rlog *p, const char *name)
     log->name = plug_strdup(name);
     log->quorum = p->quorum;
     log->is_replicated = p->is_replicated;
+    log->failed_cb = on_log_failed;
     log->gone_cb = on_gone;
     log->end_cb = maybe_stopped;
     log->owner = p;
@@ -191,6 +201,7 @@ static int find_or_open(struct rlog *p,
     }
     struct rlog_log *log = make_log(p, name);
     int rc = rlog_log_open(log, p->host, err);
+    rlog_space_failed(p->space, rc);
     /* If the journal was open, the log is still closing. In that case the log stays in
      * the list until on_gone(). */
     if (rc < 0 && !log->driver.is_closing) {
@@ -385,6 +396,7 @@ static void rlog_destroy(void *instance)
         free(p->names[i].text);
     }
     free(p->names);
+    rlog_space_destroy(p->space);
     free(p);
 }
 
@@ -408,6 +420,7 @@ static int rlog_create(const struct mu_host *host,
     }
     struct rlog *p = plug_alloc(sizeof(*p));
     p->host = host;
+    p->space = rlog_space_create(host, &p->peers, &p->peer_count);
     p->quorum = (uint32_t)quorum;
     p->zk_url = mu_flags_string(values, "zk");
     p->zk_timeout_ms = mu_flags_duration_ms(values, "zk_session_timeout");
@@ -456,6 +469,7 @@ static int start_replicated(struct rlog *p, struct mu_error *err)
         .arg = p,
     };
     int rc = p->host->http_serve(p->host, &route, err);
+    rc = rc < 0 ? rc : rlog_space_serve(p->space, err);
     if (rc < 0) {
         return rc;
     }
@@ -475,7 +489,10 @@ static int rlog_start(void *instance, struct mu_error *err)
     if (rc == 0) {
         rc = watch_members(p, err);
     }
-    /* Start the timer last, because it must not fire if the start has failed. */
+    /* Start the timers last, because they must not fire if the start has failed. */
+    if (rc == 0) {
+        rlog_space_start(p->space);
+    }
     if (rc == 0 && p->is_replicated) {
         p->reopen = p->host->timer_start(p->host, 0, on_reopen, p);
     }
@@ -489,6 +506,13 @@ static void on_membership_closed(void *arg)
     maybe_stopped(p);
 }
 
+static void on_space_closed(void *arg)
+{
+    struct rlog *p = arg;
+    p->is_space_closed = true;
+    maybe_stopped(p);
+}
+
 static void rlog_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct rlog *p = instance;
@@ -497,6 +521,7 @@ static void rlog_stop(void *instance, mu_cb stopped_cb, void *arg)
     p->stopped_arg = arg;
     p->host->timer_cancel(p->host, p->reopen);
     p->reopen = NULL;
+    rlog_space_close(p->space, on_space_closed, p);
     if (p->membership != NULL) {
         rlog_membership_close(p->membership, on_membership_closed, p);
     }
@@ -523,9 +548,19 @@ static void rlog_explain(void *instance, const char *name, struct mu_buf *out)
 {
     const struct rlog *p = instance;
     const struct rlog_log *log = find_log(p, name);
-    if (log != NULL) {
+    if (log != NULL && !rlog_log_explain_rival(log, out)) {
         rlog_health_explain(&log->driver, out);
     }
+    /* All logs share the disk, so only one of them mentions it. */
+    if (strcmp(name, "master") == 0 || find_name(p, "master") == NULL) {
+        rlog_space_explain_all(p->space, out);
+    }
+}
+
+static void rlog_explain_space(void *instance, struct mu_buf *out)
+{
+    const struct rlog *p = instance;
+    rlog_space_explain_own(p->space, out);
 }
 
 static void rlog_describe(void *instance, const char *name, struct mu_jw *w)
@@ -546,6 +581,8 @@ static const struct mu_registry_ops rlog_ops = {
     .inspect = rlog_inspect,
     .explain = rlog_explain,
     .describe = rlog_describe,
+    .rival_epoch = rlog_store_rival_epoch,
+    .explain_space = rlog_explain_space,
 };
 
 MU_PLUGIN_DEFINE(registry_replicated_log) = {

@@ -365,6 +365,7 @@ static void look_at_fence(struct mu_registry_store *s, const struct zkr_fence *f
                       "registry zk: '%s' was taken under the epoch %" PRIu64
                       ", which is above %" PRIu64,
                       s->name, f->epoch, s->epoch);
+        s->rival_epoch = f->epoch;
         fail(s, MU_E_FENCED, err.text);
     } else if (f->epoch == s->epoch && f->takeover_id == s->takeover_id) {
         taken(s, s->read_fence); /* we have taken it already, but the answer was lost */

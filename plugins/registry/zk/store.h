@@ -81,6 +81,8 @@ struct mu_registry_store {
     enum zkr_phase phase;
     /* The content of the node `fence` while this store writes. */
     uint64_t epoch, takeover_id;
+    /* The higher epoch that has made the latest recovery fail. 0: none. */
+    uint64_t rival_epoch;
     int32_t fence; /* the version of the node `fence` */
     /* A batch that changes the fence was sent and not answered yet. */
     bool is_fence_moving;

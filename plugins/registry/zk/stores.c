@@ -189,6 +189,7 @@ static int recover_store(struct mu_registry_store *s,
     /* Change the phase at once, so that commits are refused even before on_turn()
      * runs. */
     zkr_store_enter(s, ZKR_RECOVERING);
+    s->rival_epoch = 0;
     s->wanted_epoch = epoch;
     s->wanted_entry = on_entry;
     s->wanted_cb = cb;
@@ -205,12 +206,21 @@ static void close_store(struct mu_registry_store *s, mu_cb closed_cb, void *arg)
     arm_turn(s);
 }
 
+static uint64_t rival_epoch(struct mu_registry_store *s, uint32_t *out_state)
+{
+    /* The election uses the same ensemble. So a fence of another election was copied from
+     * another ensemble, and its writer cannot reach this copy. */
+    *out_state = MU_REGISTRY_RIVAL_ENDED;
+    return s->rival_epoch;
+}
+
 const struct mu_registry_ops zkr_ops = {
     .struct_size = sizeof(struct mu_registry_ops),
     .open = open_store,
     .recover = recover_store,
     .commit = zkr_writer_commit,
     .close = close_store,
+    .rival_epoch = rival_epoch,
 };
 
 /* ---- life ---- */

@@ -58,6 +58,36 @@ static void a_disconnected_leader_leads_until_its_lease_is_over(void **state)
     kit_destroy(k);
 }
 
+static void the_offset_that_was_read_before_the_lease_raises_the_epoch(void **state)
+{
+    (void)state;
+    struct kit *k = kit_creating();
+    created(k, OWN);
+    owner(k, OWN, SESSION, CZXID);
+    listed(k, OWN);
+    assert_string_equal(STEP(.type = ZKE_EV_ASKED, .name = OWN, .asked_ms = k->now,
+                             .offset = 0x700000000),
+                        "elected 4000000700000033;leader me;");
+    asked(k, OWN, k->now); /* a leader does not read the offset again */
+    uint64_t epoch = zke_epoch(CZXID, 0x700000000);
+    assert_true(zke_epoch(CZXID, zke_raised_offset(k->m, epoch + 1)) > epoch + 1);
+    /* The offset never shrinks, and no epoch is too high for JSON. */
+    assert_true(zke_raised_offset(k->m, zke_epoch(CZXID, 1)) == 0);
+    assert_true(zke_raised_offset(k->m, INT64_MAX) == 0);
+    kit_destroy(k);
+}
+
+static void an_invalid_offset_counts_as_none(void **state)
+{
+    (void)state;
+    static const char *const invalid[] = {
+        "", "-1", "12 ", "x", "2305843009213693953", "18446744073709551617"};
+    for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++) {
+        assert_true(zke_offset_parse(invalid[i], strlen(invalid[i])) == 0);
+    }
+    assert_true(zke_offset_parse("2305843009213693952", 19) == UINT64_C(1) << 61);
+}
+
 /* The answer to a read may come from a ZooKeeper server that has lost the quorum. */
 static void reads_alone_do_not_extend_the_lease(void **state)
 {
@@ -473,6 +503,8 @@ int main(void)
         cmocka_unit_test(a_refused_quorum_request_is_logged_and_gives_no_lease),
         cmocka_unit_test(
             a_znode_whose_sequence_number_overflowed_is_removed_with_an_error),
+        cmocka_unit_test(the_offset_that_was_read_before_the_lease_raises_the_epoch),
+        cmocka_unit_test(an_invalid_offset_counts_as_none),
         cmocka_unit_test(only_the_last_reported_leader_can_be_deposed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -91,6 +91,12 @@ struct mu_election_ops {
                          uint64_t mark,
                          const char *proof,
                          struct mu_error *err);
+    /* Since 0.9, optional. This master leads, but a registry has seen the higher `epoch`,
+     * for example because the election has lost its data. Give all later leaderships, on
+     * any master, epochs above it. The present leadership keeps its epoch, and the core
+     * withdraws after this call. Change nothing if this master has been deposed, because
+     * `epoch` may then be that of its successor. */
+    int (*raise_epoch)(void *instance, uint64_t epoch, struct mu_error *err);
 };
 
 MU_EXTERN_C_END

@@ -48,6 +48,15 @@ enum mu_registry_bits {
     MU_REGISTRY_PRIVATE = 1u << 0,
 };
 
+/* Since 0.9: does a master still write under the epoch that has refused this master? */
+enum mu_registry_rival {
+    MU_REGISTRY_RIVAL_UNKNOWN = 0,
+    MU_REGISTRY_RIVAL_LIVES,
+    /* The core may ask the election for higher epochs (raise_epoch in kind/election.h).
+     */
+    MU_REGISTRY_RIVAL_ENDED,
+};
+
 /* Questions of the command `muster log`, which reads a registry's files while no process
  * has them open. */
 enum mu_registry_question {
@@ -126,6 +135,15 @@ struct mu_registry_ops {
     /* Describe the store's condition for an operator: add members to the JSON object that
      * w has open. */
     void (*describe)(void *instance, const char *name, struct mu_jw *w);
+    /* Since 0.9, optional (NULL). If the latest recover of s has failed because the store
+     * has seen a higher epoch, return that epoch. Otherwise return 0. *out_state gets an
+     * enum mu_registry_rival. Unless the rival has ended, explain should give a reason.
+     */
+    uint64_t (*rival_epoch)(struct mu_registry_store *s, uint32_t *out_state);
+    /* Since 0.9, optional (NULL). If this master has no space for its part of the
+     * registry, append a sentence that says so, until it has space again. The core also
+     * calls this on standby masters, and while no change is made. */
+    void (*explain_space)(void *instance, struct mu_buf *out);
 };
 
 /* A helper for registry plugins: check that all keys and values are within the limits.

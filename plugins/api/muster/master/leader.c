@@ -6,9 +6,25 @@
 /* Most elections end within this time. */
 #define WAIT_MS 5000
 
+static void take_reason(void *arg, const void *row)
+{
+    const struct mu_registry_row *r = row;
+    struct mu_buf *out = arg;
+    if (out->len == 0 && r->waiting_for != NULL) {
+        (void)mu_buf_printf(out, " (%s)", r->waiting_for);
+    }
+}
+
 static void refuse(void *arg, struct mu_http_exchange *x, int status, const char *text)
 {
-    mst_refuse(arg, x, status, "The leading master cannot answer: %s.", text);
+    struct mst *m = arg;
+    struct mu_buf reason;
+    mu_buf_init(&reason, 8192);
+    /* The registry may be the reason why no master is ready to lead. */
+    (void)m->core->query(m->core, MU_Q_REGISTRY, NULL, take_reason, &reason);
+    mst_refuse(m, x, status, "The leading master cannot answer: %s%s.", text,
+               mu_buf_str(&reason));
+    mu_buf_release(&reason);
 }
 
 void mst_leader_init(struct mst *m)

@@ -127,9 +127,7 @@ refuse_own_id(struct rlog_links *l, struct mu_http_exchange *x, const char *addr
     refuse(l, x, "that is this replica itself\n");
 }
 
-/* Return true if the text looks like HOST:PORT. The check matters because the address is
- * stored in the log and shown to operators. */
-static bool is_address(const char *text)
+bool rlog_is_address(const char *text)
 {
     size_t len = strlen(text);
     size_t good = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -171,7 +169,7 @@ void rlog_outgoing_accept(struct rlog_links *l, struct mu_http_exchange *x)
     int rc = mu_http_query_get(req->query, "id", 0, id_text, sizeof(id_text));
     int rc2 = mu_http_query_get(req->query, "address", 0, address, sizeof(address));
     uint64_t id = rlog_parse_id(id_text);
-    if (rc <= 0 || rc2 <= 0 || id == 0 || !is_address(address)) {
+    if (rc <= 0 || rc2 <= 0 || id == 0 || !rlog_is_address(address)) {
         refuse(l, x, "a replica must send its id and its address\n");
         return;
     }

@@ -18,5 +18,8 @@ void rlog_outgoing_beat(struct rlog_links *l);
 void rlog_outgoing_check(struct rlog_links *l, uint64_t id);
 /* Free the stream. The caller has ended the exchange, so no callback follows. */
 void rlog_outgoing_free(struct rlog_outgoing *a);
+/* Return true if the text looks like HOST:PORT. The check matters because the address is
+ * stored in the log and shown to operators. */
+bool rlog_is_address(const char *text);
 
 #endif

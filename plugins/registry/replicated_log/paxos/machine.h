@@ -233,6 +233,9 @@ struct paxos {
     /* The last ballot that this replica's coordinator has used. It outlives the
      * coordinator, because no ballot may be used twice. */
     struct paxos_ballot last_ballot;
+    /* The highest epoch that has fenced the coordinator. This replica itself may never
+     * have promised that epoch. */
+    uint64_t fenced_by;
     /* The position and the epoch of the last batch that the coordinator has written for a
      * client (proposals.c). */
     struct {

@@ -100,6 +100,7 @@ static void fenced(struct paxos *p, const struct paxos_ballot *by)
     paxos_log(p, MU_WARN,
               "another coordinator leads the log: epoch=%" PRIu64 " other_epoch=%" PRIu64,
               p->co.epoch, by->epoch);
+    p->fenced_by = by->epoch > p->fenced_by ? by->epoch : p->fenced_by;
     bool has_led = p->co.has_led;
     coordinator_end(p, MU_E_FENCED, MU_E_UNKNOWN_OUTCOME, "a later epoch writes the log");
     if (has_led) {
