@@ -48,13 +48,15 @@ def data_outlives_the_task_in_every_kind_of_container():
                 command = f"echo >>{at}db/table; echo >>{at}db/wal/log; echo $(wc -l <{at}db/table) $(wc -l <{at}ro/logs/wal/log) $(touch {at}ro/x || echo read-only)"
                 create(c, name, command, container, mount(f"{at}db/wal", "data/logs/wal"), mount(f"{at}db", "./data"), DATA, mount(f"{at}ro", "data", "RO"))
             create(c, "whole", "echo >>$MESOS_SANDBOX/data/table; echo >>$MESOS_SANDBOX/again/table; wc -l </all/data/table", DOCKER, mount("/all", ".", "RO"), mount("again", "data"), DATA)
+            (c.dir / "db").mkdir()
+            create(c, "host", f"echo >>{c.dir}/db/wal/table; wc -l <data/logs/table", {"type": "MESOS"}, mount(f"{c.dir}/db/wal", "data/logs"), mount(f"{c.dir}/db", "data"), DATA)
             for count in (1, 2):
-                for name, text in {**{name: f"{count} {count} read-only" for name in kinds}, "whole": str(2 * count)}.items():
+                for name, text in {**{name: f"{count} {count} read-only" for name in kinds}, "whole": str(2 * count), "host": str(count)}.items():
                     wait_output(c, name, text)
                     if count == 1:
                         restart(c, name)
             tables = files_below(c.dir / "agent", "table")
-            check(len(tables) == 4 and all("volumes" in p.parts for p in tables), "the data is in the volumes, and nowhere else", tables)
+            check(len(tables) == 5 and all("volumes" in p.parts for p in tables), "the data is in the volumes, and nowhere else", tables)
 
             # A link that a task has left in the volume does not take the next task out of the volume.
             outside = c.dir / "outside"

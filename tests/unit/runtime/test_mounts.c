@@ -207,6 +207,8 @@ static void links_stay_in_their_volume_or_sandbox(void **state)
         {"/db=data/near/file data=@/v", "/db=@/v/real/file data=@/v", NULL},
         {"/db=current/new", "/db=v1/new", NULL},
         {"!/all=. data=@/v", "!/all=@/box !/all/data=@/v data=@/v", NULL},
+        {"/db/wal=@/outside !/db=data data=@/v", "!/db=@/v /db/wal=@/outside data=@/v",
+         NULL},
         {"/db=data/up data=@/v", NULL, "link that leads out of its volume"},
         {"/db=data/up/new data=@/v", NULL, "link that leads out of its volume"},
         {"/db=data/nowhere data=@/v", NULL, "link that leads out of its volume"},
@@ -220,14 +222,15 @@ static void links_stay_in_their_volume_or_sandbox(void **state)
         struct mu_error err;
         int rc = mount_paths_resolve(t, sandbox, &err);
         assert_int_equal(rc < 0, cases[i].error != NULL);
-        if (rc == 0) {
+        if (cases[i].error == NULL) {
             assert_volumes(&t->container.volumes, cases[i].want, th->work_dir);
         } else {
             assert_non_null(strstr(err.text, cases[i].error));
         }
         mu_task_info_unref(t);
     }
-    assert_true(is_there(th, "v/a/b") && is_there(th, "box/data"));
+    assert_true(is_there(th, "v/a/b") && is_there(th, "box/data") &&
+                is_there(th, "v/wal"));
     assert_false(is_there(th, "outside/new") || is_there(th, "v/new"));
 }
 

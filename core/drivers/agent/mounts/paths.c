@@ -97,11 +97,9 @@ static void walk_end(const struct walk *w)
     free(w->at);
 }
 
-static int refuse(const struct planned_mount *m,
-                  const struct mount_place *p,
-                  int rc,
-                  struct mu_error *err)
+static int refuse(const struct planned_mount *m, int rc, struct mu_error *err)
 {
+    const struct mount_place *p = &m->source;
     const char *where = p->way != NULL ? "the sandbox" : "its volume";
     if (rc == -EXDEV) {
         return mu_fail(err, MU_E_INVALID,
@@ -140,24 +138,26 @@ static int find_source(const struct planned_mount *m,
             mount_place_format(&(struct mount_place){p->base, below, p->way, false});
     }
     walk_end(&w);
-    return rc < 0 ? refuse(m, p, rc, err) : 0;
+    return rc < 0 ? refuse(m, rc, err) : 0;
 }
 
-/* A containerizer cannot create a mount point in a mount that is read-only. */
-static int make_point(const struct planned_mount *m,
-                      const char *source,
-                      const struct fetch_user *user,
-                      struct mu_error *err)
+/* A containerizer cannot create a mount point in a mount that is read-only, or at an
+ * absolute path of a container without an image. */
+static void make_point(const struct planned_mount *m,
+                       const char *source,
+                       const struct fetch_user *user)
 {
-    if (m->point.base == NULL || m->point.is_read_only) {
-        return 0;
+    /* A relative source may not exist yet, so its kind is unknown. */
+    if (source == NULL || source[0] != '/' || m->point.base == NULL ||
+        m->point.is_read_only) {
+        return;
     }
     struct stat st;
-    bool is_file = source[0] == '/' && stat(source, &st) == 0 && !S_ISDIR(st.st_mode);
+    bool is_file = stat(source, &st) == 0 && !S_ISDIR(st.st_mode);
     struct walk w = {0};
-    int rc = walk_to(&w, &m->point, is_file ? MAKE_FILE : MAKE_DIRECTORY, user);
+    /* If the mount point stays missing, the containerizer reports it. */
+    (void)walk_to(&w, &m->point, is_file ? MAKE_FILE : MAKE_DIRECTORY, user);
     walk_end(&w);
-    return rc < 0 ? refuse(m, &m->point, rc, err) : 0;
 }
 
 /* Mark the directory that m is going to cover, if fetched files have created it. */
@@ -193,7 +193,7 @@ int mount_paths_resolve(struct mu_task_info *task,
         const struct planned_mount *m = &plan.mounts.v[i];
         mu_auto_free char *source = NULL;
         rc = find_source(m, &user, &source, err);
-        rc = rc == 0 && source != NULL ? make_point(m, source, &user, err) : rc;
+        make_point(m, source, &user);
         (void)mu_volumes_add(out, m->container_path, source, m->read_only);
     }
     /* An external volume and its mount are recognised by their equal container paths. */

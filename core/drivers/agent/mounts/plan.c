@@ -222,7 +222,9 @@ add(struct mount_plan *plan, const char *inside, const struct entry *e, bool rea
     MU_VEC_PUSH(&plan->mounts,
                 ((struct planned_mount){.container_path = mu_xstrdup(inside),
                                         .source = place_below(&e->source, ""),
-                                        .read_only = read_only}));
+                                        .read_only = read_only,
+                                        .is_alias = e->seen_in != NULL &&
+                                                    e->source.way == NULL}));
     return &plan->mounts.v[plan->mounts.count - 1];
 }
 
@@ -281,6 +283,24 @@ static void put_parents_first(struct mount_plan *plan)
                 v[k] = parent;
                 break;
             }
+        }
+    }
+}
+
+/* Find the mount points that lie in a volume to which a relative host path leads. The
+ * parents must come first. */
+static void find_points(struct mount_plan *plan)
+{
+    struct planned_mount *v = plan->mounts.v;
+    for (size_t i = 1; i < plan->mounts.count; i++) {
+        const char *rest = NULL;
+        size_t k = i;
+        while (k > 0 && rest == NULL) {
+            rest = mount_path_below(v[i].container_path, v[--k].container_path);
+        }
+        if (rest != NULL && v[k].is_alias && v[i].point.base == NULL &&
+            !has_dot_dot(rest)) {
+            v[i].point = place_below(&v[k].source, rest);
         }
     }
 }
@@ -346,6 +366,7 @@ int mount_plan_make(const struct mu_task_info *task,
         }
     }
     put_parents_first(out);
+    find_points(out);
     scope_release(&own);
     scope_release(&executor);
     return rc;

@@ -30,9 +30,10 @@ struct mount_place {
 struct planned_mount {
     char *container_path;
     struct mount_place source; /* no place: the volume has no host path */
-    /* The mount point, if another volume has brought this one along. */
+    /* The mount point, if the containerizer may be unable to create it. */
     struct mount_place point;
     bool read_only;
+    bool is_alias; /* its relative host path leads into another volume */
 };
 
 struct mount_plan {
