@@ -290,6 +290,8 @@ uint64_t agent_deadline_ms(const struct agent *a);
  * journal. The error names the reservation or volume that does not fit. Call this after
  * all REPLAY events. */
 MU_NODISCARD int agent_check_reservations(const struct agent *a, struct mu_error *err);
+/* Return true if the agent can still make room by removing sandboxes of ended tasks. */
+bool agent_may_remove_sandboxes(const struct agent *a);
 /* Check the agent's data for contradictions. For tests. */
 int agent_check(const struct agent *a, struct mu_error *err);
 

@@ -99,6 +99,13 @@ void agent_garbage_collect(struct agent *a)
     agent_emit(a, AGENT_FX_REMOVE_SANDBOX)->sandbox = mu_xstrdup(g->sandbox);
 }
 
+bool agent_may_remove_sandboxes(const struct agent *a)
+{
+    /* At the greatest hurry all sandboxes are due, so those that remain have failed. */
+    return a->is_removing ||
+           (a->garbage.count > 0 && a->disk.hurry_ms < a->cfg.gc_delay_ms);
+}
+
 void agent_garbage_clear(struct agent *a)
 {
     for (size_t i = 0; i < a->garbage.count; i++) {

@@ -14,6 +14,7 @@
 #include "cli/commands/logs.h"
 #include "cli/commands/secure.h"
 #include "cli/commands/transfer.h"
+#include "cli/commands/volumes.h"
 
 #define DEFINES (CLI_BIT(CLI_ENV) | CLI_BIT(CLI_LABEL))
 #define RUNS                                                                             \
@@ -260,6 +261,36 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_remove},
+    {.name = "volume list",
+     .arguments = "[APP|GROUP]",
+     .summary = "list persistent volumes, and the kept data of deleted apps",
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_volume_list},
+    {.name = "volume restore",
+     .arguments = "VOLUME [APP]",
+     .summary = "give the kept data of a deleted app back to an app",
+     .text =
+         "VOLUME is the id of a kept volume, or the id of the deleted app. APP must "
+         "exist, and is by default the app that had the volume. It gets an instance "
+         "with the data, on the host that keeps it. If that instance replaces another "
+         "one, the other one's data is kept in turn.\n"
+         "\n"
+         "  muster volume restore shop/db",
+     .options = CLI_BIT(CLI_INSTEAD_OF) | CLI_BIT(CLI_ON_NODE),
+     .least = 1,
+     .most = 2,
+     .first = CLI_TEXT,
+     .run = cli_volume_restore},
+    {.name = "volume delete",
+     .arguments = "VOLUME",
+     .summary = "destroy a volume that no task uses, with its data",
+     .text = "Nothing is kept. In a terminal, the command asks first.",
+     .options = CLI_BIT(CLI_YES) | CLI_BIT(CLI_ON_NODE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_volume_delete},
     {.name = "deployment list",
      .arguments = "",
      .summary = "list the running deployments, and what they wait for",

@@ -31,6 +31,7 @@ runtime_sources += files(
     'commands/task_table.c',
     'commands/transfer.c',
     'commands/volume_table.c',
+    'commands/volumes.c',
     'commands/wait.c',
     'connection/addresses.c',
     'connection/api.c',

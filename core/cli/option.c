@@ -71,12 +71,14 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_SETTLE] = {"settle", 0, "TIME", CLI_DURATION,
                     "In a move, a new instance must be healthy for this time before an "
                     "old one ends. Default: 10s."},
-    [CLI_ON_NODE] = {"node", 0, "NODE", CLI_NODE, "Only tasks on this host."},
+    [CLI_ON_NODE] = {"node", 0, "NODE", CLI_NODE, "Only tasks or volumes on this host."},
     [CLI_SCALE] = {"scale", 0, NULL, CLI_NOTHING,
                    "Run fewer instances, instead of replacing the killed tasks."},
     [CLI_WIPE] = {"wipe", 0, NULL, CLI_NOTHING,
                   "Also destroy the persistent volumes of the instances. Their data is "
                   "lost, and new instances may start on other hosts."},
+    [CLI_INSTEAD_OF] = {"instead-of", 0, "VOLUME", CLI_TEXT,
+                        "Replace the instance that has this volume. Its data is kept."},
     [CLI_FOLLOW] = {"follow", 'f', NULL, CLI_NOTHING,
                     "Keep printing new output until the task ends."},
     /* tail(1) uses the same letter. */

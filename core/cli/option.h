@@ -53,6 +53,7 @@ enum cli_option {
     CLI_ON_NODE,
     CLI_SCALE,
     CLI_WIPE,
+    CLI_INSTEAD_OF,
     CLI_FOLLOW,
     CLI_TAIL,
     CLI_ONE_STREAM,

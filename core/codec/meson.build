@@ -8,6 +8,7 @@ codec_sources += files(
     'executor_json.c',
     'json_tree.c',
     'json_util.c',
+    'kept_json.c',
     'master_json.c',
     'settings_json.c',
     'message_json.c',

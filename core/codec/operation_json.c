@@ -30,6 +30,11 @@ void operation_encode(struct mu_jw *w, const struct mu_operation *o)
         }
         mu_jw_array_end(w);
     }
+    mu_jw_opt_text(w, "keep_for", o->keep_for);
+    if (o->restore.count > 0) {
+        mu_jw_key(w, "restore");
+        mu_pairs_encode(w, &o->restore);
+    }
     mu_jw_key(w, "res");
     mu_resources_encode(w, &o->resources);
     mu_jw_object_end(w);
@@ -46,6 +51,8 @@ void operation_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_operatio
     }
     out->id = mu_jr_strdup(r, o, "id");
     MU_JR_ID(r, o, "uuid", &out->uuid);
+    out->keep_for = mu_jr_strdup(r, o, "keep_for");
+    mu_pairs_decode(r, o, "restore", &out->restore);
     mu_jv_foreach(e, mu_jr_array(r, o, "tasks"))
     {
         struct mu_task_info *t = task_info_decode(r, e);

@@ -359,11 +359,18 @@ static struct scheduler_mark_record *mark_decode(struct mu_jr *r, const struct m
     return m;
 }
 
+static void home_state_encode(struct mu_jw *w, const struct scheduler_home_record *h)
+{
+    mu_jw_opt_text(w, "app", h->app_id);
+    mu_jw_opt_true(w, "made", h->has_data);
+    mu_jw_opt_true(w, "given_up", h->is_given_up);
+    mu_jw_opt_true(w, "kept", h->is_kept);
+}
+
 static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
 {
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", h->id.s);
-    mu_jw_opt_text(w, "app", h->app_id);
     mu_jw_opt_string(w, "agent", h->agent_id.s);
     mu_jw_opt_text(w, "host", h->host);
     mu_jw_key(w, "attrs");
@@ -371,9 +378,26 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     mu_jw_key(w, "res");
     mu_resources_encode(w, &h->resources);
     host_ports_encode(w, h->ports, h->port_count);
-    mu_jw_opt_true(w, "made", h->has_data);
-    mu_jw_opt_true(w, "given_up", h->is_given_up);
-    mu_jw_opt_true(w, "kept", h->is_kept);
+    if (!h->keeps_data && h->restore.count == 0) {
+        home_state_encode(w, h);
+        mu_jw_object_end(w);
+        return;
+    }
+    /* An older master would destroy the data of this home. So that master reads an idle
+     * home of an app that cannot exist, which it never touches. The true state is in a
+     * member that it does not know. */
+    mu_jw_kv_string(w, "app", "-");
+    mu_jw_kv_bool(w, "made", true);
+    mu_jw_kv_bool(w, "kept", true);
+    mu_jw_key(w, "retained");
+    mu_jw_object_begin(w);
+    home_state_encode(w, h);
+    mu_jw_opt_true(w, "keeps_data", h->keeps_data);
+    mu_jw_key(w, "restore");
+    mu_pairs_encode(w, &h->restore);
+    mu_jw_key(w, "roots");
+    mu_pairs_encode(w, &h->restore_roots);
+    mu_jw_object_end(w);
     mu_jw_object_end(w);
 }
 
@@ -381,12 +405,17 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
 {
     struct scheduler_home_record *h = mu_xcalloc(1, sizeof(*h));
     MU_JR_ID(r, o, "id", &h->id);
-    h->app_id = mu_jr_strdup(r, o, "app");
     MU_JR_ID(r, o, "agent", &h->agent_id);
     h->host = mu_jr_strdup(r, o, "host");
     mu_pairs_decode(r, o, "attrs", &h->attributes);
     mu_resources_decode(r, o, "res", &h->resources);
     h->ports = host_ports_decode(r, o, &h->port_count);
+    const struct mu_jv *retained = mu_jr_object(r, o, "retained");
+    o = retained != NULL ? retained : o;
+    h->app_id = mu_jr_strdup(r, o, "app");
+    h->keeps_data = mu_jr_bool(r, o, "keeps_data");
+    mu_pairs_decode(r, o, "restore", &h->restore);
+    mu_pairs_decode(r, o, "roots", &h->restore_roots);
     h->has_data = mu_jr_bool(r, o, "made");
     h->is_given_up = mu_jr_bool(r, o, "given_up");
     h->is_kept = mu_jr_bool(r, o, "kept");

@@ -6,6 +6,7 @@ domain_sources += files(
     'command.c',
     'executor.c',
     'ids.c',
+    'kept.c',
     'milli.c',
     'offer_constraints.c',
     'operation.c',

@@ -60,6 +60,8 @@
  *                  and data as in UPDATE. If the update reports the progress of a launch,
  *                  the next report follows within heartbeat_ms
  *   USAGE          agent_id, usages of all running tasks. Sent only after WANT_USAGE
+ *   KEPT_VOLUMES   agent_id, data = all kept volumes (codec/kept_json.h). Sent after each
+ *                  registration and each change, if the master has MU_CAN_RESTORE
  *   EXECUTOR_DATA  framework_id, executor_id, data
  *   EXECUTOR_EXITED  framework_id, executor_id, exit_status
  *   OPERATION_STATUS  framework_id, operation_statuses[0]
@@ -150,7 +152,8 @@
     X(ACCEPT_INVERSE)                                                                    \
     X(DECLINE_INVERSE)                                                                   \
     X(DRAIN)                                                                             \
-    X(DEACTIVATE)
+    X(DEACTIVATE)                                                                        \
+    X(KEPT_VOLUMES)
 
 enum mu_msg_type {
     MU_MSG_NONE = 0,
@@ -226,13 +229,17 @@ enum mu_ability {
     /* Speaks the protocol of Mesos' driver library on its port (core/v0), and accepts
      * UPDATE_FRAMEWORK. */
     MU_CAN_V0 = 1u << 13,
+    /* Keeps the data of deleted apps, because its --volume_retention is not 0. */
+    MU_CAN_KEEP = 1u << 14,
+    /* Creates volumes with kept data, and sends or accepts KEPT_VOLUMES. */
+    MU_CAN_RESTORE = 1u << 15,
 };
 /* The abilities of this version. When you implement a new ability, add its bit here. */
 #define MU_ABILITIES                                                                     \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_SECRETS | MU_CAN_LIMIT | MU_CAN_PROGRESS |         \
                 MU_CAN_CHANNEL | MU_CAN_USAGE | MU_CAN_EXECUTE | MU_CAN_GROUP |          \
                 MU_CAN_RESERVE | MU_CAN_DRAIN | MU_CAN_ATTACH | MU_CAN_RESIZE |          \
-                MU_CAN_NETWORK | MU_CAN_V0))
+                MU_CAN_NETWORK | MU_CAN_V0 | MU_CAN_KEEP | MU_CAN_RESTORE))
 
 struct mu_agent_info {
     struct mu_agent_id id;

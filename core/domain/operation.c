@@ -53,6 +53,8 @@ void mu_operation_release(struct mu_operation *o)
     free(o->tasks);
     free(o->task_faults);
     free(o->fault);
+    free(o->keep_for);
+    mu_pairs_release(&o->restore);
     mu_resources_release(&o->resources);
     *o = (struct mu_operation){0};
 }
@@ -63,7 +65,9 @@ void mu_operation_copy(struct mu_operation *dst, const struct mu_operation *src)
                                  .id = mu_xstrdup(src->id),
                                  .uuid = src->uuid,
                                  .fault = mu_xstrdup(src->fault),
-                                 .resize_milli = src->resize_milli};
+                                 .resize_milli = src->resize_milli,
+                                 .keep_for = mu_xstrdup(src->keep_for)};
+    mu_pairs_copy(&dst->restore, &src->restore);
     mu_resources_copy(&dst->resources, &src->resources);
     for (size_t i = 0; i < src->task_count; i++) {
         const char *fault = mu_operation_task_fault(src, i);

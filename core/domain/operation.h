@@ -53,6 +53,13 @@ struct mu_operation {
      * SHRINK: the volume with its old size. */
     struct mu_resources resources;
     int64_t resize_milli; /* GROW, SHRINK: the change in size, always positive */
+    /* Mesos' API cannot express the next two members, so only the app scheduler of a
+     * master sets them. See domain/kept.h.
+     *
+     * DESTROY: keep the data under the name of this app. NULL: destroy the data. */
+    char *keep_for;
+    /* CREATE: container path -> id of the kept volume whose data the new volume gets. */
+    struct mu_pairs restore;
 };
 void mu_operation_release(struct mu_operation *o);
 /* Make a deep copy. dst is overwritten without freeing its old content. */

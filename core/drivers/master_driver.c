@@ -20,6 +20,7 @@
 #include "drivers/channels.h"
 #include "drivers/registry_store.h"
 #include "drivers/usage_reports.h"
+#include "drivers/volume_views.h"
 #include "link/framework_server.h"
 #include "link/link_server.h"
 #include "v0/scheduler/server.h"
@@ -47,6 +48,7 @@ struct master_driver {
     struct v0_links *v0_links; /* the links of the server `v0` */
     struct channels *channels;
     struct usage_reports *usage;
+    struct volume_views volumes;
     struct pending_orders orders;
     void (*on_news)(void *arg, const struct master_news *news); /* NULL: no listener */
     void *news_arg;
@@ -327,6 +329,10 @@ static void on_link_message(void *arg, uint64_t link, const struct mu_msg *msg)
         usage_reports_take(r->usage, link, msg);
         return;
     }
+    if (msg->type == MU_MSG_KEPT_VOLUMES) {
+        volume_views_take(&r->volumes, r->machine, link, msg);
+        return;
+    }
     struct master_event ev = {.type = MASTER_EV_MESSAGE, .link = link, .msg = msg};
     step(r, &ev);
 }
@@ -504,6 +510,7 @@ static void on_standing_by(void *arg, const char *why)
     r->cfg.standing_by(r->cfg.arg);
     channels_end(r->channels, 0, "this master does not lead any more");
     usage_reports_clear(r->usage);
+    volume_views_release(&r->volumes);
     framework_server_close_all(r->frameworks);
     v0_links_stand_by(r->v0_links);
     forget_drivers_of_others(r);
@@ -655,6 +662,7 @@ void master_driver_destroy(struct master_driver *r)
     registry_store_destroy(r->store);
     channels_destroy(r->channels);
     usage_reports_destroy(r->usage);
+    volume_views_release(&r->volumes);
     framework_server_destroy(r->frameworks);
     v0_server_destroy(r->v0);
     link_server_destroy(r->links);
@@ -694,6 +702,9 @@ int master_driver_query(
     if (type == MU_Q_USAGE) {
         return master_driver_may_act(r) ? usage_reports_query(r->usage, key, cb, arg)
                                         : MU_E_NOT_LEADER;
+    }
+    if (type == MU_Q_VOLUMES || type == MU_Q_RETENTION) {
+        return volume_views_query(&r->volumes, r->machine, type, key, cb, arg);
     }
     return master_query(r->machine, type, key, cb, arg);
 }

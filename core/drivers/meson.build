@@ -7,6 +7,8 @@ runtime_sources += files(
     'agent/attach/program_run.c',
     'agent/channel_dialer.c',
     'agent/disk/cleaner.c',
+    'agent/disk/keeper.c',
+    'agent/disk/kept_store.c',
     'agent/disk/mesos_dir.c',
     'agent/disk/remove_tree.c',
     'agent/disk/volumes.c',
@@ -67,4 +69,5 @@ runtime_sources += files(
     'row_readers.c',
     'scheduler_driver.c',
     'usage_reports.c',
+    'volume_views.c',
 )

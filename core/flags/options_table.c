@@ -551,6 +551,12 @@ static const struct option option_table[] = {
                       "sandboxes of ended tasks are removed. When only this share of the "
                       "disk is free, no such sandbox is kept. 0 to 1."}},
     {AGENTS,
+     {"volume_retention", MU_FLAG_DURATION, 0, "3days", NULL,
+      "Time for which the data of a deleted app's persistent volumes is kept, while the "
+      "disk has room. 'muster volume restore' brings it back. 0secs keeps nothing."},
+     0,
+     YEAR},
+    {AGENTS,
      {"disk_watch_interval", MU_FLAG_DURATION, FLAGS_YIELDS, "1mins", NULL,
       "How often to measure the free space on the disk of --work_dir."},
      SECOND,

@@ -71,6 +71,8 @@ int mesos_offer_read(const Mesos__V1__Offer *m,
     /* A Mesos master does not send muster_abilities. All Mesos agents support
      * reservations and persistent volumes. */
     o.abilities = m->has_muster_abilities ? m->muster_abilities : MU_CAN_RESERVE;
+    /* The operations of Mesos' API cannot ask an agent to keep or to restore data. */
+    o.abilities &= ~(uint32_t)(MU_CAN_KEEP | MU_CAN_RESTORE);
     o.unavailable = read_unavailability(m->unavailability);
     read_resources(m, &o.resources);
     mesos_attributes_read(m->attributes, m->n_attributes, &o.attributes);

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "drivers/agent/agent_driver.h"
+#include "drivers/agent/disk/keeper.h"
 #include "drivers/master_driver.h"
 #include "drivers/remote_master.h"
 #include "drivers/remote_views.h"
@@ -149,6 +150,9 @@ static int core_query(
     if (type == MU_Q_REGISTRY) {
         return query_registry(calls, key, cb, arg);
     }
+    if (type == MU_Q_LOCAL_KEPT && calls->drivers->agent != NULL) {
+        return keeper_query(agent_driver_keeper(calls->drivers->agent), key, cb, arg);
+    }
     /* The types are numbered by role: first the app scheduler's, then the master's, then
      * the agent's. The types with still higher numbers were handled above. */
     if (type >= MU_Q_LOCAL_AGENT) {
@@ -246,6 +250,13 @@ static int core_operate(const struct mu_core *c,
     }
     master_api_call(drivers->master_api, principal, json, len, cb, arg);
     return 0;
+}
+
+static int core_kept_delete(const struct mu_core *c, const char *id, struct mu_error *err)
+{
+    const struct agent_driver *agent = of_core(c)->drivers->agent;
+    return agent == NULL ? mu_fail(err, MU_E_UNSUPPORTED, "this process runs no agent")
+                         : keeper_delete(agent_driver_keeper(agent), id, err);
 }
 
 /* ---- programs in containers ---- */
@@ -362,6 +373,7 @@ void core_calls_init(struct core_calls *calls,
         .read_begin = core_read_begin,
         .read_next = row_reader_next,
         .read_end = row_reader_end,
+        .kept_delete = core_kept_delete,
     };
     calls->files = (struct files){.host = runtime->host,
                                   .core = &calls->latest,

@@ -486,6 +486,7 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
     bool is_mapped = o->advertise_port != 0 && r->drivers.master == NULL;
     a->port = is_mapped ? o->advertise_port : r->runtime->agent_port;
     a->abilities = AGENT_ABILITIES;
+    a->abilities |= mu_flags_duration_ms(o->flags, "volume_retention") ? MU_CAN_KEEP : 0;
     if (plugins_has_api(r->runtime, "mesos_v0")) {
         a->abilities |= MU_CAN_V0;
     }
@@ -572,6 +573,7 @@ static int make_agent(struct roles *r, struct mu_error *err)
         .secrets_dir = text_flag(f, "secrets_dir"),
         .volume_program = text_flag(f, "volume_program"),
         .volume_limit_ms = mu_flags_duration_ms(f, "volume_program_timeout"),
+        .volume_retention_ms = mu_flags_duration_ms(f, "volume_retention"),
         .keep_user = !mu_flags_bool(f, "switch_user"),
         .docker_grace_ms =
             mu_flags_duration_ms(f, mu_flags_is_set(f, "docker_stop_timeout")

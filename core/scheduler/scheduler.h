@@ -166,6 +166,8 @@ struct scheduler_home_record {
     bool has_data;    /* a task may have written data there */
     bool is_given_up; /* its volumes must be destroyed */
     bool is_kept;     /* no instance is wanted there, but the data is kept */
+    bool keeps_data;  /* with is_given_up: the agent keeps the data for a while */
+    struct mu_pairs restore, restore_roots; /* as in struct sched_home */
 };
 struct scheduler_record {
     uint32_t kind;

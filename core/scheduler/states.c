@@ -52,8 +52,10 @@ static const struct mu_sm_state home_states[HOME_STATE_COUNT] = {
     [HOME_PLANNED] = {"planned", MU_SM_INITIAL, TO(HOME_ASKED) | TO(HOME_GIVEN_UP)},
     /* The record does not show whether the master was asked to create the volumes. So a
      * home that is loaded from the registry begins in this state, unless the record has
-     * has_data or is_given_up set. */
-    [HOME_ASKED] = {"asked", MU_SM_INITIAL, TO(HOME_MADE) | TO(HOME_GIVEN_UP)},
+     * has_data or is_given_up set. A home that is being restored also waits in this state
+     * for room, and is planned then (homes/restore.h). */
+    [HOME_ASKED] = {"asked", MU_SM_INITIAL,
+                    TO(HOME_PLANNED) | TO(HOME_MADE) | TO(HOME_GIVEN_UP)},
     /* If the first task never reached the agent, the request to create the home's volumes
      * may have been lost too. The home then returns to HOME_ASKED. */
     [HOME_MADE] = {"made", MU_SM_INITIAL, TO(HOME_ASKED) | TO(HOME_GIVEN_UP)},

@@ -257,7 +257,8 @@ query_homes(const struct scheduler *s, const char *app_id, mu_row_cb cb, void *a
     mu_omap_foreach (e, &s->homes.all) {
         const struct sched_home *h = e->value;
         bool is_meant = app_id == NULL || strcmp(h->app_id, app_id) == 0;
-        if (is_meant && h->state != HOME_GIVEN_UP) {
+        if ((is_meant && h->state != HOME_GIVEN_UP) ||
+            (app_id != NULL && strcmp(app_id, MU_HOMES_ALL) == 0)) {
             struct home_row r;
             home_row_make(h, &r);
             cb(arg, &r.row);

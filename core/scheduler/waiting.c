@@ -10,6 +10,7 @@
 #include "scheduler/health/replacements.h"
 #include "scheduler/health/verdict.h"
 #include "scheduler/homes/homes.h"
+#include "scheduler/homes/restore.h"
 #include "scheduler/launch/backoff.h"
 #include "scheduler/launch/demand.h"
 #include "scheduler/machine.h"
@@ -200,6 +201,8 @@ void waiting_put_launch(const struct scheduler *s,
         store_put_slow(s, now_ms, out);
     } else if (s->launches.paused_until_ms > now_ms) {
         (void)mu_buf_puts(out, "the registry could not store the last launch");
+    } else if (restore_awaited(s, a->id) != NULL) {
+        restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
     } else if (awaited_home(s, a) != NULL) {
         /* The host may be drained, unreachable or full. Only the master knows which. */
         (void)mu_buf_printf(out,

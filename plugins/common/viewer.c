@@ -300,6 +300,17 @@ static bool sees_resource(struct filter *f, const struct mu_resource *r)
     return is_visible;
 }
 
+static void on_volume(void *arg, const void *row)
+{
+    const struct mu_volume_row *v = row;
+    char *role = plug_strdup(v->role);
+    show(arg,
+         role != NULL ? sees_resource(arg, &(struct mu_resource){.role = role})
+                      : sees_app(arg, v->app_id),
+         row);
+    free(role);
+}
+
 /* Put the visible resources into *out, which borrows their content from `all`. */
 static const struct mu_resources *
 visible_part(struct filter *f, const struct mu_resources *all, struct mu_resources *out)
@@ -456,6 +467,10 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
     case MU_Q_UNREACHABLE_AGENTS:
         *out_is_open = v->sees_all && plug_may(v, MU_ACTION_VIEW_ROLES, NULL);
         return on_agent;
+    case MU_Q_VOLUMES:
+    case MU_Q_LOCAL_KEPT:
+        *out_is_open = false;
+        return on_volume;
     case MU_Q_FRAMEWORKS:
         return on_framework;
     case MU_Q_OFFERS:
@@ -482,6 +497,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
     /* These views describe only masters and agents, so everybody may see them. */
     case MU_Q_SCHEDULER:
     case MU_Q_MASTER:
+    case MU_Q_RETENTION:
     case MU_Q_MASTERS:
     case MU_Q_LOCAL_AGENT:
     case MU_Q_PROCESS:

@@ -70,6 +70,12 @@ test('pods_api', own_network, args: [python.full_path(), meson.current_source_di
     env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
     depends: [muster, muster_container, all_plugins])
 
+# The kept data of deleted apps. The small disks of the test disappear with its namespaces.
+test('kept_volumes', find_program('with-own-network'), suite: 'integration', timeout: 300,
+    args: [python.full_path(), meson.current_source_dir() / 'kept_volumes.py'],
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+    depends: [muster, muster_container, all_plugins])
+
 # External volumes, natively and in Docker. All mounts of the test disappear with its namespaces.
 foreach run : [['external_volumes', 'with-own-network', []], ['external_volumes_docker', 'with-dockerd', ['a_docker_container_has_the_volume']]]
     test(run[0], find_program(run[1]), suite: 'integration', timeout: 300,

@@ -1,7 +1,7 @@
 """Apps with persistent volumes keep their data, whatever dies. Run under with-zookeeper 3. To repeat a run, give its seed as the argument.
 
 Each instance appends numbers to a file in its volume. Meanwhile the app is scaled, restarted, moved off a host and back, and wiped. At random moments the leading
-master, an agent or a task is killed. No number may be missing, and the deleted app leaves nothing behind."""
+master, an agent or a task is killed. No number may be missing, and the deleted app leaves only its kept data behind."""
 import os
 import random
 import subprocess
@@ -140,6 +140,9 @@ class Story:
         self.command("DELETE", "/v2/apps/db?force=true")
         leader = self.c.wait_leader()
         wait(lambda: self.volumes.all() == {}, "no volume is left")
+        expected = sorted(lines for name, lines in self.volumes.seen.items() if name not in self.volumes.wiped and lines > 0)
+        kept = sorted(len(p.read_bytes().split()) for p in cluster.paths(self.c.dir, "agent*/kept/*/log"))
+        check(len(kept) == len(expected) and all(k >= e for k, e in zip(kept, expected)), "all data is kept, except that of the wiped instance", kept, expected)
         wait(lambda: not cluster.paths(self.c.dir, "agent*/volumes/destroyed/*"), "the data of the destroyed volumes is removed")
         wait(lambda: all(s["reserved_resources"] == {} for s in self.c.state(leader)["slaves"]), "nothing is reserved")
 

@@ -29,12 +29,12 @@ static void make(struct sim *s, struct agent_node *n, const char *id)
     }
 }
 
-static void destroy(struct sim *s, struct agent_node *n, const char *id)
+static void destroy(struct sim *s, struct agent_node *n, const char *id, bool keeps)
 {
     struct sim_volume *v = mu_omap_remove(&n->volumes, id);
     if (v != NULL) {
         sim_note(s, "agent %zu destroys a volume: %s", (size_t)(n - s->agents), id);
-        sim_check_destroyed(s, id, v);
+        sim_check_destroyed(s, id, v, keeps);
         free(v);
     }
 }
@@ -66,7 +66,11 @@ void sim_disk_apply(struct sim *s, size_t i, const struct mu_operation *o)
         struct resource_details d = {0};
         if (resource_details_parse(o->resources.v[k].role, &d, NULL) == 0 &&
             d.volume_id != NULL) {
-            (makes ? make : destroy)(s, n, d.volume_id);
+            if (makes) {
+                make(s, n, d.volume_id);
+            } else {
+                destroy(s, n, d.volume_id, o->keep_for != NULL);
+            }
         }
         resource_details_release(&d);
     }

@@ -2,7 +2,7 @@
  * and the volumes that one instance has on one agent. The rules:
  *
  * - A volume that a task has used is only destroyed after a user has deleted the app or
- *   wiped the instance.
+ *   wiped the instance. Except after a wipe, the agent is asked to keep the data.
  * - Two tasks never use one volume, and a task never uses the volume of another instance.
  * - An app gets a new volume only while it has fewer homes than instances. So an instance
  *   that starts again gets its old volume.
@@ -190,8 +190,15 @@ void sim_check_home_change(struct sim *s, const char *key, const struct mu_buf *
 
 /* ---- the agents' disks ---- */
 
-void sim_check_destroyed(struct sim *s, const char *volume_id, const struct sim_volume *v)
+void sim_check_destroyed(struct sim *s,
+                         const char *volume_id,
+                         const struct sim_volume *v,
+                         bool keeps)
 {
+    if (v->has_data && !keeps && mu_omap_get(&s->wiped, home_of(volume_id)) == NULL) {
+        sim_fail(s, "the data of volume %s is not kept, but no user has wiped it",
+                 volume_id);
+    }
     if (v->has_data && mu_omap_get(&s->may_go, home_of(volume_id)) == NULL) {
         sim_fail(s,
                  "volume %s is destroyed, but no user has deleted the app or wiped the "

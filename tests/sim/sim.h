@@ -489,7 +489,8 @@ void sim_check_home_change(struct sim *s, const char *key, const struct mu_buf *
 /* The directory of the volume was removed. */
 void sim_check_destroyed(struct sim *s,
                          const char *volume_id,
-                         const struct sim_volume *v);
+                         const struct sim_volume *v,
+                         bool keeps);
 /* A container has started on agent i. */
 void sim_check_volumes(struct sim *s, size_t i, const struct container *c);
 /* Check the homes at the end of the run. Master k is the leader. */

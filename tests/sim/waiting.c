@@ -151,7 +151,7 @@ static bool fits(const struct match_request *in, struct mu_prng *prng)
     if (in->app->disk_count == 0) {
         match_offer(in, prng, &m.result);
     } else {
-        const struct home_owner owner = {"marathon", NULL, "any", "any"};
+        const struct home_owner owner = {"marathon", NULL, "any", "any", NULL};
         home_match_offer(in, &owner, prng, &m);
     }
     bool matched = m.result.matched;

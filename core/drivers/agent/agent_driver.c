@@ -26,6 +26,7 @@
 #include "drivers/agent/channel_dialer.h"
 #include "drivers/agent/directories.h"
 #include "drivers/agent/disk/cleaner.h"
+#include "drivers/agent/disk/keeper.h"
 #include "drivers/agent/disk/mesos_dir.h"
 #include "drivers/agent/disk/volumes.h"
 #include "drivers/agent/launches.h"
@@ -61,6 +62,7 @@ struct agent_driver {
     struct nested *nested;
     struct cleaner *cleaner;
     struct volumes *volumes;
+    struct keeper *keeper;
     struct attacher *attacher;
     struct prober *prober; /* NULL: not started */
     struct preparations *preparations;
@@ -185,13 +187,12 @@ static const struct agent_containerizer *find_containerizer(const struct agent_d
 
 /* ---- journal ---- */
 
-static void on_journalled(void *arg, int status)
+/* The journal has answered an append or a compaction. */
+static void on_written(void *arg, int status)
 {
     struct question *q = arg;
-    struct agent_event ev = {
-        .type = AGENT_EV_JOURNALLED, .token = q->token, .status = status};
-    step(q->run, &ev);
-    answered(q);
+    q->status = status;
+    on_own_answer(q);
 }
 
 static void journal(struct agent_driver *r, const struct agent_effect *fx)
@@ -201,14 +202,14 @@ static void journal(struct agent_driver *r, const struct agent_effect *fx)
     agent_record_encode(&buf, &fx->record);
     struct question *q = ask(r, NULL, NULL);
     q->token = fx->token;
+    q->event = AGENT_EV_JOURNALLED;
     int rc = mu_buf_ok(&buf) ? r->host->journal_append(r->journal, mu_buf_str(&buf),
-                                                       buf.len, on_journalled, q)
+                                                       buf.len, on_written, q)
                              : -E2BIG;
     if (rc < 0) {
         /* The machine waits for an answer to every record, so report the error. */
         r->host->log(r->host, MU_ERROR, "agent journal: record not written", "error=%s",
                      mu_strerror(rc));
-        q->event = AGENT_EV_JOURNALLED;
         q->status = rc;
         (void)r->host->timer_start(r->host, 0, on_own_answer, q);
     }
@@ -232,20 +233,12 @@ static void on_record(void *arg, const void *data, size_t len)
     }
 }
 
-static void on_compacted(void *arg, int status)
-{
-    struct question *q = arg;
-    struct agent_event ev = {
-        .type = AGENT_EV_COMPACTED, .token = q->token, .status = status};
-    step(q->run, &ev);
-    answered(q);
-}
-
 static void compact(struct agent_driver *r, const struct agent_effect *fx)
 {
     struct question *q = ask(r, NULL, NULL);
     q->token = fx->token;
-    int rc = agent_snapshot_write(r->machine, r->host, r->journal, on_compacted, q);
+    q->event = AGENT_EV_COMPACTED;
+    int rc = agent_snapshot_write(r->machine, r->host, r->journal, on_written, q);
     /* Report the error, because the machine needs an answer to plan its next attempt. */
     if (rc < 0) {
         answer_later(q, AGENT_EV_COMPACTED, rc, "");
@@ -366,6 +359,9 @@ static void on_event(void *arg, struct agent_event *ev)
 {
     struct agent_driver *r = arg;
     step(r, ev);
+    if (ev->type == AGENT_EV_VOLUMES) {
+        keeper_look_soon(r->keeper);
+    }
     if (ev->type != AGENT_EV_RECOVERED || r->stopping) {
         return;
     }
@@ -465,16 +461,13 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
 
 static void on_up(void *arg, uint64_t link)
 {
-    struct agent_driver *r = arg;
     struct agent_event ev = {.type = AGENT_EV_MASTER, .link = link};
-    step(r, &ev);
+    step(arg, &ev);
 }
 
 static void on_link_turn(void *arg)
 {
-    struct agent_driver *r = arg;
-    struct agent_event ev = {.type = AGENT_EV_MASTER, .link = 0};
-    step(r, &ev);
+    on_up(arg, 0);
 }
 
 static void on_down(void *arg, uint64_t link, const char *why)
@@ -487,8 +480,7 @@ static void on_down(void *arg, uint64_t link, const char *why)
         (void)r->host->timer_start(r->host, 0, on_link_turn, r);
         return;
     }
-    struct agent_event ev = {.type = AGENT_EV_MASTER, .link = 0};
-    step(r, &ev);
+    on_link_turn(r);
 }
 
 static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
@@ -499,6 +491,9 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
     if (msg->type == MU_MSG_RUN_TASK || msg->type == MU_MSG_RUN_GROUP) {
         /* Only the agent knows its own flags, such as --switch_user. */
         task_defaults_apply(&r->cfg, r->work_dir, msg);
+    }
+    if (msg->type == MU_MSG_APPLY && msg->operation_count > 0) {
+        volumes_expect(r->volumes, &msg->operations[0]);
     }
     /* The driver handles the next two types itself. The machine does not need them. */
     if (msg->type == MU_MSG_OPEN_CHANNEL) {
@@ -511,6 +506,7 @@ static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
     }
     struct agent_event ev = {.type = AGENT_EV_MESSAGE, .link = link, .msg = msg};
     step(r, &ev);
+    keeper_on_message(r->keeper, link, msg);
 }
 
 static const struct link_client_events link_events = {on_up, on_down, on_message};
@@ -531,6 +527,11 @@ static const struct agent_containerizer *find_root(void *arg, const char *id)
     return agent_container_get(r->machine, id, &view) && view.runs
                ? find_containerizer(r, view.containerizer)
                : NULL;
+}
+
+struct keeper *agent_driver_keeper(const struct agent_driver *r)
+{
+    return r->keeper;
 }
 
 struct nested *agent_driver_nested(const struct agent_driver *r)
@@ -566,8 +567,8 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         preparations_create(cfg->host, r->work_dir, cfg->fetch_stall_ms, on_prepared, r);
     r->launches = launches_create(cfg->host, r->work_dir, cfg->secrets_dir, on_event, r);
     r->cleaner = cleaner_create(cfg->host, r->work_dir, on_cleaned, r);
-    r->volumes =
-        volumes_create(cfg->host, r->work_dir, directories_is_mount, on_event, r);
+    r->volumes = volumes_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
+                                directories_is_mount, on_event, r);
     r->attacher = attacher_create(&(struct attacher_config){
         .host = cfg->host,
         .work_dir = r->work_dir,
@@ -578,6 +579,8 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
         .arg = r,
     });
     r->link = link_client_create(cfg->host, &link_events, r);
+    r->keeper = keeper_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
+                              r->machine, r->link);
     r->channels = channel_dialer_create(cfg->host, cfg->http);
     r->nested = nested_create(find_root, r);
     const struct executor_api_config executors = {
@@ -647,6 +650,7 @@ int agent_driver_start(struct agent_driver *r, struct mu_error *err)
         return mu_wrap(err, rc, "--resources");
     }
     cleaner_survey(r->cleaner);
+    keeper_start(r->keeper);
     struct agent_event ev = {.type = AGENT_EV_REPLAYED};
     step(r, &ev);
     cleaner_sweep(r->cleaner);
@@ -691,6 +695,7 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     cleaner_cancel(r->cleaner);
     launches_cancel(r->launches, NULL);
     volumes_cancel(r->volumes);
+    keeper_stop(r->keeper);
     usage_sampler_stop(r->usage);
     usage_reporter_stop(r->usage_reporter);
     fixed_masters_destroy(r->masters);
@@ -726,6 +731,7 @@ void agent_driver_destroy(struct agent_driver *r)
     prober_destroy(r->prober);
     cleaner_destroy(r->cleaner);
     volumes_destroy(r->volumes);
+    keeper_destroy(r->keeper);
     attacher_destroy(r->attacher);
     preparations_destroy(r->preparations);
     launches_destroy(r->launches);
@@ -754,6 +760,7 @@ void agent_driver_metrics(struct agent_driver *r,
                           void *arg)
 {
     agent_metrics(r->machine, cb, arg);
+    keeper_metrics(r->keeper, cb, arg);
     cb(arg, "slave/probes_waiting",
        r->prober == NULL ? 0 : (double)prober_waiting(r->prober));
 }

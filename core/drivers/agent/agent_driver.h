@@ -14,14 +14,16 @@
 /* The abilities of this driver. The agent reports them to the master. An agent with a
  * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume_program has
  * MU_CAN_ATTACH. An agent with the API plugin mesos_v0 also has MU_CAN_V0, which makes
- * the driver speak the v0 protocol. */
+ * the driver speak the v0 protocol. An agent with a volume_retention_ms has MU_CAN_KEEP.
+ */
 #define AGENT_ABILITIES                                                                  \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
                 MU_CAN_USAGE | MU_CAN_EXECUTE | MU_CAN_GROUP | MU_CAN_RESERVE |          \
-                MU_CAN_DRAIN | MU_CAN_RESIZE | MU_CAN_NETWORK))
+                MU_CAN_DRAIN | MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE))
 
 struct agent_driver;
 struct http_server;
+struct keeper;
 struct nested;
 
 struct agent_driver_config {
@@ -32,7 +34,8 @@ struct agent_driver_config {
     const char *secrets_dir;    /* NULL: none; borrowed for the process's life */
     const char *volume_program; /* attach/attacher.h; NULL: none; borrowed */
     uint64_t volume_limit_ms;
-    bool keep_user; /* ignore the user that a task names */
+    uint64_t volume_retention_ms; /* domain/kept.h; 0: keep nothing */
+    bool keep_user;               /* ignore the user that a task names */
     /* How long a Docker task may take to stop if it sets no time of its own. */
     uint64_t docker_grace_ms;
     uint64_t fetch_stall_ms;                       /* sandbox.h */
@@ -48,6 +51,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg);
  * run. Errors: the work_dir cannot be used, another process uses it, or the journal is
  * damaged. */
 int agent_driver_start(struct agent_driver *r, struct mu_error *err);
+struct keeper *agent_driver_keeper(const struct agent_driver *r); /* disk/keeper.h */
 /* Name the leading master. host_port is NULL if none is known. */
 void agent_driver_set_master(struct agent_driver *r, const char *host_port);
 /* Use a fixed list of masters, "host:port,host:port,...". Call this only once, and do not

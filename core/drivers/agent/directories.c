@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 
@@ -39,6 +40,18 @@ int directories_make(const char *path, unsigned mode, struct mu_error *err)
     int rc = make_directory(copy, (mode_t)mode);
     return rc < 0 ? mu_fail(err, rc, "make directory '%s': %s", copy, mu_strerror(rc))
                   : 0;
+}
+
+int directories_sync_parent(const char *path, struct mu_error *err)
+{
+    mu_auto_free char *above = mu_xstrndup(path, (size_t)(strrchr(path, '/') - path) + 1);
+    int fd = open(above, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* EINVAL: this file system cannot sync directories. */
+    int rc = fd < 0 || (fsync(fd) < 0 && errno != EINVAL) ? -errno : 0;
+    if (fd >= 0) {
+        (void)close(fd); /* nothing was written */
+    }
+    return rc < 0 ? mu_fail(err, rc, "sync '%s': %s", above, mu_strerror(rc)) : 0;
 }
 
 bool directories_is_mount(const char *path)

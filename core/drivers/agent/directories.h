@@ -6,6 +6,8 @@
 
 /* Like `mkdir -p`. Blocks until it is done. */
 MU_NODISCARD int directories_make(const char *path, unsigned mode, struct mu_error *err);
+/* Make the name of this file durable, by syncing the directory above it. */
+MU_NODISCARD int directories_sync_parent(const char *path, struct mu_error *err);
 /* Returns whether a file system is mounted at this path. */
 bool directories_is_mount(const char *path);
 

@@ -7,6 +7,7 @@
 #include "scheduler/commands/marks.h"
 #include "scheduler/commands/proposal.h"
 #include "scheduler/commands/replies.h"
+#include "scheduler/commands/restore_volumes.h"
 #include "scheduler/deployments/changes.h"
 #include "scheduler/deployments/deployments.h"
 #include "scheduler/deployments/steps.h"
@@ -133,9 +134,12 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
     for (size_t i = 0; i < p->given_up.count; i++) {
         struct sched_home *h = home_get(s, p->given_up.v[i]);
         if (h != NULL) {
-            home_give_up(s, h);
+            (p->wipes ? home_wipe : home_give_up)(s, h);
             app_mark_dirty(s, app_make(s, h->app_id));
         }
+    }
+    if (p->restored.home != NULL) {
+        restore_apply(s, p);
     }
     for (size_t i = 0; i < p->kills.count; i++) {
         struct sched_task *t = task_get(s, p->kills.v[i].s);

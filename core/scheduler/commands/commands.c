@@ -256,6 +256,7 @@ void commands_run(struct scheduler *s)
         case MU_CMD_CALLBACK_ADD:
         case MU_CMD_CALLBACK_REMOVE:
         case MU_CMD_APP_VERSIONS_ADD:
+        case MU_CMD_VOLUME_RESTORE:
             run_change(s, c);
             break;
         default:

@@ -59,8 +59,10 @@ struct proposal {
     struct {
         struct mu_task_id *v;
         size_t count, cap;
-    } kills;                    /* tasks to kill without a deployment */
-    struct mu_strings given_up; /* keys of the homes whose volumes are destroyed */
+    } kills;                          /* tasks to kill without a deployment */
+    struct mu_strings given_up;       /* keys of the homes whose volumes are removed */
+    bool wipes;                       /* the data of these homes is not kept */
+    struct scheduler_record restored; /* the new home of a restore; zeroed: none */
     struct {
         struct mark_change *v;
         size_t count, cap;

@@ -4,6 +4,7 @@
 #include "scheduler/apps/apps.h"
 #include "scheduler/commands/marks.h"
 #include "scheduler/commands/proposal.h"
+#include "scheduler/commands/restore_volumes.h"
 #include "scheduler/deployments/deployments.h"
 #include "scheduler/homes/homes.h"
 #include "scheduler/machine.h"
@@ -105,8 +106,15 @@ void proposal_record(const struct scheduler *s,
         out->v[out->count - 1].task->killing = true;
     }
     for (size_t i = 0; i < p->given_up.count; i++) {
-        record_home(out, home_get(s, p->given_up.v[i]));
-        out->v[out->count - 1].home->is_given_up = true;
+        const struct sched_home *h = home_get(s, p->given_up.v[i]);
+        record_home(out, h);
+        if (h->state != HOME_GIVEN_UP) {
+            out->v[out->count - 1].home->is_given_up = true;
+            out->v[out->count - 1].home->keeps_data = !p->wipes && home_may_have_data(h);
+        }
+    }
+    if (p->restored.home != NULL) {
+        restore_record(s, p, out);
     }
     marks_record(p, out);
 }

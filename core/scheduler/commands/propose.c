@@ -16,6 +16,7 @@
 #include "scheduler/commands/marks.h"
 #include "scheduler/commands/proposal.h"
 #include "scheduler/commands/put_apps.h"
+#include "scheduler/commands/restore_volumes.h"
 #include "scheduler/commands/tree_check.h"
 #include "scheduler/deployments/changes.h"
 #include "scheduler/deployments/deployments.h"
@@ -105,6 +106,7 @@ static const struct sched_home *find_home(const struct scheduler *s, const char 
 
 static void propose_kill(struct scheduler *s, struct proposal *p)
 {
+    p->wipes = p->command->wipe;
     for (size_t i = 0; i < p->command->ids.count; i++) {
         const struct sched_task *t = task_get(s, p->command->ids.v[i]);
         if (p->command->wipe) {
@@ -344,7 +346,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
     collect_pruned(s, p);
 }
 
-/* A deployment that deletes an app destroys the app's volumes when the deployment ends. A
+/* A deployment that deletes an app gives up the app's volumes when the deployment ends. A
  * cancelled deployment never reaches its end. So give up the volumes here, unless the
  * command restores the app. */
 static void give_up_deleted(const struct scheduler *s, struct proposal *p)
@@ -372,9 +374,11 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
     bool is_callback =
         c->type == MU_CMD_CALLBACK_ADD || c->type == MU_CMD_CALLBACK_REMOVE;
     bool adds_versions = c->type == MU_CMD_APP_VERSIONS_ADD;
-    /* Killing tasks, stopping a deployment with force, changing a callback and adding
-     * older versions all leave the current definitions as they are. */
-    p->changes_tree = !kills && !stops && !is_callback && !adds_versions;
+    /* Killing tasks, stopping a deployment with force, changing a callback, adding
+     * older versions and restoring volumes all leave the current definitions as they are.
+     */
+    p->changes_tree = !kills && !stops && !is_callback && !adds_versions &&
+                      c->type != MU_CMD_VOLUME_RESTORE;
     if (p->changes_tree) {
         /* Create the deployment even if it will have no steps, because the changes take
          * their version from it. */
@@ -409,6 +413,9 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         break; /* marks_propose() handles callbacks */
     case MU_CMD_APP_VERSIONS_ADD:
         add_versions(s, p, o);
+        break;
+    case MU_CMD_VOLUME_RESTORE:
+        restore_propose(s, p, o);
         break;
     case MU_CMD_QUEUE_RESET:
     case MU_CMD_ABDICATE:

@@ -82,6 +82,11 @@ void home_move(struct scheduler *s, struct sched_home *h, enum home_state to)
     s->homes.given_up += to == HOME_GIVEN_UP;
 }
 
+bool home_may_have_data(const struct sched_home *h)
+{
+    return h->has_data || h->task != NULL || h->restore.count > 0;
+}
+
 void home_free(struct scheduler *s, struct sched_home *h)
 {
     s->homes.given_up -= h->state == HOME_GIVEN_UP;
@@ -94,6 +99,8 @@ void home_free(struct scheduler *s, struct sched_home *h)
     free(h->host);
     free(h->ports);
     mu_pairs_release(&h->attributes);
+    mu_pairs_release(&h->restore);
+    mu_pairs_release(&h->restore_roots);
     mu_resources_release(&h->resources);
     free(h);
 }
@@ -115,6 +122,10 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->is_wanted = !r->is_kept && !r->is_given_up;
     h->has_data = h->is_data_stored = r->has_data;
     h->may_clear = r->is_given_up;
+    h->keeps_data = r->keeps_data;
+    mu_pairs_copy(&h->restore, &r->restore);
+    mu_pairs_copy(&h->restore_roots, &r->restore_roots);
+    s->homes.may_restore = s->homes.may_restore || r->restore.count > 0;
     h->state = r->is_given_up ? HOME_GIVEN_UP : r->has_data ? HOME_MADE : HOME_ASKED;
     /* The app may be deleted already, but its volumes must still be destroyed. */
     s->homes.need_role = true;

@@ -10,7 +10,8 @@
  * So no leader forgets a volume. A home stays until it is given up, for example because a
  * user deletes the app or kills the instance with `wipe`. The scheduler then clears the
  * home. It removes the record when the agent's offers do not contain the home's resources
- * any more. */
+ * any more. Except after a wipe, the agent keeps the data for a while (domain/kept.h),
+ * and restore.h brings it back. */
 #ifndef MU_SCHEDULER_HOMES_HOMES_H
 #define MU_SCHEDULER_HOMES_HOMES_H
 
@@ -50,6 +51,11 @@ struct sched_home {
      * No task may start here meanwhile, because the launch would write the home's record
      * again and undo the change. */
     bool is_being_given_up;
+    bool keeps_data; /* the home is given up, and its agent is asked to keep the data */
+    /* See restore.h. Container path -> id of a kept volume, and container path -> root of
+     * that volume's disk. Both are empty unless the home is being restored. */
+    struct mu_pairs restore, restore_roots;
+    bool is_overdue;  /* the home is being restored, and was not offered in time */
     bool may_clear;   /* the registry has stored that the home is given up */
     bool is_clearing; /* the master was asked to destroy it at least once */
     /* The volumes could be in use by a task that is unknown to the scheduler. The flag is
@@ -63,6 +69,7 @@ struct sched_home {
 struct homes {
     struct mu_omap all; /* key -> struct sched_home */
     size_t given_up;
+    bool may_restore; /* false: no home is being restored */
     /* There are resident apps, so the framework needs a role that can reserve resources.
      * link.c asks the master for that role, and then sets has_role. */
     bool need_role, has_role;
@@ -95,6 +102,8 @@ home_find(const struct scheduler *s, const char *app_id, const struct mu_uuid *i
 struct sched_home *
 home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id);
 void home_move(struct scheduler *s, struct sched_home *h, enum home_state to);
+/* Return true if the volumes of h may hold something that a user would miss. */
+bool home_may_have_data(const struct sched_home *h);
 /* Records are loaded in any order. So homes_load_tenant() only remembers the home of a
  * task. When all records are loaded, homes_connect() links the tasks to their homes. */
 void homes_load(struct scheduler *s, const struct scheduler_home_record *r);

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "domain/reservation.h"
+#include "domain/texts.h"
 #include "scheduler/tasks/task_info.h"
 
 /* ---- new homes ---- */
@@ -36,8 +37,11 @@ static bool fits_constraints(const struct mu_persistent_volume *v, const char *r
     return fits;
 }
 
-/* Can the volume be created on this resource? */
-static bool is_disk_for(const struct mu_persistent_volume *v, const struct mu_resource *r)
+/* Can the volume be created on this resource? If root is not NULL, only that disk fits.
+ */
+static bool is_disk_for(const struct mu_persistent_volume *v,
+                        const char *root,
+                        const struct mu_resource *r)
 {
     static const uint32_t sources[] = {[MU_DISK_ROOT] = DISK_WORK_DIR,
                                        [MU_DISK_PATH] = DISK_PATH,
@@ -51,7 +55,8 @@ static bool is_disk_for(const struct mu_persistent_volume *v, const struct mu_re
     bool is_small =
         !is_whole || v->max_size_milli == 0 || r->scalar_milli <= v->max_size_milli;
     bool fits = d.count == 0 && d.volume_id == NULL && d.source == sources[v->disk] &&
-                is_small && fits_constraints(v, d.root);
+                is_small && fits_constraints(v, d.root) &&
+                (root == NULL || texts_equal(root, d.root));
     resource_details_release(&d);
     return fits;
 }
@@ -99,12 +104,14 @@ static void add_as(struct mu_resources *to,
 
 /* Take the smallest disk that fits, so that large disks stay free for other volumes. */
 static const struct mu_resource *choose_disk(const struct mu_persistent_volume *v,
+                                             const char *root,
                                              const struct mu_resources *free)
 {
     const struct mu_resource *best = NULL;
     for (size_t i = 0; i < free->count; i++) {
         const struct mu_resource *r = &free->v[i];
-        if (is_disk_for(v, r) && (best == NULL || r->scalar_milli < best->scalar_milli)) {
+        if (is_disk_for(v, root, r) &&
+            (best == NULL || r->scalar_milli < best->scalar_milli)) {
             best = r;
         }
     }
@@ -136,7 +143,9 @@ static bool add_volumes(const struct match_request *in,
     bool fits = true;
     for (size_t i = 0; fits && i < in->app->disk_count; i++) {
         const struct mu_persistent_volume *v = &in->app->disks[i];
-        const struct mu_resource *disk = choose_disk(v, &rest);
+        const char *root =
+            owner->roots != NULL ? mu_pairs_get(owner->roots, v->container_path) : NULL;
+        const struct mu_resource *disk = choose_disk(v, root, &rest);
         fits = disk != NULL;
         if (!fits) {
             refuse_disk(v, in, &out->result);
@@ -232,20 +241,32 @@ static void add_operation(struct mu_msg *m, uint32_t type, struct mu_resources *
     mu_resources_release(resources);
 }
 
-void home_add_making(struct mu_msg *m, const struct mu_resources *reserved)
+void home_add_making(struct mu_msg *m,
+                     const struct mu_resources *reserved,
+                     const struct mu_pairs *restore)
 {
     struct mu_resources volumes = {0}, all = {0};
     split(reserved, NULL, &volumes, &all);
     add_operation(m, MU_OPERATION_RESERVE, &all);
-    add_operation(m, MU_OPERATION_CREATE, &volumes);
+    const struct mu_operation create = {
+        .type = MU_OPERATION_CREATE, .resources = volumes, .restore = *restore};
+    mu_msg_add_operation(m, &create);
+    mu_resources_release(&volumes);
 }
 
 void home_add_clearing(struct mu_msg *m,
                        const struct mu_resources *offered,
-                       const char *home_id)
+                       const char *home_id,
+                       char *keep_for)
 {
     struct mu_resources volumes = {0}, all = {0};
     split(offered, home_id, &volumes, &all);
-    add_operation(m, MU_OPERATION_DESTROY, &volumes);
+    if (!mu_resources_empty(&volumes)) {
+        struct mu_operation destroy = {.type = MU_OPERATION_DESTROY,
+                                       .resources = volumes};
+        destroy.keep_for = keep_for;
+        mu_msg_add_operation(m, &destroy);
+    }
+    mu_resources_release(&volumes);
     add_operation(m, MU_OPERATION_UNRESERVE, &all);
 }

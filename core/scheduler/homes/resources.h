@@ -19,6 +19,8 @@ struct home_owner {
     const char *role, *principal; /* principal NULL: none */
     const char *framework_id;
     const char *home_id;
+    /* Container path -> the root of the disk that this volume must use. May be NULL. */
+    const struct mu_pairs *roots;
 };
 struct home_match {
     struct match_result result;   /* result.resources: the free resources to use */
@@ -35,12 +37,15 @@ void home_match_release(struct home_match *m);
 /* Returns true if the offered resources contain a part of the home with this id. */
 bool home_is_in(const struct mu_resources *offered, const char *home_id);
 /* Add to m the RESERVE and CREATE operations that turn unreserved resources into
- * `reserved`. */
-void home_add_making(struct mu_msg *m, const struct mu_resources *reserved);
+ * `reserved`. restore: as in struct mu_operation. */
+void home_add_making(struct mu_msg *m,
+                     const struct mu_resources *reserved,
+                     const struct mu_pairs *restore);
 /* Add to m the DESTROY and UNRESERVE operations for the parts of the home that are in
- * `offered`. */
+ * `offered`. keep_for: as in struct mu_operation. */
 void home_add_clearing(struct mu_msg *m,
                        const struct mu_resources *offered,
-                       const char *home_id);
+                       const char *home_id,
+                       char *keep_for);
 
 #endif

@@ -41,6 +41,9 @@ void home_row_make(const struct sched_home *h, struct home_row *out)
         .is_wanted = h->is_wanted,
         .is_made = h->state == HOME_MADE,
         .volumes = out->volumes,
+        .is_given_up = h->state == HOME_GIVEN_UP,
+        .keeps_data = h->keeps_data,
+        .restore = &h->restore,
     };
     for (size_t i = 0; i < h->resources.count; i++) {
         if (reservation_is_volume(h->resources.v[i].role)) {

@@ -71,17 +71,19 @@ void homes_set_timer(struct scheduler *s)
 void home_asked(struct scheduler *s, struct sched_home *h)
 {
     home_move(s, h, HOME_ASKED);
+    h->is_overdue = false;
     h->asked_ms = s->now.mono_ms;
     homes_set_timer(s);
 }
 
-void home_give_up(struct scheduler *s, struct sched_home *h)
+static void give_up(struct scheduler *s, struct sched_home *h, bool keeps_data)
 {
     if (h->state == HOME_GIVEN_UP) {
         return;
     }
-    emit_log(s, MU_INFO, "persistent volumes will be destroyed: app=%s host=%s home=%s",
-             h->app_id, h->host, h->id.s);
+    h->keeps_data = keeps_data;
+    emit_log(s, MU_INFO, "persistent volumes will be %s: app=%s host=%s home=%s",
+             keeps_data ? "released" : "destroyed", h->app_id, h->host, h->id.s);
     home_move(s, h, HOME_GIVEN_UP);
     h->is_wanted = false;
     h->asked_ms = s->now.mono_ms;
@@ -90,6 +92,16 @@ void home_give_up(struct scheduler *s, struct sched_home *h)
     if (h->task != NULL) {
         task_touch(s, h->task); /* tally_shown_state() depends on the home's state */
     }
+}
+
+void home_give_up(struct scheduler *s, struct sched_home *h)
+{
+    give_up(s, h, home_may_have_data(h));
+}
+
+void home_wipe(struct scheduler *s, struct sched_home *h)
+{
+    give_up(s, h, false);
 }
 
 void homes_give_up_all(struct scheduler *s, const char *app_id)
@@ -139,7 +151,12 @@ void homes_on_timer(struct scheduler *s)
             later_ms(h->asked_ms, MAKING_TIMEOUT_MS) > s->now.mono_ms) {
             continue;
         }
-        if (a != NULL && a->launch.want > 0 && !a->launch.is_ready) {
+        if (h->restore.count > 0) {
+            /* No other home can have the data, so restore_check_offer() tries again. */
+            h->is_overdue = true;
+            h->asked_ms = s->now.mono_ms;
+            s->demand.new_work = s->demand.new_work || h->is_wanted;
+        } else if (a != NULL && a->launch.want > 0 && !a->launch.is_ready) {
             /* The app has a launch delay, so its offers are not matched. Restart the
              * timeout. */
             h->asked_ms = s->now.mono_ms;
@@ -180,18 +197,19 @@ static void set_wanted(struct scheduler *s, struct sched_home *h, bool wanted)
  * home. */
 static int rank_of(const struct sched_home *h)
 {
-    return h->state != HOME_MADE          ? 0
-           : h->task == NULL              ? 1
-           : h->task->kill != KILL_NONE   ? 2
-           : h->task->phase == TASK_ENDED ? 2
-                                          : 3;
+    return h->state != HOME_MADE && h->restore.count == 0 ? 0
+           : h->task == NULL                              ? 1
+           : h->task->kill != KILL_NONE                   ? 2
+           : h->task->phase == TASK_ENDED                 ? 2
+                                                          : 3;
 }
 
 void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count)
 {
     s->homes.need_role = true;
     for (struct sched_home *h = homes_first(s, a->id); h != NULL; h = homes_next(s, h)) {
-        if (h->state == HOME_MADE && h->task == NULL && !h->has_data) {
+        if (h->state == HOME_MADE && h->task == NULL &&
+            (!h->has_data || h->restore.count > 0)) {
             home_asked(s, h); /* wait for an offer that shows the home again */
         }
     }
@@ -321,14 +339,22 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
         } else if (h->is_clearing && age_ms < CLEARING_RETRY_MS) {
             continue; /* the last attempt failed; wait before the next one */
         } else {
+            if (h->keeps_data && !h->is_clearing && (o->abilities & MU_CAN_KEEP) == 0) {
+                emit_log(s, MU_WARN,
+                         "the data of persistent volumes is not kept, because that needs "
+                         "the app scheduler of a Muster master and an up-to-date agent "
+                         "with --volume_retention: app=%s host=%s",
+                         h->app_id, h->host);
+            }
             h->is_clearing = true;
             h->asked_ms = s->now.mono_ms;
-            home_add_clearing(&m, &o->resources, h->id.s);
+            home_add_clearing(&m, &o->resources, h->id.s,
+                              h->keeps_data ? h->app_id : NULL);
         }
     }
     bool is_used = m.operation_count > 0;
     if (is_used) {
-        emit_log(s, MU_INFO, "destroying persistent volumes: host=%s offer=%s",
+        emit_log(s, MU_INFO, "removing persistent volumes: host=%s offer=%s",
                  o->hostname != NULL ? o->hostname : "", o->id.s);
         mu_msg_add_offer_id(&m, &o->id);
         emit_send(s, &m); /* refuse_ms is 0, so the master offers the rest again */

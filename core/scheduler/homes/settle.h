@@ -11,9 +11,11 @@ struct sched_app;
 /* Adjust the app's homes to `count` instances. Surplus homes are kept with their data,
  * and are used again when the app is scaled up. */
 void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count);
-/* Destroy the volumes of h. If a task uses h, the volumes are destroyed only after that
- * task has ended. */
+/* Remove the volumes of h, and ask its agent to keep their data for a while. If a task
+ * uses h, this happens only after that task has ended. */
 void home_give_up(struct scheduler *s, struct sched_home *h);
+/* Like home_give_up(), but the data is destroyed at once. */
+void home_wipe(struct scheduler *s, struct sched_home *h);
 /* Call home_give_up() for all homes of an app that a user has deleted. */
 void homes_give_up_all(struct scheduler *s, const char *app_id);
 /* Free h and remove its record. Call this when the home does not exist on its agent any

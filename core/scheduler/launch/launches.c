@@ -17,6 +17,7 @@
 #include "scheduler/emit_events.h"
 #include "scheduler/homes/homes.h"
 #include "scheduler/homes/resources.h"
+#include "scheduler/homes/restore.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/machine.h"
 #include "scheduler/states.h"
@@ -148,7 +149,7 @@ static void add_homes(struct scheduler *s, const struct launch *l, struct mu_msg
         struct sched_home *h = home_get(s, l->homes.v[i]);
         /* The home may have been given up while the registry was storing its record. */
         if (h != NULL && h->state == HOME_PLANNED) {
-            home_add_making(m, &h->resources);
+            home_add_making(m, &h->resources, &h->restore);
             home_asked(s, h);
         }
     }
@@ -223,7 +224,9 @@ void launch_committed(struct scheduler *s, struct launch *l, int status, const c
         }
         for (size_t i = 0; i < l->homes.count; i++) {
             struct sched_home *h = home_get(s, l->homes.v[i]);
-            if (h != NULL && h->state == HOME_PLANNED) {
+            if (h != NULL && h->state == HOME_PLANNED && h->restore.count > 0) {
+                restore_again(s, h);
+            } else if (h != NULL && h->state == HOME_PLANNED) {
                 struct sched_app *a = app_get(s, h->app_id);
                 home_forget(s, h); /* the master was never asked to make it */
                 s->demand.new_work = true;

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "scheduler/homes/restore.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/launches.h"
 #include "scheduler/launch/placement.h"
@@ -62,7 +63,7 @@ static void clear_homes(struct scheduler *s)
 {
     for (size_t i = 0; i < s->offers.count; i++) {
         struct sched_offer *o = &s->offers.v[i];
-        o->is_used = homes_clear_offer(s, &o->offer);
+        o->is_used = homes_clear_offer(s, &o->offer) || restore_check_offer(s, &o->offer);
         if (o->is_used) {
             mu_resources_release(&o->free); /* so no instance is placed there */
         }

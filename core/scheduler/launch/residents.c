@@ -14,6 +14,7 @@
 #include "scheduler/deployments/goals.h"
 #include "scheduler/homes/homes.h"
 #include "scheduler/homes/resources.h"
+#include "scheduler/homes/restore.h"
 #include "scheduler/launch/launches.h"
 #include "scheduler/machine.h"
 
@@ -43,15 +44,10 @@ static void take_home(struct scheduler *s,
     memcpy(out->ports.host, h->ports, h->port_count * sizeof(*h->ports));
 }
 
-static void make_home(struct scheduler *s,
-                      const struct sched_app *a,
-                      struct sched_offer *o,
-                      const struct mu_uuid *id,
-                      struct home_match *m)
+static void make_home(struct sched_home *h, struct sched_offer *o, struct home_match *m)
 {
-    struct sched_home *h = home_add(s, a->id, id);
     h->agent_id = o->offer.agent_id;
-    h->host = mu_xstrdup(o->offer.hostname);
+    mu_text_set(&h->host, o->offer.hostname);
     mu_pairs_copy(&h->attributes, &o->offer.attributes);
     mu_resources_copy(&h->resources, &m->reserved);
     h->port_count = m->result.ports.count;
@@ -66,6 +62,27 @@ static void make_home(struct scheduler *s,
     mu_strings_add(&o->launch->homes, h->key);
 }
 
+/* Reserve resources for h, which waits for room beside its kept volumes. */
+static enum resident_answer make_restored(struct scheduler *s,
+                                          struct sched_home *h,
+                                          struct sched_offer *o,
+                                          const struct match_request *in,
+                                          struct match_result *out)
+{
+    struct home_match m;
+    restore_match_offer(s, h, in, &m);
+    bool matched = m.result.matched;
+    if (matched) {
+        home_move(s, h, HOME_PLANNED);
+        make_home(h, o, &m);
+    } else {
+        out->reason = m.result.reason;
+        memcpy(out->text, m.result.text, sizeof(out->text));
+    }
+    home_match_release(&m);
+    return matched ? RESIDENT_MAKING : RESIDENT_REFUSED;
+}
+
 enum resident_answer resident_match(struct scheduler *s,
                                     struct sched_app *a,
                                     struct sched_offer *o,
@@ -75,16 +92,22 @@ enum resident_answer resident_match(struct scheduler *s,
 {
     *out = (struct match_result){0};
     const struct sched_home *waiting = NULL;
+    struct sched_home *restored = NULL;
     uint32_t wanted = 0;
     for (struct sched_home *h = homes_first(s, a->id); h != NULL; h = homes_next(s, h)) {
         wanted += h->is_wanted;
-        if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up &&
-            mu_resources_contains(&o->free, &h->resources)) {
+        if (restore_needs_room(h)) {
+            restored = restore_fits(s, h, &o->offer) ? h : restored;
+        } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up &&
+                   mu_resources_contains(&o->free, &h->resources)) {
             take_home(s, h, o, out);
             *out_home = h;
             return RESIDENT_READY;
         }
         waiting = is_empty(h) ? h : waiting;
+    }
+    if (restored != NULL) {
+        return make_restored(s, restored, o, in, out);
     }
     struct goal g;
     goal_of(a, &g);
@@ -107,12 +130,12 @@ enum resident_answer resident_match(struct scheduler *s,
     struct mu_uuid id;
     mu_uuid_draw(&s->prng, &id);
     const struct home_owner owner = {homes_role(s), s->cfg.principal, s->framework_id.s,
-                                     id.s};
+                                     id.s, NULL};
     struct home_match m;
     home_match_offer(in, &owner, &s->prng, &m);
     bool matched = m.result.matched;
     if (matched) {
-        make_home(s, a, o, &id, &m);
+        make_home(home_add(s, a->id, &id), o, &m);
     } else {
         out->reason = m.result.reason;
         memcpy(out->text, m.result.text, sizeof(out->text));

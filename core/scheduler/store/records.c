@@ -175,6 +175,9 @@ void record_home(struct record_list *l, const struct sched_home *h)
     r->has_data = h->has_data;
     r->is_given_up = h->state == HOME_GIVEN_UP;
     r->is_kept = !h->is_wanted;
+    r->keeps_data = h->keeps_data;
+    mu_pairs_copy(&r->restore, &h->restore);
+    mu_pairs_copy(&r->restore_roots, &h->restore_roots);
     add(l, SCHED_REC_HOME, false)->home = r;
 }
 
@@ -237,6 +240,8 @@ static void home_release(struct scheduler_home_record *h)
     free(h->host);
     free(h->ports);
     mu_pairs_release(&h->attributes);
+    mu_pairs_release(&h->restore);
+    mu_pairs_release(&h->restore_roots);
     mu_resources_release(&h->resources);
     free(h);
 }

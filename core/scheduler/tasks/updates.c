@@ -23,6 +23,7 @@
 #include "scheduler/emit.h"
 #include "scheduler/emit_events.h"
 #include "scheduler/health/results.h"
+#include "scheduler/homes/restore.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/queue.h"
 #include "scheduler/machine.h"
@@ -212,6 +213,7 @@ static void on_move(struct scheduler *s,
     }
     if (state == MU_TASK_RUNNING) {
         task_uses_home(s, t);
+        restore_end(s, t->home);
         free(t->doing);
         t->doing = NULL;
     }

@@ -2,13 +2,14 @@
  *
  * The member `role` of a resource holds the role and, after a space, the details of a
  * reservation or a volume. Resources with different details are different entries, which
- * the short form adds up. For the full form, details.h parses the details. */
+ * the short form adds up. For the full form, common/resource_details.h parses the
+ * details. */
 #include "resources.h"
 
 #include <string.h>
 
 #include "common/alloc.h"
-#include "details.h"
+#include "common/resource_details.h"
 
 #define TEXT_MAX ((size_t)1024 * 1024)
 
@@ -277,7 +278,7 @@ static void write_one(struct mu_jw *w, const struct mu_resource *r)
     } else {
         write_set(w, r);
     }
-    mso_write_details(w, r->role);
+    plug_write_details(w, r->role);
     mu_jw_object_end(w);
 }
 

@@ -28,10 +28,14 @@ muster_api_sources = muster_api_pure + files(
     'master/task.c',
     'master/task_row.c',
     'master/tasks.c',
-    'master/volumes.c',
     'plugin.c',
     'requests/answers.c',
     'requests/arguments.c',
     'routes.c',
+    'volumes/delete.c',
+    'volumes/inventory.c',
+    'volumes/list.c',
+    'volumes/pending.c',
+    'volumes/restore.c',
 )
 plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}

@@ -20,6 +20,9 @@
 #include "master/status.h"
 #include "master/task.h"
 #include "master/tasks.h"
+#include "volumes/delete.h"
+#include "volumes/list.h"
+#include "volumes/restore.h"
 
 struct endpoint {
     const char *method, *pattern;
@@ -41,6 +44,10 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/frameworks", mst_on_frameworks, MU_ACTION_VIEW_FRAMEWORKS},
     {"GET", "/muster/frameworks/{id}", mst_on_framework, MU_ACTION_VIEW_FRAMEWORKS},
     {"GET", "/muster/roles", mst_on_roles, MU_ACTION_VIEW_ROLES},
+    {"GET", "/muster/volumes", mst_on_volumes, MU_ACTION_VIEW_APPS},
+    {"POST", "/muster/volumes/{id}/restore", mst_on_volume_restore,
+     MU_ACTION_CHANGE_APPS},
+    {"DELETE", "/muster/volumes/{id}", mst_on_volume_delete, MU_ACTION_CHANGE_APPS},
     {"POST", "/muster/operator", mst_on_operator, MU_ACTION_OPERATE},
     /* The master passes the following requests on to an agent. A path that matches only
      * {rest...} may start a program, so it needs the permission to run programs in
@@ -71,6 +78,7 @@ static const struct endpoint of_agent[] = {
     {"GET", "/muster/tasks/{task}/exec", mst_on_exec, MU_ACTION_RUN_IN_CONTAINERS},
     {"GET", "/muster/tasks/{task}/usage", mst_on_task_usage, MU_ACTION_VIEW_TASKS},
     {"GET", "/muster/usage", mst_on_usage, MU_ACTION_READ},
+    {"DELETE", "/muster/kept/{id}", mst_on_kept_delete, MU_ACTION_CHANGE_APPS},
 };
 
 static int add_all(struct mst *m,

@@ -470,6 +470,7 @@ static const struct {
     {"/muster/frameworks", {"/muster/frameworks"}},
     {"/muster/frameworks/{id}", {"/muster/frameworks/apps"}},
     {"/muster/roles", {"/muster/roles"}},
+    {"/muster/volumes", {"/muster/volumes"}},
     {"/muster/tasks/{task}/{rest...}", {"/muster/tasks/team-a_web" UUID "/exec"}},
     {"/muster/nodes/{id}/agent/state", {"/muster/nodes/S0/agent/state"}},
     {"/muster/nodes/{id}/agent/muster/usage", {"/muster/nodes/S0/agent/muster/usage"}},

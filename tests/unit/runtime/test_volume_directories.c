@@ -14,6 +14,7 @@
 
 #include "base/alloc.h"
 #include "drivers/agent/directories.h"
+#include "drivers/agent/disk/kept_store.h"
 #include "drivers/agent/disk/volumes.h"
 #include "lib/test_host.h"
 
@@ -28,6 +29,8 @@ struct fixture {
     struct volumes *v;
     bool is_answered;
     int status;
+    char *keep_for;          /* for the next DESTROY */
+    struct mu_pairs restore; /* for the next CREATE */
 };
 
 static bool has_disk; /* a file system is mounted wherever a volume needs one */
@@ -49,7 +52,7 @@ static int setup(void **state)
 {
     struct fixture *x = MU_NEW(struct fixture);
     x->th = test_host_open();
-    x->v = volumes_create(x->th->host, x->th->work_dir, is_mount, on_volumes, x);
+    x->v = volumes_create(x->th->host, x->th->work_dir, 60000, is_mount, on_volumes, x);
     has_disk = true;
     *state = x;
     return 0;
@@ -86,7 +89,9 @@ static void write_file(const struct fixture *x, const char *path)
 /* Apply an operation on a volume and wait for its answer. */
 static int try(struct fixture *x, uint32_t type, const char *uuid, const char *role)
 {
-    struct mu_operation o = {.type = type};
+    struct mu_operation o = {
+        .type = type, .keep_for = mu_steal(&x->keep_for), .restore = x->restore};
+    x->restore = (struct mu_pairs){0};
     (void)snprintf(o.uuid.s, sizeof(o.uuid.s), "%s", uuid);
     struct mu_error err;
     if (mu_resources_add_scalar(&o.resources, "disk", role, 1000, &err) < 0) {
@@ -189,6 +194,162 @@ static void a_task_gets_its_volumes(void **state)
     mu_resources_release(&r);
 }
 
+/* ---- kept volumes ---- */
+
+#define SECOND ROLE " dynamic=eng/web,ops volume=data-2,ops,data,rw"
+
+static void keep(struct fixture *x, const char *uuid, const char *role)
+{
+    x->keep_for = mu_xstrdup("/db");
+    apply(x, MU_OPERATION_DESTROY, uuid, role);
+}
+
+/* The id of the only kept volume, or NULL if none is kept. */
+static char *kept_id(const struct fixture *x)
+{
+    struct mu_strings names = {0};
+    kept_store_list(x->th->work_dir, &names);
+    assert_in_range(names.count, 0, 1);
+    char *id = names.count > 0 ? mu_xstrndup(names.v[0], strcspn(names.v[0], ".")) : NULL;
+    mu_strings_release(&names);
+    return id;
+}
+
+static int restore(struct fixture *x, const char *uuid, const char *role, const char *id)
+{
+    mu_pairs_add(&x->restore, "data", id);
+    return try(x, MU_OPERATION_CREATE, uuid, role);
+}
+
+/* The path of a file as a task with this volume would reach it. */
+static char *in_volume(const struct fixture *x, const char *role, const char *name)
+{
+    struct mu_resources r = {0};
+    struct mu_strings dirs = {0};
+    assert_int_equal(mu_resources_add_scalar(&r, "disk", role, 1000, NULL), 0);
+    volumes_directories(x->th->work_dir, &r, &dirs);
+    char *path = mu_xasprintf("%s/%s", dirs.v[0] + strlen(x->th->work_dir) + 1, name);
+    mu_strings_release(&dirs);
+    mu_resources_release(&r);
+    return path;
+}
+
+static bool volume_has(const struct fixture *x, const char *role, const char *name)
+{
+    mu_auto_free char *path = in_volume(x, role, name);
+    return is_there(x, path);
+}
+
+static void write_to_volume(const struct fixture *x, const char *role, const char *name)
+{
+    mu_auto_free char *path = in_volume(x, role, name);
+    write_file(x, path);
+}
+
+static char *role_on(const struct fixture *x, const char *kind, int number)
+{
+    mu_auto_free char *root = in(x, "disk");
+    struct mu_error err;
+    assert_int_equal(directories_make(root, 0755, &err), 0);
+    mu_auto_free char *disk = mu_xasprintf(" %s=%s", kind, root);
+    return mu_xasprintf("web dynamic=web,ops%s volume=data-%d,ops,data,rw",
+                        kind[0] != '\0' ? disk : "", number);
+}
+
+/* Each operation comes twice, as after a crash of the agent. */
+static void kept_data_comes_back_on_every_kind_of_disk(void **state)
+{
+    static const char *const kinds[] = {"", "path", "mount"};
+    struct fixture *x = *state;
+    for (size_t i = 0; i < MU_COUNT_OF(kinds); i++) {
+        mu_auto_free char *first = role_on(x, kinds[i], 1),
+                          *other = role_on(x, kinds[i], 2);
+        mu_auto_free char *last = role_on(x, kinds[i], 3);
+        apply(x, MU_OPERATION_CREATE, "a", first);
+        write_to_volume(x, first, "old");
+        keep(x, "b", first);
+        volumes_forget(x->v, &(struct mu_uuid){"b"}); /* the crash came before the mark */
+        keep(x, "b", first);
+        assert_false(volume_has(x, first, "old"));
+        mu_auto_free char *id = kept_id(x);
+        assert_non_null(id);
+        /* The next user of the disk neither sees the kept data nor destroys it. */
+        mu_auto_free char *hidden = mu_xasprintf(".kept-%s", id);
+        apply(x, MU_OPERATION_CREATE, "c", other);
+        write_to_volume(x, other, "new");
+        assert_false(volume_has(x, other, "old") || volume_has(x, other, hidden));
+        apply(x, MU_OPERATION_DESTROY, "d", other);
+        apply(x, MU_OPERATION_DESTROY, "d", other);
+        assert_int_equal(restore(x, "e", last, id), 0);
+        assert_int_equal(restore(x, "e", last, id), 0);
+        assert_true(volume_has(x, last, "old"));
+        assert_false(volume_has(x, last, "new"));
+        assert_null(kept_id(x));
+        volumes_forget(x->v, &(struct mu_uuid){"b"});
+        volumes_forget(x->v, &(struct mu_uuid){"d"});
+    }
+}
+
+/* The task gets its paths while both operations still wait for the journal. */
+static void an_early_task_does_not_get_the_root_with_the_kept_data(void **state)
+{
+    struct fixture *x = *state;
+    mu_auto_free char *old = role_on(x, "mount", 1), *new = role_on(x, "mount", 2);
+    apply(x, MU_OPERATION_CREATE, "a", old);
+    struct mu_operation sent[] = {
+        {.type = MU_OPERATION_DESTROY, .keep_for = mu_xstrdup("/db")},
+        {.type = MU_OPERATION_CREATE}};
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(mu_resources_add_scalar(&sent[i].resources, "disk",
+                                                 i == 0 ? old : new, 1000, NULL),
+                         0);
+        volumes_expect(x->v, &sent[i]);
+        mu_operation_release(&sent[i]);
+    }
+    mu_auto_free char *early = in_volume(x, new, ".");
+    keep(x, "b", old);
+    apply(x, MU_OPERATION_CREATE, "c", new);
+    mu_auto_free char *late = in_volume(x, new, ".");
+    assert_string_equal(early, late);
+    assert_string_not_equal(late, "disk/.");
+}
+
+/* A task that is already on its way must fail, and not start with an empty volume. */
+static void a_restore_without_its_data_makes_no_volume(void **state)
+{
+    struct fixture *x = *state;
+    mu_auto_free char *mount = role_on(x, "mount", 1);
+    assert_int_equal(restore(x, "a", VOLUME, "0123"), MU_E_NOT_FOUND);
+    assert_int_equal(restore(x, "b", mount, "0123"), MU_E_NOT_FOUND);
+    assert_int_equal(restore(x, "c", VOLUME, "../meta"), MU_E_NOT_FOUND);
+    assert_false(volume_has(x, VOLUME, ".") || volume_has(x, mount, "."));
+}
+
+static void a_restore_that_fails_leaves_the_data_kept(void **state)
+{
+    struct fixture *x = *state;
+    apply(x, MU_OPERATION_CREATE, "a", VOLUME);
+    write_to_volume(x, VOLUME, "old");
+    keep(x, "b", VOLUME);
+    mu_auto_free char *id = kept_id(x);
+    write_file(x, "volumes/roles/web"); /* no directory can be made below a file */
+    mu_auto_free char *blocked = role_on(x, "", 1);
+    assert_true(restore(x, "c", blocked, id) < 0);
+    assert_int_equal(restore(x, "d", SECOND, id), 0);
+    assert_true(volume_has(x, SECOND, "old"));
+}
+
+static void data_stays_in_its_volume_if_it_cannot_be_kept(void **state)
+{
+    struct fixture *x = *state;
+    apply(x, MU_OPERATION_CREATE, "a", VOLUME);
+    write_to_volume(x, VOLUME, "old");
+    write_file(x, "kept");
+    x->keep_for = mu_xstrdup("/db");
+    assert_true(try(x, MU_OPERATION_DESTROY, "b", VOLUME) < 0);
+    assert_true(volume_has(x, VOLUME, "old"));
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -199,6 +360,11 @@ int main(void)
         T(destroy_empties_a_mount_disk_but_keeps_lost_and_found),
         T(nothing_changes_below_a_disk_that_is_not_mounted),
         T(a_task_gets_its_volumes),
+        T(kept_data_comes_back_on_every_kind_of_disk),
+        T(an_early_task_does_not_get_the_root_with_the_kept_data),
+        T(a_restore_without_its_data_makes_no_volume),
+        T(a_restore_that_fails_leaves_the_data_kept),
+        T(data_stays_in_its_volume_if_it_cannot_be_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -350,8 +350,16 @@ static void launch_all(struct world *w,
 }
 
 /* Reserve resources or create volumes, or undo that. */
-static void convert(struct fake_agent *a, const struct mu_operation *op)
+static void convert(struct world *w, struct fake_agent *a, const struct mu_operation *op)
 {
+    if (op->restore.count > 0 && w->fails_restores) {
+        return;
+    }
+    w->volumes_restored += op->restore.count;
+    if (op->type == MU_OPERATION_DESTROY) {
+        *(op->keep_for != NULL ? &w->volumes_kept : &w->volumes_destroyed) +=
+            op->resources.count;
+    }
     struct mu_resources from = {0}, to = {0};
     struct mu_error err;
     int rc = operation_conversion(op, &from, &to, &err);
@@ -386,7 +394,7 @@ static void on_accept(struct world *w, const struct mu_msg *m)
         if (a == NULL) {
             drop_tasks(w, ops[i].tasks, ops[i].task_count);
         } else if (!is_launch(&ops[i])) {
-            convert(a, &ops[i]);
+            convert(w, a, &ops[i]);
         } else {
             launch_all(w, a, ops[i].tasks, ops[i].task_count);
         }

@@ -135,6 +135,10 @@ struct world {
         set_checks, inverse_offers, promises;
     uint64_t last_refuse_ms;
     size_t warnings; /* the number of logged warnings */
+    /* Volumes that were destroyed with keep_for and without, and created with `restore`.
+     */
+    size_t volumes_kept, volumes_destroyed, volumes_restored;
+    bool fails_restores; /* a CREATE with `restore` changes nothing */
     bool abdicated;
     /* Decides which updates get lost, arrive twice or are reordered. If it is NULL, all
      * updates arrive once and in order. */

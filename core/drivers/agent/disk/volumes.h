@@ -12,6 +12,11 @@
  * records that the directory was already moved. So the repeated DESTROY does not remove
  * the directory of the later CREATE.
  *
+ * A DESTROY with keep_for moves the data to the kept volumes instead (kept_store.h), and
+ * a CREATE with `restore` takes it from there. Kept data of a MOUNT disk stays on that
+ * disk. The next volume there must not show it, so that volume is a directory beside the
+ * kept data. A symbolic link <work_dir>/meta/volumes/roles/ROLE/ID names that directory.
+ *
  * Use this module only on the event loop's thread, except where a comment says
  * otherwise. */
 #ifndef MU_DRIVERS_VOLUMES_H
@@ -27,12 +32,18 @@ struct volumes;
 /* ev is AGENT_EV_VOLUMES. */
 typedef void (*volumes_cb)(void *arg, struct agent_event *ev);
 
-/* is_mount: returns whether a file system is mounted at this path. */
+/* retention_ms: how long data is kept; 0: not at all. is_mount: returns whether a file
+ * system is mounted at this path. */
 struct volumes *volumes_create(const struct mu_host *host,
                                const char *work_dir,
+                               uint64_t retention_ms,
                                bool (*is_mount)(const char *path),
                                volumes_cb cb,
                                void *arg);
+/* The master has sent this operation. A task may follow before the operation is
+ * journalled, and gets the paths of its volumes at once. So decide on these paths here.
+ */
+void volumes_expect(struct volumes *v, const struct mu_operation *o);
 /* Carry out a CREATE or DESTROY. cb follows in a later loop iteration. */
 void volumes_apply(struct volumes *v, const struct mu_operation *o);
 /* Remove the operation's marker, because the agent will not repeat this operation. */

@@ -56,6 +56,13 @@ enum mu_command_type {
      * back to, and nothing is deployed. Only as many versions are kept as
      * --zk_max_versions allows. The result lists the versions that were stored. */
     MU_CMD_APP_VERSIONS_ADD,
+    /* Since 0.9. Give an app a new instance whose persistent volumes have the data of
+     * kept volumes (MU_Q_VOLUMES). ids: the app, the agent's id, the agent's host, and
+     * the home (struct mu_home_row) that the new instance replaces, or "". Three more ids
+     * follow for each kept volume: its container path, its id, and its disk_root or "".
+     * The task of the replaced home is killed, and its agent is asked to keep its data.
+     */
+    MU_CMD_VOLUME_RESTORE = 20,
 };
 
 struct mu_command_request {
@@ -136,7 +143,7 @@ enum mu_query_type {
     MU_Q_POD_VERSIONS,  /* as MU_Q_APP_VERSIONS */
     MU_Q_POD_INSTANCES, /* struct mu_app_task_row with `containers`; key: a pod's id */
     /* Since 0.7: struct mu_home_row for each instance of an app with persistent volumes,
-     * including instances that do not run; key: the app's id */
+     * including instances that do not run; key: the app's id, or MU_HOMES_ALL */
     MU_Q_HOMES,
     MU_Q_MASTER = 20, /* one struct mu_master_row */
     MU_Q_AGENTS,      /* struct mu_agent_row */
@@ -160,6 +167,11 @@ enum mu_query_type {
     /* Since 0.9: struct mu_agent_row for each agent that is marked unreachable.
      * MU_Q_AGENTS leaves these agents out, as Mesos does. key: an agent's id. */
     MU_Q_UNREACHABLE_AGENTS,
+    /* Since 0.9: struct mu_volume_row for each persistent volume in the resources of an
+     * agent, and for each kept volume of a connected agent; key: an agent's id. */
+    MU_Q_VOLUMES = 35,
+    /* Since 0.9: struct mu_retention_row for each connected agent; key: an agent's id. */
+    MU_Q_RETENTION,
     MU_Q_LOCAL_AGENT = 40, /* one struct mu_agent_row: this process's agent */
     /* struct mu_local_task_row; live tasks come before completed ones */
     MU_Q_LOCAL_TASKS,
@@ -167,6 +179,9 @@ enum mu_query_type {
      * hour; key: a task's id. Without a key, the first row describes the whole host. The
      * tasks have the order of MU_Q_LOCAL_TASKS. */
     MU_Q_LOCAL_USAGE,
+    /* Since 0.9: struct mu_volume_row for each kept volume of this agent, without
+     * agent_id and host; key: the volume's id. */
+    MU_Q_LOCAL_KEPT = 45,
     /* struct mu_flag_row: the flags of this process. Secrets are hidden. */
     MU_Q_FLAGS = 60,
     MU_Q_PROCESS, /* one struct mu_process_row */
@@ -220,6 +235,39 @@ struct mu_home_row {
     bool is_made; /* false: the volumes are being created */
     const struct mu_local_volume *volumes;
     size_t volume_count;
+    /* Since 0.9. The volumes are on their way out: the app was deleted, or the instance
+     * was wiped or replaced. Only the key MU_HOMES_ALL shows such homes. */
+    bool is_given_up;
+    bool keeps_data; /* with is_given_up: the agent is asked to keep the data */
+    /* Since 0.9. Container path -> id of the kept volume that is being restored there.
+     * While the agent has no room for the home, `volumes` is empty. */
+    const struct mu_pairs *restore;
+};
+/* Since 0.9, a key of MU_Q_HOMES: the homes of all apps, also those that are given up. */
+#define MU_HOMES_ALL "all"
+/* Since 0.9. A persistent volume of any framework, or a kept volume: the data of a
+ * deleted app's volume, which the agent keeps for its --volume_retention. */
+struct mu_volume_row {
+    const char *id, *agent_id, *host, *container_path;
+    int64_t size_milli;
+    uint32_t disk;         /* MU_DISK_ROOT, MU_DISK_PATH or MU_DISK_MOUNT */
+    const char *disk_root; /* NULL for MU_DISK_ROOT */
+    /* The id of the home that the volume was made for (struct mu_home_row), and the id of
+     * the framework that made it. NULL: not known. */
+    const char *home_id, *framework_id;
+    /* The member `role` of the volume's resource, with the details. NULL: the volume is a
+     * kept one. */
+    const char *role;
+    bool is_used; /* by a task or an executor */
+    /* Kept volumes only. The times are wall-clock times. */
+    const char *app_id;
+    int64_t kept_ms, until_ms;
+};
+/* Since 0.9. */
+struct mu_retention_row {
+    const char *agent_id;
+    bool is_too_old;       /* the agent's version cannot keep volumes */
+    uint64_t retention_ms; /* 0: it keeps nothing */
 };
 struct mu_app_task_row {
     const char *id, *app_id, *agent_id, *host, *ip;
@@ -659,6 +707,10 @@ struct mu_core {
      * negative code: for example, this master does not lead any more. */
     int (*read_next)(struct mu_reader *r, size_t max, mu_row_cb cb, void *arg);
     void (*read_end)(struct mu_reader *r);
+
+    /* Since 0.9. Destroy a kept volume of this process's agent. On success the volume is
+     * gone for good, and a worker removes its files. MU_E_NOT_FOUND: no such volume. */
+    int (*kept_delete)(const struct mu_core *c, const char *id, struct mu_error *err);
 };
 
 struct mu_api_ops {

@@ -306,6 +306,8 @@ static int check_objects(const struct plug_viewer *v,
     /* The permission check of the route is enough for this command. */
     case MU_CMD_ABDICATE:
         return 0;
+    case MU_CMD_VOLUME_RESTORE: /* Marathon's API has no such request */
+        break;
     }
     (void)mu_buf_puts(out_text, "You may not do this.");
     return 403;

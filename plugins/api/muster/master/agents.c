@@ -29,10 +29,10 @@ void mst_agents_init(struct mst *m)
     m->relays.answer_head = answer_head;
 }
 
-/* Pass the request on to the agent with this path. If `path` is NULL, the request keeps
- * its own path. */
-static void
-pass(struct mst *m, struct mu_http_exchange *x, const char *agent_id, const char *path)
+void mst_pass_to_agent(struct mst *m,
+                       struct mu_http_exchange *x,
+                       const char *agent_id,
+                       const char *path)
 {
     struct mu_stream *target;
     struct mu_error err = {.text = "no reason given"};
@@ -96,7 +96,7 @@ void mst_on_task_rest(void *arg,
         mst_refuse(m, x, 403, MST_TASK_FORBIDDEN);
         break;
     case PLUG_ALLOWED:
-        pass(m, x, place.agent_id, NULL);
+        mst_pass_to_agent(m, x, place.agent_id, NULL);
         break;
     }
 }
@@ -136,7 +136,7 @@ void mst_on_node_rest(void *arg,
         break;
     case PLUG_ALLOWED:
         /* /muster/nodes/ID/agent/state becomes /state. */
-        pass(m, x, id, plug_relay_path_after(req->path, 4));
+        mst_pass_to_agent(m, x, id, plug_relay_path_after(req->path, 4));
         break;
     }
 }

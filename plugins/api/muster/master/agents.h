@@ -8,6 +8,12 @@
 #include "instance.h"
 
 void mst_agents_init(struct mst *m);
+/* Pass the request on to the agent with this path. If `path` is NULL, the request keeps
+ * its own path. The agent trusts its master, so check the user's permissions first. */
+void mst_pass_to_agent(struct mst *m,
+                       struct mu_http_exchange *x,
+                       const char *agent_id,
+                       const char *path);
 void mst_on_task_rest(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req);

@@ -14,9 +14,9 @@
 #include "master/leader.h"
 #include "master/task_row.h"
 #include "master/tasks.h"
-#include "master/volumes.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
+#include "volumes/list.h"
 
 /* The list "waiting" has entries for at most this many tasks. */
 #define WAITING_MAX 10

@@ -41,15 +41,23 @@ void mst_on_operator(void *arg,
                      const struct mu_http_request *req)
 {
     struct mst *m = arg;
-    if (!mst_lead(m, x, mst_on_operator)) {
-        return;
+    if (mst_lead(m, x, mst_on_operator)) {
+        mst_operate(m, x, req->principal, req->body, req->body_len);
     }
+}
+
+void mst_operate(struct mst *m,
+                 struct mu_http_exchange *x,
+                 const char *principal,
+                 const char *json,
+                 size_t len)
+{
     struct operation *o = PLUG_NEW(struct operation);
     *o = (struct operation){m, x};
     plug_jobs_begin(&m->jobs);
     struct mu_error err = {0};
-    int rc = m->core->operate(m->core, MU_ROLE_MASTER, req->principal, req->body,
-                              req->body_len, on_answer, o, &err);
+    int rc = m->core->operate(m->core, MU_ROLE_MASTER, principal, json, len, on_answer, o,
+                              &err);
     if (rc < 0) {
         free(o);
         mst_refuse(m, x, rc == MU_E_UNSUPPORTED ? 501 : 503, "%s", err.text);

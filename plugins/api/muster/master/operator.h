@@ -3,10 +3,16 @@
 #ifndef MST_OPERATOR_H
 #define MST_OPERATOR_H
 
-#include <muster/http.h>
+#include "instance.h"
 
 void mst_on_operator(void *arg,
                      struct mu_http_exchange *x,
                      const struct mu_http_request *req);
+/* Make one call of the operator API, and answer the request with the result. */
+void mst_operate(struct mst *m,
+                 struct mu_http_exchange *x,
+                 const char *principal,
+                 const char *json,
+                 size_t len);
 
 #endif

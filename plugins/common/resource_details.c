@@ -1,5 +1,5 @@
-/* See details.h. */
-#include "details.h"
+/* See resource_details.h. */
+#include "common/resource_details.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -189,7 +189,7 @@ static void write_disk(struct mu_jw *w, const char *details)
     free(volume);
 }
 
-void mso_write_details(struct mu_jw *w, const char *role)
+void plug_write_details(struct mu_jw *w, const char *role)
 {
     size_t len = strcspn(role, " ");
     const char *details = role + len;

@@ -1,0 +1,268 @@
+/* See volumes.h. */
+#include "cli/commands/volumes.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/connection/api.h"
+#include "cli/connection/views.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/amounts.h"
+#include "cli/session.h"
+
+static bool is(const json_t *row, const char *member, const char *text)
+{
+    return strcmp(cli_text(row, member), text) == 0;
+}
+
+/* ---- list ---- */
+
+/* Add the cells STATE and DETAILS. docs/muster-api.md lists the states. */
+static void add_state(struct cli_table *t, const json_t *row)
+{
+    static const struct {
+        const char *state, *text, *member;
+        enum cli_colour colour;
+    } states[] = {
+        {"used", "by ", "task", CLI_GREEN},
+        {"waiting", "its instance is not running", "", CLI_YELLOW},
+        {"creating", "", "", CLI_YELLOW},
+        {"idle", "the app was scaled down", "", CLI_DIM},
+        {"restoring", "from ", "from", CLI_YELLOW},
+        {"releasing", "waits for its task to end, or for its host", "", CLI_YELLOW},
+        {"kept", "until ", "keptUntil", CLI_PLAIN},
+        {"unknown", "no app has it", "", CLI_RED},
+        {"other", "of the role ", "role", CLI_PLAIN},
+    };
+    size_t i = 0;
+    while (i < MU_COUNT_OF(states) && !is(row, "state", states[i].state)) {
+        i++;
+    }
+    bool is_known = i < MU_COUNT_OF(states);
+    cli_table_add(t, is_known ? states[i].colour : CLI_PLAIN, cli_text(row, "state"));
+    cli_table_addf(t, CLI_PLAIN, "%s%s%s", is_known ? states[i].text : "",
+                   is_known ? cli_text(row, states[i].member) : "",
+                   json_is_true(json_object_get(row, "inUse")) ? ", in use" : "");
+}
+
+static void print_table(struct cli_session *s, const json_t *volumes)
+{
+    static const struct cli_column columns[] = {
+        {.title = "VOLUME"},
+        {.title = "APP"},
+        {.title = "PATH"},
+        {.title = "SIZE", .is_right = true},
+        {.title = "HOST"},
+        {.title = "STATE"},
+        {.title = "DETAILS", .can_shrink = true},
+    };
+    char size[CLI_AMOUNT_TEXT];
+    struct cli_table t;
+    cli_table_init(&t, columns, MU_COUNT_OF(columns));
+    size_t i;
+    json_t *row;
+    json_array_foreach (volumes, i, row) {
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "id"));
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "app"));
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "path"));
+        cli_table_add(&t, CLI_PLAIN, cli_format_bytes(cli_number(row, "size"), size));
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "host"));
+        add_state(&t, row);
+    }
+    cli_print_table(s, &t);
+}
+
+static void hint_away(struct cli_session *s, const json_t *answer)
+{
+    size_t i;
+    json_t *host;
+    json_array_foreach (json_object_get(answer, "awayHosts"), i, host) {
+        cli_hint(s, "%s is not connected, so its kept volumes are not known.",
+                 json_is_string(host) ? json_string_value(host) : "A host");
+    }
+}
+
+int cli_volume_list(struct cli_session *s)
+{
+    mu_auto_free char *id =
+        cli_app_id(s->args.words.count > 0 ? s->args.words.v[0] : "/");
+    mu_auto_free char *app = cli_encode(id);
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/volumes?app=%s", s->args.words.count > 0 ? app : "");
+    json_t *answer;
+    int status = cli_view_own(s, path, &answer);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    json_t *volumes = json_object_get(answer, "volumes");
+    if (s->wants_json) {
+        cli_print_json(s, json_is_array(volumes) ? json_incref(volumes) : json_array());
+    } else if (json_array_size(volumes) == 0) {
+        cli_hint(s, "There are no volumes.");
+    } else {
+        print_table(s, volumes);
+    }
+    hint_away(s, answer);
+    json_decref(answer);
+    return CLI_DONE;
+}
+
+/* ---- restore and delete ---- */
+
+static bool is_on_node(const struct cli_session *s, const json_t *row)
+{
+    const char *node = cli_value(&s->args, CLI_ON_NODE);
+    return node == NULL || is(row, "host", node) || is(row, "node", node);
+}
+
+/* Collect the rows that the first word names: a volume, or else an instance, or else (if
+ * by_app) the kept volumes of an app. The caller owns *out. */
+static int find(struct cli_session *s, bool by_app, json_t **out)
+{
+    const char *word = s->args.words.v[0];
+    mu_auto_free char *app = cli_app_id(word);
+    json_t *answer, *row, *found = json_array();
+    int status = cli_view_own(s, "/muster/volumes", &answer);
+    if (status != CLI_DONE) {
+        json_decref(found);
+        return status;
+    }
+    for (int way = 0; way < (by_app ? 3 : 2) && json_array_size(found) == 0; way++) {
+        size_t i;
+        json_array_foreach (json_object_get(answer, "volumes"), i, row) {
+            bool is_kept = is(row, "state", "kept");
+            bool is_meant = way == 0 ? is(row, "id", word)
+                            : way == 1
+                                ? !is_kept && word[0] != '\0' && is(row, "instance", word)
+                                : is_kept && is(row, "app", app);
+            if (is_meant && is_on_node(s, row)) {
+                (void)json_array_append(found, row);
+            }
+        }
+    }
+    if (json_array_size(found) == 0) {
+        cli_error(s, "There is no volume '%s'%s.", word,
+                  by_app ? ", and no kept volume of such an app" : "");
+        cli_hint(s, "'muster volume list' shows all volumes.");
+        hint_away(s, answer);
+        json_decref(found);
+        status = CLI_NOT_FOUND;
+    } else {
+        *out = found;
+    }
+    json_decref(answer);
+    return status;
+}
+
+/* Return true if the rows are one volume, or the volumes of one instance. Otherwise print
+ * them. */
+static bool require_one(struct cli_session *s, const json_t *rows)
+{
+    const char *instance = cli_text(json_array_get(rows, 0), "instance");
+    for (size_t i = 1; i < json_array_size(rows); i++) {
+        if (instance[0] == '\0' || !is(json_array_get(rows, i), "instance", instance)) {
+            cli_error(s,
+                      "'%s' can mean several volumes. Name one by its id, or use --node.",
+                      s->args.words.v[0]);
+            if (!s->wants_json) {
+                print_table(s, rows);
+            }
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Send a request about the volume `id` of `row`. The caller releases *out in any case. */
+static int send_about(struct cli_session *s,
+                      const char *method,
+                      const char *id,
+                      const json_t *row,
+                      const char *rest,
+                      struct cli_reply *out)
+{
+    mu_auto_free char *volume = cli_encode(id);
+    mu_auto_free char *node = cli_encode(cli_text(row, "node"));
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/volumes/%s%snode=%s", volume, rest, node);
+    int status = cli_ask(s, method, path, NULL, out);
+    return status == CLI_DONE && !cli_reply_is_good(out) ? cli_reply_explain(s, out)
+                                                         : status;
+}
+
+static void tell_restore(struct cli_session *s, const json_t *answer)
+{
+    const char *app = cli_text(answer, "app");
+    cli_say(s, "The next instance of %s starts on %s, with the kept data.", app,
+            cli_text(answer, "host"));
+    if (json_array_size(json_object_get(answer, "replaces")) > 0) {
+        cli_say(s, "It replaces an instance, whose data becomes a kept volume in turn.");
+    }
+    if (cli_integer(answer, "instances") == 0) {
+        cli_hint(s,
+                 "The data can expire until that instance starts: muster app scale %s 1",
+                 app);
+    } else {
+        cli_hint(s, "To see what it waits for: muster app why %s", app);
+    }
+}
+
+int cli_volume_restore(struct cli_session *s)
+{
+    json_t *rows = NULL;
+    int status = find(s, true, &rows);
+    if (status != CLI_DONE || !require_one(s, rows)) {
+        json_decref(rows);
+        return status != CLI_DONE ? status : CLI_USAGE;
+    }
+    const json_t *row = json_array_get(rows, 0);
+    const char *instead = cli_value(&s->args, CLI_INSTEAD_OF);
+    mu_auto_free char *id =
+        cli_app_id(s->args.words.count > 1 ? s->args.words.v[1] : cli_text(row, "app"));
+    mu_auto_free char *app = cli_encode(id);
+    mu_auto_free char *replace = cli_encode(instead != NULL ? instead : "");
+    mu_auto_free char *rest = mu_xasprintf("/restore?app=%s&replace=%s&", app, replace);
+    struct cli_reply r;
+    status = send_about(s, "POST", cli_text(row, "id"), row, rest, &r);
+    if (status == CLI_DONE && s->wants_json) {
+        cli_print_json(s, json_incref(r.json));
+    } else if (status == CLI_DONE) {
+        tell_restore(s, r.json);
+    }
+    cli_reply_release(&r);
+    json_decref(rows);
+    return status;
+}
+
+int cli_volume_delete(struct cli_session *s)
+{
+    json_t *rows = NULL;
+    int status = find(s, false, &rows);
+    if (status != CLI_DONE || !require_one(s, rows)) {
+        json_decref(rows);
+        return status != CLI_DONE ? status : CLI_USAGE;
+    }
+    if (!cli_has(&s->args, CLI_YES) && isatty(STDIN_FILENO) == 1) {
+        if (!s->wants_json) {
+            print_table(s, rows);
+        }
+        if (!cli_confirm(s, "Destroy this data for good?")) {
+            cli_error(s, "Nothing was deleted.");
+            json_decref(rows);
+            return CLI_FAILED;
+        }
+    }
+    struct cli_reply r;
+    status =
+        send_about(s, "DELETE", s->args.words.v[0], json_array_get(rows, 0), "?", &r);
+    if (status == CLI_DONE && s->wants_json) {
+        cli_print_json(s, json_pack("{s:O}", "deleted", rows));
+    } else if (status == CLI_DONE) {
+        cli_say(s, "%s is deleted.", s->args.words.v[0]);
+    }
+    cli_reply_release(&r);
+    json_decref(rows);
+    return status;
+}

@@ -1,0 +1,172 @@
+/* See list.h. */
+#include "volumes/list.h"
+
+#include <string.h>
+
+#include "common/alloc.h"
+#include "common/retention.h"
+#include "master/leader.h"
+#include "requests/answers.h"
+#include "requests/arguments.h"
+#include "volumes/inventory.h"
+
+/* Write what a deletion of the app would do with the data on this agent. */
+static void write_retention(struct mu_jw *w,
+                            const struct mu_core *core,
+                            const char *agent_id,
+                            const char *host)
+{
+    struct plug_retention r;
+    plug_retention_of(core, agent_id, host, &r);
+    if (r.is_known) {
+        mu_jw_kv_int(w, "keptSeconds", (int64_t)((r.ms + 999) / 1000));
+        mst_write_text(w, "notKept", r.ms == 0 ? r.why_not : NULL);
+    }
+}
+
+/* ---- the volumes of one app ---- */
+
+struct writer {
+    struct mu_jw *w;
+    const struct plug_viewer *viewer;
+};
+
+/* A "home" is the agent that an instance is bound to, together with the instance's
+ * volumes on that agent. The state "waiting" also covers an instance whose host is away.
+ * The member `waiting` of the app gives the reason. */
+static const char *state_of(const struct mu_home_row *h)
+{
+    return h->task_id != NULL ? "used"
+           : !h->is_wanted    ? "kept"
+           : !h->is_made      ? "creating"
+                              : "waiting";
+}
+
+static void on_home(void *arg, const void *row)
+{
+    const struct writer *wr = arg;
+    struct mu_jw *w = wr->w;
+    const struct mu_home_row *h = row;
+    for (size_t i = 0; i < h->volume_count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "path", h->volumes[i].container_path);
+        mst_write_bytes(w, "size", h->volumes[i].size_milli);
+        mu_jw_kv_string(w, "state", state_of(h));
+        if (h->task_id != NULL) {
+            mu_jw_kv_string(w, "task", h->task_id);
+        }
+        mu_jw_kv_string(w, "node", h->agent_id);
+        mu_jw_kv_string(w, "host", h->host);
+        mu_jw_kv_string(w, "id", h->volumes[i].persistence_id);
+        write_retention(w, wr->viewer->core, h->agent_id, h->host);
+        mu_jw_object_end(w);
+    }
+}
+
+void mst_write_volumes(struct mu_jw *w,
+                       const struct plug_viewer *viewer,
+                       const struct mu_app *app)
+{
+    if (app->disk_count == 0) {
+        return;
+    }
+    mu_jw_key(w, "volumes");
+    mu_jw_array_begin(w);
+    (void)plug_view(viewer, MU_Q_HOMES, app->id, on_home,
+                    &(struct writer){.w = w, .viewer = viewer});
+    mu_jw_array_end(w);
+}
+
+/* ---- all volumes ---- */
+
+static void write_volume(const struct writer *wr, const struct mst_volume *v)
+{
+    static const char *const states[] = {
+        [MST_USED] = "used", [MST_WAITING] = "waiting",     [MST_CREATING] = "creating",
+        [MST_IDLE] = "idle", [MST_RESTORING] = "restoring", [MST_RELEASING] = "releasing",
+        [MST_KEPT] = "kept", [MST_UNKNOWN] = "unknown",     [MST_OTHER] = "other"};
+    struct mu_jw *w = wr->w;
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", v->id);
+    mu_jw_kv_string(w, "state", states[v->state]);
+    mst_write_text(w, "app", v->app_id);
+    mst_write_text(w, "instance", v->app_id != NULL ? v->home_id : NULL);
+    mu_jw_kv_string(w, "path", v->path);
+    mst_write_bytes(w, "size", v->size_milli);
+    mu_jw_kv_string(w, "node", v->agent_id);
+    mu_jw_kv_string(w, "host", v->host);
+    mst_write_text(w, "task", v->task_id);
+    mst_write_text(w, "from", v->from_id);
+    if (v->state < MST_RELEASING) {
+        write_retention(w, wr->viewer->core, v->agent_id, v->host);
+    }
+    mst_write_time(w, "keptAt", v->kept_ms);
+    mst_write_time(w, "keptUntil", v->until_ms);
+    if (v->role != NULL) {
+        char *role = plug_copy(v->role, strcspn(v->role, " "));
+        mu_jw_kv_string(w, "role", role);
+        free(role);
+        mu_jw_kv_bool(w, "inUse", v->is_used);
+    }
+    mu_jw_object_end(w);
+}
+
+/* Return true if the app has this id, or is in the group with this id. */
+static bool is_below(const char *app_id, const char *id)
+{
+    id += id[0] == '/';
+    size_t len = strlen(id);
+    len -= len > 0 && id[len - 1] == '/';
+    return app_id != NULL && app_id[0] == '/' && strncmp(app_id + 1, id, len) == 0 &&
+           (len == 0 || app_id[len + 1] == '\0' || app_id[len + 1] == '/');
+}
+
+static void on_agent(void *arg, const void *row)
+{
+    const struct writer *wr = arg;
+    const struct mu_agent_row *a = row;
+    struct plug_retention r;
+    plug_retention_of(wr->viewer->core, a->id, a->hostname, &r);
+    if (!r.is_known) {
+        mu_jw_string(wr->w, a->hostname);
+    }
+}
+
+void mst_on_volumes(void *arg,
+                    struct mu_http_exchange *x,
+                    const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    char app[MST_TEXT_MAX];
+    struct plug_viewer viewer;
+    struct mst_inventory all;
+    if (!mst_lead(m, x, mst_on_volumes) || !mst_get_text(m, x, "app", app)) {
+        return;
+    }
+    mst_viewer_init(m, req, &viewer);
+    int rc = mst_inventory_read(&viewer, &all);
+    if (rc < 0) {
+        mst_inventory_release(&all);
+        mst_refuse_code(m, x, rc);
+        return;
+    }
+    struct mst_object o;
+    struct writer wr = {&o.w, &viewer};
+    mst_object_begin(&o);
+    mu_jw_key(&o.w, "volumes");
+    mu_jw_array_begin(&o.w);
+    for (size_t i = 0; i < all.count; i++) {
+        if (app[0] == '\0' || is_below(all.v[i].app_id, app)) {
+            write_volume(&wr, &all.v[i]);
+        }
+    }
+    mu_jw_array_end(&o.w);
+    mu_jw_key(&o.w, "awayHosts");
+    mu_jw_array_begin(&o.w);
+    /* A process without a master has neither view. */
+    (void)plug_view(&viewer, MU_Q_AGENTS, NULL, on_agent, &wr);
+    (void)plug_view(&viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_agent, &wr);
+    mu_jw_array_end(&o.w);
+    mst_object_reply(&o, m, x);
+    mst_inventory_release(&all);
+}
