@@ -69,8 +69,9 @@ int mesos_offer_read(const Mesos__V1__Offer *m,
         o.port = (uint32_t)m->url->address->port;
     }
     /* A Mesos master does not send muster_abilities. All Mesos agents support
-     * reservations and persistent volumes. */
-    o.abilities = m->has_muster_abilities ? m->muster_abilities : MU_CAN_RESERVE;
+     * reservations and persistent volumes. Since Mesos 1.6 they also grow volumes. */
+    o.abilities =
+        m->has_muster_abilities ? m->muster_abilities : MU_CAN_RESERVE | MU_CAN_RESIZE;
     /* The operations of Mesos' API cannot ask an agent to keep or to restore data. */
     o.abilities &= ~(uint32_t)(MU_CAN_KEEP | MU_CAN_RESTORE);
     o.unavailable = read_unavailability(m->unavailability);

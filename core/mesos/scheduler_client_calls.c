@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "domain/resource_forms.h"
 #include "mesos/fields.h"
 #include "mesos/framework.h"
 #include "mesos/ids.h"
@@ -92,6 +93,34 @@ static void write_resources(const struct mu_operation *o, Mesos__V1__Offer__Oper
     mesos_resources_write(&o->resources, &form, count, v);
 }
 
+static Mesos__V1__Resource *create_resource(const struct mu_resources *one)
+{
+    const struct mesos_resources_form form = {0};
+    size_t count = 0;
+    Mesos__V1__Resource **v = NULL;
+    mesos_resources_write(one, &form, &count, &v);
+    MU_ASSERT(count == 1);
+    Mesos__V1__Resource *r = v[0];
+    free(v);
+    return r;
+}
+
+/* The addition is disk that is reserved in the same way as the volume. */
+static void write_growth(const struct mu_operation *o, Mesos__V1__Offer__Operation *m)
+{
+    struct mu_resources from = {0}, to = {0};
+    int rc = operation_conversion(o, &from, &to, NULL);
+    rc = rc == 0 ? mu_resources_subtract(&from, &o->resources, NULL) : rc;
+    MU_ASSERT(rc == 0); /* the app scheduler has made the operation */
+    m->type = MESOS__V1__OFFER__OPERATION__TYPE__GROW_VOLUME;
+    m->grow_volume =
+        mesos_message_create(&mesos__v1__offer__operation__grow_volume__descriptor);
+    m->grow_volume->volume = create_resource(&o->resources);
+    m->grow_volume->addition = create_resource(&from);
+    mu_resources_release(&from);
+    mu_resources_release(&to);
+}
+
 static Mesos__V1__Offer__Operation *create_operation(const struct mu_operation *o,
                                                      bool is_for_muster)
 {
@@ -104,6 +133,10 @@ static Mesos__V1__Offer__Operation *create_operation(const struct mu_operation *
             mesos_message_create(&mesos__v1__offer__operation__launch__descriptor);
         m->launch->n_task_infos = o->task_count;
         m->launch->task_infos = create_tasks(o, is_for_muster);
+        return m;
+    }
+    if (o->type == MU_OPERATION_GROW) {
+        write_growth(o, m);
         return m;
     }
     if (o->type != MU_OPERATION_LAUNCH_GROUP) {

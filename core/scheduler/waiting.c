@@ -10,6 +10,7 @@
 #include "scheduler/health/replacements.h"
 #include "scheduler/health/verdict.h"
 #include "scheduler/homes/homes.h"
+#include "scheduler/homes/resize.h"
 #include "scheduler/homes/restore.h"
 #include "scheduler/launch/backoff.h"
 #include "scheduler/launch/demand.h"
@@ -203,6 +204,9 @@ void waiting_put_launch(const struct scheduler *s,
         (void)mu_buf_puts(out, "the registry could not store the last launch");
     } else if (restore_awaited(s, a->id) != NULL) {
         restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
+    } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->resize.why != NULL) {
+        (void)mu_buf_printf(out, "room on %s, which has the volumes of the instance: %s",
+                            awaited_home(s, a)->host, awaited_home(s, a)->resize.why);
     } else if (awaited_home(s, a) != NULL) {
         /* The host may be drained, unreachable or full. Only the master knows which. */
         (void)mu_buf_printf(out,
@@ -237,6 +241,7 @@ static void app_waiting_for(const struct scheduler *s,
     put_progress(a, &g, out);
     if (g.mode == GOAL_RESTART && old > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " old left", old);
+        resize_put_waiting(s, a->id, out);
     }
     if (ending > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " ending", ending);

@@ -368,7 +368,8 @@ static void take_deployment(void *arg, const void *data)
     struct ending *e = arg;
     const struct mu_deployment_row *row = data;
     for (size_t i = 0; i < row->affected_count; i++) {
-        if (sim_lacks_room(e->s, row->affected[i])) {
+        if (sim_lacks_room(e->s, row->affected[i]) ||
+            sim_is_oversized(e->s, row->affected[i])) {
             return; /* the deployment may stay open, because it waits for resources */
         }
     }
@@ -406,7 +407,8 @@ check_app(struct sim *s, const struct scheduler *scheduler, const struct app_tru
                  t->id, e.found ? "there" : "gone", e.instances, e.cmd,
                  t->exists ? "there" : "gone", t->instances, t->cmd);
     }
-    bool is_complete = e.running == e.instances || sim_lacks_room(s, t->id);
+    bool is_complete = e.running == e.instances || sim_lacks_room(s, t->id) ||
+                       sim_is_oversized(s, t->id);
     if (e.found && (!is_complete || e.staged != 0)) {
         (void)scheduler_query(scheduler, &s->now, MU_Q_QUEUE, NULL, take_reason, &e);
         sim_fail(s,

@@ -11,6 +11,8 @@
  *   to destroy the volumes by itself.
  * - In the end the scheduler knows the owner of each volume and of each reservation, and
  *   each instance that has a volume runs.
+ * - Users also change the size of these apps. In the end each task has the size of its
+ *   definition, and its home has no other reservation.
  */
 #include "sim.h"
 
@@ -43,6 +45,48 @@ void sim_make_resident(struct sim *s, struct mu_app *app)
     }
     app->upgrade.max_over_ppm = 0;
     app->unreachable.disabled = true;
+}
+
+#define OVERSIZED_MILLI 9000000
+
+/* Apart from OVERSIZED_MILLI, the hosts have room for each of these sizes. In a crowded
+ * cluster, that holds only for memory and disk. */
+void sim_resize_resident(struct sim *s, struct mu_app *app)
+{
+    app->mem_milli =
+        sim_rand(s, 0, 7) == 0 ? OVERSIZED_MILLI : (int64_t)sim_rand(s, 1, 6) * 16000;
+    app->disk_milli = (int64_t)sim_rand(s, 0, 2) * 1000;
+    /* Now and then the user tries to shrink a volume. */
+    int64_t *size = &app->disks[sim_rand(s, 0, app->disk_count - 1)].size_milli;
+    *size += (int64_t)sim_rand(s, 0, *size < 56000 ? 4 : 1) * 1000 - 1000;
+    if (s->crowded) {
+        return;
+    }
+    app->cpus_milli = (int64_t)sim_rand(s, 1, 3) * 50;
+    if (app->port_count > 0 && sim_rand(s, 0, 1) == 0) {
+        struct mu_port_definition *last = &app->ports[--app->port_count];
+        free(last->name);
+        free(last->protocol);
+        mu_pairs_release(&last->labels);
+    } else if (app->port_count < 3) {
+        mu_app_add_port(app)->protocol = mu_xstrdup("tcp");
+    }
+}
+
+static void take_size(void *arg, const void *data)
+{
+    *(bool *)arg = ((const struct mu_app_row *)data)->app->mem_milli == OVERSIZED_MILLI;
+}
+
+bool sim_is_oversized(const struct sim *s, const char *app_id)
+{
+    bool is = false;
+    size_t k = sim_ready(s);
+    if (k != MASTERS_MAX) {
+        (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_APPS, app_id,
+                              take_size, &is);
+    }
+    return is;
 }
 
 /* ---- the registry's view ---- */
@@ -266,7 +310,7 @@ static void take_home(void *arg, const void *data)
     struct owners *o = arg;
     const struct mu_home_row *row = data;
     o->homes++;
-    if (row->is_wanted && row->task_id == NULL) {
+    if (row->is_wanted && row->task_id == NULL && !sim_is_oversized(o->s, row->app_id)) {
         sim_fail(o->s, "the instance of home %s on %s does not run", row->id, row->host);
     }
     if (!has_volume(o->s, row->uuid, false)) {
@@ -295,6 +339,60 @@ static void take_agent(void *arg, const void *data)
             sim_fail(o->s, "%s still has a reservation that belongs to no home: '%.300s'",
                      row->hostname, role);
         }
+    }
+}
+
+struct sizes {
+    struct sim *s;
+    size_t leader;
+    const struct mu_app_task_row *task;
+};
+
+static void
+of_home(const struct mu_resources *all, const char *home, struct mu_resources *out)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        const struct mu_resources one = {.v = &all->v[i], .count = 1, .cap = 1};
+        int rc =
+            strstr(all->v[i].role, home) != NULL ? mu_resources_add(out, &one, NULL) : 0;
+        MU_ASSERT(rc == 0);
+    }
+}
+
+static void compare_sizes(void *arg, const void *data)
+{
+    const struct sizes *z = arg;
+    const struct mu_agent_row *agent = data;
+    const struct mu_app *app = z->task->app;
+    struct mu_resources reserved = {0}, used = {0};
+    of_home(agent->total_detailed, z->task->home->uuid, &reserved);
+    of_home(agent->used_detailed, z->task->home->uuid, &used);
+    int64_t disk_milli = app->disk_milli;
+    for (size_t i = 0; i < app->disk_count; i++) {
+        disk_milli += app->disks[i].size_milli;
+    }
+    if (mu_resources_scalar(&used, "cpus") != app->cpus_milli ||
+        mu_resources_scalar(&used, "mem") != app->mem_milli ||
+        mu_resources_scalar(&used, "disk") < disk_milli ||
+        z->task->port_count != app->port_count) {
+        sim_fail(z->s, "task %s does not have the size of its definition", z->task->id);
+    }
+    if (!mu_resources_equal(&reserved, &used) && !sim_is_oversized(z->s, app->id) &&
+        !sim_lacks_room(z->s, app->id)) {
+        sim_fail(z->s, "the home of task %s has other resources than the task",
+                 z->task->id);
+    }
+    mu_resources_release(&reserved);
+    mu_resources_release(&used);
+}
+
+static void take_tenant(void *arg, const void *data)
+{
+    struct sizes *z = arg;
+    z->task = data;
+    if (z->task->home != NULL) {
+        (void)master_query(z->s->masters[z->leader].master, MU_Q_AGENTS,
+                           z->task->agent_id, compare_sizes, z);
     }
 }
 
@@ -332,6 +430,9 @@ void sim_check_homes(struct sim *s, size_t k)
     (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_HOMES, NULL, take_home,
                           &o);
     (void)master_query(s->masters[k].master, MU_Q_AGENTS, NULL, take_agent, &o);
+    struct sizes z = {.s = s, .leader = k};
+    (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_APP_TASKS, NULL,
+                          take_tenant, &z);
     size_t records = 0;
     for (const struct mu_omap_entry *e = mu_omap_lower_bound(&s->shared[1].map, "homes/");
          e != NULL && strncmp(e->key, "homes/", 6) == 0; e = e->next) {

@@ -484,6 +484,10 @@ bool sim_has_residents(const struct sim *s);
 bool sim_is_resident(const char *app_id);
 /* Give the app persistent volumes. */
 void sim_make_resident(struct sim *s, struct mu_app *app);
+/* Give the app other resources, ports and volume sizes. */
+void sim_resize_resident(struct sim *s, struct mu_app *app);
+/* Does the app ask for more memory than any host has? */
+bool sim_is_oversized(const struct sim *s, const char *app_id);
 /* The store "apps" is about to accept this change of a home. */
 void sim_check_home_change(struct sim *s, const char *key, const struct mu_buf *value);
 /* The directory of the volume was removed. */

@@ -368,6 +368,9 @@ static void change(struct sim *s, struct app_truth *t, struct mu_app *app)
     if (roll < 4) {
         app->instances = (uint32_t)sim_rand(s, 0, s->crowded ? 7 : 4);
         put(s, t, app);
+    } else if (roll < 6 && sim_is_resident(t->id) && sim_rand(s, 0, 3) > 0) {
+        sim_resize_resident(s, app);
+        put(s, t, app);
     } else if (roll < 6) {
         sim_app_set_cmd(app, commands[sim_rand(s, 0, MU_COUNT_OF(commands) - 1)]);
         put(s, t, app);

@@ -23,6 +23,9 @@ void app_pod_collect_checks(struct mu_app *a);
 /* Copy the persistent volumes of src to dst, which must not have any yet. */
 void app_disks_copy(struct mu_app *dst, const struct mu_app *src);
 bool app_same_disks(const struct mu_app *a, const struct mu_app *b);
+/* Do the two volumes choose their disks in the same way? */
+bool app_same_disk_choice(const struct mu_persistent_volume *x,
+                          const struct mu_persistent_volume *y);
 /* Does the app have volumes that only one task may use at a time? Then a new task must
  * not start before the old one has ended. */
 bool app_is_tied(const struct mu_app *a);

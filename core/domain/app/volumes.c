@@ -63,12 +63,10 @@ void app_disks_copy(struct mu_app *dst, const struct mu_app *src)
     }
 }
 
-static bool same_disk(const struct mu_persistent_volume *x,
-                      const struct mu_persistent_volume *y)
+bool app_same_disk_choice(const struct mu_persistent_volume *x,
+                          const struct mu_persistent_volume *y)
 {
-    bool same = texts_equal(x->container_path, y->container_path) && x->disk == y->disk &&
-                x->size_milli == y->size_milli &&
-                x->max_size_milli == y->max_size_milli &&
+    bool same = x->disk == y->disk && x->max_size_milli == y->max_size_milli &&
                 x->constraint_count == y->constraint_count;
     for (size_t i = 0; same && i < x->constraint_count; i++) {
         const struct mu_constraint *a = &x->constraints[i], *b = &y->constraints[i];
@@ -82,7 +80,9 @@ bool app_same_disks(const struct mu_app *a, const struct mu_app *b)
 {
     bool same = a->disk_count == b->disk_count;
     for (size_t i = 0; same && i < a->disk_count; i++) {
-        same = same_disk(&a->disks[i], &b->disks[i]);
+        const struct mu_persistent_volume *x = &a->disks[i], *y = &b->disks[i];
+        same = texts_equal(x->container_path, y->container_path) &&
+               x->size_milli == y->size_milli && app_same_disk_choice(x, y);
     }
     return same;
 }

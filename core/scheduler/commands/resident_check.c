@@ -1,16 +1,20 @@
-/* See resident_check.h. The resources of an instance are reserved for as long as its data
- * exists. So an update can change neither the volumes nor the resources. The error
- * messages about such updates are Marathon's. */
+/* See resident_check.h. An update is compared with the volumes that exist, and not only
+ * with the old definition. So an app without data can change freely, and a user can take
+ * back a larger size that the volumes have not reached. The error messages begin with the
+ * words of Marathon's message. */
 #include "scheduler/commands/resident_check.h"
 
 #include <string.h>
 
+#include "base/decimal.h"
 #include "domain/app/app.h"
+#include "scheduler/apps/apps.h"
+#include "scheduler/deployments/deployments.h"
+#include "scheduler/homes/fit.h"
+#include "scheduler/homes/homes.h"
 #include "scheduler/homes/resources.h"
 
-#define FIXED(what)                                                                      \
-    "Services with persistent volumes configured may not change " what                   \
-    ". If you need to make this change, please create a new service."
+#define REFUSED "Persistent volumes can not be changed in this way: "
 
 /* A path becomes the name of a directory in the sandbox, and a part of the volume's id.
  */
@@ -43,58 +47,111 @@ check_paths(const struct mu_app *app, const char **out_path, struct mu_error *er
     return 0;
 }
 
-/* Fixed host ports are part of the reserved resources, so they must not change either. */
-static bool same_host_ports(const struct mu_app *a, const struct mu_app *b)
+static const struct mu_persistent_volume *disk_at(const struct mu_app *app,
+                                                  const char *path)
 {
-    if (a->network_mode != b->network_mode || a->port_count != b->port_count ||
-        a->mapping_count != b->mapping_count || a->require_ports != b->require_ports) {
-        return false;
+    for (size_t i = 0; i < app->disk_count; i++) {
+        if (strcmp(app->disks[i].container_path, path) == 0) {
+            return &app->disks[i];
+        }
     }
-    bool same = true;
-    for (size_t i = 0; a->require_ports && i < a->port_count; i++) {
-        same = same && a->ports[i].port == b->ports[i].port;
-    }
-    for (size_t i = 0; i < a->mapping_count; i++) {
-        same = same && a->mappings[i].has_host_port == b->mappings[i].has_host_port &&
-               a->mappings[i].host_port == b->mappings[i].host_port;
-    }
-    return same;
+    return NULL;
 }
 
-int resident_check(const struct mu_app *old,
+/* Can the existing volume r be the volume v? `before` is its old definition, or NULL. */
+static int check_volume(const struct mu_resource *r,
+                        const char *host,
+                        const struct mu_persistent_volume *before,
+                        const struct mu_persistent_volume *v,
+                        struct mu_error *err)
+{
+    char size[32];
+    (void)mu_milli_format(r->scalar_milli, false, size);
+    if (!home_volume_has_place(r, v) ||
+        (before != NULL && !app_same_disk_choice(before, v))) {
+        return mu_fail(err, MU_E_INVALID,
+                       REFUSED "the volume '%s' has data on %.60s, so it cannot move to "
+                               "another disk. Keep its type, maxSize and constraints.",
+                       v->container_path, host);
+    }
+    /* A cancelled deployment can leave a volume larger than its definition. */
+    if (before != NULL && v->size_milli < before->size_milli &&
+        v->size_milli < r->scalar_milli) {
+        return mu_fail(err, MU_E_INVALID,
+                       REFUSED
+                       "the volume '%s' has %s MB on %.60s, and a volume with data "
+                       "cannot shrink.",
+                       v->container_path, size, host);
+    }
+    if (v->disk == MU_DISK_MOUNT && v->size_milli > r->scalar_milli) {
+        return mu_fail(err, MU_E_INVALID,
+                       REFUSED
+                       "the volume '%s' has a whole disk of %s MB on %.60s, so it "
+                       "cannot grow.",
+                       v->container_path, size, host);
+    }
+    return 0;
+}
+
+static int check_home(const struct sched_home *h,
+                      const struct mu_app *old,
+                      const struct mu_app *app,
+                      struct mu_error *err)
+{
+    for (size_t i = 0; i < old->disk_count; i++) {
+        const char *path = old->disks[i].container_path;
+        bool exists =
+            h->restore.count > 0 || home_find_volume(&h->resources, path) != NULL;
+        if (exists && disk_at(app, path) == NULL) {
+            return mu_fail(err, MU_E_INVALID,
+                           REFUSED "the volume '%s' has data on %.60s, so it cannot be "
+                                   "removed or renamed.",
+                           path, h->host);
+        }
+    }
+    /* A home that waits for a restore has no volumes yet. */
+    bool has_volumes = !mu_resources_empty(&h->resources);
+    int rc = 0;
+    for (size_t i = 0; i < app->disk_count && has_volumes && rc == 0; i++) {
+        const struct mu_persistent_volume *v = &app->disks[i];
+        const struct mu_resource *r = home_find_volume(&h->resources, v->container_path);
+        rc = r != NULL ? check_volume(r, h->host, disk_at(old, v->container_path), v, err)
+                       : mu_fail(err, MU_E_INVALID,
+                                 REFUSED "the instance on %.60s has data already, so it "
+                                         "cannot get the additional volume '%s'.",
+                                 h->host, v->container_path);
+    }
+    return rc;
+}
+
+/* A user must be able to cancel a deployment that has grown some volumes already. These
+ * volumes keep their size and their data (homes/fit.h). */
+static bool is_rollback(const struct scheduler *s, const struct mu_app *app)
+{
+    const struct sched_app *a = app_get(s, app->id);
+    const struct mu_app *from = a != NULL && a->deployment != NULL
+                                    ? a->deployment->changes[a->change].from
+                                    : NULL;
+    return from != NULL && app_same_disks(from, app);
+}
+
+int resident_check(const struct scheduler *s,
+                   const struct mu_app *old,
                    const struct mu_app *app,
                    const char **out_path,
                    struct mu_error *err)
 {
     int rc = check_paths(app, out_path, err);
-    if (rc == 0 && old != NULL && !app_same_disks(old, app)) {
-        rc = mu_fail(err, MU_E_INVALID, "Persistent volumes can not be changed!");
-    }
-    if (rc != 0) {
-        return rc;
-    }
-    *out_path = NULL;
-    if (old == NULL || app->disk_count == 0) {
-        return 0;
-    }
-    const struct {
-        const char *path;
-        bool is_same;
-    } fixed[] = {
-        {"/cpus", old->cpus_milli == app->cpus_milli},
-        {"/mem", old->mem_milli == app->mem_milli},
-        {"/disk", old->disk_milli == app->disk_milli},
-        {"/gpus", old->gpus == app->gpus},
-    };
-    for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]); i++) {
-        if (!fixed[i].is_same) {
-            *out_path = fixed[i].path;
-            return mu_fail(err, MU_E_INVALID, FIXED("resource requirements"));
+    if (rc == 0 && old != NULL && !app_same_disks(old, app) && !is_rollback(s, app)) {
+        for (const struct sched_home *h = homes_first(s, app->id); h != NULL && rc == 0;
+             h = homes_next(s, h)) {
+            if (h->state != HOME_GIVEN_UP && home_may_have_data(h)) {
+                rc = check_home(h, old, app, err);
+            }
         }
     }
-    if (!same_host_ports(old, app)) {
-        *out_path = "/ports";
-        return mu_fail(err, MU_E_INVALID, FIXED("host ports"));
+    if (rc == 0) {
+        *out_path = NULL;
     }
-    return 0;
+    return rc;
 }

@@ -5,10 +5,13 @@
 
 #include <muster/app.h>
 
+struct scheduler;
+
 /* `old` is the definition that `app` replaces, or NULL for a new app. Always returns 0 if
  * neither definition has persistent volumes. On an error, *out_path is the JSON path of
  * the invalid member. */
-int resident_check(const struct mu_app *old,
+int resident_check(const struct scheduler *s,
+                   const struct mu_app *old,
                    const struct mu_app *app,
                    const char **out_path,
                    struct mu_error *err);

@@ -21,6 +21,7 @@
 #include "scheduler/health/announce.h"
 #include "scheduler/health/replacements.h"
 #include "scheduler/health/verdict.h"
+#include "scheduler/homes/resize.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/queue.h"
 #include "scheduler/machine.h"
@@ -131,7 +132,8 @@ static void kill_class(struct scheduler *s, struct sched_app *a, int old, uint32
     }
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
-        if (t->is_counted && t->counted_old == (old == 1) && t->counted_class == class) {
+        if (t->is_counted && t->counted_old == (old == 1) && t->counted_class == class &&
+            resize_may_stop(t)) {
             task_kill(s, t, false);
         }
     }
@@ -200,11 +202,12 @@ static uint32_t kill_running(struct scheduler *s,
     struct selection sel = {0};
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
-        if (runs(t, old, up)) {
+        if (runs(t, old, up) && resize_may_stop(t)) {
             select_task(&sel, t, false);
         }
     }
-    size_t victims = selection_pick(def, sel.v, sel.count, there - count);
+    size_t victims =
+        selection_pick(def, sel.v, sel.count, missing((uint32_t)sel.count, count));
     MU_ASSERT(victims <= sel.count);
     for (size_t i = 0; i < victims; i++) {
         task_kill(s, sel.v[i].task, false);
@@ -383,6 +386,7 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     kill_wiped(s, a);
     struct goal g;
     goal_of(a, &g);
+    resize_settle(s, a, &g);
     switch (g.mode) {
     case GOAL_KEEP:
         converge_keep(s, a, &g);
@@ -403,6 +407,10 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     }
     if (g.def != NULL && g.def->disk_count > 0 && g.mode != GOAL_STOP) {
         homes_settle(s, a, g.count);
+    } else if (g.def != NULL && g.def->disk_count == 0 && homes_first(s, a->id) != NULL) {
+        /* A user has cancelled the deployment that added the volumes. They keep their
+         * data, as after scaling down. */
+        homes_settle(s, a, 0);
     }
     /* Replace unhealthy instances only now, because the code above may have killed some
      * of them already. */

@@ -94,6 +94,8 @@ void home_free(struct scheduler *s, struct sched_home *h)
         h->task->home = NULL;
     }
     (void)mu_omap_remove(&s->homes.all, h->key);
+    (void)mu_omap_remove(&s->homes.resizing, h->key);
+    free(h->resize.why);
     free(h->key);
     free(h->app_id);
     free(h->host);
@@ -115,6 +117,11 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     h->host = mu_xstrdup(r->host != NULL ? r->host : "");
     mu_pairs_copy(&h->attributes, &r->attributes);
     mu_resources_copy(&h->resources, &r->resources);
+    struct mu_resources bar = {0};
+    h->resize.bars_older =
+        mu_resources_add_scalar(&bar, HOME_BAR, "*", 1000, NULL) == 0 &&
+        mu_resources_subtract(&h->resources, &bar, NULL) == 0;
+    mu_resources_release(&bar);
     h->port_count = r->port_count;
     h->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
     /* is_kept means that the home is kept without an instance. Check is_given_up too,
@@ -178,6 +185,7 @@ void homes_clear(struct scheduler *s)
         home_free(s, e->value);
     }
     mu_pairs_release(&s->homes.tenants);
+    mu_omap_release(&s->homes.resizing);
     s->homes.need_role = s->homes.has_role = false;
     s->homes.polled_ms = 0;
     timer_set(s, &s->homes.timer, MU_NEVER_MS);

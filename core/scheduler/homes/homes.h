@@ -23,6 +23,23 @@
 
 struct sched_task;
 
+/* The part of a home that belongs to resize.h. */
+struct home_resize {
+    /* The situation in which the home was last compared with its app. is_replacing: a
+     * restart replaces the home's task. */
+    int64_t version_ms;
+    bool is_replacing, had_task;
+    bool must_wait;    /* the task may not be stopped yet */
+    uint32_t asks;     /* requests to the master since that comparison */
+    uint64_t asked_ms; /* monotonic time of the last one */
+    char *why;         /* why the last offer did not help; NULL: none has failed */
+    /* The app has another number of ports than the home. A master of an older version
+     * would read past the end of one of the two lists. So the home's record gets the
+     * resource HOME_BAR, which no agent offers, and such a master starts no task here. */
+    bool bars_older;
+};
+#define HOME_BAR "muster_new_ports"
+
 struct sched_home {
     char *key; /* "<id of the app> <id>", so an app's homes sort together */
     struct mu_uuid id;
@@ -64,10 +81,12 @@ struct sched_home {
     bool seems_unused;
     /* The master has answered that it knows no agent with the id agent_id. */
     bool is_agent_unknown;
+    struct home_resize resize;
 };
 
 struct homes {
-    struct mu_omap all; /* key -> struct sched_home */
+    struct mu_omap all;      /* key -> struct sched_home */
+    struct mu_omap resizing; /* the homes that wait for an offer, see resize.h */
     size_t given_up;
     bool may_restore; /* false: no home is being restored */
     /* There are resident apps, so the framework needs a role that can reserve resources.

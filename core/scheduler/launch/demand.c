@@ -67,7 +67,8 @@ void demand_settle(struct scheduler *s)
     if (s->link != LINK_SUBSCRIBED || !s->framework_stored) {
         return;
     }
-    if (mu_list_empty(&s->queue.ready) && !homes_need_offers(s)) {
+    if (mu_list_empty(&s->queue.ready) && !homes_need_offers(s) &&
+        s->homes.resizing.count == 0) {
         s->demand.new_work = false;
         if (!s->demand.suppressed && wants_no_offers(s)) {
             say(s, MU_MSG_SUPPRESS);

@@ -79,24 +79,6 @@ static void record_new_homes(const struct scheduler *s,
     }
 }
 
-void launch_begin(struct scheduler *s, struct launch *l)
-{
-    struct record_list records = {0};
-    for (size_t i = 0; i < l->items.count; i++) {
-        const struct sched_task *t = task_get(s, l->items.v[i].id.s);
-        record_task(&records, t);
-        /* Store the home too, because take_home() in residents.c may have changed its
-         * agent id and host. */
-        if (t->home != NULL) {
-            record_home(&records, t->home);
-        }
-    }
-    record_new_homes(s, l, &records);
-    l->revives = s->demand.revives;
-    store_commit_launch(s, l, &records);
-    s->launches.in_flight++;
-}
-
 /* Cancel the launch of t: remove the task and its record. The instance returns to the
  * launch queue. */
 static void call_off(struct scheduler *s, struct sched_task *t)
@@ -114,7 +96,7 @@ static bool wants_rest(const struct scheduler *s, const struct launch *l)
 {
     /* An instance can start in a new home only when the master offers the home's
      * resources. */
-    if (l->homes.count > 0) {
+    if (l->homes.count > 0 || l->changes.count > 0) {
         return true;
     }
     bool is_news = s->demand.new_work || l->revives != s->demand.revives;
@@ -162,9 +144,12 @@ static void send_accept(struct scheduler *s, struct launch *l)
     mu_msg_add_offer_id(&m, &l->offer_id);
     size_t count = 0;
     add_homes(s, l, &m);
+    for (size_t i = 0; i < l->changes.count; i++) {
+        mu_msg_add_operation(&m, &l->changes.v[i]);
+    }
     /* Masters of older versions know only the short form of ACCEPT, which lists tasks.
      * That form cannot express task groups or volumes. */
-    bool is_short = !has_groups(l) && l->homes.count == 0;
+    bool is_short = !has_groups(l) && l->homes.count == 0 && l->changes.count == 0;
     for (size_t i = 0; i < l->items.count; i++) {
         const struct launch_item *item = &l->items.v[i];
         struct sched_task *t = task_get(s, item->id.s);
@@ -200,6 +185,30 @@ static void send_accept(struct scheduler *s, struct launch *l)
     }
 }
 
+void launch_begin(struct scheduler *s, struct launch *l)
+{
+    l->revives = s->demand.revives;
+    /* A change of the size of homes needs no record. */
+    if (l->items.count == 0 && l->homes.count == 0) {
+        send_accept(s, l);
+        launch_free(l);
+        return;
+    }
+    struct record_list records = {0};
+    for (size_t i = 0; i < l->items.count; i++) {
+        const struct sched_task *t = task_get(s, l->items.v[i].id.s);
+        record_task(&records, t);
+        /* Store the home too, because take_home() in residents.c may have changed its
+         * agent id and host. */
+        if (t->home != NULL) {
+            record_home(&records, t->home);
+        }
+    }
+    record_new_homes(s, l, &records);
+    store_commit_launch(s, l, &records);
+    s->launches.in_flight++;
+}
+
 void launch_committed(struct scheduler *s, struct launch *l, int status, const char *text)
 {
     s->launches.in_flight--;
@@ -219,6 +228,7 @@ void launch_committed(struct scheduler *s, struct launch *l, int status, const c
         if (!l->void_offer && s->link == LINK_SUBSCRIBED) {
             launch_decline(s, &l->offer_id);
         }
+        s->demand.new_work = s->demand.new_work || l->changes.count > 0;
         for (size_t i = 0; i < l->items.count; i++) {
             call_off(s, task_get(s, l->items.v[i].id.s));
         }
@@ -249,5 +259,6 @@ void launch_free(struct launch *l)
     }
     MU_VEC_RELEASE(&l->items);
     mu_strings_release(&l->homes);
+    home_operations_release(&l->changes);
     free(l);
 }

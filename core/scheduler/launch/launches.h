@@ -4,6 +4,7 @@
 #define MU_SCHEDULER_LAUNCH_LAUNCHES_H
 
 #include "domain/message.h"
+#include "scheduler/homes/fit.h"
 
 struct scheduler;
 
@@ -24,6 +25,7 @@ struct launch {
     /* Keys of the homes (reserved resources and volumes, see homes/homes.h) that the
      * ACCEPT creates. */
     struct mu_strings homes;
+    struct home_operations changes; /* of homes that exist (homes/resize.h) */
 };
 
 struct launches {

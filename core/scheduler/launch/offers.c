@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "scheduler/homes/resize.h"
 #include "scheduler/homes/restore.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/launches.h"
@@ -58,14 +59,17 @@ void offers_release(struct scheduler *s)
 }
 
 /* Destroy volumes that were given up. An offer that is accepted for this purpose cannot
- * launch tasks too. */
-static void clear_homes(struct scheduler *s)
+ * launch tasks too. In other offers, homes that grow come before new instances. */
+static void serve_homes(struct scheduler *s)
 {
     for (size_t i = 0; i < s->offers.count; i++) {
         struct sched_offer *o = &s->offers.v[i];
         o->is_used = homes_clear_offer(s, &o->offer) || restore_check_offer(s, &o->offer);
         if (o->is_used) {
             mu_resources_release(&o->free); /* so no instance is placed there */
+        } else {
+            const struct resize_offer r = {&o->offer, &o->free, &o->changes};
+            resize_use_offer(s, &r);
         }
     }
 }
@@ -78,7 +82,7 @@ void offers_settle(struct scheduler *s)
     /* Offers that no app can use must go back to the master at once, because other
      * frameworks may need them. */
     if (can_launch(s)) {
-        clear_homes(s);
+        serve_homes(s);
         placement_run(s);
     }
     for (size_t i = 0; i < s->offers.count; i++) {
@@ -86,6 +90,13 @@ void offers_settle(struct scheduler *s)
         if (o->is_used) {
             offer_release(o);
             continue;
+        }
+        if (o->changes.count > 0) {
+            if (o->launch == NULL) {
+                o->launch = MU_NEW(struct launch);
+                o->launch->offer_id = o->offer.id;
+            }
+            o->launch->changes = o->changes;
         }
         if (o->launch != NULL) {
             launch_begin(s, o->launch);

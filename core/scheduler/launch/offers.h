@@ -4,15 +4,17 @@
 #define MU_SCHEDULER_LAUNCH_OFFERS_H
 
 #include "domain/message.h"
+#include "scheduler/homes/fit.h"
 
 struct launch;
 struct scheduler;
 
 struct sched_offer {
     struct mu_offer offer;
-    struct mu_resources free; /* resources that `launch` does not use */
-    struct launch *launch;    /* NULL: the offer has no tasks yet */
-    bool is_used;             /* an ACCEPT was sent already */
+    struct mu_resources free;       /* resources that `launch` does not use */
+    struct launch *launch;          /* NULL: the offer has no tasks yet */
+    struct home_operations changes; /* for `launch`, see homes/resize.h */
+    bool is_used;                   /* an ACCEPT was sent already */
 };
 struct sched_offers {
     struct sched_offer *v;

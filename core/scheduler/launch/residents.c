@@ -13,6 +13,7 @@
 #include "scheduler/apps/apps.h"
 #include "scheduler/deployments/goals.h"
 #include "scheduler/homes/homes.h"
+#include "scheduler/homes/resize.h"
 #include "scheduler/homes/resources.h"
 #include "scheduler/homes/restore.h"
 #include "scheduler/launch/launches.h"
@@ -23,8 +24,8 @@ static bool is_empty(const struct sched_home *h)
     return h->is_wanted && h->task == NULL;
 }
 
-/* The offer contains h, which proves that h exists. The instance uses all resources that
- * are reserved for h. */
+/* The offer contains h, which proves that h exists. The instance uses all of
+ * h->resources. */
 static void take_home(struct scheduler *s,
                       struct sched_home *h,
                       const struct sched_offer *o,
@@ -98,11 +99,17 @@ enum resident_answer resident_match(struct scheduler *s,
         wanted += h->is_wanted;
         if (restore_needs_room(h)) {
             restored = restore_fits(s, h, &o->offer) ? h : restored;
-        } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up &&
-                   mu_resources_contains(&o->free, &h->resources)) {
-            take_home(s, h, o, out);
-            *out_home = h;
-            return RESIDENT_READY;
+        } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up) {
+            const struct resize_offer r = {&o->offer, &o->free, &o->changes};
+            enum resize_answer answer = resize_for_launch(s, h, in->app, &r);
+            if (answer == RESIZE_READY) {
+                take_home(s, h, o, out);
+                *out_home = h;
+                return RESIDENT_READY;
+            }
+            if (answer == RESIZE_ASKED) {
+                return RESIDENT_MAKING;
+            }
         }
         waiting = is_empty(h) ? h : waiting;
     }

@@ -13,8 +13,8 @@ enum resident_answer {
     RESIDENT_REFUSED,
     /* The offer contains *out_home, so an instance can start there. */
     RESIDENT_READY,
-    /* A new home will be made with this offer. An instance starts there when the master
-     * offers the new home. */
+    /* A home will be made or enlarged with this offer. An instance starts there when the
+     * master offers that home. */
     RESIDENT_MAKING
 };
 

@@ -197,6 +197,11 @@ int ports_pick(const struct mu_app *app,
     return 0;
 }
 
+bool ports_wants(const struct mu_app *app, size_t i, uint16_t *out_port)
+{
+    return demand_of(app, i, out_port) != DEMAND_NONE;
+}
+
 void ports_put_key(const struct mu_app *app, struct mu_buf *out)
 {
     for (size_t i = 0; i < ports_defined(app); i++) {

@@ -34,6 +34,9 @@ MU_NODISCARD int ports_pick(const struct mu_app *app,
                             struct mu_prng *prng,
                             struct ports_pick *out,
                             struct mu_error *err);
+/* Does the app's port number i need a host port? *out_port is that port, or 0 if any port
+ * will do. */
+bool ports_wants(const struct mu_app *app, size_t i, uint16_t *out_port);
 /* Append a key that describes the ports that app needs. Apps with equal keys fit into the
  * same offers. */
 void ports_put_key(const struct mu_app *app, struct mu_buf *out);

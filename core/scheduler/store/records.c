@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/vec.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/deployments/changes.h"
@@ -170,6 +171,10 @@ void record_home(struct record_list *l, const struct sched_home *h)
     r->host = mu_xstrdup(h->host);
     mu_pairs_copy(&r->attributes, &h->attributes);
     mu_resources_copy(&r->resources, &h->resources);
+    if (h->resize.bars_older && h->restore.count == 0) {
+        int rc = mu_resources_add_scalar(&r->resources, HOME_BAR, "*", 1000, NULL);
+        MU_ASSERT(rc == 0); /* no other resource has this name */
+    }
     r->port_count = h->port_count;
     r->ports = mu_xmemdup(h->ports, h->port_count * sizeof(*h->ports));
     r->has_data = h->has_data;

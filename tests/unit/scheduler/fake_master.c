@@ -393,10 +393,10 @@ static void on_accept(struct world *w, const struct mu_msg *m)
     for (size_t i = 0; i < count; i++) {
         if (a == NULL) {
             drop_tasks(w, ops[i].tasks, ops[i].task_count);
-        } else if (!is_launch(&ops[i])) {
-            convert(w, a, &ops[i]);
-        } else {
+        } else if (is_launch(&ops[i])) {
             launch_all(w, a, ops[i].tasks, ops[i].task_count);
+        } else if (!w->drops_operations) {
+            convert(w, a, &ops[i]);
         }
     }
     if (a == NULL) {

@@ -187,12 +187,13 @@ an_app_created_again_during_its_deletion_must_have_the_same_volumes(void **state
     world_run(&w);
     assert_ok(&w, c);
     struct mu_app *a = resident_app(1);
-    a->disks[0].size_milli++;
+    a->disks[0].size_milli -= 1000;
     c = world_put_forced(&w, a);
     world_run(&w);
     assert_refused_with(&w, c, MU_E_INVALID,
                         "app '/db' is still being deleted: Persistent volumes can not be "
-                        "changed!");
+                        "changed in this way: the volume 'data' has 100 MB on h0, and a "
+                        "volume with data cannot shrink.");
     c = world_put_forced(&w, resident_app(1));
     world_run(&w);
     assert_ok(&w, c);
@@ -639,28 +640,6 @@ static void a_crash_at_any_commit_forgets_no_volume(void **state)
     }
 }
 
-static void resources_and_volumes_of_an_app_with_volumes_cannot_change(void **state)
-{
-    (void)state;
-    struct world w;
-    world_open(&w);
-    put_ok(&w, resident_app(1));
-    struct mu_app *a = resident_app(1);
-    a->cpus_milli++;
-    uint64_t c = world_put(&w, a);
-    a = resident_app(1);
-    a->disks[0].size_milli++;
-    uint64_t d = world_put(&w, a);
-    world_run(&w);
-    assert_refused_with(
-        &w, c, MU_E_INVALID,
-        "Services with persistent volumes configured may not change resource "
-        "requirements. If you need to make this change, please create a "
-        "new service.");
-    assert_refused_with(&w, d, MU_E_INVALID, "Persistent volumes can not be changed!");
-    world_close(&w);
-}
-
 /* No disk would match an invalid expression, so UNLIKE would allow every disk. */
 static void a_disk_constraint_with_an_invalid_regular_expression_is_refused(void **state)
 {
@@ -714,7 +693,6 @@ int main(void)
         cmocka_unit_test(a_drain_does_not_stop_the_only_instance),
         cmocka_unit_test(the_minimum_health_message_uses_the_singular_for_one_instance),
         cmocka_unit_test(a_crash_at_any_commit_forgets_no_volume),
-        cmocka_unit_test(resources_and_volumes_of_an_app_with_volumes_cannot_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

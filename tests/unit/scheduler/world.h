@@ -119,6 +119,7 @@ struct world {
     uint64_t next_offer, next_uuid, next_framework;
     bool offer_nothing, auto_run;
     bool ignore_accepts, ignore_kills; /* ACCEPTs or KILLs get lost */
+    bool drops_operations;             /* as a master whose rules forbid reservations */
     /* The state that a launched task has at once: 0 for RUNNING, 'f' for FAILED. */
     char run_state;
 
