@@ -346,3 +346,49 @@ bool acls_may_some(const struct acls *a, int action, const char *principal)
     }
     return a->is_permissive;
 }
+
+/* ---- compare ---- */
+
+/* Return the first rule from *at on that is about the principal, or NULL. */
+static const struct rule *
+next_rule(const struct rules *rules, const char *principal, size_t *at)
+{
+    while (*at < rules->list.count) {
+        const struct rule *r = &rules->list.v[(*at)++];
+        if (set_matches(&r->principals, principal, ACL_NAMES)) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+static bool have_same_effect(const struct rule *a, const struct rule *b)
+{
+    bool is_same = (a->principals.type == SET_NONE) == (b->principals.type == SET_NONE) &&
+                   a->objects.type == b->objects.type &&
+                   a->objects.names.count == b->objects.names.count;
+    for (size_t i = 0; is_same && i < a->objects.names.count; i++) {
+        is_same = strcmp(a->objects.names.v[i], b->objects.names.v[i]) == 0;
+    }
+    return is_same;
+}
+
+bool acls_differ_for(const struct acls *a, const struct acls *b, const char *principal)
+{
+    bool differ = a->is_permissive != b->is_permissive;
+    for (size_t i = 0; i < acl_action_count && !differ; i++) {
+        size_t at_a = 0;
+        size_t at_b = 0;
+        const struct rule *in_a = NULL;
+        /* An action without any rule may follow the rules of another action. */
+        differ = acls_has_rules(a, (int)i) != acls_has_rules(b, (int)i);
+        do {
+            in_a = next_rule(&a->actions[i], principal, &at_a);
+            const struct rule *in_b = next_rule(&b->actions[i], principal, &at_b);
+            differ =
+                differ || (in_a != NULL && in_b != NULL ? !have_same_effect(in_a, in_b)
+                                                        : in_a != in_b);
+        } while (in_a != NULL && !differ);
+    }
+    return differ;
+}

@@ -42,5 +42,7 @@ bool acls_has_match(const struct acls *a,
                     const char *object);
 /* Return whether acls_may() can be true for at least one object. */
 bool acls_may_some(const struct acls *a, int action, const char *principal);
+/* Return whether the two files may give this principal different rights. */
+bool acls_differ_for(const struct acls *a, const struct acls *b, const char *principal);
 
 #endif

@@ -21,6 +21,7 @@ struct credential {
 
 struct credentials {
     MU_VEC(struct credential) list;
+    struct credentials *others; /* NULL: no entry has an "other_secret" */
 };
 
 /* An item of the file that is being read. */
@@ -49,6 +50,7 @@ void credentials_destroy(struct credentials *c)
         free_secret(c->list.v[i].secret);
     }
     MU_VEC_RELEASE(&c->list);
+    credentials_destroy(c->others);
     free(c);
 }
 
@@ -118,7 +120,18 @@ static int add_object(struct credentials *c,
         return refuse(
             &e, "a credential needs a \"principal\" and a \"secret\", both strings", err);
     }
-    return add(c, &e, err);
+    const json_t *other = json_object_get(o, "other_secret");
+    int status = add(c, &e, err);
+    if (status < 0 || other == NULL) {
+        return status;
+    }
+    if (json_string_length(other) == 0) {
+        return refuse(&e, "\"other_secret\" must be a string that is not empty", err);
+    }
+    e.secret = json_string_value(other);
+    e.secret_len = json_string_length(other);
+    c->others = c->others != NULL ? c->others : MU_NEW(struct credentials);
+    return add(c->others, &e, err);
 }
 
 static int parse_json(struct credentials *c, const char *text, struct mu_error *err)
@@ -165,7 +178,10 @@ static int parse_lines(struct credentials *c, const char *text, struct mu_error 
         e.secret_len = strcspn(e.secret, " \t\r\n");
         const char *rest = e.secret + e.secret_len;
         rest += strspn(rest, blanks);
-        if (rest != end) {
+        if (e.principal[0] == '#') {
+            /* A comment. Otherwise "#ann secret" would not remove a user, but create one
+             * that no rule names. */
+        } else if (rest != end) {
             status = refuse(&e, "more than a principal and a secret", err);
         } else if (e.principal_len > 0 && e.secret_len == 0) {
             status = refuse(&e, "a principal without a secret", err);
@@ -227,6 +243,11 @@ int credentials_parse_pair(const char *text,
 size_t credentials_count(const struct credentials *c)
 {
     return c->list.count;
+}
+
+const struct credentials *credentials_others(const struct credentials *c)
+{
+    return c != NULL ? c->others : NULL;
 }
 
 const char *credentials_principal(const struct credentials *c, size_t i)

@@ -1,9 +1,9 @@
 /* The names and secrets of a credentials file.
  *
  * credentials_parse() accepts the forms of Mesos: JSON with a list of credentials, JSON
- * with one credential, and lines with a principal, blanks and a secret. An error names
- * the line and never quotes a secret. No I/O. The struct does not change after it was
- * parsed, so any thread may read it.
+ * with one credential, and lines with a principal, blanks and a secret. A line that
+ * begins with '#' is a comment. An error names the line and never quotes a secret. No
+ * I/O. The struct does not change after it was parsed, so any thread may read it.
  */
 #ifndef MU_ACCESS_CREDENTIALS_H
 #define MU_ACCESS_CREDENTIALS_H
@@ -23,6 +23,10 @@ credentials_parse_pair(const char *text, struct credentials **out, struct mu_err
 void credentials_destroy(struct credentials *c); /* NULL is accepted */
 
 size_t credentials_count(const struct credentials *c);
+/* In JSON, a credential may have an "other_secret", which is valid too. So the hosts of a
+ * cluster can move to a new secret one after the other. Return these secrets as a list
+ * that belongs to c, or NULL if there are none. c may be NULL. */
+const struct credentials *credentials_others(const struct credentials *c);
 /* Return the i-th principal or its secret. The strings belong to c. */
 const char *credentials_principal(const struct credentials *c, size_t i);
 const char *credentials_secret(const struct credentials *c, size_t i);

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "access/acls.h"
 #include "access/credentials.h"
 #include "access/digest.h"
 #include "access/rate_limits.h"
@@ -25,6 +26,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/check.h"
+#include "base/vec.h"
 
 /* A session lasts a long working day. After that, the user must sign in again. */
 #define SESSION_SECONDS (12 * 3600)
@@ -37,8 +39,24 @@
  * user's permissions. No user has this name, because it contains a colon. */
 static const char leader[] = "leader:channel";
 
+/* A sign-in through another protocol than HTTP. It outlives the credentials. */
+struct pass {
+    char *principal;
+    uint64_t ticket;
+};
+
 struct access_gate {
     struct access_gate_config cfg;
+    /* The lists of cfg.users, and their other secrets. Each may be NULL. */
+    const struct credentials *lists[4];
+    /* The ticket of the request that is being checked. A ticket is a number that stands
+     * for the password or the key with which the sender has signed in. 0: none. */
+    uint64_t ticket;
+    uint64_t token_ticket;
+    MU_VEC(struct pass) passes;
+    const struct acls *old_acls; /* only during access_gate_change() */
+    mu_cb changed_cb;
+    void *changed_arg;
     const void *executor_key; /* NULL: executors cannot sign in here */
     size_t executor_key_len;
     struct throttle *throttle;
@@ -60,10 +78,39 @@ struct attempt {
     uint64_t now_ms;
 };
 
+static uint64_t ticket_of(const struct digest *d)
+{
+    uint64_t ticket;
+    memcpy(&ticket, d->bytes, sizeof(ticket));
+    return ticket | 1;
+}
+
+static uint64_t ticket_in(const struct credentials *list, const char *name)
+{
+    struct digest key;
+    return list != NULL && credentials_session_key(list, name, &key) != NULL
+               ? ticket_of(&key)
+               : 0;
+}
+
+static void configure(struct access_gate *g, const struct access_gate_config *cfg)
+{
+    struct digest key;
+    g->cfg = *cfg;
+    for (size_t i = 0; i < MU_COUNT_OF(cfg->users); i++) {
+        g->lists[2 * i] = cfg->users[i];
+        g->lists[2 * i + 1] = credentials_others(cfg->users[i]);
+    }
+    if (cfg->token_key != NULL) {
+        digest_of(cfg->token_key, cfg->token_key_len, &key);
+        g->token_ticket = ticket_of(&key);
+    }
+}
+
 struct access_gate *access_gate_create(const struct access_gate_config *cfg)
 {
     struct access_gate *g = MU_NEW(struct access_gate);
-    g->cfg = *cfg;
+    configure(g, cfg);
     g->throttle = throttle_create(cfg->host->random(cfg->host));
     mu_buf_init(&g->principal, TOKEN_TEXT_MAX);
     if (cfg->rates != NULL) {
@@ -76,6 +123,10 @@ struct access_gate *access_gate_create(const struct access_gate_config *cfg)
 void access_gate_destroy(struct access_gate *g)
 {
     if (g != NULL) {
+        for (size_t i = 0; i < g->passes.count; i++) {
+            free(g->passes.v[i].principal);
+        }
+        MU_VEC_RELEASE(&g->passes);
         throttle_destroy(g->throttle);
         mu_buf_release(&g->principal);
         free(g);
@@ -90,14 +141,14 @@ static int64_t now_seconds(const struct access_gate *g)
 /* ---- who is it? ---- */
 
 static const char *
-check_password(const struct access_gate *g, const char *name, const char *password)
+check_password(struct access_gate *g, const char *name, const char *password)
 {
     const char *found = NULL;
-    for (size_t i = 0; i < MU_COUNT_OF(g->cfg.users); i++) {
-        const char *one = g->cfg.users[i] != NULL
-                              ? credentials_check(g->cfg.users[i], name, password)
-                              : NULL;
+    for (size_t i = 0; i < MU_COUNT_OF(g->lists); i++) {
+        const char *one =
+            g->lists[i] != NULL ? credentials_check(g->lists[i], name, password) : NULL;
         found = one != NULL ? one : found;
+        g->ticket = one != NULL ? ticket_in(g->lists[i], name) : g->ticket;
     }
     return found;
 }
@@ -105,8 +156,9 @@ check_password(const struct access_gate *g, const char *name, const char *passwo
 /* Returns whether the token is valid. *out_is_forged is true if its signature is wrong,
  * and false if the token is only outside its period of validity. */
 static bool
-check_bearer(const struct access_gate *g, const struct token *t, bool *out_is_forged)
+check_bearer(struct access_gate *g, const struct token *t, bool *out_is_forged)
 {
+    g->ticket = g->token_ticket;
     *out_is_forged = true;
     return g->cfg.token_key != NULL &&
            token_check(t, g->cfg.token_key, g->cfg.token_key_len, now_seconds(g),
@@ -114,22 +166,24 @@ check_bearer(const struct access_gate *g, const struct token *t, bool *out_is_fo
 }
 
 static bool
-check_session(const struct access_gate *g, const struct token *t, bool *out_is_forged)
+check_session(struct access_gate *g, const struct token *t, bool *out_is_forged)
 {
     bool is_good = false;
     *out_is_forged = true;
-    for (size_t i = 0; i < MU_COUNT_OF(g->cfg.users); i++) {
+    for (size_t i = 0; i < MU_COUNT_OF(g->lists); i++) {
         struct digest key;
         bool is_forged = true;
-        if (g->cfg.users[i] == NULL) {
+        if (g->lists[i] == NULL) {
             continue;
         }
         const char *known =
-            credentials_session_key(g->cfg.users[i], t->claims.principal, &key);
-        is_good = (token_check(t, key.bytes, DIGEST_SIZE, now_seconds(g), &is_forged,
-                               NULL) == 0 &&
-                   known != NULL) ||
-                  is_good;
+            credentials_session_key(g->lists[i], t->claims.principal, &key);
+        if (token_check(t, key.bytes, DIGEST_SIZE, now_seconds(g), &is_forged, NULL) ==
+                0 &&
+            known != NULL) {
+            is_good = true;
+            g->ticket = ticket_of(&key);
+        }
         *out_is_forged = *out_is_forged && is_forged;
     }
     return is_good;
@@ -410,6 +464,7 @@ static bool on_check(void *arg,
 {
     struct access_gate *g = arg;
     const char *who = NULL;
+    g->ticket = 0;
     if (v->is_adopted) {
         *out_principal = leader;
         return true;
@@ -475,6 +530,104 @@ static void on_answered(void *arg, const struct http_visit *v, int status)
     }
 }
 
+/* ---- new credentials and rules ---- */
+
+static uint64_t on_ticket(void *arg)
+{
+    return ((const struct access_gate *)arg)->ticket;
+}
+
+static bool is_valid(const struct access_gate *g, const char *name, uint64_t ticket)
+{
+    bool is_found = ticket == 0 || ticket == g->token_ticket;
+    for (size_t i = 0; i < MU_COUNT_OF(g->lists) && !is_found; i++) {
+        is_found = ticket_in(g->lists[i], name) == ticket;
+    }
+    return is_found;
+}
+
+static bool has_password(const struct access_gate *g, const char *name)
+{
+    return ticket_in(g->cfg.users[0], name) != 0 || ticket_in(g->cfg.users[1], name) != 0;
+}
+
+static bool must_end(void *arg, const struct http_admission *a)
+{
+    const struct access_gate *g = arg;
+    enum access_realm realm = permissions_realm(a->action);
+    const char *who = a->principal;
+    /* Only the leader's channels and the executors have a colon in their names. The files
+     * say nothing about them. */
+    if (realm == ACCESS_OPEN || (who != NULL && strchr(who, ':') != NULL)) {
+        return false;
+    }
+    bool is_revoked = who != NULL && !is_valid(g, who, a->ticket);
+    if (realm == ACCESS_MEMBERS) {
+        /* An agent or master signs in again with each message of its link. So its link
+         * lasts only if it has the new password, and then nothing is interrupted. */
+        is_revoked = is_revoked && !has_password(g, who);
+    }
+    /* A stream has asked for the rights only at its start. But the master asks at each
+     * call of an agent or framework, and a framework may lose its tasks with its link. */
+    bool has_new_rights = (realm == ACCESS_READ || realm == ACCESS_CHANGE) &&
+                          g->old_acls != g->cfg.permissions.acls &&
+                          acls_differ_for(g->old_acls, g->cfg.permissions.acls, who);
+    if (is_revoked || has_new_rights) {
+        g->cfg.host->log(
+            g->cfg.host, MU_INFO,
+            is_revoked ? "connection ended, because its password is not valid any more"
+                       : "connection ended, because the rights of its user have changed",
+            "principal=%.100s", who != NULL ? who : "-");
+    }
+    return is_revoked || has_new_rights;
+}
+
+void access_gate_change(struct access_gate *g,
+                        const struct access_gate_config *cfg,
+                        struct http_server *http)
+{
+    MU_PRE((g->cfg.permissions.acls == NULL) == (cfg->permissions.acls == NULL));
+    g->old_acls = g->cfg.permissions.acls;
+    configure(g, cfg);
+    http_server_end_admitted(http, must_end, g);
+    g->old_acls = NULL;
+    if (g->changed_cb != NULL) {
+        g->changed_cb(g->changed_arg);
+    }
+}
+
+void access_gate_watch(struct access_gate *g, mu_cb cb, void *arg)
+{
+    if (g != NULL) {
+        g->changed_cb = cb;
+        g->changed_arg = arg;
+    }
+}
+
+/* Return a copy of the name that lives as long as the gate. There is one copy for each
+ * password of the name, so the address of the copy stands for the password. */
+static const char *make_pass(struct access_gate *g, const char *name)
+{
+    for (size_t i = 0; i < g->passes.count; i++) {
+        const struct pass *p = &g->passes.v[i];
+        if (p->ticket == g->ticket && strcmp(p->principal, name) == 0) {
+            return p->principal;
+        }
+    }
+    MU_VEC_PUSH(&g->passes, ((struct pass){mu_xstrdup(name), g->ticket}));
+    return g->passes.v[g->passes.count - 1].principal;
+}
+
+bool access_gate_is_revoked(const struct access_gate *g, const char *principal)
+{
+    for (size_t i = 0; principal != NULL && i < g->passes.count; i++) {
+        if (g->passes.v[i].principal == principal) {
+            return !is_valid(g, principal, g->passes.v[i].ticket);
+        }
+    }
+    return false;
+}
+
 void access_gate_accept_executors(struct access_gate *g, const void *key, size_t key_len)
 {
     g->executor_key = key;
@@ -483,7 +636,8 @@ void access_gate_accept_executors(struct access_gate *g, const void *key, size_t
 
 struct http_gate access_gate_functions(struct access_gate *g)
 {
-    return (struct http_gate){.check = on_check, .answered = on_answered, .arg = g};
+    return (struct http_gate){
+        .check = on_check, .answered = on_answered, .ticket = on_ticket, .arg = g};
 }
 
 bool access_gate_may(void *arg,
@@ -520,10 +674,10 @@ int access_gate_sign_in(struct access_gate *g,
     }
     struct digest key;
     const char *known = NULL;
-    for (size_t i = 0; i < MU_COUNT_OF(g->cfg.users) && known == NULL; i++) {
-        if (g->cfg.users[i] != NULL &&
-            credentials_check(g->cfg.users[i], name, password) != NULL) {
-            known = credentials_session_key(g->cfg.users[i], name, &key);
+    for (size_t i = 0; i < MU_COUNT_OF(g->lists) && known == NULL; i++) {
+        if (g->lists[i] != NULL &&
+            credentials_check(g->lists[i], name, password) != NULL) {
+            known = credentials_session_key(g->lists[i], name, &key);
         }
     }
     MU_ASSERT(known != NULL); /* sign_in() has found it */
@@ -565,19 +719,19 @@ int access_gate_check_answer(struct access_gate *g,
         return mu_fail(err, MU_E_LIMIT, "%s", g->text);
     }
     const char *found = NULL;
-    for (size_t i = 0; i < MU_COUNT_OF(g->cfg.users); i++) {
-        const char *one =
-            g->cfg.users[i] != NULL
-                ? credentials_check_proof(g->cfg.users[i], name, challenge, proof)
-                : NULL;
+    for (size_t i = 0; i < MU_COUNT_OF(g->lists); i++) {
+        const char *one = g->lists[i] != NULL ? credentials_check_proof(g->lists[i], name,
+                                                                        challenge, proof)
+                                              : NULL;
         found = one != NULL ? one : found;
+        g->ticket = one != NULL ? ticket_in(g->lists[i], name) : g->ticket;
     }
     if (found == NULL) {
         count_failure(g, &a);
         return mu_fail(err, MU_E_INVALID, "the name or the password is wrong");
     }
     throttle_passed(g->throttle, a.address, a.name);
-    *out_principal = found;
+    *out_principal = make_pass(g, found);
     return 0;
 }
 

@@ -30,9 +30,16 @@ struct access_gate_config {
     struct rate_limits *rates;  /* --rate_limits; NULL: none */
 };
 
-/* The config is copied, but the data that it points to must outlive the gate. */
+/* The config is copied, but the data that it points to must stay valid until the gate is
+ * destroyed or changed. */
 struct access_gate *access_gate_create(const struct access_gate_config *cfg);
 void access_gate_destroy(struct access_gate *g); /* NULL is accepted */
+/* Use new credentials, keys and rules. The old ones must be valid during the call. The
+ * server's open requests and streams end if their password is gone, or if their user has
+ * other rights now. */
+void access_gate_change(struct access_gate *g,
+                        const struct access_gate_config *cfg,
+                        struct http_server *http);
 /* For http_server_set_gate(). */
 struct http_gate access_gate_functions(struct access_gate *g);
 /* Let custom executors call the operator API of this agent with their own tokens, which
@@ -59,7 +66,7 @@ MU_NODISCARD int access_gate_sign_in(struct access_gate *g,
                                      int64_t *out_seconds,
                                      struct mu_error *err);
 
-/* The next four functions are for protocols that do not sign in with HTTP.
+/* The next six functions are for protocols that do not sign in with HTTP.
  * access_gate_must_sign_in() and access_gate_has_passwords() accept NULL for g. */
 bool access_gate_must_sign_in(const struct access_gate *g, enum access_realm realm);
 bool access_gate_has_passwords(const struct access_gate *g);
@@ -73,6 +80,12 @@ MU_NODISCARD int access_gate_check_answer(struct access_gate *g,
                                           const char *answer,
                                           const char **out_principal,
                                           struct mu_error *err);
+/* Return whether the password of a sign-in is gone. principal is the pointer that
+ * access_gate_check_answer() has given, or NULL. */
+bool access_gate_is_revoked(const struct access_gate *g, const char *principal);
+/* Call cb after each access_gate_change(). There is one such callback, and NULL removes
+ * it. g may be NULL. */
+void access_gate_watch(struct access_gate *g, mu_cb cb, void *arg);
 /* Count a request for --rate_limits and return 0, or return how many milliseconds the
  * request has to wait. principal may be NULL. */
 uint64_t

@@ -1,5 +1,6 @@
 runtime_sources += files(
     'acl_actions.c',
+    'acl_review.c',
     'acls.c',
     'credentials.c',
     'digest.c',

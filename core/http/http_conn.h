@@ -62,6 +62,7 @@ struct mu_http_exchange {
     enum http_exchange_state state;
     struct mu_http_request request;
     enum mu_action action;
+    uint64_t ticket;  /* see struct http_gate */
     bool head_only;   /* HEAD */
     bool chunked;     /* the stream uses chunked encoding */
     bool bounded;     /* a finite stream */
@@ -197,6 +198,15 @@ struct http_conn {
     struct mu_http_exchange x;
 };
 
+/* A connection that a handler has taken over. */
+struct http_handed {
+    struct mu_list link; /* in server->handed */
+    struct mu_stream *stream;
+    struct http_taken *taken; /* NULL: it does not count towards the limits */
+    char *principal;
+    struct http_admission admission;
+};
+
 struct http_listener {
     struct mu_list link;
     char *name;
@@ -213,7 +223,7 @@ struct http_listener {
 struct http_server {
     uv_loop_t *loop;
     struct http_server_config cfg;
-    struct mu_list listeners, sockets, conns, orphans, deferred;
+    struct mu_list listeners, sockets, conns, orphans, deferred, handed;
     struct http_server_stats stats;
     struct byte_streams streams; /* connections that handlers have taken over */
     size_t unsent_held;          /* bytes of answers that clients have yet to read */

@@ -443,6 +443,7 @@ static bool refuse_visitor(struct http_conn *c)
     const char *principal = NULL;
     struct http_refusal no = {0};
     if (gate->check(gate->arg, &visit, &principal, &no)) {
+        c->x.ticket = gate->ticket != NULL ? gate->ticket(gate->arg) : 0;
         if (principal != NULL) {
             mu_buf_clear(&c->principal);
             (void)mu_buf_append(&c->principal, principal, strlen(principal));
@@ -451,11 +452,10 @@ static bool refuse_visitor(struct http_conn *c)
         }
         return false;
     }
-    struct mu_http_header header = {"WWW-Authenticate", no.challenge};
-    if (no.retry_after != NULL) {
-        header = (struct mu_http_header){"Retry-After", no.retry_after};
-    }
-    answer_error(c, no.status, no.text, header.value != NULL ? &header : NULL);
+    const struct mu_http_header retry = {"Retry-After", no.retry_after};
+    const struct mu_http_header challenge = {"WWW-Authenticate", no.challenge};
+    const struct mu_http_header *more = retry.value != NULL ? &retry : &challenge;
+    answer_error(c, no.status, no.text, more->value != NULL ? more : NULL);
     return true;
 }
 

@@ -41,7 +41,22 @@ struct http_gate {
     /* Called when the request is answered, even if it was refused. May be NULL. */
     void (*answered)(void *arg, const struct http_visit *visit, int status);
     void *arg;
+    /* Called after check() has admitted a request. The server keeps the number for struct
+     * http_admission. May be NULL. */
+    uint64_t (*ticket)(void *arg);
 };
+
+/* What the server remembers of a request that the gate has admitted. */
+struct http_admission {
+    const char *principal; /* NULL: none */
+    enum mu_action action;
+    uint64_t ticket;
+};
+/* Ask about each open request, stream, and connection that a handler has taken over, and
+ * end it if must_end() returns true. For the handler, the client has disconnected. */
+void http_server_end_admitted(struct http_server *s,
+                              bool (*must_end)(void *arg, const struct http_admission *a),
+                              void *arg);
 
 /* The gate is copied. NULL: none. */
 void http_server_set_gate(struct http_server *s, const struct http_gate *gate);

@@ -16,9 +16,28 @@
 
 /* ---- from a connection to a stream ---- */
 
-static void on_counted_end(void *arg)
+static void on_handed_end(void *arg)
 {
-    http_crowd_give_back(arg);
+    struct http_handed *h = arg;
+    if (h->taken != NULL) {
+        http_crowd_give_back(h->taken);
+    }
+    mu_list_remove(&h->link);
+    free(h->principal);
+    free(h);
+}
+
+static void
+note_handed(struct http_conn *c, struct mu_stream *s, struct http_taken *taken)
+{
+    struct http_handed *h = MU_NEW(struct http_handed);
+    h->stream = s;
+    h->taken = taken;
+    h->principal = mu_xstrdup(c->x.request.principal);
+    h->admission = (struct http_admission){h->principal, c->x.action, c->x.ticket};
+    mu_list_init(&h->link);
+    mu_list_append(&c->server->handed, &h->link);
+    byte_stream_on_end(s, on_handed_end, h);
 }
 
 /* Get the socket of the exchange. If the server is stopping or has too many streams,
@@ -78,9 +97,7 @@ struct mu_stream *http_exchange_take(struct mu_http_exchange *x,
     } else {
         s = byte_stream_open(set, &k, events, arg);
         byte_stream_end_with_client(s);
-    }
-    if (status == 0 && taken != NULL) {
-        byte_stream_on_end(s, on_counted_end, taken);
+        note_handed(c, s, taken);
     }
     if (x->state == EXCHANGE_OPEN) {
         http_exchange_finish(x); /* this may free c */

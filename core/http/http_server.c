@@ -38,6 +38,7 @@ struct http_server *http_server_create(uv_loop_t *loop,
     mu_list_init(&s->conns);
     mu_list_init(&s->orphans);
     mu_list_init(&s->deferred);
+    mu_list_init(&s->handed);
     byte_streams_init(&s->streams, loop, s->cfg.send_timeout_ms, on_stream_gone, s);
     mu_buf_init(&s->scratch, 1024 * 1024);
     mu_buf_init(&s->packed, 256 * 1024 * 1024);
@@ -189,6 +190,30 @@ void http_server_set_hostname(struct http_server *s, const char *hostname)
 {
     free(s->hostname);
     s->hostname = mu_xstrdup(hostname);
+}
+
+void http_server_end_admitted(struct http_server *s,
+                              bool (*must_end)(void *arg, const struct http_admission *a),
+                              void *arg)
+{
+    /* Both ways to end a connection call the handler later, so the lists do not change
+     * during the loops. */
+    mu_list_foreach (node, &s->conns) {
+        struct http_conn *c = mu_list_entry(node, struct http_conn, link);
+        const struct http_admission a = {c->x.request.principal, c->x.action,
+                                         c->x.ticket};
+        if (c->state == CONN_EXCHANGE && c->x.state != EXCHANGE_NONE &&
+            must_end(arg, &a)) {
+            http_conn_close(c);
+        }
+    }
+    mu_list_foreach (node, &s->handed) {
+        const struct http_handed *h = mu_list_entry(node, struct http_handed, link);
+        if (must_end(arg, &h->admission)) {
+            byte_stream_fail(h->stream, -EACCES,
+                             "the user's password or rights have changed");
+        }
+    }
 }
 
 void http_server_set_gate(struct http_server *s, const struct http_gate *gate)

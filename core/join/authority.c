@@ -222,10 +222,19 @@ int authority_issue(const char *ca_cert,
         add_extension(cert, issuer, NID_authority_key_identifier, "keyid") &&
         add_extension(cert, issuer, NID_subject_alt_name, mu_buf_str(&list)) &&
         X509_sign(cert, issuer_key, EVP_sha256()) > 0;
+    /* While the authority is being replaced, one of its two files may still be old. */
+    bool is_mixed = is_made && X509_check_private_key(issuer, issuer_key) != 1;
     X509_free(issuer);
     EVP_PKEY_free(issuer_key);
     EVP_PKEY_free(key);
     mu_buf_release(&list);
+    if (is_mixed) {
+        X509_free(cert);
+        ERR_clear_error();
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "the master's ca.key does not belong to the first certificate in "
+                       "its ca.pem; finish the change of the CA, and make a new token");
+    }
     return write_cert(cert, is_made, out_cert, err, "the host's certificate");
 }
 

@@ -19,7 +19,7 @@ MU_NODISCARD int authority_create(const char *key, char **out_cert, struct mu_er
 /* Sign a certificate for a server that is also a client. public_key belongs to the host.
  * names are the host's names and IP addresses, by which other hosts reach it. The first
  * name also becomes the certificate's subject. MU_E_INVALID: a name or a key is not
- * valid. */
+ * valid. MU_E_UNAVAILABLE: ca_key does not belong to ca_cert. */
 MU_NODISCARD int authority_issue(const char *ca_cert,
                                  const char *ca_key,
                                  const char *public_key,

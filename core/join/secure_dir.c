@@ -12,6 +12,7 @@
 
 #include <muster/buf.h>
 
+#include "access/credentials.h"
 #include "base/alloc.h"
 #include "join/authority.h"
 #include "system/file.h"
@@ -122,13 +123,9 @@ static int make_secret(char out[SECRET_LEN + 1], struct mu_error *err)
     return 0;
 }
 
-/* Write a credentials file in the format of Mesos. Each pair is a principal and its
- * secret. */
-static int write_credentials(const char *dir,
-                             const char *name,
-                             const char *const (*pairs)[2],
-                             size_t count,
-                             struct mu_error *err)
+/* Return a credentials file in the format of Mesos. Each pair is a principal and its
+ * secret. The caller frees the text. */
+static char *format_credentials(const char *const (*pairs)[2], size_t count)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < count; i++) {
@@ -136,8 +133,18 @@ static int write_credentials(const char *dir,
                                               "secret", pairs[i][1]));
     }
     json_t *file = json_pack("{s:o}", "credentials", list);
-    mu_auto_free char *text = json_dumps(file, JSON_INDENT(1));
+    char *text = json_dumps(file, JSON_INDENT(1));
     json_decref(file);
+    return text;
+}
+
+static int write_credentials(const char *dir,
+                             const char *name,
+                             const char *const (*pairs)[2],
+                             size_t count,
+                             struct mu_error *err)
+{
+    mu_auto_free char *text = format_credentials(pairs, count);
     return write_one(dir, name, text, MODE_PRIVATE, err);
 }
 
@@ -234,6 +241,52 @@ int secure_dir_create(const char *dir,
 
 /* ---- other hosts ---- */
 
+static int read_credentials(const char *dir,
+                            const char *name,
+                            struct credentials **out,
+                            struct mu_error *err)
+{
+    mu_auto_free char *text = NULL;
+    int status = secure_dir_read(dir, name, &text, err);
+    if (status == 0 && credentials_parse(text, out, err) < 0) {
+        /* MU_E_INVALID would blame the host that wants to join. */
+        return mu_wrap(err, -EIO, "file '%s/%s'", dir, name);
+    }
+    return status;
+}
+
+/* Read member.json or agent.json, with the password that the masters accept now. An
+ * administrator may have changed that password only in credentials.json. */
+static int
+read_current(const char *dir, const char *name, char **out, struct mu_error *err)
+{
+    struct credentials *one = NULL;
+    struct credentials *all = NULL;
+    int status = read_credentials(dir, "credentials.json", &all, err);
+    if (status == -ENOENT) {
+        return secure_dir_read(dir, name, out, err); /* --credentials is somewhere else */
+    }
+    status = status < 0 ? status : read_credentials(dir, name, &one, err);
+    const char *pair[1][2] = {{status == 0 ? credentials_principal(one, 0) : NULL, NULL}};
+    for (size_t i = 0; status == 0 && i < credentials_count(all); i++) {
+        if (strcmp(credentials_principal(all, i), pair[0][0]) == 0) {
+            pair[0][1] = credentials_secret(all, i);
+        }
+    }
+    if (status == 0 && pair[0][1] == NULL) {
+        status = mu_fail(err, -ENOENT,
+                         "the name '%s' of %s is missing in '%s/credentials.json'; add "
+                         "it there, and make a new token",
+                         pair[0][0], name, dir);
+    }
+    if (status == 0) {
+        *out = format_credentials((const char *const(*)[2])pair, 1);
+    }
+    credentials_destroy(one);
+    credentials_destroy(all);
+    return status;
+}
+
 int secure_dir_export(const char *dir,
                       bool is_master,
                       json_t **out_files,
@@ -249,8 +302,9 @@ int secure_dir_export(const char *dir,
          * agent.json as its member.json. */
         bool is_credential = strcmp(name, "member.json") == 0;
         char *text = NULL;
-        int status = secure_dir_read(
-            dir, is_credential && !is_master ? "agent.json" : name, &text, err);
+        int status = is_credential || strcmp(name, "agent.json") == 0
+                         ? read_current(dir, is_master ? name : "agent.json", &text, err)
+                         : secure_dir_read(dir, name, &text, err);
         if (status < 0) {
             json_decref(files);
             return status;

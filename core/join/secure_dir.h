@@ -11,8 +11,8 @@
  *   credentials.json     the principals that may sign in, with their secrets
  *   acls.json            what each principal may do (agents have their own version)
  *   ca.key               the private key of the authority
- *   agent.json           the credential that new agents get
- *   tokens/              invitations, see join_tokens.h
+ *   agent.json           the name that new agents get, with its password from
+ * credentials.json tokens/              invitations, see join_tokens.h
  *
  * Only the owner can read the files with secrets. The calls block. */
 #ifndef MU_JOIN_SECURE_DIR_H

@@ -1,6 +1,7 @@
 /* Reads the flags and files that say who may use this process, and sets the gate of the
  * HTTP server. The gate (core/access) authenticates each request and applies the access
- * rules. Without such flags, there is no gate. Loop thread. */
+ * rules. Without such flags, there is no gate. A file that changes is read again. Loop
+ * thread. */
 #ifndef MU_PROCESS_ACCESS_SETUP_H
 #define MU_PROCESS_ACCESS_SETUP_H
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "access/acl_review.h"
 #include "access/acls.h"
 #include "access/credentials.h"
 #include "access/digest.h"
@@ -28,6 +29,12 @@ static void try_credentials(const char *text)
     credentials_destroy(c);
 }
 
+static void on_warning(void *arg, size_t line, const char *action, const char *advice)
+{
+    (void)arg;
+    assert(line > 0 && acls_action(action) >= 0 && advice[0] != '\0');
+}
+
 static void try_acls(const char *text)
 {
     struct acls *a = NULL;
@@ -41,6 +48,8 @@ static void try_acls(const char *text)
         /* A user who may see one app may see the list of apps. */
         assert(!acls_may(a, action, "ann", apps[i]) || acls_may_some(a, action, "ann"));
     }
+    assert(!acls_differ_for(a, a, "ann"));
+    acl_review_run(&(struct acl_review){apps, 3, true, true, on_warning, NULL}, text);
     acls_destroy(a);
 }
 

@@ -47,7 +47,7 @@ endforeach
 
 # These tests need no engine. `command_line` tests the commands for users, and `scheduler` runs beside a mock of a Mesos master.
 foreach script : ['command_line', 'confinement', 'draining', 'hosts', 'executors', 'external', 'fetching', 'frameworks', 'image_store', 'migration_faults', 'native_images', 'operator_api', 'operator_events', 'pods', 'resize', 'scheduler',
-                  'v0_access', 'v0_drivers', 'v0_executors', 'v0_executors_secure', 'v0_framework_messages']
+                  'reloading', 'v0_access', 'v0_drivers', 'v0_executors', 'v0_executors_secure', 'v0_framework_messages']
     test(script, own_network, args: [python.full_path(), meson.current_source_dir() / script + '.py'], suite: 'integration', timeout: 300,
         env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
         depends: [muster, muster_container, all_plugins])
@@ -152,6 +152,7 @@ ha_runs = [ # name, script, arguments, beside an engine
     ['ha_access', 'ha_access', [], false],
     ['ha_tls', 'ha_tls', [], false],
     ['ha_secure', 'ha_secure', [], true],
+    ['ha_passwords', 'ha_passwords', [], false],
     ['without_root', 'without_root', [], false],
     ['ha_clock', 'ha_clock', [], false],
     ['ha_sessions', 'ha_sessions', [], false],

@@ -16,6 +16,7 @@ import threading
 
 import cluster
 from cluster import Process, check, wait
+from howto import Page
 
 # The paths that need no password (see docs/security.md).
 OPEN = {"/health", "/ping"}
@@ -151,6 +152,8 @@ def main():
         text = m1.configure("init", "m1.example.org")
         check((m1.dir / "config/agent.conf").read_text().startswith(own_lines), "init keeps the comments of a file")
         check("password" in text, "init prints the password", text)
+        start = [line for line in Page("first-cluster.md").block("muster init  ").splitlines() if line.startswith("systemctl")]
+        check(start and all(line in text for line in start), "init says how to start master and agent, as the manual does", text, start)
         check("already" in m1.configure("init", code=5), "a second init refuses")
         shutil.rmtree(m1.dir / "config/secure")
         m1.configure("init", "m1.example.org")

@@ -63,6 +63,19 @@ def only_a_driver_with_the_right_secret_registers():
             check(results[0] == FAILED and "AuthenticationErrorMessage" in results and PASSED not in results, "guesses are slowed down", results)
 
 
+def a_driver_loses_its_link_when_its_password_changes():
+    with closed() as c, joe(c) as d, Driver(c.port) as kept:
+        check(kept.sign_in("ann", "a-secret") == PASSED and kept.register() is None and d.register() is None, "both drivers register", d.error, kept.error)
+        with open(next(arg for arg in c.processes[0].args if arg.startswith("--credentials=")).split("=")[1], "w") as file:
+            file.write(USERS.replace("j-secret", "fresh"))
+        d.until(lambda: d.error, "an error")
+        check("not valid any more" in d.error, "the error names the reason", d.error)
+        kept.launch("still")
+        kept.state("still", "TASK_RUNNING")
+        with Driver(c.port) as again:
+            check(again.sign_in("joe", "fresh") == PASSED and again.register() is None, "the new password works", again.error)
+
+
 def a_message_that_only_claims_a_drivers_address_is_dropped():
     with closed() as c, joe(c) as d, Driver(c.port, ip="127.0.0.2") as far, Driver(c.port) as near:
         d.register()
@@ -156,5 +169,5 @@ def with_tls_both_directions_are_encrypted():
 if __name__ == "__main__":
     main(only_a_driver_with_the_right_secret_registers, a_message_that_only_claims_a_drivers_address_is_dropped, acls_and_rate_limits_apply_to_drivers,
          a_restarted_master_asks_a_driver_to_sign_in_again, without_credentials_a_sign_in_succeeds_unless_authenticate_is_set,
-         the_master_limits_its_connections_to_unauthenticated_drivers,
+         a_driver_loses_its_link_when_its_password_changes, the_master_limits_its_connections_to_unauthenticated_drivers,
          with_tls_both_directions_are_encrypted)

@@ -29,12 +29,28 @@ static char *secure_dir(const struct cli_session *s)
 
 /* The systemd services of the package read their flags from config_dir(). A user who
  * starts the process by hand must pass the flags on the command line. */
-static void say_how_to_start(struct cli_session *s, const char *role)
+static void say_how_to_start(struct cli_session *s, bool has_master, bool has_agent)
 {
-    cli_say(s, "Start it with the package's service, or by hand:");
-    cli_say(s, "  systemctl enable muster-%s && systemctl restart muster-%s", role, role);
-    cli_say(s, "  muster %s --work_dir=DIR $(sed -n 's/^[a-z]/--&/p' %s/%s.conf)", role,
-            config_dir(s), role);
+    bool has_both = has_master && has_agent;
+    const char *services = has_both     ? "muster-master muster-agent"
+                           : has_master ? "muster-master"
+                                        : "muster-agent";
+    cli_say(s, has_both ? "Start the master and the agent with the package's services:"
+                        : "Start it with the package's service:");
+    cli_say(s, "  systemctl enable %s", services);
+    cli_say(s, "  systemctl restart %s", services);
+    cli_say(s, "Or by hand:");
+    if (has_master) {
+        cli_say(
+            s, "  muster master --work_dir=DIR $(sed -n 's/^[a-z]/--&/p' %s/master.conf)",
+            config_dir(s));
+    }
+    if (has_agent) {
+        /* The first host's agent.conf names no master. The service finds it by itself. */
+        cli_say(s,
+                "  muster agent --work_dir=%s $(sed -n 's/^[a-z]/--&/p' %s/agent.conf)",
+                has_both ? "DIR2 --master=127.0.0.1:5050" : "DIR", config_dir(s));
+    }
 }
 
 static int report(struct cli_session *s, int status, const struct mu_error *err)
@@ -86,7 +102,7 @@ int cli_init(struct cli_session *s)
     cli_say(s, "  user      admin");
     cli_say(s, "  password  %s", password);
     cli_say(s, "%s", "");
-    say_how_to_start(s, "master");
+    say_how_to_start(s, true, true);
     cli_say(s, "%s", "");
     cli_say(s, "To bring in another host, run here:");
     cli_say(s, "  muster agent token HOST     (or: muster master token HOST)");
@@ -222,7 +238,7 @@ static int join(struct cli_session *s, bool is_master)
                 "been done.",
                 config_dir(s));
     }
-    say_how_to_start(s, was_master ? "master" : "agent");
+    say_how_to_start(s, was_master, !was_master);
     return CLI_DONE;
 }
 

@@ -54,6 +54,12 @@ void http_member_secure(struct mu_http_call *call, const struct tls_context *tls
                          : curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_context);
     status = status != 0 ? status : curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, arg.out);
     MU_ASSERT(status == CURLE_OK); /* the build requires a libcurl with OpenSSL */
+#if LIBCURL_VERSION_NUM >= 0x075700
+    /* libcurl would remember the CA of the first connection for a day, and put it in the
+     * place of the CA that on_context() has set. An older libcurl refuses the option, and
+     * has no such cache. */
+    (void)curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+#endif
     call->may_be_plain = tls_context_allows_plain(tls);
 }
 

@@ -10,9 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "access/gate.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/sm.h"
+#include "base/vec.h"
 #include "mesos/internal.pb-c.h"
 #include "v0/outbox.h"
 #include "v0/scheduler/address_book.h"
@@ -518,6 +520,25 @@ int v0_links_call(struct v0_links *l,
         l->cfg.master->message(l->cfg.arg, d->link, &call->msg);
     }
     return status;
+}
+
+void v0_links_revoke(struct v0_links *l, const struct access_gate *gate)
+{
+    MU_VEC(uint64_t) ended = {0};
+    mu_map_foreach_safe (e, &l->by_address) {
+        struct driver *d = e->value;
+        if (access_gate_is_revoked(gate, d->principal)) {
+            MU_VEC_PUSH(&ended, d->link);
+            send_error(d, "The credential of this framework is not valid any more");
+            forget(d);
+        }
+    }
+    /* A step of the master's machine can remove drivers, so it must not run in the loop
+     * above. */
+    for (size_t i = 0; i < ended.count; i++) {
+        tell_closed(l, ended.v[i]);
+    }
+    MU_VEC_RELEASE(&ended);
 }
 
 /* ---- from the master ---- */

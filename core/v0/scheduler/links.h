@@ -23,6 +23,7 @@
 #include "v0/inbox.h"
 #include "v0/scheduler/calls.h"
 
+struct access_gate;
 struct v0_dial_rules;
 struct v0_links;
 struct v0_outbox;
@@ -94,6 +95,9 @@ MU_NODISCARD int v0_links_refuse(struct v0_links *l,
                                  const struct v0_message *m,
                                  const char *text,
                                  struct mu_error *err);
+
+/* End the links of drivers whose password is gone. These drivers get an error. */
+void v0_links_revoke(struct v0_links *l, const struct access_gate *gate);
 
 /* ---- from the master ---- */
 

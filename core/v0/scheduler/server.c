@@ -69,7 +69,15 @@ static const char *principal_of(const struct v0_server *s,
                                 const struct v0_contact *c)
 {
     const char *passed = c->is_linked ? NULL : v0_sign_in_principal(s->sign_in, m);
-    return passed != NULL ? passed : c->principal;
+    return passed != NULL && !access_gate_is_revoked(s->settings.gate, passed)
+               ? passed
+               : c->principal;
+}
+
+static void on_credentials_changed(void *arg)
+{
+    const struct v0_server *s = arg;
+    v0_links_revoke(s->links, s->settings.gate);
 }
 
 /* `status` is the result of v0_call_read() for this call. */
@@ -202,6 +210,7 @@ int v0_server_start(struct v0_server *s, struct mu_error *err)
         return 0;
     }
     v0_links_start(s->links);
+    access_gate_watch(s->settings.gate, on_credentials_changed, s);
     int status = v0_inbox_start(s->inbox, err);
     return status < 0 ? status : v0_sign_in_start(s->sign_in, err);
 }
@@ -211,6 +220,7 @@ void v0_server_destroy(struct v0_server *s)
     if (s == NULL) {
         return;
     }
+    access_gate_watch(s->settings.gate, NULL, NULL);
     v0_links_destroy(s->links);
     v0_sign_in_destroy(s->sign_in);
     v0_inbox_destroy(s->inbox);

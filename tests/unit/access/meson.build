@@ -1,5 +1,5 @@
 if dep_cmocka.found()
-    foreach name : ['credentials', 'token', 'acls', 'throttle', 'rates', 'permissions', 'gate']
+    foreach name : ['credentials', 'token', 'acls', 'review', 'throttle', 'rates', 'permissions', 'gate']
         test('access_' + name, executable('test_access_' + name, 'test_access_' + name + '.c', dependencies: test_dep),
             suite: 'unit', timeout: 60)
     endforeach

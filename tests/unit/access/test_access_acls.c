@@ -150,6 +150,36 @@ static void one_hidden_object_denies_the_right_to_see_all(void **state)
     acls_destroy(a);
 }
 
+static void new_rules_differ_only_for_the_principals_that_they_concern(void **state)
+{
+    (void)state;
+#define VIEW(who, apps) "{\"principals\":" who ",\"apps\":{\"values\":[\"" apps "\"]}}"
+#define ANN_ALONE "{\"values\":[\"ann\"]}"
+#define ANN_AND_BEN "{\"values\":[\"ben\",\"ann\"]}"
+    static const char before[] = "{\"view_apps\":[" VIEW(ANN_ALONE, "/a") "]}";
+    static const struct {
+        const char *after;
+        bool for_ann, for_ben;
+    } cases[] = {
+        {before, false, false},
+        {"{\"view_apps\":[" VIEW(ANN_AND_BEN, "/a") "]}", false, true},
+        {"{\"view_apps\":[" VIEW(ANN_ALONE, "/b") "]}", true, false},
+        {"{\"view_apps\":[" VIEW("{\"type\":\"NONE\"}", "/a") "]}", true, true},
+        {"{\"permissive\":false,\"view_apps\":[" VIEW(ANN_ALONE, "/a") "]}", true, true},
+        {"{}", true, true},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct acls *a = NULL;
+        struct acls *b = NULL;
+        assert_int_equal(acls_parse(before, &a, NULL), 0);
+        assert_int_equal(acls_parse(cases[i].after, &b, NULL), 0);
+        assert_int_equal(acls_differ_for(a, b, "ann"), cases[i].for_ann);
+        assert_int_equal(acls_differ_for(b, a, "ben"), cases[i].for_ben);
+        acls_destroy(a);
+        acls_destroy(b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +188,7 @@ int main(void)
         cmocka_unit_test(everything_is_allowed_by_default),
         cmocka_unit_test(invalid_rules_are_refused_with_line_and_column),
         cmocka_unit_test(one_hidden_object_denies_the_right_to_see_all),
+        cmocka_unit_test(new_rules_differ_only_for_the_principals_that_they_concern),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -128,6 +128,38 @@ static void a_new_secret_changes_only_its_own_session_key(void **state)
     credentials_destroy(new);
 }
 
+static void a_comment_is_no_credential(void **state)
+{
+    (void)state;
+    struct credentials *c = NULL;
+    assert_int_equal(
+        credentials_parse("# the users of the cluster\n#ann one\n  # ben\neva #two\n", &c,
+                          NULL),
+        0);
+    assert_int_equal(credentials_count(c), 1);
+    assert_non_null(credentials_check(c, "eva", "#two"));
+    credentials_destroy(c);
+}
+
+static void an_other_secret_is_a_list_of_its_own(void **state)
+{
+    (void)state;
+    struct credentials *c = NULL;
+    assert_int_equal(
+        credentials_parse(
+            "{\"principal\":\"a\",\"secret\":\"one\",\"other_secret\":null}", &c, NULL),
+        MU_E_INVALID);
+    assert_int_equal(
+        credentials_parse(
+            "{\"principal\":\"a\",\"secret\":\"one\",\"other_secret\":\"two\"}", &c,
+            NULL),
+        0);
+    assert_int_equal(credentials_count(c), 1);
+    assert_string_equal(credentials_secret(c, 0), "one");
+    assert_non_null(credentials_check(credentials_others(c), "a", "two"));
+    credentials_destroy(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -136,6 +168,8 @@ int main(void)
         cmocka_unit_test(a_principal_is_accepted_only_with_its_own_secret),
         cmocka_unit_test(a_pair_is_split_at_the_first_colon),
         cmocka_unit_test(a_new_secret_changes_only_its_own_session_key),
+        cmocka_unit_test(a_comment_is_no_credential),
+        cmocka_unit_test(an_other_secret_is_a_list_of_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -131,12 +131,26 @@ static void a_malformed_public_key_is_refused(void **state)
     kit_close(k);
 }
 
+static void a_key_of_another_authority_signs_nothing(void **state)
+{
+    static const char *const names[] = {"a1"};
+    struct kit *k = kit_open();
+    char *cert = NULL;
+    (void)state;
+    assert_int_equal(
+        authority_issue(k->ca, k->key, k->public_key, names, 1, &cert, &k->err),
+        MU_E_UNAVAILABLE);
+    assert_null(cert);
+    kit_close(k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(host_is_trusted_under_its_names_only),
         cmocka_unit_test(host_names_with_separators_or_wildcards_are_refused),
         cmocka_unit_test(a_malformed_public_key_is_refused),
+        cmocka_unit_test(a_key_of_another_authority_signs_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,8 @@
 #include "master/status.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "master/cluster.h"
 #include "master/frameworks.h"
@@ -164,6 +166,19 @@ static void on_member(void *arg, const void *row)
     mu_buf_release(&text);
 }
 
+/* The process counts the files of credentials and rules that it could not read again. */
+static void on_metric(void *arg, const char *name, double value)
+{
+    char text[200];
+    if (value > 0 && strcmp(name, "access/unusable_files") == 0) {
+        (void)snprintf(text, sizeof(text),
+                       "the leader cannot use %.0f changed %s of passwords or rules, and "
+                       "keeps the old settings: its log says why",
+                       value, value > 1 ? "files" : "file");
+        problem(arg, "", text);
+    }
+}
+
 /* ---- members ---- */
 
 static void write_member(struct mu_jw *w, const struct mu_member *l)
@@ -262,6 +277,7 @@ static void read_summary(struct summary *s)
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
+    v->host->metrics_each(v->host, on_metric, s);
     (void)plug_view(v, MU_Q_SCHEDULER, NULL, on_scheduler, s);
     (void)plug_view(v, MU_Q_AGENTS, NULL, on_agent, s);
     /* While the app scheduler loads, there are no apps to report. on_scheduler() has
