@@ -1,13 +1,21 @@
 /* Converts text that users supply in files and requests to UTF-8. The input may be UTF-8,
- * or UTF-16 in either byte order. See <muster/text.h>. */
+ * or UTF-16 in either byte order. It also measures JSON. See <muster/text.h> and
+ * json_size.h. */
 #include <muster/text.h>
 
 #include <errno.h>
 #include <string.h>
 
+#include "base/json_size.h"
+#include "base/nearest.h"
 #include "base/utf8.h"
 
 enum { BYTE_ORDER_MARK = 0xfeff };
+
+const char *mu_text_nearest(const char *name, const char *const *names, size_t count)
+{
+    return nearest_name(name, names, count);
+}
 
 void mu_text_place(const char *s, size_t at, size_t *out_line, size_t *out_column)
 {
@@ -143,4 +151,50 @@ int mu_text_decode(const char *data, size_t len, struct mu_buf *out, struct mu_e
         out->data[before] = '\0';
     }
     return status == -E2BIG ? mu_fail(err, status, "the text is too long") : status;
+}
+
+/* ---- the size of JSON ---- */
+
+struct json_size json_size_of(const char *text, size_t len)
+{
+    struct json_size size = {0};
+    /* A value or a member begins at the start of the text, after an opening bracket, and
+     * after a comma. */
+    bool may_begin = true;
+    for (size_t i = 0; i < len; i++) {
+        char c = text[i];
+        if ((unsigned char)c <= ' ') {
+            continue;
+        }
+        size.values += may_begin && c != '}' && c != ']';
+        size.objects += c == '{';
+        size.lists += c == '[';
+        may_begin = c == ',' || c == '{' || c == '[';
+        if (c == '"') {
+            for (i++; i < len && text[i] != '"'; i++) {
+                i += text[i] == '\\';
+            }
+        }
+    }
+    return size;
+}
+
+int mu_json_check_size(const char *text, size_t len, struct mu_error *err)
+{
+    /* A short text cannot reach a limit, and nearly all texts are short. */
+    if (len <= MU_JSON_OBJECTS_MAX) {
+        return 0;
+    }
+    struct json_size size = json_size_of(text, len);
+    /* The events of a master can be longer than any request. Real documents need more
+     * than 8 bytes for each value. */
+    size_t values_max = len / 8 > MU_JSON_VALUES_MAX ? len / 8 : MU_JSON_VALUES_MAX;
+    if (size.objects + size.lists > MU_JSON_OBJECTS_MAX) {
+        return mu_fail(err, MU_E_LIMIT, "more than %d objects and lists",
+                       MU_JSON_OBJECTS_MAX);
+    }
+    if (size.values > values_max) {
+        return mu_fail(err, MU_E_LIMIT, "more than %zu values", values_max);
+    }
+    return 0;
 }

@@ -87,7 +87,7 @@ void checks_decode(struct mu_jr *r,
                    const char *key,
                    struct mu_checks *out)
 {
-    mu_jv_foreach(e, mu_jr_array(r, o, key))
+    mu_jv_foreach(e, mu_jr_objects(r, o, key))
     {
         check_decode(r, e, mu_checks_add(out));
     }
@@ -132,7 +132,7 @@ void check_results_decode(struct mu_jr *r,
                           const char *key,
                           struct mu_check_results *out)
 {
-    mu_jv_foreach(e, mu_jr_array(r, o, key))
+    mu_jv_foreach(e, mu_jr_objects(r, o, key))
     {
         struct mu_check_result *x = mu_check_results_add(out);
         x->is_known = mu_jr_bool(r, e, "known");

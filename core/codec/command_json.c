@@ -66,7 +66,7 @@ static void port_mappings_decode(struct mu_jr *r,
                                  const char *key,
                                  struct mu_port_mappings *out)
 {
-    const struct mu_jv *list = mu_jr_array(r, o, key);
+    const struct mu_jv *list = mu_jr_objects(r, o, key);
     size_t n = mu_jv_count(list);
     if (n == 0) {
         return;

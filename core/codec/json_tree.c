@@ -18,6 +18,7 @@
 #define FEW_MEMBERS 32
 /* skip_plain() reads this many bytes at once, even past the end of the text. */
 #define PADDING 8
+#define LONG_BYTES (1u << 20)
 /* The member `size` of struct mu_jv has 29 bits. */
 #define SIZE_LIMIT (1u << 29)
 
@@ -458,8 +459,9 @@ struct mu_jv *mu_jv_parse(const char *json, size_t len)
     memcpy(text, json, len);
     memset(text + len, 0, PADDING);
     struct reader r = {.at = text, .end = text + len};
-    /* Muster's messages have a value for about every ten bytes. */
-    r.cap = len / 10 + 16;
+    /* Muster's messages have a value for about every ten bytes. A very long message
+     * may consist of a few long strings. */
+    r.cap = (len < LONG_BYTES ? len : LONG_BYTES) / 10 + 16;
     r.v = mu_xrealloc_array(NULL, r.cap, sizeof(*r.v));
     /* The first value is not part of the tree. It stores the pointer to the copied text,
      * so that mu_jv_free() can free the copy. */

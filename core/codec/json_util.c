@@ -41,10 +41,16 @@ int mu_jr_explain(const json_error_t *where, struct mu_error *err)
                    where->column, words_of(where));
 }
 
+enum { EXPLAINED_MAX = 1024 * 1024 };
+
 /* mu_jv_parse() has refused this text, but does not report why. So parse the text again
  * with jansson, to get the reason and the position. */
 static int explain(const void *data, size_t len, struct mu_error *err)
 {
+    /* jansson builds a tree of the text before the error, and its trees are large. */
+    if (len > EXPLAINED_MAX) {
+        return mu_fail(err, MU_E_INVALID, "this is not valid JSON");
+    }
     json_error_t where;
     json_t *root = json_loadb(data, len, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &where);
     if (root == NULL) {
@@ -154,6 +160,19 @@ const struct mu_jv *mu_jr_array(struct mu_jr *r, const struct mu_jv *o, const ch
         return NULL;
     }
     return v;
+}
+
+const struct mu_jv *mu_jr_objects(struct mu_jr *r, const struct mu_jv *o, const char *key)
+{
+    const struct mu_jv *list = mu_jr_array(r, o, key);
+    mu_jv_foreach(e, list)
+    {
+        if (!mu_jv_is(e, MU_JV_OBJECT)) {
+            mu_jr_fail(r, key, "a list of objects was expected");
+            return NULL;
+        }
+    }
+    return list;
 }
 
 const struct mu_jv *mu_jr_object(struct mu_jr *r, const struct mu_jv *o, const char *key)

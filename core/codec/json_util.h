@@ -38,6 +38,10 @@ uint64_t
 mu_jr_uint(struct mu_jr *r, const struct mu_jv *o, const char *key, uint64_t max);
 bool mu_jr_bool(struct mu_jr *r, const struct mu_jv *o, const char *key);
 const struct mu_jv *mu_jr_array(struct mu_jr *r, const struct mu_jv *o, const char *key);
+/* Like mu_jr_array(), but each element must be an object. Use it if the elements become
+ * structs, because link_server.c limits the memory of a message by counting objects. */
+const struct mu_jv *
+mu_jr_objects(struct mu_jr *r, const struct mu_jv *o, const char *key);
 const struct mu_jv *mu_jr_object(struct mu_jr *r, const struct mu_jv *o, const char *key);
 /* Copy a string to out. A string that does not fit into size bytes is an error. */
 void mu_jr_text(

@@ -195,7 +195,7 @@ static void usage_encode(struct mu_jw *w, const struct mu_task_usage *u)
 
 static void usages_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_msg *m)
 {
-    mu_jv_foreach(e, mu_jr_array(r, o, "usages"))
+    mu_jv_foreach(e, mu_jr_objects(r, o, "usages"))
     {
         const char *task = mu_jr_string(r, e, "task");
         const char *framework = mu_jr_string(r, e, "fw");
@@ -294,7 +294,14 @@ void message_encode(struct mu_buf *out, const struct mu_msg *m)
 
 static void offer_ids_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_msg *m)
 {
-    mu_jv_foreach(e, mu_jr_array(r, o, "offer_ids"))
+    const struct mu_jv *list = mu_jr_array(r, o, "offer_ids");
+    /* An id takes the same memory however short it is. There is one offer for each agent
+     * and role. */
+    if (mu_jv_count(list) > 256 * 1024) {
+        mu_jr_fail(r, "offer_ids", "the list is too long");
+        return;
+    }
+    mu_jv_foreach(e, list)
     {
         struct mu_offer_id id;
         if (!mu_jv_is(e, MU_JV_TEXT) ||
@@ -344,20 +351,20 @@ static void infos_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_msg *
 {
     /* Elements with an error are added too. message_decode() then drops the whole
      * message. */
-    mu_jv_foreach(e, mu_jr_array(r, o, "offers"))
+    mu_jv_foreach(e, mu_jr_objects(r, o, "offers"))
     {
         struct mu_offer x;
         offer_decode(r, e, &x);
         mu_msg_add_offer(m, &x);
         mu_offer_release(&x);
     }
-    mu_jv_foreach(e, mu_jr_array(r, o, "statuses"))
+    mu_jv_foreach(e, mu_jr_objects(r, o, "statuses"))
     {
         struct mu_task_status s;
         task_status_decode(r, e, &s);
         mu_msg_add_status(m, &s);
     }
-    mu_jv_foreach(e, mu_jr_array(r, o, "frameworks"))
+    mu_jv_foreach(e, mu_jr_objects(r, o, "frameworks"))
     {
         struct mu_framework_info f;
         framework_info_decode(r, e, &f);
@@ -378,14 +385,14 @@ static void infos_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_msg *
 
 static void operations_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_msg *m)
 {
-    mu_jv_foreach(e, mu_jr_array(r, o, "operations"))
+    mu_jv_foreach(e, mu_jr_objects(r, o, "operations"))
     {
         struct mu_operation x;
         operation_decode(r, e, &x);
         mu_msg_add_operation(m, &x);
         mu_operation_release(&x);
     }
-    mu_jv_foreach(e, mu_jr_array(r, o, "operation_statuses"))
+    mu_jv_foreach(e, mu_jr_objects(r, o, "operation_statuses"))
     {
         struct mu_operation_status x;
         operation_status_decode(r, e, &x);

@@ -36,7 +36,7 @@ void disks_decode(struct mu_jr *r,
                   const char *key,
                   struct mu_app *a)
 {
-    mu_jv_foreach(e, mu_jr_array(r, o, key))
+    mu_jv_foreach(e, mu_jr_objects(r, o, key))
     {
         struct mu_persistent_volume *v = mu_app_add_disk(a);
         v->container_path = mu_jr_strdup(r, e, "path");
@@ -88,7 +88,7 @@ void externals_decode(struct mu_jr *r,
                       const char *key,
                       struct mu_external_volumes *out)
 {
-    mu_jv_foreach(e, mu_jr_array(r, o, key))
+    mu_jv_foreach(e, mu_jr_objects(r, o, key))
     {
         struct mu_external_volume *v = mu_external_volumes_add(out);
         v->container_path = mu_jr_strdup(r, e, "path");

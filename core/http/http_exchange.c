@@ -333,30 +333,6 @@ static int decode_params(struct http_conn *c, const struct http_route_match *m)
     return 0;
 }
 
-/* Decompress the body if needed, and give it to the request. Returns 0, or the HTTP
- * status with which to refuse the request. After decompression, the body is counted
- * against max_bodies again, because it may have become large. */
-static int prepare_body(struct http_conn *c, const char **out_why)
-{
-    struct mu_buf *body = &c->body;
-    if (c->body_gzip && c->body.len > 0) {
-        int status = http_gzip_inflate(c->body.data, c->body.len, &c->inflated);
-        if (status < 0) {
-            *out_why = status == -E2BIG ? c->server->body_limit_text
-                                        : "the body is not in gzip format";
-            return status == -E2BIG ? 413 : 400;
-        }
-        body = &c->inflated;
-        *out_why = http_parse_count_body(c);
-        if (*out_why != NULL) {
-            return 503;
-        }
-    }
-    c->x.request.body = mu_buf_str(body);
-    c->x.request.body_len = body->len;
-    return 0;
-}
-
 static void begin_exchange(struct http_conn *c)
 {
     struct mu_http_exchange *x = &c->x;
@@ -506,7 +482,8 @@ static void dispatch(struct http_conn *c)
         return;
     }
     /* Decompress the body only after the cheap checks have passed. */
-    int refused = prepare_body(c, &why);
+    bool is_small = found == HTTP_ROUTE_FOUND && !m.takes_large_bodies;
+    int refused = http_parse_take_body(c, is_small, &why);
     if (refused != 0) {
         answer_error(c, refused, why, NULL);
     } else if (found == HTTP_ROUTE_FOUND) {

@@ -8,12 +8,14 @@
  */
 #include "http/http_parse.h"
 
+#include <errno.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "http/http_conn.h"
+#include "http/http_gzip.h"
 #include "http/http_share.h"
 
 static struct http_conn *conn_of(const llhttp_t *p)
@@ -66,6 +68,38 @@ const char *http_parse_count_body(struct http_conn *c)
     http_share_add(c->address, HTTP_RESOURCE_BODIES, held);
     c->body_held = held;
     return held > 0 ? refuse_body(c, 0) : NULL;
+}
+
+int http_parse_take_body(struct http_conn *c, bool is_small, const char **out_why)
+{
+    size_t max = c->server->cfg.max_body;
+    const char *too_large = c->server->body_limit_text;
+    if (is_small && max > MU_HTTP_OPEN_BODY_MAX) {
+        max = MU_HTTP_OPEN_BODY_MAX;
+        too_large = "without sign-in, a body may have at most 65536 bytes";
+    }
+    if (is_small && c->body.len > max) {
+        *out_why = too_large;
+        return 413;
+    }
+    struct mu_buf *body = &c->body;
+    if (c->body_gzip && c->body.len > 0) {
+        body = &c->inflated;
+        body->max = max;
+        int status = http_gzip_inflate(c->body.data, c->body.len, body);
+        if (status < 0) {
+            *out_why = status == -E2BIG ? too_large : "the body is not in gzip format";
+            return status == -E2BIG ? 413 : 400;
+        }
+        /* Count the body again, because it may have become large. */
+        *out_why = http_parse_count_body(c);
+        if (*out_why != NULL) {
+            return 503;
+        }
+    }
+    c->x.request.body = mu_buf_str(body);
+    c->x.request.body_len = body->len;
+    return 0;
 }
 
 /* ---- collecting the head ---- */

@@ -30,6 +30,7 @@ struct target {
     mu_http_handler_cb handler; /* NULL: this method has no route */
     void *arg;
     enum mu_action action;
+    bool takes_large_bodies;
 };
 
 /* A pattern with its handlers, one for each method. */
@@ -267,8 +268,12 @@ int http_router_add(struct http_router *router,
     } else {
         insert(router, r);
     }
-    r->targets[m] = (struct target){
-        .handler = route->handler, .arg = route->arg, .action = route->action};
+    /* A plugin that was built before ABI 0.9 cannot ask for large bodies, and may rely on
+     * them. */
+    bool is_large = route->action != MU_ACTION_OPEN ||
+                    !MU_HAS(struct mu_http_route, route, takes_large_bodies) ||
+                    route->takes_large_bodies;
+    r->targets[m] = (struct target){route->handler, route->arg, route->action, is_large};
     return 0;
 }
 
@@ -377,6 +382,7 @@ static enum http_route_result match_exactly(const struct http_router *router,
             out->handler = r->targets[method].handler;
             out->arg = r->targets[method].arg;
             out->action = r->targets[method].action;
+            out->takes_large_bodies = r->targets[method].takes_large_bodies;
             return HTTP_ROUTE_FOUND;
         }
         /* Another pattern that matches may have the method, so continue the search. If

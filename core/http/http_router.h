@@ -23,6 +23,7 @@ struct http_route_match {
     mu_http_handler_cb handler;
     void *arg;
     enum mu_action action;
+    bool takes_large_bodies; /* more than MU_HTTP_OPEN_BODY_MAX */
     size_t hole_count;
     struct {
         const char *at; /* points into the path, not decoded */

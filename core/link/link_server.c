@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/json_size.h"
 #include "base/map.h"
 #include "base/vec.h"
 #include "codec/message_json.h"
@@ -83,8 +84,31 @@ static int on_record(void *arg, const char *data, size_t len)
     return b->status;
 }
 
+/* The messages of an agent may be much longer than other requests, so they have a limit
+ * of their own. A decoded value takes up to about 50 bytes. An object becomes a struct,
+ * such as a status with all of its ids. */
+enum { VALUES_MAX = 3 * 1024 * 1024, VALUES_PER_OBJECT = 24 };
+
+static int check_size(const struct mu_http_request *req, struct mu_error *err)
+{
+    if (req->body_len <= VALUES_MAX / (VALUES_PER_OBJECT + 1)) {
+        return 0;
+    }
+    struct json_size size = json_size_of(req->body, req->body_len);
+    if (size.values + VALUES_PER_OBJECT * size.objects > VALUES_MAX) {
+        return mu_fail(err, MU_E_LIMIT,
+                       "the messages of this agent have more than %d values, where an "
+                       "object counts as %d more",
+                       VALUES_MAX, VALUES_PER_OBJECT);
+    }
+    return 0;
+}
+
 static int batch_decode(struct batch *b, const struct mu_http_request *req)
 {
+    if (check_size(req, &b->err) < 0) {
+        return MU_E_LIMIT;
+    }
     struct recordio_decoder d;
     recordio_decoder_init(&d, MU_MESSAGE_MAX);
     int rc = recordio_decoder_feed(&d, req->body, req->body_len, on_record, b, &b->err);

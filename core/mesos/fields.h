@@ -13,10 +13,6 @@ enum {
     /* The maximum nesting depth of objects and lists, counted as in JSON. The JSON writer
      * allows 64 levels, so a message can still be embedded in a larger answer. */
     MESOS_DEPTH_MAX = 48,
-    /* How many objects and lists a message may contain. The limit protects our memory: a
-     * peer needs only two bytes to send an empty object, but we need a few hundred bytes
-     * to store it. */
-    MESOS_OBJECTS_MAX = 512 * 1024,
 };
 
 /* The address of the field. For a repeated field, this address holds the pointer to the

@@ -5,8 +5,7 @@
 #include <string.h>
 
 #include <muster/buf.h>
-
-#include "mesos/fields.h"
+#include <muster/text.h>
 
 /* A JSON string begins at position i. Return the position after its closing quote. */
 static size_t after_string(const char *text, size_t len, size_t i)
@@ -15,22 +14,6 @@ static size_t after_string(const char *text, size_t len, size_t i)
         i += text[i] == '\\';
     }
     return i + 1;
-}
-
-/* jansson needs a few hundred bytes for each object, so count the objects before
- * parsing. */
-static bool has_too_many_objects(const char *text, size_t len)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < len;) {
-        if (text[i] == '"') {
-            i = after_string(text, len, i);
-            continue;
-        }
-        count += text[i] == '{' || text[i] == '[';
-        i++;
-    }
-    return count > MESOS_OBJECTS_MAX;
 }
 
 static bool is_number_part(char c)
@@ -106,10 +89,9 @@ explain(const char *text, size_t len, const json_error_t *where, struct mu_error
 
 json_t *mesos_json_parse(const char *text, size_t len, struct mu_error *err)
 {
-    if (has_too_many_objects(text, len)) {
-        mu_fail(err, MU_E_INVALID,
-                "Failed to parse body into JSON: more than %d objects and lists",
-                MESOS_OBJECTS_MAX);
+    struct mu_error why;
+    if (mu_json_check_size(text, len, &why) < 0) {
+        mu_fail(err, MU_E_INVALID, "Failed to parse body into JSON: %s", why.text);
         return NULL;
     }
     json_error_t where;

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include <muster/text.h>
+
 #include "base/utf8.h"
 #include "mesos/fields.h"
 
@@ -11,6 +13,7 @@ enum wire_type { WIRE_VARINT = 0, WIRE_64BIT = 1, WIRE_BYTES = 2, WIRE_32BIT = 5
 
 /* The greatest number that protobuf allows for a field. The smallest is 1. */
 #define NUMBER_MAX ((1 << 29) - 1)
+#define MERGES_MAX 16
 
 struct cursor {
     const uint8_t *at, *end;
@@ -76,16 +79,22 @@ static bool is_text(struct cursor c, const ProtobufCFieldDescriptor *f)
            (is_free || mu_utf8_is_valid((const char *)c.at, len));
 }
 
-/* Check that protobuf-c may read these bytes as a message of this type. *count is the
- * number of messages that were seen. */
+/* What a message has in all of its parts. As in JSON, two bytes are enough to send one of
+ * them, and storing it takes up to a few hundred. So the limits of JSON apply. */
+struct counts {
+    size_t messages, other_fields;
+};
+
+/* Check that protobuf-c may read these bytes as a message of this type. */
 static bool is_harmless(struct cursor c,
                         const ProtobufCMessageDescriptor *d,
                         int depth,
-                        size_t *count)
+                        struct counts *counts)
 {
-    if (depth >= MESOS_DEPTH_MAX || ++*count > MESOS_OBJECTS_MAX) {
+    if (depth >= MESOS_DEPTH_MAX || ++counts->messages > MU_JSON_OBJECTS_MAX) {
         return false;
     }
+    unsigned singles = 0;
     while (c.at < c.end) {
         uint64_t tag;
         struct cursor value;
@@ -95,6 +104,17 @@ static bool is_harmless(struct cursor c,
         }
         const ProtobufCFieldDescriptor *f =
             protobuf_c_message_descriptor_get_field(d, (unsigned)(tag >> 3));
+        bool is_message =
+            f != NULL && f->type == PROTOBUF_C_TYPE_MESSAGE && (tag & 7) == WIRE_BYTES;
+        if (!is_message && ++counts->other_fields > MU_JSON_VALUES_MAX) {
+            return false;
+        }
+        /* If a single message is given several times, protobuf-c merges the parts. Each
+         * merge copies all earlier parts, so many parts would take too long. */
+        if (is_message && f->label != PROTOBUF_C_LABEL_REPEATED &&
+            ++singles > d->n_fields + MERGES_MAX) {
+            return false;
+        }
         if (f == NULL || (tag & 7) != WIRE_BYTES) {
             continue;
         }
@@ -104,8 +124,7 @@ static bool is_harmless(struct cursor c,
         /* Count the depth as in JSON, where a repeated field adds a list around the
          * object. */
         int levels = f->label == PROTOBUF_C_LABEL_REPEATED ? 2 : 1;
-        if (f->type == PROTOBUF_C_TYPE_MESSAGE &&
-            !is_harmless(value, f->descriptor, depth + levels, count)) {
+        if (is_message && !is_harmless(value, f->descriptor, depth + levels, counts)) {
             return false;
         }
     }
@@ -182,10 +201,17 @@ int mesos_wire_read(const void *data,
                     struct mu_error *err)
 {
     const uint8_t *bytes = data;
-    size_t count = 0;
+    struct counts counts = {0};
     ProtobufCMessage *m = NULL;
-    if (is_harmless((struct cursor){bytes, bytes + len}, d, 0, &count)) {
+    if (is_harmless((struct cursor){bytes, bytes + len}, d, 0, &counts)) {
         m = protobuf_c_message_unpack(d, NULL, len, bytes);
+    }
+    if (counts.messages > MU_JSON_OBJECTS_MAX ||
+        counts.other_fields > MU_JSON_VALUES_MAX) {
+        return mu_fail(err, MU_E_INVALID,
+                       "Failed to parse body into %s protobuf: more than %d messages or "
+                       "%d other fields",
+                       d->short_name, MU_JSON_OBJECTS_MAX, MU_JSON_VALUES_MAX);
     }
     if (m == NULL || !settle_enums(m)) {
         mesos_message_destroy(m);

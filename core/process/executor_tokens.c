@@ -148,9 +148,10 @@ static int check(void *arg,
     int rc = token_check(&t, m->key, sizeof(m->key), m->host->wall_ms(m->host) / 1000,
                          &is_forged, err);
     int status = rc < 0 ? 401 : 0;
-    if (rc == 0 && !(is_same(t.claims.framework_id, e->framework->id.s) &&
-                     is_same(t.claims.executor_id, e->info->id.s) &&
-                     is_same(t.claims.container_id, e->container_id.s))) {
+    if (rc == 0 && e != NULL &&
+        !(is_same(t.claims.framework_id, e->framework->id.s) &&
+          is_same(t.claims.executor_id, e->info->id.s) &&
+          is_same(t.claims.container_id, e->container_id.s))) {
         (void)mu_fail(err, MU_E_INVALID, "The token belongs to another executor");
         status = 403;
     }

@@ -199,6 +199,8 @@ int v0_inbox_start(struct v0_inbox *in, struct mu_error *err)
             .pattern = pattern,
             .handler = on_request,
             .arg = &in->routes[i],
+            /* Drivers sign in with messages of their own protocol. */
+            .takes_large_bodies = true,
         };
         status = h->http_serve(h, &route, err);
     }

@@ -240,6 +240,7 @@ def malformed_calls_get_the_answers_of_mesos():
         check(a.call("{}", headers={"Content-Type": "text/plain"})[0] == 415, "another content type is refused")
         check(a.call(subscribe, headers={"Accept": "text/html"})[0] == 406, "an unsupported Accept header is refused")
         check(a.call(subscribe, headers={"Authorization": "Bearer a.b.c"})[0] == 401, "a wrong token is refused")
+        check(a.call({"padding": "x" * 70000}, headers={"Authorization": "Bearer a.b.c"})[0] == 401, "a large body is not read without a valid token")
         check(request(a.port, "GET", "/api/v1/executor")[0] == 405, "GET is refused")
         check(a.master.states("one") == [], "the calls caused no status update")
 
@@ -264,6 +265,7 @@ def an_executor_call_needs_the_token_of_that_executor():
             check(a.call(call)[0] == 401, "a call without a token is refused")
             check(a.call(call, headers={"Authorization": "Bearer " + token_of(a, "y")})[0] == 403, "the token of another executor is refused")
             check(a.call(call, headers={"Authorization": "Bearer " + token_of(a, "x")})[0] == 202, "the executor's own token is accepted")
+            check(a.call({**call, "padding": "x" * 70000}, headers={"Authorization": "Bearer " + token_of(a, "x")})[0] == 202, "the token allows a large body")
 
 
 def tasks_of_a_group_share_volumes_and_are_killed_if_one_fails():

@@ -317,9 +317,21 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         reply(api, x, 415, "Expecting 'Content-Type' of " JSON " or " PROTOBUF);
         return;
     }
+    struct mu_error err;
+    /* Only the body names the executor. But a large body is not read before the token is
+     * known to belong to some executor. */
+    if (req->body_len > MU_HTTP_OPEN_BODY_MAX) {
+        const struct executor_tokens *t = &api->cfg.tokens;
+        int status = t->check(
+            t->arg, mu_http_header_get(req->headers, req->header_count, "Authorization"),
+            NULL, &err);
+        if (status != 0) {
+            reply(api, x, status, err.text);
+            return;
+        }
+    }
     const ProtobufCMessageDescriptor *d = &mesos__v1__executor__call__descriptor;
     ProtobufCMessage *m = NULL;
-    struct mu_error err;
     int rc = is_json ? mesos_json_read(req->body, req->body_len, d, &m, &err)
                      : mesos_wire_read(req->body, req->body_len, d, &m, &err);
     if (rc < 0) {
@@ -356,6 +368,7 @@ int executor_api_start(struct executor_api *api, struct mu_error *err)
             .pattern = paths[i],
             .handler = on_call,
             .arg = api,
+            .takes_large_bodies = true,
         };
         rc = api->cfg.host->http_serve(api->cfg.host, &route, err);
     }

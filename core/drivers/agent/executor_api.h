@@ -23,7 +23,8 @@ struct executor_tokens {
                    const struct mu_container_id *container,
                    struct mu_buf *out);
     /* Check the header Authorization, which may be NULL. Returns 0 to accept the request.
-     * To refuse it, returns an HTTP status and puts the reason into err. */
+     * To refuse it, returns an HTTP status and puts the reason into err. If
+     * `executor` is NULL, the token may belong to any executor. */
     int (*check)(void *arg,
                  const char *authorization,
                  const struct agent_executor_view *executor,

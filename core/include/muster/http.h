@@ -68,6 +68,10 @@ struct mu_http_route {
     const char *listener, *method, *pattern;
     mu_http_handler_cb handler;
     void *arg;
+    /* Since 0.9. A route with MU_ACTION_OPEN takes at most MU_HTTP_OPEN_BODY_MAX bytes,
+     * because anybody can send to it. Set this to take MU_HTTP_BODY_MAX bytes. The
+     * handler should then identify the sender before it reads a large body. */
+    bool takes_large_bodies;
 };
 
 /* Writes the body of an answer that the server generates itself, such as 400, 408 or 413.
@@ -81,6 +85,7 @@ typedef void (*mu_http_error_body_cb)(int status,
 
 enum mu_http_limits {
     MU_HTTP_BODY_MAX = 8 * 1024 * 1024, /* a longer request body is answered with 413 */
+    MU_HTTP_OPEN_BODY_MAX = 64 * 1024,  /* since 0.9: the same, without sign-in */
 };
 
 /* The value of the header called name, or NULL. The name is not case-sensitive. */

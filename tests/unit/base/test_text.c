@@ -7,6 +7,8 @@
 
 #include <muster/text.h>
 
+#include "base/json_size.h"
+
 /* A byte string that may hold zeros, with its length. */
 #define BYTES(s) s, sizeof(s) - 1
 
@@ -100,12 +102,56 @@ static void a_text_that_does_not_fit_is_refused(void **state)
     mu_buf_release(&out);
 }
 
+static void json_is_measured_without_the_content_of_its_strings(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        struct json_size size;
+    } cases[] = {
+        {"", {0, 0, 0}},
+        {" 1 ", {1, 0, 0}},
+        {"[ ]", {1, 0, 1}},
+        {"[{ },[],null]", {4, 1, 2}},
+        {"{\"a\":1,\"b\":{\"c\":[2]}}", {5, 2, 1}},
+        {"[\"{[,\\\",\\\\\",{}]", {3, 1, 1}},
+        {"[\"open\\", {2, 0, 1}},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct json_size size = json_size_of(cases[i].text, strlen(cases[i].text));
+        assert_memory_equal(&size, &cases[i].size, sizeof(size));
+    }
+}
+
+static void json_is_refused_just_beyond_its_limits(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *item;
+        size_t max;
+    } cases[] = {{"{},", MU_JSON_OBJECTS_MAX}, {"0,", MU_JSON_VALUES_MAX}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct mu_buf text;
+        mu_buf_init(&text, 1 << 23);
+        mu_buf_puts(&text, "[");
+        for (size_t k = 1; k < cases[i].max; k++) {
+            mu_buf_puts(&text, cases[i].item);
+        }
+        assert_int_equal(mu_json_check_size(text.data, text.len, NULL), 0);
+        mu_buf_puts(&text, cases[i].item);
+        assert_int_equal(mu_json_check_size(text.data, text.len, NULL), MU_E_LIMIT);
+        mu_buf_release(&text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_encoding_gives_the_same_text),
         cmocka_unit_test(invalid_text_is_refused_with_its_line_and_column),
         cmocka_unit_test(a_text_that_does_not_fit_is_refused),
+        cmocka_unit_test(json_is_measured_without_the_content_of_its_strings),
+        cmocka_unit_test(json_is_refused_just_beyond_its_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,8 @@
 
 #include <math.h>
 
+#include <muster/text.h>
+
 /* `in` is the JSON that is read, and `out` is how the same message is written. */
 static const struct {
     const char *in, *out;
@@ -169,7 +171,7 @@ static void the_number_of_objects_is_limited(void **state)
     ProtobufCMessage *m = NULL;
     mu_buf_init(&text, 1 << 23);
     (void)mu_buf_puts(&text, "{\"x\":[{}");
-    for (size_t i = 0; i < MESOS_OBJECTS_MAX; i++) {
+    for (size_t i = 0; i < MU_JSON_OBJECTS_MAX; i++) {
         (void)mu_buf_puts(&text, ",{}");
     }
     (void)mu_buf_puts(&text, "]}");

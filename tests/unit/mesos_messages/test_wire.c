@@ -107,6 +107,22 @@ static void the_nesting_depth_is_limited(void **state)
     }
 }
 
+static void a_message_may_come_in_a_few_parts_but_not_in_many(void **state)
+{
+    (void)state;
+    static const uint8_t value[] = {0x0a, 1, 'c'}, parent[] = {0x12, 3, 0x0a, 1, 'p'};
+    uint8_t data[sizeof(value) + 100 * sizeof(parent)];
+    memcpy(data, value, sizeof(value));
+    for (size_t i = 0; i < 100; i++) {
+        memcpy(data + sizeof(value) + i * sizeof(parent), parent, sizeof(parent));
+    }
+    const ProtobufCMessageDescriptor *d = &mesos__v1__container_id__descriptor;
+    ProtobufCMessage *m = NULL;
+    assert_int_equal(read_wire(d, data, sizeof(data), &m), MU_E_INVALID);
+    assert_int_equal(read_wire(d, data, sizeof(value) + 10 * sizeof(parent), &m), 0);
+    mesos_message_destroy(m);
+}
+
 static void nothing_is_written_to_a_buffer_that_is_too_small(void **state)
 {
     (void)state;
@@ -128,6 +144,7 @@ int main(void)
         cmocka_unit_test(
             a_truncated_message_is_accepted_only_if_it_ends_at_a_field_boundary),
         cmocka_unit_test(the_nesting_depth_is_limited),
+        cmocka_unit_test(a_message_may_come_in_a_few_parts_but_not_in_many),
         cmocka_unit_test(nothing_is_written_to_a_buffer_that_is_too_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
