@@ -64,22 +64,22 @@ static uint16_t reusable_port(const struct scheduler *s,
     return 0;
 }
 
-static uint16_t lowest_free_port(const struct scheduler *s, const uint32_t *uses)
+static uint16_t lowest_free_port(const struct scheduler *s,
+                                 struct service_port_plan *plan)
 {
-    for (size_t i = 0; i < s->ports.range; i++) {
-        /* Several apps may have the same port, because users can choose the numbers
-         * themselves. */
-        if (uses[i] == 0) {
-            return (uint16_t)(s->cfg.local_port_min + i);
-        }
+    /* Several apps may have the same port, because users can choose the numbers
+     * themselves. */
+    while (plan->taken < s->ports.range && plan->uses[plan->taken] != 0) {
+        plan->taken++;
     }
-    return 0;
+    return plan->taken < s->ports.range ? (uint16_t)(s->cfg.local_port_min + plan->taken)
+                                        : 0;
 }
 
 int service_ports_assign(const struct scheduler *s,
                          struct mu_app *app,
                          const struct mu_app *old,
-                         uint32_t *uses,
+                         struct service_port_plan *plan,
                          struct mu_error *err)
 {
     /* A pod has only host ports, and no service ports. */
@@ -88,20 +88,20 @@ int service_ports_assign(const struct scheduler *s,
     }
     /* First count the ports that the user chose, so that the loop below does not assign
      * one of these ports again. */
-    service_ports_count(s, app, uses, 1);
+    service_ports_count(s, app, plan->uses, 1);
     for (size_t i = 0; i < ports_defined(app); i++) {
         if (service_port(app, i) != 0) {
             continue;
         }
         uint16_t port = reusable_port(s, app, old);
-        port = port != 0 ? port : lowest_free_port(s, uses);
+        port = port != 0 ? port : lowest_free_port(s, plan);
         if (port == 0) {
             return mu_fail(err, MU_E_LIMIT,
                            "All ports in the range [%u-%u) are already in use",
                            s->cfg.local_port_min, s->cfg.local_port_max);
         }
         set_service_port(app, i, port);
-        uses[port - s->cfg.local_port_min]++;
+        plan->uses[port - s->cfg.local_port_min]++;
     }
     return 0;
 }

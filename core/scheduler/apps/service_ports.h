@@ -17,14 +17,19 @@ void service_ports_count(const struct scheduler *s,
                          const struct mu_app *app,
                          uint32_t *uses,
                          int by);
+/* The ports that are in use once a command is applied. */
+struct service_port_plan {
+    uint32_t *uses; /* a copy of s->ports.uses */
+    size_t taken;   /* so many of the lowest ports are known to be in use */
+};
 /* Choose a number for each service port of app that is 0. Like Marathon, reuse a port of
  * the previous definition `old` if possible, and otherwise choose the lowest free port.
- * `uses` is the caller's copy of s->ports.uses, and this function updates the copy.
+ * This function updates `plan`.
  * Returns 0, or MU_E_LIMIT if all ports are in use. */
 int service_ports_assign(const struct scheduler *s,
                          struct mu_app *app,
                          const struct mu_app *old,
-                         uint32_t *uses,
+                         struct service_port_plan *plan,
                          struct mu_error *err);
 
 #endif

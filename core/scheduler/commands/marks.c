@@ -55,32 +55,33 @@ static void change(struct proposal *p, uint32_t kind, const char *name, bool rem
     MU_VEC_PUSH(&p->marks, m);
 }
 
-/* Return true if the command already adds or removes the mark with this name. */
-static bool is_changed(const struct proposal *p, const char *name)
+/* The work on the groups of one command, which may name thousands of them. Only the keys
+ * of the maps matter. */
+struct groups {
+    const struct scheduler *s;
+    struct proposal *p;
+    struct mu_map changed; /* the marks that the command adds or removes */
+    struct mu_map gone;    /* the groups that the command deletes */
+};
+
+static void change_group(struct groups *g, const char *id, bool remove)
 {
-    for (size_t i = 0; i < p->marks.count; i++) {
-        if (strcmp(p->marks.v[i].name, name) == 0) {
-            return true;
-        }
+    if (mu_map_put(&g->changed, id, g) == NULL) {
+        change(g->p, MARK_GROUP, id, remove);
     }
-    return false;
 }
 
-/* Is id the group itself, or below it? */
-static bool is_within(const char *id, const char *group)
+/* Remove the marks of the group and of all groups below it. */
+static void remove_within(struct groups *g, const char *group)
 {
-    /* For the root group, compare zero bytes, because every id begins with '/'. */
-    size_t len = strcmp(group, "/") == 0 ? 0 : strlen(group);
-    return strncmp(id, group, len) == 0 && (id[len] == '/' || id[len] == '\0');
-}
-
-static void
-remove_within(const struct scheduler *s, struct proposal *p, const char *group)
-{
-    mu_omap_foreach (e, &s->groups) {
-        if (is_within(e->key, group) && !is_changed(p, e->key)) {
-            change(p, MARK_GROUP, e->key, true);
-        }
+    if (mu_omap_get(&g->s->groups, group) != NULL) {
+        change_group(g, group, true);
+    }
+    mu_auto_free char *prefix = mu_xasprintf("%s/", strcmp(group, "/") == 0 ? "" : group);
+    size_t len = strlen(prefix);
+    for (const struct mu_omap_entry *e = mu_omap_lower_bound(&g->s->groups, prefix);
+         e != NULL && strncmp(e->key, prefix, len) == 0; e = e->next) {
+        change_group(g, e->key, true);
     }
 }
 
@@ -93,38 +94,31 @@ is_taken_by_app(const struct scheduler *s, const struct proposal *p, const char 
            tree_is_below_app(s, d->changes, d->change_count, group);
 }
 
-static void add_group(const struct scheduler *s,
-                      struct proposal *p,
-                      const char *id,
-                      struct outcome *o)
+static void add_group(struct groups *g, const char *id, struct outcome *o)
 {
-    if (is_taken_by_app(s, p, id)) {
+    if (is_taken_by_app(g->s, g->p, id)) {
         o->path = "/id";
         o->refuses_tree = true;
         o->status = mu_fail(&o->err, MU_E_INVALID, TREE_CLASH_TEXT);
-    } else if (mu_omap_get(&s->groups, id) == NULL && !is_changed(p, id)) {
-        change(p, MARK_GROUP, id, false);
+    } else if (mu_omap_get(&g->s->groups, id) == NULL) {
+        change_group(g, id, false);
     }
 }
 
 /* Return true if the command deletes the group, or a group above it. */
-static bool is_gone(const struct proposal *p, const char *group)
+static bool is_gone(const struct groups *g, const char *group)
 {
-    const struct mu_strings *gone = &p->command->gone_groups;
-    for (size_t i = 0; i < gone->count; i++) {
-        if (is_within(group, gone->v[i])) {
-            return true;
-        }
+    bool is = mu_map_get(&g->gone, "/") != NULL;
+    for (size_t len = 0; !is && group[len] != '\0';) {
+        len += 1 + strcspn(group + len + 1, "/");
+        is = mu_map_get_len(&g->gone, group, len) != NULL;
     }
-    return false;
+    return is;
 }
 
 /* As in Marathon, a group stays when its last app or group is deleted. So add a mark for
  * the parent group of id. */
-static void keep_parent(const struct scheduler *s,
-                        struct proposal *p,
-                        const char *id,
-                        struct outcome *o)
+static void keep_parent(struct groups *g, const char *id, struct outcome *o)
 {
     mu_auto_free char *parent = mu_xstrdup(id);
     char *slash = strrchr(parent, '/');
@@ -133,8 +127,8 @@ static void keep_parent(const struct scheduler *s,
     }
     *slash = '\0';
     /* The command may also delete the parent, or replace the parent with an app. */
-    if (!is_gone(p, parent) && !is_taken_by_app(s, p, parent)) {
-        add_group(s, p, parent, o);
+    if (!is_gone(g, parent) && !is_taken_by_app(g->s, g->p, parent)) {
+        add_group(g, parent, o);
     }
 }
 
@@ -142,12 +136,16 @@ static void
 propose_groups(const struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
+    struct groups g = {.s = s, .p = p};
     for (size_t i = 0; i < c->gone_groups.count; i++) {
-        remove_within(s, p, c->gone_groups.v[i]);
-        keep_parent(s, p, c->gone_groups.v[i], o);
+        mu_map_put(&g.gone, c->gone_groups.v[i], &g);
+    }
+    for (size_t i = 0; i < c->gone_groups.count; i++) {
+        remove_within(&g, c->gone_groups.v[i]);
+        keep_parent(&g, c->gone_groups.v[i], o);
     }
     for (size_t i = 0; i < c->groups.count && o->status == 0; i++) {
-        add_group(s, p, c->groups.v[i], o);
+        add_group(&g, c->groups.v[i], o);
     }
     /* When a deployment is undone, the groups that it created disappear with their
      * apps. */
@@ -155,11 +153,13 @@ propose_groups(const struct scheduler *s, struct proposal *p, struct outcome *o)
     for (size_t i = 0; i < p->deployment->change_count && o->status == 0; i++) {
         const struct scheduler_change *ch = &p->deployment->changes[i];
         if (ch->to == NULL && keeps) {
-            keep_parent(s, p, ch->app_id, o);
+            keep_parent(&g, ch->app_id, o);
         } else if (ch->from == NULL) {
-            remove_within(s, p, ch->app_id); /* a new app replaces an empty group */
+            remove_within(&g, ch->app_id); /* a new app replaces an empty group */
         }
     }
+    mu_map_release(&g.changed);
+    mu_map_release(&g.gone);
 }
 
 static void

@@ -105,7 +105,7 @@ static int check_volumes(const struct scheduler *s,
 static int put_app(struct scheduler *s,
                    struct proposal *p,
                    const struct mu_app *given,
-                   uint32_t *port_uses,
+                   struct service_port_plan *ports,
                    struct outcome *o)
 {
     const struct mu_app *old = app_definition(s, given->id);
@@ -131,7 +131,7 @@ static int put_app(struct scheduler *s,
     app_pod_collect_checks(app);
     /* Choose the service ports before the comparison. Otherwise an app that lets Muster
      * choose its ports would look changed in every request. */
-    rc = service_ports_assign(s, app, old, port_uses, &o->err);
+    rc = service_ports_assign(s, app, old, ports, &o->err);
     if (rc == 0 && put_apps_changes_nothing(old, app)) {
         const struct sched_app *a = app_get(s, old->id);
         MU_VEC_PUSH(&p->results, mu_app_ref(old));
@@ -154,12 +154,13 @@ void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
     /* The command may still be refused, so work on a copy. */
-    uint32_t *uses = mu_xmemdup(s->ports.uses, s->ports.range * sizeof(*uses));
+    struct service_port_plan ports = {
+        .uses = mu_xmemdup(s->ports.uses, s->ports.range * sizeof(*ports.uses))};
     int rc = 0;
     for (size_t i = 0; i < c->apps.count && rc == 0; i++) {
-        rc = put_app(s, p, c->apps.v[i], uses, o);
+        rc = put_app(s, p, c->apps.v[i], &ports, o);
     }
-    free(uses);
+    free(ports.uses);
     if (rc != 0) {
         o->refuses_tree = rc != MU_E_EXISTS;
         o->status = rc;

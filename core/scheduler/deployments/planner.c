@@ -1,7 +1,8 @@
 /* See planner.h. A depth-first walk over the dependencies finds the layer of each app. It
  * begins only with the changed apps, so a small change is fast even if there are many
  * apps. The walk keeps its own stack, so a long chain of dependencies cannot overflow the
- * thread's stack.
+ * thread's stack. A group that is a dependency has a node too, so its apps are listed
+ * once, however many apps depend on the group.
  */
 #include "scheduler/deployments/planner.h"
 
@@ -20,9 +21,10 @@ enum visit { VISIT_OPEN = 1, VISIT_DONE };
 
 struct node {
     enum visit visit;
-    uint32_t depth; /* length of the longest chain of dependencies */
+    bool is_group;
+    uint32_t depth; /* number of apps in the longest chain of dependencies */
     const char *id;
-    MU_VEC(const char *) deps; /* app ids; a group is replaced by its apps */
+    MU_VEC(const char *) deps; /* an app's dependencies, or the apps of a group */
     size_t next;
 };
 
@@ -37,13 +39,9 @@ static const struct mu_app *app_of(const struct planner_input *in, const char *i
     return changes_result(in->changes, in->change_count, in->tree, id);
 }
 
-/* A dependency names an app, or a group that stands for all apps below it. */
-static void expand_dependency(struct walk *w, struct node *n, const char *id)
+/* A group stands for all apps below it. */
+static void expand_group(struct walk *w, struct node *n, const char *id)
 {
-    if (app_of(w->in, id) != NULL) {
-        MU_VEC_PUSH(&n->deps, id);
-        return;
-    }
     /* The '/' at the end keeps the group /a from matching the app /ab. */
     mu_auto_free char *prefix =
         strcmp(id, "/") == 0 ? mu_xstrdup("/") : mu_xasprintf("%s/", id);
@@ -68,13 +66,18 @@ static void expand_dependency(struct walk *w, struct node *n, const char *id)
     }
 }
 
+/* app: NULL if the id is no app, and so names a group. */
 static struct node *node_open(struct walk *w, const char *id, const struct mu_app *app)
 {
     struct node *n = MU_NEW(struct node);
     n->visit = VISIT_OPEN;
     n->id = id;
-    for (size_t i = 0; i < app->dependencies.count; i++) {
-        expand_dependency(w, n, app->dependencies.v[i]);
+    n->is_group = app == NULL;
+    if (app == NULL) {
+        expand_group(w, n, id);
+    }
+    for (size_t i = 0; app != NULL && i < app->dependencies.count; i++) {
+        MU_VEC_PUSH(&n->deps, (const char *)app->dependencies.v[i]);
     }
     /* The map owns the node. The stack only borrows it. */
     mu_map_put(&w->nodes, id, n);
@@ -114,9 +117,10 @@ static const char *walk_from(struct walk *w, const char *id, bool find_cycle)
         /* An open node is still on the stack, so it depends on `top`. If `top` also
          * depends on that node, the dependencies form a cycle. */
         if (dep->visit == VISIT_OPEN && find_cycle) {
-            return dep->id;
+            return dep->is_group ? top->id : dep->id;
         }
-        top->depth = top->depth > dep->depth ? top->depth : dep->depth + 1;
+        uint32_t depth = dep->is_group ? dep->depth : dep->depth + 1;
+        top->depth = top->depth > depth ? top->depth : depth;
     }
     return NULL;
 }
