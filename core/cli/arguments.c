@@ -1,6 +1,5 @@
 /* See arguments.h. */
 #include "cli/arguments.h"
-#include "cli/app_members.h"
 
 #include <string.h>
 
@@ -8,7 +7,6 @@
 
 #include "base/nearest.h"
 #include "base/parse.h"
-#include "cli/app_members.h"
 
 static bool is_allowed(const struct cli_command *command, enum cli_option option)
 {
@@ -66,18 +64,17 @@ fail_unknown(const struct cli_command *command, const char *arg, struct mu_error
         }
     }
     mu_auto_free char *name = mu_xstrndup(arg + 2, strcspn(arg + 2, "="));
-    /* `muster run --cpus=2` works, so people also try `muster app set web --cpus=2`. */
-    if (strcmp(command->name, "app set") == 0 && arg[1] == '-' &&
-        cli_check_member(NULL, name, NULL) == 0) {
-        return mu_fail(err, MU_E_INVALID, "no option '--%.40s'; write %.40s=VALUE", name,
-                       name);
-    }
     /* Suggest nothing for a single letter, because all other letters are equally similar.
      */
     const char *nearest = arg[1] == '-' ? nearest_name(name, names, count) : NULL;
     if (nearest != NULL) {
         return mu_fail(err, MU_E_INVALID, "no option '--%.40s'; did you mean '--%s'?",
                        name, nearest);
+    }
+    /* `muster run --cpus=2` works, so people also try `muster app set web --cpus=2`. */
+    if (strcmp(command->name, "app set") == 0 && arg[1] == '-') {
+        return mu_fail(err, MU_E_INVALID, "no option '--%.40s'; write %.40s=VALUE", name,
+                       name);
     }
     return mu_fail(err, MU_E_INVALID, "muster %s has no option '%.40s'", command->name,
                    arg);

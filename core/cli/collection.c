@@ -125,6 +125,22 @@ add_app(struct cli_collection *c, const char *group, const json_t *app, json_t *
     (void)json_array_append_new(c->apps, copy);
 }
 
+/* Keep the members of a group that an import does not use. */
+static void add_rest(struct cli_collection *c, const char *id, const json_t *group)
+{
+    static const char *const used[] = {"id",           "apps",    "pods",       "groups",
+                                       "dependencies", "version", "enforceRole"};
+    json_t *rest = json_copy((json_t *)(uintptr_t)group);
+    for (size_t i = 0; i < MU_COUNT_OF(used); i++) {
+        (void)json_object_del(rest, used[i]);
+    }
+    if (json_object_size(rest) > 0) {
+        (void)json_object_set_new(rest, "id", json_string(id));
+        (void)json_array_append(c->rests, rest);
+    }
+    json_decref(rest);
+}
+
 static void add_group(struct cli_collection *c,
                       const char *id,
                       const json_t *group,
@@ -142,6 +158,7 @@ static void add_group(struct cli_collection *c,
     if (strcmp(id, "/") != 0) {
         add_text(c->groups, id);
     }
+    add_rest(c, id, group);
     json_array_foreach (json_object_get(group, "apps"), i, one) {
         add_app(c, id, one, dependencies);
     }
@@ -167,8 +184,8 @@ int cli_collection_read(const json_t *json,
                         struct cli_collection *out,
                         struct mu_error *err)
 {
-    *out =
-        (struct cli_collection){json_array(), json_array(), json_array(), json_object()};
+    *out = (struct cli_collection){json_array(), json_array(), json_array(),
+                                   json_object(), json_array()};
     json_t *none = json_array();
     int status = 0;
     const json_t *list = json_is_array(json) ? json : NULL;
@@ -209,6 +226,7 @@ void cli_collection_release(struct cli_collection *c)
     json_decref(c->groups);
     json_decref(c->pods);
     json_decref(c->changed);
+    json_decref(c->rests);
     *c = (struct cli_collection){0};
 }
 

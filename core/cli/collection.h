@@ -14,6 +14,7 @@ struct cli_collection {
     json_t *groups;  /* the ids of all groups below the root */
     json_t *pods;    /* definitions with absolute ids, without versions */
     json_t *changed; /* for the id of each app, when its configuration last changed */
+    json_t *rests; /* groups with only their ids and the members that are not imported */
 };
 
 /* Reduce the answer of GET /v2/groups to the configuration. This removes versions,

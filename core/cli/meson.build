@@ -1,5 +1,4 @@
 runtime_sources += files(
-    'app_members.c',
     'arguments.c',
     'cli.c',
     'command_table.c',

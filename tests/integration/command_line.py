@@ -140,6 +140,13 @@ def mistakes_get_a_hint_and_an_exit_status():
         pod = {"id": "pod", "scalling": {}, "user": "root", "containers": [{"name": "a", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "sleep 1000"}}}]}
         text = user.error("app", "create", "--detach", "-", stdin=json.dumps(pod))
         check("Ignored: pods have no 'scalling'" in text and text.count("Ignored") == 1, "a misspelled member of a pod is named", text)
+        group = {"id": "typos", "dependecies": [], "apps": [{"id": "a", "cmd": "x", "instances": 0, "healthChecks": [{"interval": 5}]}]}
+        for command in (("import", "--dry-run"), ("app", "create", "--detach")):
+            text = user.error(*command, "-", stdin=json.dumps(group))
+            check("groups have no 'dependecies'; did you mean 'dependencies'? (in /typos)" in text and text.count("Ignored") == 2 and
+                  "apps have no 'healthChecks[0].interval'; did you mean 'intervalSeconds'? (in /typos/a)" in text, "misspelled members in a group are named once", text)
+        text = user.error("app", "set", "typos/a", "cpus=2", "upgradeStrategy.minimumHealth=0", code=2)
+        check("did you mean 'minimumHealthCapacity'?" in text and c.app("typos/a")["cpus"] == 1, "app set refuses a misspelled member, and changes nothing", text)
         nobody = free_ports(1)[0]
         text = user.error("app", "list", code=3, MUSTER_URL=f"127.0.0.1:{nobody}")
         check(f"No master answers at http://127.0.0.1:{nobody} (" in text and "MUSTER_URL" in text, "the error names the address that did not answer", text)

@@ -7,7 +7,6 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "cli/app_members.h"
 #include "cli/commands/pods.h"
 #include "cli/commands/progress.h"
 #include "cli/commands/transfer.h"
@@ -151,47 +150,6 @@ static int read_app(struct cli_session *s, const char *id, json_t **out)
     return status;
 }
 
-/* Masters ignore members that they do not know, as Marathon does. Print the unknown
- * members of the user's file, so that the user notices a misspelled name. */
-static void
-name_ignored_members(struct cli_session *s, const json_t *given, const char *id)
-{
-    json_t *current = NULL;
-    struct mu_error err;
-    const char *key;
-    json_t *value;
-    json_object_foreach ((json_t *)(uintptr_t)given, key, value) {
-        if (json_is_null(value) || cli_check_member(current, key, NULL) == 0) {
-            continue;
-        }
-        /* A file that was saved from an answer of the API also has members such as
-         * `tasksRunning`. Read the app from the master, so that these members are not
-         * reported as unknown. */
-        if (current == NULL && read_app(s, id, &current) != CLI_DONE) {
-            break;
-        }
-        if (cli_check_member(current, key, &err) < 0) {
-            cli_hint(s, "Ignored: %s", err.text);
-        }
-    }
-    json_decref(current);
-}
-
-/* Print the members of the user's file that the master has ignored. The master answers
- * with the whole definition of the pod, so the ignored members are missing from the
- * answer. */
-static void
-name_ignored_pod_members(struct cli_session *s, const json_t *given, const json_t *answer)
-{
-    const char *key;
-    json_t *value;
-    json_object_foreach ((json_t *)(uintptr_t)given, key, value) {
-        if (!json_is_null(value) && json_object_get(answer, key) == NULL) {
-            cli_hint(s, "Ignored: pods have no '%.60s'", key);
-        }
-    }
-}
-
 static int create_pod(struct cli_session *s, const json_t *json)
 {
     mu_auto_free char *id = cli_app_id(cli_text(json, "id"));
@@ -204,9 +162,6 @@ static int create_pod(struct cli_session *s, const json_t *json)
         return status;
     }
     bool is_taken = r.status == 409 && !replaces;
-    if (cli_reply_is_good(&r)) {
-        name_ignored_pod_members(s, json, r.json);
-    }
     status = cli_follow_change(s, &r, CLI_APP_RUNS, id);
     if (is_taken) {
         cli_hint(s, "To replace the pod: muster app create --replace FILE");
@@ -244,10 +199,6 @@ static int create_one(struct cli_session *s, const json_t *json, const char *tex
         id = mu_xstrdup(cli_text(r.json, "id"));
     }
     bool is_taken = r.status == 409 && !replaces;
-    if (cli_reply_is_good(&r)) {
-        name_ignored_members(s, wrapped[0] != '\0' ? json_object_get(json, "app") : json,
-                             id);
-    }
     status = cli_follow_change(s, &r, CLI_APP_RUNS, id);
     if (is_taken) {
         cli_hint(s, "To replace the app: muster app create --replace FILE");
@@ -304,7 +255,9 @@ int cli_app_set(struct cli_session *s)
 {
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     mu_auto_free char *encoded = cli_encode_app(id);
-    mu_auto_free char *path = mu_xasprintf("/v2/apps%s?%s", encoded, force_of(s));
+    /* With strict=true, the master refuses a misspelled member and changes nothing. */
+    mu_auto_free char *path =
+        mu_xasprintf("/v2/apps%s?strict=true&%s", encoded, force_of(s));
     mu_auto_free char *last_version = NULL;
     struct cli_reply r = {0};
     for (unsigned tries = 0;; tries++) {
@@ -338,6 +291,11 @@ int cli_app_set(struct cli_session *s)
         json_decref(change);
         if (status < 0) {
             return refuse_usage(s, &err);
+        }
+        if (asked == CLI_DONE && r.status == 400) {
+            (void)cli_reply_explain(s, &r);
+            cli_reply_release(&r);
+            return CLI_USAGE;
         }
         if (asked != CLI_DONE || cli_reply_is_good(&r) || r.status == 409) {
             return asked != CLI_DONE ? asked : cli_follow_change(s, &r, CLI_APP_RUNS, id);

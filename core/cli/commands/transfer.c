@@ -201,6 +201,20 @@ check_apps(struct cli_session *s, struct plan *p, const char *key, json_t *apps)
     return CLI_DONE;
 }
 
+/* An import sends groups without their other members. Show these members to the master in
+ * a dry run, so that it warns of misspelled ones. Its verdict does not matter. */
+static int check_groups(struct cli_session *s, const struct plan *p)
+{
+    int status = CLI_DONE;
+    for (size_t i = 0; i < json_array_size(p->c.rests) && status == CLI_DONE; i++) {
+        struct cli_reply r;
+        status = cli_ask(s, "PUT", "/v2/groups?dryRun=true",
+                         json_array_get(p->c.rests, i), &r);
+        cli_reply_release(&r);
+    }
+    return status;
+}
+
 /* Find the older versions to copy. A file has none. */
 static int
 find_versions(struct cli_session *s, struct plan *p, struct cli_other_cluster *cluster)
@@ -424,6 +438,7 @@ static int make_plan(struct cli_session *s, struct plan *p, const struct source 
     }
     /* The check is also part of --dry-run, which then shows the apps that the master
      * refuses. */
+    status = status == CLI_DONE ? check_groups(s, p) : status;
     status = status == CLI_DONE ? check_apps(s, p, "apps", p->create) : status;
     status = status == CLI_DONE ? check_apps(s, p, "apps", p->replace) : status;
     status = status == CLI_DONE ? check_apps(s, p, "pods", p->new_pods) : status;

@@ -45,6 +45,9 @@ int cli_ask_text(struct cli_session *s,
     int result = CLI_DONE;
     if (status == 0) {
         out->status = answer.status;
+        for (const char *text; (text = cli_client_next_warning(s->client)) != NULL;) {
+            cli_hint(s, "%s", text);
+        }
         /* Accept \u0000, so that a single odd text does not make the whole answer
          * unreadable. */
         out->json = json_loadb(mu_buf_str(&answer.body), answer.body.len,

@@ -13,9 +13,9 @@ struct cli_reply {
     json_t *json; /* NULL: the answer is not JSON */
 };
 
-/* Send a request. body is borrowed and may be NULL. Returns CLI_DONE for every answer. If
- * no master answers, it prints an error and returns its exit status. The caller releases
- * *out in any case. */
+/* Send a request. body is borrowed and may be NULL. Returns CLI_DONE for every answer,
+ * and prints the master's warnings. If no master answers, it prints an error and returns
+ * its exit status. The caller releases *out in any case. */
 int cli_ask(struct cli_session *s,
             const char *method,
             const char *path,

@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/vec.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/interrupt.h"
 #include "cli/connection/profile.h"
@@ -33,6 +35,8 @@ struct cli_client {
     char *ca; /* CA file for the masters; NULL: the system's CAs */
     struct curl_slist *headers;
     long timeout_ms, ready_ms;
+    MU_VEC(char *) warnings; /* of all answers, each once */
+    size_t warnings_taken;
 };
 
 int cli_client_create(const char *urls,
@@ -81,6 +85,10 @@ void cli_client_destroy(struct cli_client *c)
     }
     cli_addresses_release(&c->addresses);
     free(c->ca);
+    for (size_t i = 0; i < c->warnings.count; i++) {
+        free(c->warnings.v[i]);
+    }
+    MU_VEC_RELEASE(&c->warnings);
     /* If there is no easy handle, libcurl may never have been loaded, so do not call
      * it. */
     if (c->easy != NULL) {
@@ -141,6 +149,33 @@ static size_t on_data(char *data, size_t size, size_t count, void *arg)
     return mu_buf_append(body, data, size * count) < 0 ? 0 : size * count;
 }
 
+/* Keep the text of a master's warning. libcurl passes one whole line, without a NUL. */
+static size_t on_header(char *line, size_t size, size_t count, void *arg)
+{
+    static const char prefix[] = "Warning: 299 muster \"";
+    struct cli_client *c = arg;
+    size_t len = size * count, skipped = strlen(prefix);
+    if (len <= skipped || strncasecmp(line, prefix, skipped) != 0) {
+        return len;
+    }
+    mu_auto_free char *text = mu_xstrndup(line + skipped, len - skipped);
+    text[strcspn(text, "\"\r\n")] = '\0';
+    /* An import sends its definitions twice, first as a dry run. */
+    for (size_t i = 0; i < c->warnings.count; i++) {
+        if (strcmp(c->warnings.v[i], text) == 0) {
+            return len;
+        }
+    }
+    MU_VEC_PUSH(&c->warnings, mu_xstrdup(text));
+    return len;
+}
+
+const char *cli_client_next_warning(struct cli_client *c)
+{
+    return c->warnings_taken < c->warnings.count ? c->warnings.v[c->warnings_taken++]
+                                                 : NULL;
+}
+
 /* libcurl calls this at least once per second. A result other than 0 ends the request. */
 static int on_progress(
     void *arg, curl_off_t total_in, curl_off_t in, curl_off_t total_out, curl_off_t sent)
@@ -168,6 +203,8 @@ static CURLcode send_request(struct cli_client *c,
     CLI_SET_OPTION(c->easy, CURLOPT_TIMEOUT_MS, c->timeout_ms);
     CLI_SET_OPTION(c->easy, CURLOPT_WRITEFUNCTION, on_data);
     CLI_SET_OPTION(c->easy, CURLOPT_WRITEDATA, &out->body);
+    CLI_SET_OPTION(c->easy, CURLOPT_HEADERFUNCTION, on_header);
+    CLI_SET_OPTION(c->easy, CURLOPT_HEADERDATA, c);
     CLI_SET_OPTION(c->easy, CURLOPT_NOPROGRESS, 0L);
     CLI_SET_OPTION(c->easy, CURLOPT_XFERINFOFUNCTION, on_progress);
     CLI_SET_OPTION(c->easy, CURLOPT_XFERINFODATA, c->interrupt);

@@ -53,6 +53,10 @@ MU_NODISCARD int cli_client_call(struct cli_client *c,
                                  struct cli_answer *out,
                                  struct mu_error *err);
 
+/* Return the next header `Warning` of the answers so far, or NULL. Each text is returned
+ * once. The client owns it. */
+const char *cli_client_next_warning(struct cli_client *c);
+
 /* Limit later requests, and their wait for a leader, to this time. By default, a request
  * may take 90 seconds. */
 void cli_client_set_patience(struct cli_client *c, long ms);

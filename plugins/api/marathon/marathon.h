@@ -42,9 +42,13 @@ struct mrt {
     /* Requests that change something, oldest first. Only the first call runs. */
     struct mrt_call *calls;
     size_t call_count;
-    /* Fires when the client that has waited longest for its change must be answered. */
+    /* Fires while clients wait for their changes, to answer those that wait too long. */
     struct mu_timer *call_timer;
+    uint64_t call_timer_due_ms;
     bool pumping;
+    /* The warnings for the answer of the call that runs (mrt_answer_warn()). */
+    struct mu_http_exchange *warned;
+    struct mu_strings warnings;
     struct plug_pieces *long_answers;
     struct mrt_stream *streams;
     struct mu_watch *watch; /* NULL while there are no streams */

@@ -89,7 +89,8 @@ void fake_advance(struct fake *f, uint64_t ms)
         if (first == NULL) {
             break;
         }
-        f->now_ms = first->due_ms;
+        /* A test may have set the clock past the timer, to stall the process. */
+        f->now_ms = first->due_ms > f->now_ms ? first->due_ms : f->now_ms;
         unlink_timer(f, first);
         first->cb(first->arg);
         free(first);
@@ -97,14 +98,14 @@ void fake_advance(struct fake *f, uint64_t ms)
     f->now_ms = until;
 }
 
-/* The master's port has the same handlers for /v2/, so the tests use only Marathon's
+/* The master's port has the same handlers for the API, so the tests use only Marathon's
  * port. */
 static int host_serve(const struct mu_host *h,
                       const struct mu_http_route *route,
                       struct mu_error *err)
 {
     if (strcmp(route->listener, "master") == 0) {
-        assert_int_equal(strncmp(route->pattern, "/v2/", 4), 0);
+        assert_int_equal(strncmp(route->pattern, "/v", 2), 0);
         return 0;
     }
     assert_string_equal(route->listener, "marathon");

@@ -400,6 +400,21 @@ the_plugin_finishes_its_stop_after_submitted_commands_are_answered(void **state)
     fake_close(f);
 }
 
+static void the_registry_is_not_blamed_for_a_stall_of_the_master(void **state)
+{
+    (void)state;
+    struct fake *f = fake_open(NULL);
+    struct mu_http_exchange *x =
+        fake_ask(f, "POST", "/v2/apps", "{\"id\":\"a\",\"cmd\":\"x\"}");
+    f->now_ms += 30000;
+    fake_advance(f, 5000);
+    assert_int_equal(x->status, 0);
+    assert_non_null(strstr(mu_buf_str(&f->log), "this master was busy or paused"));
+    fake_succeed(f);
+    assert_int_equal(x->status, 201);
+    fake_close(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -419,6 +434,7 @@ int main(void)
         cmocka_unit_test(requests_beyond_the_limit_are_refused),
         cmocka_unit_test(
             the_plugin_finishes_its_stop_after_submitted_commands_are_answered),
+        cmocka_unit_test(the_registry_is_not_blamed_for_a_stall_of_the_master),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,7 +68,7 @@ void mrt_id_decode(const struct mrt_at *at,
 {
     char path[MRT_PATH_MAX];
     mrt_path(at, "id", path);
-    const json_t *v = mrt_get(body, "id");
+    const json_t *v = mrt_get(at, body, "id");
     if (json_is_string(v)) {
         take_id(at, path, json_string_value(v), source, app);
     } else if (v != NULL) {
@@ -119,11 +119,16 @@ struct mu_app *mrt_app_decode(const struct mrt_at *at,
     mrt_strategies_decode(at, body, app);
     mrt_checks_decode(at, body, app);
     mrt_executor_decode(at, body);
-    mrt_kept_decode(body, app);
-    mrt_disks_default(body, source->base, app);
-    mrt_external_default(body, source->base, app);
+    mrt_kept_decode(at, body, app);
+    /* Members of answers, and members that have no effect in Marathon either. */
+    MRT_ALLOW(at, body, "version", "versionInfo", "deployments", "tasks", "tasksStaged",
+              "tasksRunning", "tasksHealthy", "tasksUnhealthy", "taskStats", "tasksStats",
+              "lastTaskFailure", "readinessCheckResults", "residency", "storeUrls",
+              "taskRateLimit");
+    mrt_disks_default(at, body, source->base, app);
+    mrt_external_default(at, body, source->base, app);
     /* This call comes last, because its defaults are the strictest. */
-    mrt_single_instance_default(body, app);
+    mrt_single_instance_default(at, body, app);
     /* The settle functions compare members with each other. That makes no sense if a
      * member could not be read. The functions check the merged app, because Marathon also
      * validates a partial update together with the stored definition. */

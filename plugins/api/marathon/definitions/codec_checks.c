@@ -104,7 +104,7 @@ static void words_to_line(const struct mu_strings *words, struct mu_buf *out)
  * command is treated as no command. */
 static void read_command(const struct mrt_at *in, const json_t *o, struct mu_check *c)
 {
-    if (json_is_string(mrt_get(o, "command"))) {
+    if (json_is_string(mrt_get(in, o, "command"))) {
         (void)mrt_read_text(in, o, "command", &c->command);
     } else {
         json_t *command = mrt_read_object(in, o, "command");
@@ -112,6 +112,7 @@ static void read_command(const struct mrt_at *in, const json_t *o, struct mu_che
         mrt_path(in, "command", path);
         const struct mrt_at here = {in->problems, path};
         struct mu_strings words = {0};
+        MRT_ALLOW(&here, command, "shell", "argv");
         if (!mrt_read_text(&here, command, "value", &c->command) &&
             !mrt_read_text(&here, command, "shell", &c->command) &&
             mrt_read_strings(&here, command, "argv", &words)) {
@@ -154,6 +155,7 @@ static void read_health(const struct mrt_at *in, const json_t *o, struct mu_chec
     c->timeout_ms = 20 * 1000;
     c->delay_ms = 15 * 1000;
     c->max_failures = 3;
+    MRT_ALLOW(in, o, "path", "ignoreHttp1xx", "port", "portIndex", "acceptableResponses");
     read_command(in, o, c);
     int k = mrt_read_enum(in, o, "protocol", names);
     /* Marathon's default is HTTP. But a check that has a command and no protocol is a

@@ -123,7 +123,7 @@ parameters_from_object(struct mrt_net *n, const struct mrt_at *in, json_t *optio
 static void
 decode_parameters(struct mrt_net *n, const struct mrt_at *in, const json_t *docker)
 {
-    json_t *list = mrt_get(docker, "parameters");
+    json_t *list = mrt_get(in, docker, "parameters");
     if (json_is_object(list) && !is_one_parameter(list)) {
         parameters_from_object(n, in, list);
         return;
@@ -135,8 +135,8 @@ decode_parameters(struct mrt_net *n, const struct mrt_at *in, const json_t *dock
         const json_t *e = json_is_object(list) ? list : json_array_get(list, i);
         char path[MRT_PATH_MAX];
         mrt_path_index(in, "parameters", i, path);
-        add_parameter(n, path, json_string_value(json_object_get(e, "key")),
-                      json_object_get(e, "value"));
+        add_parameter(n, path, json_string_value(mrt_get(in, e, "key")),
+                      mrt_get(in, e, "value"));
     }
 }
 
@@ -157,6 +157,7 @@ decode_docker(struct mrt_net *n, const struct mrt_at *in, const json_t *containe
     (void)mrt_read_bool(&here, docker, "forcePullImage", &n->app->force_pull);
     (void)mrt_read_bool(&here, docker, "privileged", &n->app->privileged);
     decode_parameters(n, &here, docker);
+    MRT_ALLOW(&here, docker, "credential");
     bool is_native = n->app->container_type == MU_CONTAINER_MESOS;
     if (is_native && n->app->parameters.count > 0) {
         mrt_refuse(n->at, "container/docker/parameters",
@@ -184,7 +185,7 @@ decode_docker(struct mrt_net *n, const struct mrt_at *in, const json_t *containe
         n->mappings_path = "container/docker/portMappings";
     }
     /* Marathon supports this member only for images that Mesos pulls itself. */
-    if (mrt_get(docker, "pullConfig") != NULL) {
+    if (mrt_get(in, docker, "pullConfig") != NULL) {
         mrt_refuse(n->at, "container/docker/pullConfig",
                    is_native ? "pullConfig is not supported by this version"
                              : "pullConfig is not supported with Docker containerizer");
@@ -203,14 +204,15 @@ decode_volume(struct mrt_net *n, const struct mrt_at *in, size_t i, const json_t
     (void)mrt_read_word(&at, e, "containerPath", &container_path);
     (void)mrt_read_word(&at, e, "hostPath", &host_path);
     int mode = mrt_read_enum(&at, e, "mode", modes);
-    if (mrt_get(e, "persistent") != NULL) {
+    MRT_ALLOW(&at, e, "external", "secret");
+    if (mrt_get(in, e, "persistent") != NULL) {
         if (mode == 1) {
             mrt_problem_add(n->at->problems, MRT_MODEL, here, "mode must be RW");
         }
         mrt_disk_decode(&at, e, container_path, n->app);
-    } else if (mrt_get(e, "external") != NULL) {
+    } else if (mrt_get(in, e, "external") != NULL) {
         mrt_external_decode(&at, e, container_path, mode == 1, n->app);
-    } else if (mrt_get(e, "secret") != NULL) {
+    } else if (mrt_get(in, e, "secret") != NULL) {
         mrt_problem_add(n->at->problems, MRT_MODEL, here,
                         "secret volumes are not supported by this version; use a host "
                         "volume (containerPath, hostPath, mode)");
@@ -250,11 +252,12 @@ void mrt_container_decode(struct mrt_net *n, const json_t *body)
     app->container_type = type == 1 ? MU_CONTAINER_MESOS : MU_CONTAINER_DOCKER;
     n->mappings = mrt_read_array(&in, c, "portMappings");
     n->mappings_path = "container/portMappings";
-    if (mrt_get(c, "image") != NULL && mrt_get(c, "docker") == NULL) {
+    if (mrt_get(n->at, c, "image") != NULL && mrt_get(n->at, c, "docker") == NULL) {
         decode_old_container(n, &in, c);
     } else {
         decode_docker(n, &in, c);
     }
+    MRT_ALLOW(&in, c, "options", "appc");
     mrt_linux_decode(&in, c, app);
     size_t i;
     json_t *e;

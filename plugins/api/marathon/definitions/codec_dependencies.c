@@ -2,6 +2,7 @@
 #include "definitions/codec_dependencies.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include <muster/json_writer.h>
 
@@ -9,6 +10,17 @@
 #include "json/codec_value.h"
 #include "json/members.h"
 #include "json/problems.h"
+
+bool mrt_dependencies_add(struct mrt_problems *p, const char *id, struct mu_strings *out)
+{
+    /* In memory, even a short id takes this many bytes. */
+    enum { OVERHEAD_BYTES = 48 };
+    bool has_room = mrt_problems_spend(p, strlen(id) + OVERHEAD_BYTES);
+    if (has_room) {
+        mu_strings_add(out, id);
+    }
+    return has_room;
+}
 
 void mrt_dependencies_read(const struct mrt_at *at,
                            const json_t *body,
@@ -26,7 +38,9 @@ void mrt_dependencies_read(const struct mrt_at *at,
             /* Refuse an invalid id. No app can have such an id, so the dependency would
              * silently have no effect. */
             mrt_app_id_check(id, path, at->problems);
-            mu_strings_add(out, id);
+            if (!mrt_dependencies_add(at->problems, id, out)) {
+                break;
+            }
         } else {
             mrt_problem_add(at->problems, MRT_MODEL, path, "an id is too long");
         }

@@ -17,7 +17,8 @@
 /* Marathon's form for a secret in `env` is {"NAME": {"secret": "key in secrets"}}. */
 static bool is_reference(const json_t *v)
 {
-    return mrt_get(v, "secret") != NULL;
+    const json_t *secret = json_object_get(v, "secret");
+    return secret != NULL && !json_is_null(secret);
 }
 
 /* Return a copy of env without the variables that refer to a secret. */
@@ -108,7 +109,7 @@ void mrt_secrets_decode(const struct mrt_at *at, const json_t *body, struct mu_a
             /* Keep the secret even if its source is wrong. Otherwise mrt_env_settle()
              * would also report each variable that uses it. */
             mu_pairs_add(&app->secrets, key, source);
-        } else if (mrt_get(v, "source") == NULL) {
+        } else if (mrt_get(at, v, "source") == NULL) {
             char missing[MRT_PATH_MAX];
             mrt_path(&in, "source", missing);
             mrt_problem_add(at->problems, MRT_SHAPE, missing, "error.path.missing");
@@ -143,9 +144,14 @@ void mrt_variables_settle(const struct mrt_at *at,
 {
     check_names(at, member, plain);
     check_names(at, member, secret);
+    /* There may be thousands of both, so search the names in a hash table. */
+    json_t *names = json_object();
+    for (size_t i = 0; i < secrets->count && secret->count > 0; i++) {
+        (void)json_object_set_new_nocheck(names, secrets->v[i].key, json_null());
+    }
     for (size_t i = 0; i < secret->count; i++) {
         const struct mu_pair *e = &secret->v[i];
-        if (mu_pairs_get(secrets, e->value) == NULL) {
+        if (json_object_get(names, e->value) == NULL) {
             char path[MRT_PATH_MAX];
             (void)snprintf(path, sizeof(path), "%s/%s/%s/secret", at->path, member,
                            e->key);
@@ -153,6 +159,7 @@ void mrt_variables_settle(const struct mrt_at *at,
                             "references an undefined secret");
         }
     }
+    json_decref(names);
 }
 
 void mrt_env_settle(const struct mrt_at *at, const struct mu_app *app)

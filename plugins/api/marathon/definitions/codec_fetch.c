@@ -83,7 +83,7 @@ void mrt_artifacts_decode(const struct mrt_at *at,
         }
         mrt_path(&in, "uri", path);
         if (!mrt_read_word(&in, e, "uri", &uri)) {
-            if (mrt_get(e, "uri") == NULL) {
+            if (mrt_get(at, e, "uri") == NULL) {
                 mrt_problem_add(at->problems, MRT_SHAPE, path, "error.path.missing");
             }
             continue;
@@ -121,7 +121,7 @@ static bool same_uris(const struct mu_uris *a, const struct mu_uris *b)
  * and send the result back. */
 void mrt_fetch_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
-    const json_t *list = mrt_get(body, "fetch");
+    const json_t *list = mrt_get(at, body, "fetch");
     json_t *old = mrt_read_array(at, body, "uris");
     struct mu_uris fetch = {0}, uris = {0};
     mrt_artifacts_decode(at, body, "fetch", &fetch);

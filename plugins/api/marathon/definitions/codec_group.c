@@ -11,10 +11,14 @@
 #include "definitions/app_id.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_body.h"
+#include "definitions/codec_definition.h"
 #include "definitions/codec_dependencies.h"
-#include "definitions/codec_pod.h"
+#include "json/codec_unknown.h"
 #include "json/codec_value.h"
 #include "json/problems.h"
+
+/* What a group counts towards the request's limit of bytes, in addition to its id. */
+enum { GROUP_BYTES = 400 };
 
 struct reader {
     struct mrt_group *out;
@@ -25,7 +29,7 @@ static struct mrt_group_node *add_node(struct mrt_group *g, const char *path)
 {
     g->nodes = plug_grow(g->nodes, g->node_count, &g->node_cap, sizeof(*g->nodes));
     struct mrt_group_node *n = &g->nodes[g->node_count++];
-    *n = (struct mrt_group_node){0};
+    *n = (struct mrt_group_node){.position = g->node_count};
     mu_text_set(&n->path, path);
     return n;
 }
@@ -54,12 +58,21 @@ static void read_apps(const struct reader *r,
         char here[MRT_PATH_MAX];
         mrt_path_index(at, key, i, here);
         const struct mrt_at in = {at->problems, here};
-        struct mu_app *app =
-            are_pods ? mrt_pod_decode(&in, e, &source) : mrt_app_decode(&in, e, &source);
-        for (size_t k = 0; k < dependencies->count; k++) {
-            mu_strings_add(&app->dependencies, dependencies->v[k]);
+        struct mu_app *app = mrt_definition_decode(&in, e, &source, are_pods);
+        /* After a problem, the other apps are read only to report their problems too. */
+        for (size_t k = 0; k < dependencies->count && !mrt_problems_any(at->problems);
+             k++) {
+            (void)mrt_dependencies_add(at->problems, dependencies->v[k],
+                                       &app->dependencies);
         }
-        add_app(r->out, app);
+        if (mrt_problems_any(at->problems)) {
+            mu_app_unref(app);
+        } else {
+            add_app(r->out, app);
+        }
+        if (!mrt_problems_spend(at->problems, 0)) {
+            break;
+        }
     }
 }
 
@@ -67,13 +80,13 @@ static void read_node(const struct reader *r,
                       const struct mrt_at *at,
                       const json_t *body,
                       const char *path,
-                      const struct mu_strings *outer);
+                      struct mu_strings *dependencies);
 
 static void read_groups(const struct reader *r,
                         const struct mrt_at *at,
                         const json_t *list,
                         const char *path,
-                        const struct mu_strings *dependencies)
+                        struct mu_strings *dependencies)
 {
     size_t i;
     json_t *e;
@@ -92,8 +105,10 @@ static void read_groups(const struct reader *r,
              * that group would be outside the tree that the request replaces. */
             mrt_problem_add(at->problems, MRT_MODEL, path_of_id,
                             "Identifier is not child of '%s'.", path);
-        } else {
+        } else if (mrt_problems_spend(at->problems, GROUP_BYTES + 2 * strlen(id))) {
             read_node(r, &in, e, id, dependencies);
+        } else {
+            break;
         }
     }
 }
@@ -104,12 +119,16 @@ static void read_node(const struct reader *r,
                       const struct mrt_at *at,
                       const json_t *body,
                       const char *path,
-                      const struct mu_strings *outer)
+                      struct mu_strings *dependencies)
 {
+    const struct mrt_subject subject = {.kind = "groups",
+                                        .id = path,
+                                        .first_look_up = at->problems->look_up_count,
+                                        .is_flat = true};
     const json_t *apps = mrt_read_array(at, body, "apps");
+    const json_t *pods = mrt_read_array(at, body, "pods");
     const json_t *groups = mrt_read_array(at, body, "groups");
     bool enforce_role = false;
-    struct mu_strings dependencies = {0};
     if (strcmp(path, "/") != 0) {
         char here[MRT_PATH_MAX];
         mrt_path(at, "id", here);
@@ -125,12 +144,16 @@ static void read_node(const struct reader *r,
         mrt_refuse(at, "enforceRole", "enforceRole is not supported by this version");
     }
     /* The apps of this group wait for the dependencies of all groups around them. */
-    mu_strings_copy(&dependencies, outer);
-    mrt_dependencies_read(at, body, path, &dependencies);
-    read_apps(r, at, apps, "apps", path, &dependencies);
-    read_apps(r, at, mrt_read_array(at, body, "pods"), "pods", path, &dependencies);
-    read_groups(r, at, groups, path, &dependencies);
-    mu_strings_release(&dependencies);
+    size_t outer_count = dependencies->count;
+    mrt_dependencies_read(at, body, path, dependencies);
+    MRT_ALLOW(at, body, "id", "version");
+    mrt_unknown_find(at->problems, body, &subject);
+    read_apps(r, at, apps, "apps", path, dependencies);
+    read_apps(r, at, pods, "pods", path, dependencies);
+    read_groups(r, at, groups, path, dependencies);
+    while (dependencies->count > outer_count) {
+        free(dependencies->v[--dependencies->count]);
+    }
 }
 
 /* Add a problem and return false if the body has members other than key and `id`. */
@@ -163,9 +186,10 @@ read_special(const struct mrt_at *at, const json_t *body, struct mrt_group *out)
     }
     /* A group that a client received from GET contains its version. When the client sends
      * the group back, this version is not a request for a rollback. */
-    bool structural = mrt_get(body, "apps") != NULL || mrt_get(body, "groups") != NULL ||
-                      mrt_get(body, "pods") != NULL;
-    if (mrt_get(body, "version") != NULL && !structural) {
+    bool structural = mrt_get(at, body, "apps") != NULL ||
+                      mrt_get(at, body, "groups") != NULL ||
+                      mrt_get(at, body, "pods") != NULL;
+    if (mrt_get(at, body, "version") != NULL && !structural) {
         out->roll_back = mrt_read_text(at, body, "version", &out->version) &&
                          stands_alone(at, body, "version");
         return true;
@@ -180,7 +204,7 @@ static bool decode_path(const struct mrt_at *at,
                         const struct mrt_group_source *source,
                         char *out)
 {
-    const json_t *v = mrt_get(body, "id");
+    const json_t *v = mrt_get(at, body, "id");
     const char *text = json_string_value(v);
     char parent[MU_APP_ID_MAX + 4];
     /* A new group is named relative to the group in the URL. */
@@ -221,9 +245,20 @@ static int compare_ids(const void *a, const void *b)
     return strcmp((*x)->id, (*y)->id);
 }
 
-/* Sort the apps for is_given(), and report ids that are given twice. */
-static void sort_apps(struct mrt_group *g, struct mrt_problems *problems)
+static int compare_nodes(const void *a, const void *b)
 {
+    const struct mrt_group_node *x = a, *y = b;
+    int order = strcmp(x->path, y->path);
+    return order != 0 ? order : (x->position > y->position) - (x->position < y->position);
+}
+
+/* Sort the groups and the apps for the searches below, and report apps that are given
+ * twice. */
+static void sort_all(struct mrt_group *g, struct mrt_problems *problems)
+{
+    if (g->node_count > 0) {
+        qsort(g->nodes, g->node_count, sizeof(*g->nodes), compare_nodes);
+    }
     if (g->app_count > 0) {
         qsort(g->apps, g->app_count, sizeof(void *), compare_ids);
     }
@@ -242,7 +277,7 @@ bool mrt_group_decode(const struct mrt_body *b,
 {
     const struct mrt_at at = {problems, ""};
     const struct reader r = {out, source->scheduler_role};
-    const struct mu_strings none = {0};
+    struct mu_strings dependencies = {0};
     char own[MU_APP_ID_MAX];
     *out = (struct mrt_group){0};
     if (!json_is_object(b->root)) {
@@ -250,26 +285,51 @@ bool mrt_group_decode(const struct mrt_body *b,
     } else if (decode_path(&at, b->root, source, own)) {
         mu_text_set(&out->path, own);
         if (!read_special(&at, b->root, out)) {
-            read_node(&r, &at, b->root, own, &none);
+            read_node(&r, &at, b->root, own, &dependencies);
         }
     }
+    mu_strings_release(&dependencies);
     /* Sort only if there are no problems. If the id of an app could not be read, it is
      * NULL, and compare_ids() would crash. */
     if (!mrt_problems_any(problems)) {
-        sort_apps(out, problems);
+        sort_all(out, problems);
     }
     return !mrt_problems_any(problems);
 }
 
+/* Find the group whose path is the first len bytes of `path`. If the body names a group
+ * twice, the first of them counts. */
 static const struct mrt_group_node *
 find_node(const struct mrt_group *g, const char *path, size_t len)
 {
-    for (size_t i = 0; i < g->node_count; i++) {
-        if (strlen(g->nodes[i].path) == len && memcmp(g->nodes[i].path, path, len) == 0) {
-            return &g->nodes[i];
+    size_t low = 0, high = g->node_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strncmp(g->nodes[middle].path, path, len) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
     }
-    return NULL;
+    const struct mrt_group_node *n = low < g->node_count ? &g->nodes[low] : NULL;
+    return n != NULL && strncmp(n->path, path, len) == 0 && n->path[len] == '\0' ? n
+                                                                                 : NULL;
+}
+
+bool mrt_group_has_apps(const struct mrt_group *g, const char *path)
+{
+    char prefix[MU_APP_ID_MAX + 1];
+    (void)snprintf(prefix, sizeof(prefix), "%s/", path);
+    size_t low = 0, high = g->app_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strcmp(g->apps[middle]->id, prefix) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < g->app_count && mrt_is_below(g->apps[low]->id, path);
 }
 
 static int compare_id_to_app(const void *id, const void *app)

@@ -12,6 +12,7 @@ struct mrt_group_node {
     char *path;
     /* Whether the body gives this group a list `apps`, and a list `groups`. */
     bool has_apps, has_groups;
+    size_t position; /* in the body */
 };
 
 struct mrt_group { /* all zero is an empty group */
@@ -20,8 +21,8 @@ struct mrt_group { /* all zero is an empty group */
      * version. In both cases, `nodes` and `apps` are empty. */
     bool scale_by, roll_back;
     double factor;
-    char *version; /* a timestamp */
-    struct mrt_group_node *nodes;
+    char *version;                /* a timestamp */
+    struct mrt_group_node *nodes; /* sorted by path */
     size_t node_count, node_cap;
     /* Apps and pods, sorted by id. The struct owns these references. */
     const struct mu_app **apps;
@@ -42,6 +43,8 @@ bool mrt_group_decode(const struct mrt_body *b,
                       const struct mrt_group_source *source,
                       struct mrt_group *out,
                       struct mrt_problems *problems);
+/* Return true if g has an app or a pod below the group `path`, which is not the root. */
+bool mrt_group_has_apps(const struct mrt_group *g, const char *path);
 /* Return true if this existing app is deleted when g replaces the group. Return false for
  * apps that are part of g, or outside the group. */
 bool mrt_group_drops(const struct mrt_group *g, const char *app_id);

@@ -8,13 +8,16 @@
 
 #include "json/codec_value.h"
 
-void mrt_keep(const json_t *body, const char *const *names, char **extra_json)
+void mrt_keep(const struct mrt_at *at,
+              const json_t *body,
+              const char *const *names,
+              char **extra_json)
 {
     /* Start with the stored members, because a partial update keeps the members that it
      * does not name. */
     json_t *o = *extra_json == NULL ? json_object() : json_loads(*extra_json, 0, NULL);
     for (size_t i = 0; names[i] != NULL; i++) {
-        json_t *v = mrt_get(body, names[i]);
+        json_t *v = mrt_get(at, body, names[i]);
         if (v != NULL) {
             (void)json_object_set(o, names[i], v);
         }
@@ -26,10 +29,10 @@ void mrt_keep(const json_t *body, const char *const *names, char **extra_json)
     json_decref(o);
 }
 
-void mrt_kept_decode(const json_t *body, struct mu_app *app)
+void mrt_kept_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
     static const char *const names[] = {"tty", "executorResources", NULL};
-    mrt_keep(body, names, &app->extra_json);
+    mrt_keep(at, body, names, &app->extra_json);
 }
 
 void mrt_kept_write(struct mu_jw *w, const char *extra_json)

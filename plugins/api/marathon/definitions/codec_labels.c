@@ -19,11 +19,13 @@ static bool is_single_instance(const struct mu_app *app)
     return single != NULL && strcmp(single, "true") == 0;
 }
 
-void mrt_single_instance_default(const json_t *body, struct mu_app *app)
+void mrt_single_instance_default(const struct mrt_at *at,
+                                 const json_t *body,
+                                 struct mu_app *app)
 {
     /* Overwrite the stored strategy, because it may have been set before the app got the
      * label. */
-    if (is_single_instance(app) && mrt_get(body, "upgradeStrategy") == NULL) {
+    if (is_single_instance(app) && mrt_get(at, body, "upgradeStrategy") == NULL) {
         app->upgrade = (struct mu_upgrade_strategy){0, 0};
     }
 }

@@ -13,7 +13,9 @@ void mrt_labels_decode(const struct mrt_at *at,
                        struct mu_app *app);
 /* If the app has the label MARATHON_SINGLE_INSTANCE_APP, give it an upgrade strategy that
  * stops the old instance first, unless the body has a strategy of its own. */
-void mrt_single_instance_default(const struct json_t *body, struct mu_app *app);
+void mrt_single_instance_default(const struct mrt_at *at,
+                                 const struct json_t *body,
+                                 struct mu_app *app);
 void mrt_single_instance_settle(const struct mrt_at *at, const struct mu_app *app);
 void mrt_labels_write(struct mu_jw *w, const struct mu_app *app);
 

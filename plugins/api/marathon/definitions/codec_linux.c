@@ -92,6 +92,7 @@ void mrt_linux_decode(const struct mrt_at *at,
                         app);
     decode_capabilities(&in, o, "boundingCapabilities", PLUG_BOUNDING_CAPABILITIES, app);
     decode_seccomp(&in, o, app);
+    MRT_ALLOW(&in, o, "ipcInfo");
 }
 
 /* ---- writing ---- */

@@ -27,6 +27,7 @@ add_network(struct mrt_net *n, const struct mrt_at *in, const json_t *e, uint32_
     uint32_t m = k >= 0 ? values[k] : MU_APP_NET_CONTAINER;
     char *name = NULL;
     (void)mrt_read_word(in, e, "name", &name);
+    MRT_ALLOW(in, e, "labels");
     /* Marathon's rule: an app has several networks only if all of them are container
      * networks. */
     if (*mode != 0 && (*mode != MU_APP_NET_CONTAINER || m != MU_APP_NET_CONTAINER)) {
@@ -36,7 +37,7 @@ add_network(struct mrt_net *n, const struct mrt_at *in, const json_t *e, uint32_
     }
     *mode = m;
     if (m == MU_APP_NET_HOST &&
-        (name != NULL || json_object_size(mrt_get(e, "labels")) > 0)) {
+        (name != NULL || json_object_size(mrt_get(in, e, "labels")) > 0)) {
         mrt_refuse(n->at, "networks", "Host networks may not have names or labels");
     } else if (m == MU_APP_NET_BRIDGE && name != NULL) {
         mrt_refuse(n->at, "networks", "Bridge networks may not have names");
@@ -57,6 +58,7 @@ add_network(struct mrt_net *n, const struct mrt_at *in, const json_t *e, uint32_
 static void decode_ip_address(struct mrt_net *n, const json_t *body, uint32_t *mode)
 {
     json_t *ip = mrt_read_object(n->at, body, "ipAddress");
+    MRT_ALLOW(n->at, ip, "networkName", "discovery", "groups", "labels");
     /* If docker.network is HOST or BRIDGE, `ipAddress` does not select a network. In this
      * case Marathon uses only its labels. */
     if (ip == NULL || (n->legacy != 0 && n->legacy != MU_APP_NET_CONTAINER)) {
@@ -79,7 +81,7 @@ static void decode_ip_address(struct mrt_net *n, const json_t *body, uint32_t *m
     }
     free(name);
     json_t *discovery = mrt_read_object(&in, ip, "discovery");
-    n->discovery_ports = mrt_get(discovery, "ports");
+    n->discovery_ports = mrt_get(n->at, discovery, "ports");
     if (json_array_size(n->discovery_ports) > 0 &&
         n->app->container_type == MU_CONTAINER_DOCKER && n->app->has_container) {
         mrt_refuse(n->at, "ipAddress",
@@ -140,7 +142,7 @@ void mrt_networks_decode(struct mrt_net *n, const json_t *body)
 {
     json_t *networks = mrt_read_array(n->at, body, "networks");
     bool has_networks = json_array_size(networks) > 0;
-    bool has_ip = mrt_get(body, "ipAddress") != NULL;
+    bool has_ip = mrt_get(n->at, body, "ipAddress") != NULL;
     uint32_t mode = 0;
     if (has_networks && n->has_docker_network) {
         refuse_both(n, "must not specify both container.docker.network and networks");

@@ -50,7 +50,7 @@ decode_containers(const struct mrt_at *at, const json_t *body, struct mu_app *po
     const json_t *list = mrt_read_array(at, body, "containers");
     size_t i;
     json_t *e;
-    if (mrt_get(body, "containers") == NULL) {
+    if (mrt_get(at, body, "containers") == NULL) {
         char path[MRT_PATH_MAX];
         mrt_path(at, "containers", path);
         mrt_problem_add(at->problems, MRT_SHAPE, path, "error.path.missing");
@@ -90,7 +90,8 @@ decode_members(const struct mrt_at *at, const json_t *body, struct mu_app *pod)
     mrt_pod_scheduling_decode(at, body, pod);
     mrt_roles_decode(at, body, pod);
     mrt_linux_refuse(at, body);
-    mrt_keep(body, kept, &pod->extra_json);
+    mrt_keep(at, body, kept, &pod->extra_json);
+    MRT_ALLOW(at, body, "version");
 }
 
 /* Add up what all containers and the executor need. */

@@ -43,7 +43,7 @@ decode_image(const struct mrt_at *at, const json_t *o, struct mu_pod_container *
         mrt_refuse(&in, "id", "must not be empty");
     }
     (void)mrt_read_bool(&in, image, "forcePull", &c->force_pull);
-    if (mrt_get(image, "pullConfig") != NULL) {
+    if (mrt_get(at, image, "pullConfig") != NULL) {
         mrt_refuse(&in, "pullConfig", "pullConfig is not supported by this version");
     }
 }
@@ -58,6 +58,7 @@ decode_exec(const struct mrt_at *at, const json_t *o, struct mu_pod_container *c
     json_t *command = enter(&outer, exec, "command", path);
     const struct mrt_at in = {at->problems, path};
     bool overrides = false;
+    MRT_ALLOW(&in, command, "argv");
     (void)mrt_read_bool(&outer, exec, "overrideEntrypoint", &overrides);
     if (command == NULL && c->image == NULL) {
         mrt_refuse(at, "exec", "a container must have a command, an image, or both");
@@ -92,7 +93,7 @@ decode_resources(const struct mrt_at *at, const json_t *o, struct mu_pod_contain
     }
     for (int i = 0; i < 2; i++) {
         const char *key = i == 0 ? "cpus" : "mem";
-        if (mrt_get(r, key) == NULL) {
+        if (mrt_get(at, r, key) == NULL) {
             char missing[MRT_PATH_MAX];
             mrt_path(&in, key, missing);
             mrt_problem_add(at->problems, MRT_SHAPE, missing, "error.path.missing");
@@ -141,7 +142,8 @@ void mrt_pod_container_decode(const struct mrt_at *at,
     mrt_pod_mounts_decode(at, o, pod->pod, c);
     decode_lifecycle(at, o, c);
     mrt_linux_refuse(at, o);
-    mrt_keep(o, kept, &c->extra_json);
+    mrt_keep(at, o, kept, &c->extra_json);
+    MRT_ALLOW(at, o, "check");
 }
 
 void mrt_pod_containers_settle(const struct mrt_at *at, const struct mu_app *app)

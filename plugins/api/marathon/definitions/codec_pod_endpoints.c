@@ -97,12 +97,12 @@ decode_host_endpoint(const struct mrt_at *in, const json_t *e, struct mu_app *po
     (void)read_port(in, e, "hostPort", &p->port);
     read_protocols(in, e, &p->protocol);
     (void)mrt_read_pairs(in, e, "labels", &p->labels);
-    if (mrt_get(e, "containerPort") != NULL) {
+    if (mrt_get(in, e, "containerPort") != NULL) {
         mrt_refuse(in, "containerPort",
                    "is not allowed when using host-mode networking; the container must "
                    "listen on the port of the host");
     }
-    if (json_array_size(mrt_get(e, "networkNames")) > 0) {
+    if (json_array_size(mrt_get(in, e, "networkNames")) > 0) {
         mrt_refuse(in, "networkNames", "is not allowed when using host-mode networking");
     }
 }

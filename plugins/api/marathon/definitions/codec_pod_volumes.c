@@ -34,14 +34,14 @@ static bool is_short(const struct mrt_at *at, const char *key, const json_t *lis
 
 static void decode_source(const struct mrt_at *in, const json_t *e, char **host)
 {
-    if (mrt_get(e, "persistent") != NULL) {
+    if (mrt_get(in, e, "persistent") != NULL) {
         mrt_refuse(in, "persistent",
                    "persistent volumes of pods are not supported by this version; use "
                    "'host', or omit both 'host' and 'persistent' to get a directory that "
                    "lives as long as the "
                    "instance");
     }
-    if (mrt_get(e, "secret") != NULL) {
+    if (mrt_get(in, e, "secret") != NULL) {
         mrt_refuse(in, "secret",
                    "volumes with secrets are not supported by this version; use a "
                    "variable in 'environment'");

@@ -72,8 +72,8 @@ static void decode_mappings(struct mrt_net *n, const json_t *list, const char *l
         read_port(&in, e, "containerPort", &m->container_port);
         /* In a bridge network, every container port is mapped to a host port, as in
          * Marathon. */
-        m->has_host_port =
-            mrt_get(e, "hostPort") != NULL || n->app->network_mode == MU_APP_NET_BRIDGE;
+        m->has_host_port = mrt_get(n->at, e, "hostPort") != NULL ||
+                           n->app->network_mode == MU_APP_NET_BRIDGE;
         read_port(&in, e, "hostPort", &m->host_port);
         /* As in Marathon, 0 asks the scheduler for a free service port. */
         read_port(&in, e, "servicePort", &m->service_port);
@@ -376,6 +376,7 @@ static void check_mappings(const struct mrt_net *n)
 
 void mrt_ports_decode(struct mrt_net *n, const json_t *body)
 {
+    MRT_ALLOW(n->at, body, "ports", "portDefinitions", "requirePorts");
     bool same_mode = n->base != NULL && n->base->network_mode == n->app->network_mode;
     if (n->app->network_mode == MU_APP_NET_HOST) {
         decode_host_ports(n, body, same_mode);

@@ -13,8 +13,9 @@
 #include "common/alloc.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_body.h"
-#include "definitions/codec_pod.h"
+#include "definitions/codec_definition.h"
 #include "definitions/codec_pod_scheduling.h"
+#include "json/codec_unknown.h"
 #include "json/codec_value.h"
 #include "json/fault.h"
 #include "json/number_texts.h"
@@ -56,6 +57,17 @@ static json_t *unwrap(json_t *root)
     return app;
 }
 
+static bool has_room(const struct mu_buf *text, struct mu_error *err)
+{
+    struct mu_error why;
+    if (mu_json_check_size(mu_buf_str(text), text->len, &why) == 0) {
+        return true;
+    }
+    (void)mu_fail(err, MU_E_LIMIT, "the body has %s; send it in several requests",
+                  why.text);
+    return false;
+}
+
 struct mrt_body *mrt_body_parse(const char *data, size_t len, struct mu_error *err)
 {
     json_error_t je;
@@ -64,7 +76,7 @@ struct mrt_body *mrt_body_parse(const char *data, size_t len, struct mu_error *e
     mu_buf_init(&text, 2 * len);
     mu_buf_init(&quoted, 6 * len);
     json_t *root = NULL;
-    if (mu_text_decode(data, len, &text, err) == 0) {
+    if (mu_text_decode(data, len, &text, err) == 0 && has_room(&text, err)) {
         mrt_json_quote_numbers(mu_buf_str(&text), text.len, &quoted);
         /* If a name is given twice, the last value is used, as in Marathon. */
         root = json_loadb(mu_buf_str(&quoted), quoted.len, JSON_DECODE_ANY, &je);
@@ -118,7 +130,7 @@ struct mu_app *mrt_request_app(const struct mrt_body *b,
     /* Use Marathon's form of paths: "/(3)/cpus" is `cpus` of the fourth element of a
      * list. */
     const struct mrt_at at = {problems, path};
-    return mrt_app_decode(&at, element(b, index), source);
+    return mrt_definition_decode(&at, element(b, index), source, false);
 }
 
 struct mu_app *mrt_request_pod(const struct mrt_body *b,
@@ -126,7 +138,7 @@ struct mu_app *mrt_request_pod(const struct mrt_body *b,
                                struct mrt_problems *problems)
 {
     const struct mrt_at top = {problems, ""};
-    return mrt_pod_decode(&top, b->root, source);
+    return mrt_definition_decode(&top, b->root, source, true);
 }
 
 bool mrt_request_id(const struct mrt_body *b, size_t index, char *out)
@@ -172,7 +184,8 @@ bool mrt_request_ids(const struct mrt_body *b,
     if (!is_object(&at, b->root)) {
         return false;
     }
-    if (!mrt_read_strings(&at, b->root, "ids", out) && mrt_get(b->root, "ids") == NULL) {
+    if (!mrt_read_strings(&at, b->root, "ids", out) &&
+        mrt_get(&at, b->root, "ids") == NULL) {
         mrt_problem_add(problems, MRT_SHAPE, "/ids", "error.path.missing");
     }
     return !mrt_problems_any(problems);
@@ -193,10 +206,13 @@ bool mrt_request_scaling(const struct mrt_body *b,
             mrt_refuse(&at, key, "PATCH changes only 'scaling'; use PUT for the rest");
         }
     }
-    if (mrt_get(b->root, "scaling") == NULL) {
+    if (mrt_get(&at, b->root, "scaling") == NULL) {
         mrt_problem_add(problems, MRT_SHAPE, "/scaling", "error.path.missing");
     }
     mrt_pod_scaling_decode(&at, b->root, pod);
+    MRT_ALLOW(&at, b->root, "id");
+    mrt_unknown_find(problems, b->root,
+                     &(struct mrt_subject){.kind = "pods", .id = pod->id});
     return !mrt_problems_any(problems);
 }
 
@@ -223,7 +239,7 @@ bool mrt_request_instances(const struct mrt_body *b,
         return false;
     }
     if (!mrt_read_int(&at, b->root, "instances", 0, MRT_INSTANCES_MAX, out) &&
-        mrt_get(b->root, "instances") == NULL) {
+        mrt_get(&at, b->root, "instances") == NULL) {
         mrt_problem_add(problems, MRT_SHAPE, "/instances", "error.path.missing");
     }
     return !mrt_problems_any(problems);

@@ -35,7 +35,7 @@ decode_limit(const struct mrt_at *at, const json_t *limits, const char *key, int
 {
     /* A string with digits may be a number in quotation marks, which mrt_amount_decode()
      * accepts. The only valid string without digits is "unlimited". */
-    const json_t *v = mrt_get(limits, key);
+    const json_t *v = mrt_get(at, limits, key);
     if (json_is_string(v) && strcasecmp(json_string_value(v), "unlimited") == 0) {
         *out = MU_UNLIMITED;
     } else if (json_is_string(v) && strpbrk(json_string_value(v), "0123456789") == NULL) {

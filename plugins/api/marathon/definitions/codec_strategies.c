@@ -32,7 +32,7 @@ decode_ppm(const struct mrt_at *at, const json_t *o, const char *key, uint32_t *
 static void
 decode_unreachable(const struct mrt_at *at, const json_t *body, struct mu_app *app)
 {
-    json_t *v = mrt_get(body, "unreachableStrategy");
+    json_t *v = mrt_get(at, body, "unreachableStrategy");
     if (v == NULL) {
         return;
     }
@@ -119,7 +119,7 @@ void mrt_strategies_decode(const struct mrt_at *at,
     mrt_read_seconds(at, body, "backoffSeconds", &app->backoff_ms);
     mrt_read_seconds(at, body, "maxLaunchDelaySeconds", &app->max_launch_delay_ms);
     mrt_backoff_factor_decode(at, body, app);
-    if (mrt_get(body, "taskKillGracePeriodSeconds") != NULL) {
+    if (mrt_get(at, body, "taskKillGracePeriodSeconds") != NULL) {
         /* 0 is a valid grace period, so a flag distinguishes it from an absent member. */
         app->has_kill_grace = true;
         mrt_read_seconds(at, body, "taskKillGracePeriodSeconds", &app->kill_grace_ms);
@@ -127,13 +127,15 @@ void mrt_strategies_decode(const struct mrt_at *at,
     mrt_replacement_decode(at, body, app);
 }
 
-void mrt_strategies_for_volumes(const json_t *body, struct mu_app *app)
+void mrt_strategies_for_volumes(const struct mrt_at *at,
+                                const json_t *body,
+                                struct mu_app *app)
 {
-    if (mrt_get(body, "upgradeStrategy") == NULL) {
+    if (mrt_get(at, body, "upgradeStrategy") == NULL) {
         app->upgrade = (struct mu_upgrade_strategy){.min_health_ppm = 500000};
     }
     /* Do not replace an unreachable task, because it may still write to its volume. */
-    if (mrt_get(body, "unreachableStrategy") == NULL) {
+    if (mrt_get(at, body, "unreachableStrategy") == NULL) {
         app->unreachable = (struct mu_unreachable_strategy){.disabled = true};
     }
 }

@@ -15,7 +15,9 @@ void mrt_strategies_write(struct mu_jw *w, const struct mu_app *app);
 /* Set the default `upgradeStrategy` and `unreachableStrategy` for an app with a volume
  * that only one task may use at a time. A strategy that the body contains is left
  * unchanged. */
-void mrt_strategies_for_volumes(const struct json_t *body, struct mu_app *app);
+void mrt_strategies_for_volumes(const struct mrt_at *at,
+                                const struct json_t *body,
+                                struct mu_app *app);
 
 /* The functions below handle single settings. Pods use them, because pods have the same
  * settings in other JSON members. */

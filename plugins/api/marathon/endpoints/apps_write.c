@@ -18,8 +18,7 @@
 #include "rows/app_row.h"
 #include "json/problems.h"
 
-/* Maximum number of apps in one request. There is a limit because each app is compared
- * with all earlier apps. */
+/* Maximum number of apps in one request. */
 enum { APPS_MAX = 5000 };
 
 static void set_location(struct mrt_call *c, const char *path, const char *id)
@@ -249,17 +248,26 @@ void mrt_app_patch(struct mrt_call *c)
 
 /* ---- many updates: one deployment ---- */
 
-/* Find the app that an earlier element of the request has changed. A later element for
- * the same id is applied on top of that change. Returns the index in apps, or apps->count
- * if the id is not in apps. */
-static size_t find_index(const struct mrt_apps *apps, const char *id)
+/* The results of the elements so far, in the order of the request. A later element for
+ * the same id is applied on top of the earlier result. */
+struct results {
+    struct mrt_apps apps;
+    uint16_t *by_id; /* indices of `apps`, sorted by the apps' ids */
+};
+
+/* Return the place in by_id where the id is, or where it belongs. */
+static size_t find_place(const struct results *r, const char *id)
 {
-    for (size_t i = 0; i < apps->count; i++) {
-        if (strcmp(apps->v[i]->id, id) == 0) {
-            return i;
+    size_t low = 0, high = r->apps.count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strcmp(r->apps.v[r->by_id[middle]]->id, id) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
     }
-    return apps->count;
+    return low;
 }
 
 /* Add the change of one element to apps. If this returns false, the call has been
@@ -268,19 +276,22 @@ static bool add_update(struct mrt_call *c,
                        struct mrt_body *b,
                        size_t index,
                        bool may_create,
-                       struct mrt_apps *apps,
+                       struct results *r,
                        struct mrt_problems *problems)
 {
+    struct mrt_apps *apps = &r->apps;
     char id[MU_APP_ID_MAX];
     struct mu_app *stored = NULL;
     if (!mrt_request_id(b, index, id)) {
         mrt_call_refuse(c, 422, "App Update must have app id set");
         return false;
     }
-    size_t at = find_index(apps, id);
+    size_t place = find_place(r, id);
+    bool is_again = place < apps->count && strcmp(apps->v[r->by_id[place]]->id, id) == 0;
+    size_t at = is_again ? r->by_id[place] : apps->count;
     int rc = 0;
     /* The same app may occur twice. The second change must not undo the first change. */
-    if (at < apps->count) {
+    if (is_again) {
         stored = mu_app_ref(apps->v[at]);
     } else {
         rc = mrt_find_app(&c->rq.viewer, id, &stored);
@@ -297,10 +308,14 @@ static bool add_update(struct mrt_call *c,
     struct mu_app *app = make_update(&u);
     /* Replace the result of the earlier element, so that the command has each app only
      * once. */
-    if (app != NULL && at < apps->count) {
+    bool is_valid = app != NULL && !mrt_problems_any(problems);
+    if (is_valid && is_again) {
         mu_app_unref(apps->v[at]);
         apps->v[at] = mu_app_ref(app);
-    } else if (app != NULL && !mrt_problems_any(problems)) {
+    } else if (is_valid) {
+        memmove(&r->by_id[place + 1], &r->by_id[place],
+                (at - place) * sizeof(r->by_id[0]));
+        r->by_id[place] = (uint16_t)at;
         mrt_apps_add(apps, app);
     }
     bool ok = app != NULL;
@@ -325,7 +340,7 @@ static void submit_many(struct mrt_call *c, const struct mrt_apps *apps)
 static void update_many(struct mrt_call *c, bool may_create)
 {
     struct mrt_problems problems = {0};
-    struct mrt_apps apps = {0};
+    struct results results = {0};
     struct mrt_body *b = mrt_call_body(c);
     if (b == NULL) {
         return;
@@ -337,17 +352,20 @@ static void update_many(struct mrt_call *c, bool may_create)
         mrt_problem_add(&problems, MRT_MODEL, "/", "got %zu apps, expected %d or less",
                         mrt_body_count(b), (int)APPS_MAX);
     } else {
-        for (size_t i = 0; open && i < mrt_body_count(b); i++) {
-            open = add_update(c, b, i, may_create, &apps, &problems);
+        results.by_id = plug_alloc_array(APPS_MAX, sizeof(*results.by_id));
+        for (size_t i = 0;
+             open && i < mrt_body_count(b) && mrt_problems_spend(&problems, 0); i++) {
+            open = add_update(c, b, i, may_create, &results, &problems);
         }
     }
     if (open && mrt_problems_any(&problems)) {
         mrt_call_problems(c, &problems);
     } else if (open) {
         mrt_call_remarks(c, &problems);
-        submit_many(c, &apps);
+        submit_many(c, &results.apps);
     }
-    mrt_apps_release(&apps);
+    mrt_apps_release(&results.apps);
+    free(results.by_id);
     mrt_problems_release(&problems);
     mrt_body_free(b);
 }

@@ -134,16 +134,6 @@ static bool read_group(struct mrt_call *c, bool create, struct mrt_group *out)
     return ok;
 }
 
-static bool has_apps(const struct mrt_group *g, const char *path)
-{
-    for (size_t i = 0; i < g->app_count; i++) {
-        if (mrt_is_below(g->apps[i]->id, path)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void put_all(const struct mrt_group *g, struct change *ch)
 {
     for (size_t i = 0; i < g->app_count; i++) {
@@ -153,7 +143,7 @@ static void put_all(const struct mrt_group *g, struct change *ch)
         const char *path = g->nodes[i].path;
         /* The ids of apps imply their groups. So only a group without apps must be
          * stored. */
-        if (strcmp(path, "/") != 0 && !has_apps(g, path)) {
+        if (strcmp(path, "/") != 0 && !mrt_group_has_apps(g, path)) {
             mu_strings_add(&ch->groups, path);
         }
     }
@@ -229,16 +219,6 @@ static void scale_all(const struct mrt_apps *below, double factor, struct change
     }
 }
 
-static bool has_app(const struct mrt_apps *apps, const char *id)
-{
-    for (size_t i = 0; i < apps->count; i++) {
-        if (strcmp(apps->v[i]->id, id) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Go back to the group as it was at version. Apps that were created later are deleted. If
  * this returns false, the call has been answered. */
 static bool roll_back(struct mrt_call *c,
@@ -261,8 +241,11 @@ static bool roll_back(struct mrt_call *c,
     } else if (rc < 0) {
         mrt_call_not_ready(c, rc);
     }
-    for (size_t i = 0; rc >= 0 && i < below->count; i++) {
-        if (!has_app(&ch->put, below->v[i]->id)) {
+    /* ch->put has some of the apps of `below`, in the same order. */
+    for (size_t i = 0, kept = 0; rc >= 0 && i < below->count; i++) {
+        if (kept < ch->put.count && strcmp(ch->put.v[kept]->id, below->v[i]->id) == 0) {
+            kept++;
+        } else {
             mu_strings_add(&ch->drop, below->v[i]->id);
         }
     }

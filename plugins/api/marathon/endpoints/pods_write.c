@@ -194,6 +194,7 @@ void mrt_pod_scale(struct mrt_call *c)
             .app_count = 1,
             .force = mrt_query_flag(c->rq.http, "force", false),
         };
+        mrt_call_remarks(c, &problems);
         mrt_call_submit(c, &cmd, mrt_call_answer_result);
     }
     mrt_problems_release(&problems);

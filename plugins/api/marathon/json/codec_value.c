@@ -12,13 +12,22 @@
 #include <muster/json_writer.h>
 #include <muster/resources.h>
 
+#include "json/codec_unknown.h"
 #include "json/words.h"
 
-json_t *mrt_get(const json_t *o, const char *key)
+json_t *mrt_get(const struct mrt_at *at, const json_t *o, const char *key)
 {
+    mrt_unknown_note(at->problems, o, key);
     json_t *v = json_object_get(o, key);
     /* In Marathon, null means the same as an absent member. */
     return json_is_null(v) ? NULL : v;
+}
+
+void mrt_allow(const struct mrt_at *at, const json_t *o, const char *const *keys)
+{
+    for (; *keys != NULL; keys++) {
+        mrt_unknown_note(at->problems, o, *keys);
+    }
 }
 
 void mrt_path(const struct mrt_at *at, const char *key, char *out)
@@ -63,7 +72,7 @@ static void wrong_word(const struct mrt_at *at,
 
 bool mrt_read_text(const struct mrt_at *at, const json_t *o, const char *key, char **slot)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     if (v == NULL) {
         return false;
     }
@@ -96,7 +105,7 @@ static bool is_name(const char *text)
 bool mrt_read_name(const struct mrt_at *at, const json_t *o, const char *key, char **slot)
 {
     if (!mrt_read_word(at, o, key, slot)) {
-        if (mrt_get(o, key) == NULL) {
+        if (mrt_get(at, o, key) == NULL) {
             wrong_type(at, key, "error.path.missing");
         }
         return false;
@@ -120,7 +129,7 @@ static bool is_word(const json_t *v, const char *word)
 
 bool mrt_read_bool(const struct mrt_at *at, const json_t *o, const char *key, bool *out)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     if (v == NULL) {
         return false;
     }
@@ -193,7 +202,7 @@ bool mrt_read_milli(const struct mrt_at *at,
                     const char *key,
                     int64_t *out_milli)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     return v != NULL && number_milli(at, key, v, out_milli);
 }
 
@@ -202,7 +211,7 @@ bool mrt_read_double(const struct mrt_at *at,
                      const char *key,
                      double *out)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     /* A JSON number keeps all its digits. Only a number in a string is rounded to
      * thousandths. */
     if (json_is_number(v)) {
@@ -285,13 +294,13 @@ bool mrt_read_int(const struct mrt_at *at,
                   int64_t max,
                   int64_t *out)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     return v != NULL && mrt_read_element_int(at, v, key, min, max, out);
 }
 
 json_t *mrt_read_array(const struct mrt_at *at, const json_t *o, const char *key)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     if (v != NULL && !json_is_array(v)) {
         wrong_type(at, key, "error.expected.jsarray");
         return NULL;
@@ -301,7 +310,7 @@ json_t *mrt_read_array(const struct mrt_at *at, const json_t *o, const char *key
 
 json_t *mrt_read_object(const struct mrt_at *at, const json_t *o, const char *key)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     if (v != NULL && !json_is_object(v)) {
         wrong_type(at, key, "error.expected.jsobject");
         return NULL;
@@ -393,7 +402,7 @@ int mrt_read_enum(const struct mrt_at *at,
                   const char *key,
                   const char *const *names)
 {
-    json_t *v = mrt_get(o, key);
+    json_t *v = mrt_get(at, o, key);
     if (v == NULL) {
         return -2;
     }

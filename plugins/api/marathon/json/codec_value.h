@@ -21,8 +21,14 @@ struct mrt_at {
     const char *path; /* "" for the top */
 };
 
-/* Return the member, or NULL if it is absent or null. */
-json_t *mrt_get(const json_t *o, const char *key);
+/* Return the member, or NULL if it is absent or null. In this file, the key of a member
+ * must be a constant. A member that is never looked up gets a warning (codec_unknown.h).
+ */
+json_t *mrt_get(const struct mrt_at *at, const json_t *o, const char *key);
+/* Declare members of o that need no warning, even if the decoder does not look them up:
+ * Marathon knows them, or they apply only in other cases. The list ends with NULL. */
+void mrt_allow(const struct mrt_at *at, const json_t *o, const char *const *keys);
+#define MRT_ALLOW(at, o, ...) mrt_allow(at, o, (const char *const[]){__VA_ARGS__, NULL})
 /* Write the path of the member `key`, or of the element `index` of that member, to out
  * (MRT_PATH_MAX bytes). */
 void mrt_path(const struct mrt_at *at, const char *key, char *out);

@@ -103,6 +103,32 @@ void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out)
     mu_jw_object_end(&w);
 }
 
+bool mrt_problems_spend(struct mrt_problems *p, size_t bytes)
+{
+    bool had_room = p->spent_bytes <= MRT_SPENT_MAX;
+    p->spent_bytes += bytes;
+    if (had_room && p->spent_bytes > MRT_SPENT_MAX) {
+        mrt_problem_add(
+            p, MRT_MODEL, "/",
+            "With their defaults and dependencies, the definitions are larger "
+            "than 32 MiB. Send them in several requests.");
+    }
+    return p->spent_bytes <= MRT_SPENT_MAX;
+}
+
+void mrt_unknown_format(const struct mrt_unknown *u, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, "%s have no '%s'", u->kind, u->path);
+    if (u->suggestion != NULL) {
+        (void)mu_buf_printf(out, "; did you mean '%s'?", u->suggestion);
+    }
+    if (u->id != NULL && u->count > 1) {
+        (void)mu_buf_printf(out, " (in %.120s and %zu more)", u->id, u->count - 1);
+    } else if (u->id != NULL) {
+        (void)mu_buf_printf(out, " (in %.120s)", u->id);
+    }
+}
+
 void mrt_problems_release(struct mrt_problems *p)
 {
     clear_list(p);
@@ -111,6 +137,11 @@ void mrt_problems_release(struct mrt_problems *p)
         free(p->remarks[i].app_id);
         free(p->remarks[i].value);
     }
+    for (size_t i = 0; i < p->unknown_count; i++) {
+        free(p->unknown[i].path);
+        free(p->unknown[i].id);
+    }
+    free(p->look_ups);
     *p = (struct mrt_problems){0};
 }
 

@@ -33,12 +33,28 @@ struct mrt_remarked {
     size_t app_count;
 };
 
+/* A member that no decoder knows (codec_unknown.h). It does not make a request invalid.
+ */
+struct mrt_unknown {
+    const char *kind;       /* "apps", "pods" or "groups" */
+    char *path;             /* in the definition: "healthChecks[0].interval" */
+    const char *suggestion; /* NULL: no known member is similar */
+    char *id;               /* of the first definition with this member, or NULL */
+    size_t count;           /* definitions with this member */
+};
+enum { MRT_UNKNOWN_MAX = 16 };
+
 struct mrt_problems { /* zeroed: none */
     struct mrt_problem *v;
     size_t count;
     /* All problems in v have the same phase: MRT_SHAPE if true, otherwise MRT_MODEL. */
     bool is_shape;
     struct mrt_remarked remarks[MRT_REMARKS];
+    struct mrt_unknown unknown[MRT_UNKNOWN_MAX];
+    size_t unknown_count, more_unknown;
+    struct mrt_look_up *look_ups; /* for codec_unknown.c */
+    size_t look_up_count, look_up_cap;
+    size_t spent_bytes;
 };
 
 #define MRT_PATH_MAX 512
@@ -55,6 +71,14 @@ bool mrt_problems_shape(const struct mrt_problems *p);
 /* Write {"message":...,"details":[{"path":...,"errors":[...]}]}. Problems with the same
  * path are grouped, in the order in which they were found. */
 void mrt_problems_write(const struct mrt_problems *p, struct mu_buf *out);
+/* A short request can describe large definitions: they get defaults, stored members, and
+ * the ids and dependencies of their groups. Count bytes of such definitions. Returns
+ * false and adds a problem if the request has more than MRT_SPENT_MAX. The decoders then
+ * stop, so that the request takes no more time and memory. */
+#define MRT_SPENT_MAX ((size_t)32 * 1024 * 1024)
+bool mrt_problems_spend(struct mrt_problems *p, size_t bytes);
+/* Write "apps have no 'memory'; did you mean 'mem'? (in /web)". */
+void mrt_unknown_format(const struct mrt_unknown *u, struct mu_buf *out);
 void mrt_problems_release(struct mrt_problems *p);
 /* Add a remark. It does not make the request invalid: mrt_problems_any() does not count
  * it. value may be NULL. */

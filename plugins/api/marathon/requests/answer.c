@@ -71,6 +71,32 @@ size_t mrt_headers(struct mrt *m,
     return n;
 }
 
+void mrt_answer_warn(struct mrt *m, struct mu_http_exchange *x, const char *text)
+{
+    /* RFC 7234, section 5.5.7: 299 is the code for a warning that is meant for people. */
+    static const char prefix[] = "299 muster \"";
+    char value[512];
+    (void)snprintf(value, sizeof(value), "%s%.480s\"", prefix, text);
+    /* The text may quote the request, and must not end the string or the header. */
+    for (char *p = value + strlen(prefix); p[1] != '\0'; p++) {
+        if (*p < ' ' || *p > '~' || *p == '"' || *p == '\\') {
+            *p = '?';
+        }
+    }
+    m->warned = x;
+    if (m->warnings.count < MRT_WARNINGS_MAX) {
+        mu_strings_add(&m->warnings, value);
+    }
+}
+
+void mrt_answer_forget(struct mrt *m, const struct mu_http_exchange *x)
+{
+    if (m->warned == x) {
+        m->warned = NULL;
+        mu_strings_release(&m->warnings);
+    }
+}
+
 void mrt_answer_with(struct mrt *m,
                      struct mu_http_exchange *x,
                      int status,
@@ -79,7 +105,7 @@ void mrt_answer_with(struct mrt *m,
                      const struct mu_http_header *extra,
                      size_t extra_count)
 {
-    struct mu_http_header headers[MRT_HEADERS_MAX];
+    struct mu_http_header headers[MRT_HEADERS_MAX + MRT_WARNINGS_MAX];
     struct mrt_header_text text;
     if (body != NULL && !mu_buf_ok(body)) {
         /* The body has exceeded the limit of its buffer. Send an error instead of
@@ -91,8 +117,19 @@ void mrt_answer_with(struct mrt *m,
     for (size_t i = 0; i < extra_count && i < MRT_EXTRA_MAX; i++) {
         headers[n++] = extra[i];
     }
+    /* Take the warnings first, because the connection's next request reuses x. */
+    struct mu_strings warnings = {0};
+    if (m->warned == x) {
+        warnings = m->warnings;
+        m->warnings = (struct mu_strings){0};
+        m->warned = NULL;
+    }
+    for (size_t i = 0; i < warnings.count; i++) {
+        headers[n++] = (struct mu_http_header){"Warning", warnings.v[i]};
+    }
     m->host->http_reply(x, status, headers, n, body == NULL ? NULL : mu_buf_str(body),
                         body == NULL ? 0 : body->len);
+    mu_strings_release(&warnings);
 }
 
 void mrt_answer(struct mrt *m,

@@ -11,6 +11,7 @@
 #include "common/hops.h"
 #include "common/pieces.h"
 #include "marathon.h"
+#include "requests/arguments.h"
 #include "requests/leader.h"
 #include "requests/permission.h"
 #include "requests/standby.h"
@@ -33,11 +34,16 @@ static void free_call(struct mrt_call *c)
     struct mrt *m = c->rq.m;
     mu_buf_release(&c->body);
     free(c->location);
+    free(c->unknown);
     free(c);
     mrt_unfinished_remove(m);
 }
 
 /* ---- clients that have waited too long ---- */
+
+/* The timer fires at least every TICK_MS. If it is more than TICK_MS late, this process
+ * has stalled. */
+enum { TICK_MS = 1000 };
 
 static void arm(struct mrt *m);
 
@@ -71,12 +77,29 @@ static void answer_late(struct mrt_call *c, const char *why)
     mu_buf_release(&text);
 }
 
+/* While this process stalls, it can neither ask the registry nor read the answer. So that
+ * time does not count, and the registry is not blamed for it. */
+static void discount_stall(struct mrt *m, uint64_t now_ms)
+{
+    if (now_ms <= m->call_timer_due_ms + TICK_MS) {
+        return;
+    }
+    uint64_t stall_ms = now_ms - m->call_timer_due_ms;
+    m->host->log(m->host, MU_WARN,
+                 "this master was busy or paused, so changes have waited", "for_ms=%llu",
+                 (unsigned long long)stall_ms);
+    for (struct mrt_call *c = m->calls; c != NULL; c = c->next) {
+        c->began_ms = c->began_ms + stall_ms < now_ms ? c->began_ms + stall_ms : now_ms;
+    }
+}
+
 static void on_late(void *arg)
 {
     struct mrt *m = arg;
     struct mu_buf why;
     uint64_t now_ms = m->host->now_ms(m->host);
     m->call_timer = NULL;
+    discount_stall(m, now_ms);
     mu_buf_init(&why, 4096);
     mrt_registry_why(m, &why);
     if (why.len == 0) {
@@ -109,8 +132,10 @@ static void arm(struct mrt *m)
     } else if (m->call_timer == NULL) {
         uint64_t due_ms = c->began_ms + MRT_CALL_WAIT_MS;
         uint64_t now_ms = m->host->now_ms(m->host);
-        m->call_timer = m->host->timer_start(
-            m->host, due_ms > now_ms ? due_ms - now_ms : 0, on_late, m);
+        uint64_t wait_ms = due_ms > now_ms ? due_ms - now_ms : 0;
+        wait_ms = wait_ms < TICK_MS ? wait_ms : TICK_MS;
+        m->call_timer_due_ms = now_ms + wait_ms;
+        m->call_timer = m->host->timer_start(m->host, wait_ms, on_late, m);
     }
 }
 
@@ -131,6 +156,7 @@ static void pump(struct mrt *m)
         return;
     }
     m->pumping = true;
+    arm(m); /* run() itself may stall */
     while (m->calls != NULL && !m->calls->submitted) {
         struct mrt_call *c = m->calls;
         int ready = mrt_refresh_leadership(m);
@@ -152,6 +178,7 @@ static void on_client_gone(void *arg)
 {
     struct mrt_call *c = arg;
     struct mrt *m = c->rq.m;
+    mrt_answer_forget(m, c->rq.x);
     c->rq.x = NULL;
     c->rq.http = NULL;
     /* A call that only waits has changed nothing yet, so drop it. The core cannot take a
@@ -254,6 +281,10 @@ void mrt_call_submit(struct mrt_call *c,
     if (!check_permission(c, cmd)) {
         return;
     }
+    if (c->unknown != NULL) {
+        mrt_call_refuse(c, 400, "Unknown member: %s", c->unknown);
+        return;
+    }
     char ip[64];
     struct mu_buf uri;
     struct mu_error err = {.text = ""};
@@ -297,15 +328,65 @@ void mrt_call_refuse(struct mrt_call *c, int status, const char *fmt, ...)
     mrt_call_end(c);
 }
 
+/* Name the unknown members in the answer's headers. */
+static void warn_of_unknown(const struct mrt_call *c, const struct mrt_problems *p)
+{
+    /* By default, nginx passes on at most 4 KiB of headers. */
+    enum { WARNINGS_BYTES = 2048 };
+    size_t more = p->more_unknown, bytes = 0;
+    bool is_refused = mrt_problems_any(p);
+    struct mu_buf text;
+    mu_buf_init(&text, 1024);
+    for (size_t i = 0; i < p->unknown_count; i++) {
+        /* A decoder that finds a problem may skip valid members, which then look unknown.
+         * But a misspelled name may be the cause of the problem. */
+        if (is_refused && p->unknown[i].suggestion == NULL) {
+            continue;
+        }
+        mu_buf_clear(&text);
+        (void)mu_buf_puts(&text, "Ignored: ");
+        mrt_unknown_format(&p->unknown[i], &text);
+        bytes += text.len;
+        if (bytes <= WARNINGS_BYTES) {
+            mrt_answer_warn(c->rq.m, c->rq.x, mu_buf_str(&text));
+        } else {
+            more += p->unknown[i].count;
+        }
+    }
+    if (more > 0 && !is_refused) {
+        mu_buf_clear(&text);
+        (void)mu_buf_printf(&text, "Ignored: %zu more unknown member%s", more,
+                            more == 1 ? "" : "s");
+        mrt_answer_warn(c->rq.m, c->rq.x, mu_buf_str(&text));
+    }
+    mu_buf_release(&text);
+}
+
 void mrt_call_problems(struct mrt_call *c, const struct mrt_problems *p)
 {
+    warn_of_unknown(c, p);
     mrt_answer_problems(c->rq.m, c->rq.x, p);
     mrt_call_end(c);
 }
 
-void mrt_call_remarks(const struct mrt_call *c, const struct mrt_problems *p)
+void mrt_call_remarks(struct mrt_call *c, const struct mrt_problems *p)
 {
     const struct mu_host *host = c->rq.m->host;
+    if (p->unknown_count > 0 && mrt_query_flag(c->rq.http, "strict", false)) {
+        struct mu_buf text;
+        mu_buf_init(&text, 1024);
+        mrt_unknown_format(&p->unknown[0], &text);
+        c->unknown = mu_buf_take(&text);
+        return;
+    }
+    warn_of_unknown(c, p);
+    if (p->unknown_count > 0) {
+        const struct mrt_unknown *u = &p->unknown[0];
+        host->log(host, MU_WARN, "unknown members ignored",
+                  "id=%s member=%s similar=%s different_members=%zu", u->id, u->path,
+                  u->suggestion != NULL ? u->suggestion : "none",
+                  p->unknown_count + p->more_unknown);
+    }
     const struct mrt_remarked *roles = &p->remarks[MRT_ROLES_DROPPED];
     /* The log names one app and the number of affected apps. A large group would
      * otherwise fill the log. */

@@ -9,10 +9,11 @@
  * If the client disconnects while its call waits, the call is dropped. A submitted
  * command is carried out even if the client is gone.
  *
- * A client waits at most MRT_CALL_WAIT_MS. Then it gets a 503 that says what the registry
- * (the store of the leader's state) is waiting for. If its call was still waiting, the
- * call is dropped, and the answer says that nothing was changed. If the command was
- * submitted, the answer says that its outcome is not known yet. */
+ * A client waits at most MRT_CALL_WAIT_MS, plus the time in which this process stalls.
+ * Then it gets a 503 that says what the registry (the store of the leader's state) is
+ * waiting for. If its call was still waiting, the call is dropped, and the answer says
+ * that nothing was changed. If the command was submitted, the answer says that its
+ * outcome is not known yet. */
 #ifndef MRT_CALLS_H
 #define MRT_CALLS_H
 
@@ -30,6 +31,8 @@ struct mrt_call {
     int status;
     char *location;
     struct mu_buf body;
+    /* With ?strict=true: the unknown member for which mrt_call_submit() refuses. */
+    char *unknown;
 };
 
 enum { MRT_CALLS_MAX = 500, MRT_CALL_WAIT_MS = 10000 };
@@ -55,8 +58,9 @@ void mrt_call_end(struct mrt_call *c);
 void mrt_call_refuse(struct mrt_call *c, int status, const char *fmt, ...)
     MU_PRINTF(3, 4);
 void mrt_call_problems(struct mrt_call *c, const struct mrt_problems *p);
-/* Log the members of an accepted request that were dropped (enum mrt_remark). */
-void mrt_call_remarks(const struct mrt_call *c, const struct mrt_problems *p);
+/* Report the members of a valid request that are unknown or were dropped (enum
+ * mrt_remark). Call this before mrt_call_submit(). */
+void mrt_call_remarks(struct mrt_call *c, const struct mrt_problems *p);
 void mrt_call_not_ready(struct mrt_call *c, int code); /* a query failed */
 /* Parse the request's body. The caller frees it. If the body is not valid JSON, this
  * function answers the request, ends the call and returns NULL. */

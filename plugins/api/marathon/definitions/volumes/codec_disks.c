@@ -68,20 +68,23 @@ void mrt_disk_decode(const struct mrt_at *at,
     } else if (v->max_size_milli != 0 && v->max_size_milli <= v->size_milli) {
         mrt_refuse(&in, "maxSize", "Max size must be larger than size");
     }
-    if (mrt_get(o, "profileName") != NULL) {
+    if (mrt_get(at, o, "profileName") != NULL) {
         mrt_refuse(&in, "profileName",
                    "is not supported: the disks of agents have no profiles");
     }
 }
 
-void mrt_disks_default(const json_t *body, const struct mu_app *base, struct mu_app *app)
+void mrt_disks_default(const struct mrt_at *at,
+                       const json_t *body,
+                       const struct mu_app *base,
+                       struct mu_app *app)
 {
     /* A stored app with volumes already has the default strategies, or strategies that
      * the user chose. */
     if (app->disk_count == 0 || (base != NULL && base->disk_count > 0)) {
         return;
     }
-    mrt_strategies_for_volumes(body, app);
+    mrt_strategies_for_volumes(at, body, app);
 }
 
 void mrt_disks_settle(const struct mrt_at *at, const struct mu_app *app)

@@ -14,7 +14,8 @@ void mrt_disk_decode(const struct mrt_at *at,
                      struct mu_app *app);
 /* Set the default strategies if the app gets its first persistent volumes. base: the
  * stored definition, or NULL. */
-void mrt_disks_default(const struct json_t *body,
+void mrt_disks_default(const struct mrt_at *at,
+                       const struct json_t *body,
                        const struct mu_app *base,
                        struct mu_app *app);
 /* Check the rules for apps with persistent volumes. */

@@ -44,7 +44,9 @@ static void decode_csi_options(const struct mrt_at *at,
         mu_pairs_add(&v->options, key, text != NULL ? text : json);
         free(json);
     }
-    const char *mode = json_string_value(mrt_get(mrt_get(options, "access"), "mode"));
+    /* The options are a map, so they may have other members too. */
+    const json_t *access = json_object_get(options, "access");
+    const char *mode = json_string_value(json_object_get(access, "mode"));
     /* In the mode MULTI_NODE_SINGLE_WRITER, tasks can share the volume only if they mount
      * it read-only. */
     v->is_shared = mode != NULL && strncmp(mode, "MULTI_NODE_", 11) == 0 &&
@@ -56,6 +58,7 @@ static void decode_options(const struct mrt_at *at,
                            struct mu_external_volume *v)
 {
     if (is_csi(v)) {
+        MRT_ALLOW(at, external, "shared");
         decode_csi_options(at, external, v);
         return;
     }
@@ -112,7 +115,8 @@ static bool has_own_volume(const struct mu_app *app)
     return false;
 }
 
-void mrt_external_default(const json_t *body,
+void mrt_external_default(const struct mrt_at *at,
+                          const json_t *body,
                           const struct mu_app *base,
                           struct mu_app *app)
 {
@@ -121,20 +125,29 @@ void mrt_external_default(const json_t *body,
     if (!has_own_volume(app) || has_own_volume(base)) {
         return;
     }
-    mrt_strategies_for_volumes(body, app);
+    mrt_strategies_for_volumes(at, body, app);
+}
+
+static bool has_twins(const struct mu_external_volumes *all)
+{
+    json_t *names = json_object();
+    bool has = false;
+    for (size_t i = 0; i < all->count && !has; i++) {
+        const char *name = all->v[i].name;
+        if (name != NULL) {
+            has = json_object_get(names, name) != NULL;
+            (void)json_object_set_new_nocheck(names, name, json_null());
+        }
+    }
+    json_decref(names);
+    return has;
 }
 
 void mrt_external_settle(const struct mrt_at *at, const struct mu_app *app)
 {
-    const struct mu_external_volumes *all = &app->externals;
-    for (size_t i = 0; i < all->count; i++) {
-        for (size_t k = 0; k < i; k++) {
-            if (all->v[i].name != NULL && all->v[k].name != NULL &&
-                strcmp(all->v[i].name, all->v[k].name) == 0) {
-                mrt_refuse(at, "container/volumes", "Volume names must be unique");
-                return;
-            }
-        }
+    if (has_twins(&app->externals)) {
+        mrt_refuse(at, "container/volumes", "Volume names must be unique");
+        return;
     }
     if (!has_own_volume(app)) {
         return;

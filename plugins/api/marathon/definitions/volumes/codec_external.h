@@ -16,7 +16,8 @@ void mrt_external_decode(const struct mrt_at *at,
                          struct mu_app *app);
 /* Set the default strategies if the app gets its first external volume that is not
  * shared. base: the stored app, or NULL. */
-void mrt_external_default(const struct json_t *body,
+void mrt_external_default(const struct mrt_at *at,
+                          const struct json_t *body,
                           const struct mu_app *base,
                           struct mu_app *app);
 void mrt_external_settle(const struct mrt_at *at, const struct mu_app *app);
