@@ -13,8 +13,9 @@
 #endif
 #define OLD 0
 #define NEW 1
-/* The real margin is large. The rules must hold without a margin, too. */
-#define MARGIN 0
+#ifndef MARGIN
+#define MARGIN 8 /* of a raise. Like the real margin, it exceeds the number of elections */
+#endif
 
 /* The ensembles. */
 byte czxid[2];  /* the last transaction */

@@ -20,7 +20,7 @@ model_tests = [
 foreach mutant : ['BELOW_PROMISE', 'NO_RAISE', 'FIRST_VALUE', 'ANY_RECORD', 'QUORUM_OF_ONE', 'NO_FETCH', 'EARLY_MAP', 'BALLOT_AGAIN']
     model_tests += [['mutant_' + mutant.to_lower(), 'fails', 'log.pml', ['-DMUTANT_' + mutant]]]
 endforeach
-model_tests += [['epochs', 'holds', 'epochs.pml', []]]
+model_tests += [['epochs', 'holds', 'epochs.pml', []], ['epochs_without_margin', 'holds', 'epochs.pml', ['-DMARGIN=0']]]
 foreach mutant : ['OWN_EPOCH', 'LATE_OFFSET', 'NO_CHECK']
     model_tests += [['mutant_' + mutant.to_lower(), 'fails', 'epochs.pml', ['-DMUTANT_' + mutant]]]
 endforeach
