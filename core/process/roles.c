@@ -458,6 +458,8 @@ static void make_scheduler(struct roles *r)
         .host = r->host,
         .registry = rt->app_registry->plugin->ops,
         .registry_instance = rt->app_registry->instance,
+        .election = rt->election->plugin->ops,
+        .election_instance = rt->election->instance,
         .machine = &machine,
         .send = to_master,
         .abdicate = on_abdicate,
@@ -548,6 +550,7 @@ static int make_agent(struct roles *r, struct mu_error *err)
         .work_dir = rt->options->work_dir,
         .seed = r->host->random(r->host),
         .registration_backoff_ms = mu_flags_duration_ms(f, "registration_backoff_factor"),
+        .follows_election = rt->options->master == NULL,
         /* Mesos has the same grace period. */
         .default_kill_grace_ms = 3000,
         .max_completed_tasks = 200,

@@ -394,6 +394,25 @@ static void epoch_grows_even_when_the_wall_clock_is_set_back(void **state)
     assert_true(s->epoch > s->epoch_before);
 }
 
+static void the_next_epoch_is_above_a_raised_one(void **state)
+{
+    struct subject *s = *state;
+    struct mu_error err;
+    if (!MU_HAS(struct mu_election_ops, s->ops, raise_epoch) ||
+        s->ops->raise_epoch == NULL) {
+        skip();
+    }
+    contend_ok(s, "a");
+    wait_elected(s);
+    uint64_t rival = s->epoch + (UINT64_C(1) << 40);
+    assert_true(s->ops->raise_epoch(kit.instance, UINT64_MAX, &err) < 0);
+    assert_int_equal(s->ops->raise_epoch(kit.instance, rival, &err), 0);
+    withdraw(s);
+    contend_ok(s, "a");
+    wait_elected(s);
+    assert_true(s->epoch > rival);
+}
+
 static void stop_answers_a_withdrawal_under_way(void **state)
 {
     struct subject *s = *state;
@@ -429,6 +448,7 @@ int main(int argc, char **argv)
         TEST(leader_may_withdraw_inside_the_elected_callback),
         TEST(later_instance_has_a_higher_epoch),
         TEST(epoch_grows_even_when_the_wall_clock_is_set_back),
+        TEST(the_next_epoch_is_above_a_raised_one),
         TEST(stop_answers_a_withdrawal_under_way),
     };
     int failed = cmocka_run_group_tests_name(kit.plugin->name, tests, NULL, NULL);

@@ -20,8 +20,8 @@ def rights(world, own=False):
 
 
 class Client:
-    def __init__(self, user=None):
-        self.connection = socket.create_connection(("127.0.0.1", PORT + 1), timeout=60)
+    def __init__(self, user=None, server=1):
+        self.connection = socket.create_connection(("127.0.0.1", PORT + server), timeout=60)
         greet(self.connection)
         if user:
             self.exchange(struct.pack(">iii", -4, 100, 0) + frame(b"digest") + frame(user.encode()))

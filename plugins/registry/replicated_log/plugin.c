@@ -282,7 +282,7 @@ on_link(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     if (rc == 0) {
         rc = find_or_open(p, req->params[0], &log, &err);
     }
-    if (rc < 0 || log->driver.links == NULL) {
+    if (log == NULL || log->driver.links == NULL) {
         const char *text = rc < 0 ? err.text : "this log is not replicated";
         /* The other master tries again after a short pause (incoming.c). */
         p->host->http_reply(x, 503, NULL, 0, text, strlen(text));
