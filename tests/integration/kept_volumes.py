@@ -11,6 +11,7 @@ import urllib.parse
 import cluster
 from cluster import Cluster, check, request, wait
 from howto import Page
+from scheduler import Scheduler
 
 USAGE, NOT_FOUND = 2, 4  # exit statuses of the command line
 
@@ -161,6 +162,18 @@ def a_deletion_warns_if_nothing_is_kept():
         check(not cluster.paths(c.dir, "work/kept/*"), "nothing is kept")
 
 
+def a_separate_scheduler_says_that_it_keeps_nothing():
+    with Cluster(docker="", two_processes=True) as c, Scheduler(f"127.0.0.1:{c.port}", "--framework_name=teams", "--mesos_role=teams") as s:
+        s.create(app("/db", "old"))
+        s.wait_running(1, "db")
+        (row,) = s.ask("GET", "/muster/volumes")[2]["volumes"]
+        check(row["keptSeconds"] == 0 and "muster scheduler" in row["notKept"], "the API says that nothing would be kept", row)
+        check([v["inUse"] for v in volumes(c, "other")] == [True], "the master lists the volume as that of another framework")
+        check(s.change("DELETE", "/v2/apps/db")[0] == 200, "the app is deleted")
+        wait(lambda: not cluster.paths(c.dir, "agent/volumes/*/*/*") and "is not kept" in s.log(), "the volume is gone, with a warning")
+        check(not cluster.paths(c.dir, "agent/kept/*"), "nothing is kept")
+
+
 def a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest():
     if os.geteuid() != 0:
         print("     skipped: only root can mount a disk")
@@ -192,4 +205,5 @@ def a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest():
 
 if __name__ == "__main__":
     cluster.main(the_manual_brings_a_deleted_database_back, every_kind_of_deletion_keeps_the_data, a_volume_of_an_operator_is_listed_and_destroyed_at_once,
-                 the_data_goes_when_its_time_is_over, a_deletion_warns_if_nothing_is_kept, a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest)
+                 the_data_goes_when_its_time_is_over, a_deletion_warns_if_nothing_is_kept, a_separate_scheduler_says_that_it_keeps_nothing,
+                 a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest)

@@ -101,4 +101,32 @@ def the_compiled_plugins_of_the_release_work():
     versions.plugins_that_were_compiled_for_the_old_version_work("0.8")
 
 
-cluster.main(either_version_leads_with_the_registry_zk, either_version_leads_with_the_replicated_log, the_compiled_plugins_of_the_release_work)
+def an_old_master_does_not_destroy_what_a_new_one_has_promised_to_keep():
+    with versions.Mixed() as c:
+        def logs(place):
+            return [p.read_text() for p in cluster.paths(c.dir, f"agent/{place}/log")]
+
+        def listed():
+            status, _, value = c.ask("GET", "/muster/volumes")
+            return value["volumes"] if status == 200 else []
+        c.master.run(cluster.MUSTER)
+        c.agent.run(versions.OLD)
+        c.post({**DATABASE, "instances": 1, "constraints": []})
+        wait(lambda: logs("volumes/roles/*/*") == ["start\n"], "the database has data")
+        check("older version" in listed()[0]["notKept"], "the API says that the old agent would keep nothing", listed())
+        wait(lambda: c.ask("PUT", "/v2/apps/db", {"instances": 0})[0] == 200, "the database is stopped")
+        wait(lambda: c.ask("GET", "/v2/deployments")[2] == [], "the database has stopped")
+        c.agent.stop()
+        wait(lambda: c.ask("GET", "/muster/volumes")[2]["awayHosts"], "the agent is away")
+        check(c.ask("DELETE", "/v2/apps/db")[0] == 200, "the database is deleted")
+        wait(lambda: c.ask("GET", "/v2/deployments")[2] == [] and listed()[0]["state"] == "releasing", "the deletion is over")
+        c.master.run(versions.OLD)
+        c.agent.run(cluster.MUSTER)
+        c.post({**DATABASE, "instances": 1, "constraints": []})
+        wait(lambda: logs("volumes/roles/*/*") == ["start\n"] * 2, "the old master gives the new app a new volume, and leaves the other one alone")
+        c.master.run(cluster.MUSTER)
+        wait(lambda: logs("kept/*") == ["start\n"] and sorted(v["state"] for v in listed()) == ["kept", "used"], "the new master has the data kept")
+
+
+cluster.main(either_version_leads_with_the_registry_zk, either_version_leads_with_the_replicated_log, the_compiled_plugins_of_the_release_work,
+             an_old_master_does_not_destroy_what_a_new_one_has_promised_to_keep)

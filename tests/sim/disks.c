@@ -21,10 +21,18 @@ static void on_done(struct sim *s, struct event *e)
     }
 }
 
-static void make(struct sim *s, struct agent_node *n, const char *id)
+static void make(struct sim *s, struct agent_node *n, const char *id, const char *from)
 {
     if (mu_omap_get(&n->volumes, id) == NULL) {
-        mu_omap_put(&n->volumes, id, MU_NEW(struct sim_volume));
+        struct sim_volume *v =
+            from != NULL ? mu_omap_remove(&n->kept, from) : MU_NEW(struct sim_volume);
+        if (v == NULL) {
+            sim_fail(s, "volume %s should get the data of %s, which is not kept", id,
+                     from);
+            return;
+        }
+        *v = (struct sim_volume){.has_data = v->has_data};
+        mu_omap_put(&n->volumes, id, v);
         sim_note(s, "agent %zu has a new volume: %s", (size_t)(n - s->agents), id);
     }
 }
@@ -35,7 +43,7 @@ static void destroy(struct sim *s, struct agent_node *n, const char *id, bool ke
     if (v != NULL) {
         sim_note(s, "agent %zu destroys a volume: %s", (size_t)(n - s->agents), id);
         sim_check_destroyed(s, id, v, keeps);
-        free(v);
+        free(keeps && v->has_data ? mu_omap_put(&n->kept, id, v) : v);
     }
 }
 
@@ -67,7 +75,7 @@ void sim_disk_apply(struct sim *s, size_t i, const struct mu_operation *o)
         if (resource_details_parse(o->resources.v[k].role, &d, NULL) == 0 &&
             d.volume_id != NULL) {
             if (makes) {
-                make(s, n, d.volume_id);
+                make(s, n, d.volume_id, mu_pairs_get(&o->restore, d.container_path));
             } else {
                 destroy(s, n, d.volume_id, o->keep_for != NULL);
             }
@@ -98,6 +106,39 @@ bool sim_disk_has(const struct sim *s, size_t i, const struct mu_resources *r)
     return has;
 }
 
+bool sim_disk_claim(struct sim *s,
+                    const char *app_id,
+                    const char *home,
+                    struct mu_strings *ids)
+{
+    for (size_t i = 0; i < s->agent_count && ids->count == 0; i++) {
+        const char *instance = NULL; /* the end of its volumes' ids: APP#PATH#HOME */
+        mu_omap_foreach (e, &s->agents[i].kept) {
+            struct sim_volume *v = e->value;
+            const char *path = strchr(e->key, '#') + 1, *end = strrchr(e->key, '#');
+            if (v->is_claimed || s->agents[i].a == NULL ||
+                (instance != NULL && strcmp(instance, end) != 0)) {
+                continue;
+            }
+            if (instance == NULL) {
+                mu_auto_free char *host = mu_xasprintf("agent%zu", i);
+                struct mu_agent_id agent = sim_agent_id(s, i);
+                mu_strings_add(ids, app_id);
+                mu_strings_add(ids, agent.s);
+                mu_strings_add(ids, host);
+                mu_strings_add(ids, home);
+            }
+            instance = end;
+            v->is_claimed = true;
+            mu_auto_free char *own = mu_xstrndup(path, (size_t)(end - path));
+            mu_strings_add(ids, own);
+            mu_strings_add(ids, e->key);
+            mu_strings_add(ids, "");
+        }
+    }
+    return ids->count > 0;
+}
+
 void sim_disk_forget(struct sim *s, size_t i, const struct mu_uuid *operation)
 {
     (void)mu_omap_remove(&s->agents[i].destroyed, operation->s);
@@ -115,5 +156,9 @@ void sim_disk_release(struct agent_node *n)
         free(e->value);
     }
     mu_omap_release(&n->volumes);
+    mu_omap_foreach (e, &n->kept) {
+        free(e->value);
+    }
+    mu_omap_release(&n->kept);
     mu_omap_release(&n->destroyed);
 }

@@ -3,6 +3,7 @@
  *
  * - A volume that a task has used is only destroyed after a user has deleted the app or
  *   wiped the instance. Except after a wipe, the agent is asked to keep the data.
+ * - An instance that a user has restored starts with the kept data.
  * - Two tasks never use one volume, and a task never uses the volume of another instance.
  * - An app gets a new volume only while it has fewer homes than instances. So an instance
  *   that starts again gets its old volume.
@@ -200,7 +201,7 @@ static void check_home(struct sim *s, const struct scheduler_home_record *h, boo
                  "wiped the instance",
                  h->app_id, h->id.s);
     }
-    if (is_new && !h->is_given_up && !is_deleted) {
+    if (is_new && !h->is_given_up && !is_deleted && h->restore.count == 0) {
         size_t kept = count_kept(s, h->app_id, NULL),
                most = sim_most_instances(s, h->app_id);
         if (kept >= most) {
@@ -268,8 +269,15 @@ static void check_use(struct sim *s, size_t i, const struct container *c, const 
             }
         }
     }
-    v->has_data = true;
     struct scheduler_record rec;
+    if (!v->has_data && read_record(s, "homes", home_of(id), &rec)) {
+        if (rec.home->restore.count > 0) {
+            sim_fail(s, "task %s starts with an empty volume instead of the kept one",
+                     c->task.s);
+        }
+        scheduler_record_release(&rec);
+    }
+    v->has_data = true;
     if (read_record(s, "tasks", c->task.s, &rec)) {
         if (strcmp(rec.task->home_id.s, home_of(id)) != 0) {
             sim_fail(s,
@@ -313,7 +321,8 @@ static void take_home(void *arg, const void *data)
     if (row->is_wanted && row->task_id == NULL && !sim_is_oversized(o->s, row->app_id)) {
         sim_fail(o->s, "the instance of home %s on %s does not run", row->id, row->host);
     }
-    if (!has_volume(o->s, row->uuid, false)) {
+    /* A restore goes on only when the app wants the instance. */
+    if (!has_volume(o->s, row->uuid, false) && row->restore->count == 0) {
         sim_fail(o->s, "home %s on %s has no volume", row->id, row->host);
     }
 }

@@ -121,7 +121,8 @@ struct sim_volume {
     /* The id of a DESTROY that has failed on the disk and that the agent still repeats.
      * The id is empty if there is no such operation. */
     struct mu_uuid open_destroy;
-    bool has_data; /* a task has used the volume */
+    bool has_data;   /* a task has used the volume */
+    bool is_claimed; /* it is kept, and a user has tried to restore it */
 };
 
 struct agent_node {
@@ -136,6 +137,7 @@ struct agent_node {
     size_t durable;
     MU_VEC(struct container *) containers;
     struct mu_omap volumes; /* id -> struct sim_volume * */
+    struct mu_omap kept;    /* the same for kept volumes, which keep their ids here */
     /* Ids of the operations that have destroyed volumes. The agent may repeat such an
      * operation, and the simulated disk then destroys nothing. */
     struct mu_omap destroyed;
@@ -163,7 +165,8 @@ struct user_command {
     struct mu_app *app; /* for MU_CMD_APPS_PUT: a reference that the command owns */
     char id[MU_ID_MAX]; /* of a task or a deployment */
     bool force, wipe;
-    unsigned tries; /* how often the standby has tried to pass the command on */
+    struct mu_strings ids; /* for MU_CMD_VOLUME_RESTORE */
+    unsigned tries;        /* how often the standby has tried to pass the command on */
 };
 
 /* What the user knows about an app: the last acknowledged state and, if a later command
@@ -476,6 +479,12 @@ void sim_disk_apply(struct sim *s, size_t i, const struct mu_operation *o);
  * volume is missing. */
 bool sim_disk_has(const struct sim *s, size_t i, const struct mu_resources *r);
 /* The agent will not ask for this operation again. */
+/* Choose the kept volumes of one instance, and append the ids of a command that restores
+ * them in place of this home. Returns false if nothing is kept. */
+bool sim_disk_claim(struct sim *s,
+                    const char *app_id,
+                    const char *home,
+                    struct mu_strings *ids);
 void sim_disk_forget(struct sim *s, size_t i, const struct mu_uuid *operation);
 void sim_disk_release(struct agent_node *n);
 

@@ -24,6 +24,7 @@ static void end_wish(struct app_truth *t)
 {
     t->token = 0;
     mu_app_unref(t->wish.app);
+    mu_strings_release(&t->wish.ids);
     t->wish = (struct user_command){0};
 }
 
@@ -115,7 +116,7 @@ static void execute(struct sim *s, struct app_truth *t)
     const struct mu_app *apps[] = {wish.app};
     const char *ids[] = {wish.id[0] != '\0' ? wish.id : t->id};
     bool is_put = wish.type == MU_CMD_APPS_PUT;
-    const struct mu_command_request cmd = {
+    struct mu_command_request cmd = {
         .struct_size = sizeof(cmd),
         .type = wish.type,
         .apps = is_put ? apps : NULL,
@@ -127,11 +128,18 @@ static void execute(struct sim *s, struct app_truth *t)
         .client_ip = "10.0.0.2",
         .uri = "/v2/apps",
     };
+    struct mu_strings many = {0};
+    mu_strings_copy(&many, &wish.ids);
+    if (many.count > 0) {
+        cmd.ids = (const char *const *)many.v;
+        cmd.id_count = many.count;
+    }
     if (wish.app != NULL) {
         (void)mu_app_ref(wish.app);
     }
     sim_command(s, t->asked, &cmd, t->token);
     mu_app_unref(wish.app);
+    mu_strings_release(&many);
 }
 
 /* A standby passes the command on to the leader that it knows. */
@@ -176,7 +184,9 @@ static void submit(struct sim *s, struct app_truth *t)
     t->wish.force = sim_rand(s, 0, 1) == 0 || t->wish.type == MU_CMD_DEPLOYMENT_STOP;
     t->token = ++s->command_token;
     t->asked_ms = s->now.mono_ms;
-    t->killed_ms = t->wish.type == MU_CMD_TASKS_KILL ? s->now.mono_ms : t->killed_ms;
+    bool kills =
+        t->wish.type == MU_CMD_TASKS_KILL || t->wish.type == MU_CMD_VOLUME_RESTORE;
+    t->killed_ms = kills ? s->now.mono_ms : t->killed_ms;
     s->commands++;
     sim_note(s, "the user wants %s: %s, %u instances of '%s'", t->id,
              t->want_exists ? "there" : "gone", t->want_instances, t->want_cmd);
@@ -302,15 +312,21 @@ static void take_home(void *arg, const void *data)
     (void)snprintf(v->home, sizeof(v->home), "%s", row->uuid);
 }
 
-/* Kill a task without scaling the app. The scheduler must replace the task. */
+/* Kill a task without scaling the app. The scheduler must replace the task. An instance
+ * with volumes may also be wiped, or be replaced by one with kept data. */
 static void kill_one(struct sim *s, struct app_truth *t)
 {
     struct victim v = {{0}, {0}};
     const struct scheduler *scheduler = s->masters[t->asked].scheduler;
     bool wipe = sim_is_resident(t->id) && sim_rand(s, 0, 1) == 0;
+    bool restores = false;
     if (wipe) {
         (void)scheduler_query(scheduler, &s->now, MU_Q_HOMES, t->id, take_home, &v);
-        mu_omap_put(&s->wiped, v.home, s);
+        /* On a crowded host, a restore could wait for room for ever. */
+        mu_auto_free char *home = mu_xasprintf(".%s", v.home);
+        restores = v.id[0] != '\0' && !s->crowded &&
+                   sim_disk_claim(s, t->id, home, &t->wish.ids);
+        mu_omap_put(restores ? &s->may_go : &s->wiped, v.home, s);
     } else {
         (void)scheduler_query(scheduler, &s->now, sim_view(t->id, MU_Q_APP_TASKS), t->id,
                               take_task, &v);
@@ -321,8 +337,8 @@ static void kill_one(struct sim *s, struct app_truth *t)
         t->want_exists = t->exists;
         t->want_instances = t->instances;
         copy(t->want_cmd, t->cmd);
-        t->wish.type = MU_CMD_TASKS_KILL;
-        t->wish.wipe = wipe;
+        t->wish.type = restores ? MU_CMD_VOLUME_RESTORE : MU_CMD_TASKS_KILL;
+        t->wish.wipe = wipe && !restores;
         memcpy(t->wish.id, v.id, sizeof(v.id));
         submit(s, t);
     }
@@ -362,6 +378,10 @@ static void stop_or_tune(struct sim *s, struct app_truth *t, struct mu_app *app)
 static void change(struct sim *s, struct app_truth *t, struct mu_app *app)
 {
     uint64_t roll = t->stopped ? 8 : sim_rand(s, 0, 13);
+    /* Kept volumes are rare, so the user makes use of them. */
+    for (size_t i = 0; i < s->agent_count && sim_is_resident(t->id); i++) {
+        roll = roll % 3 == 0 && s->agents[i].kept.count > 0 && !s->crowded ? 13 : roll;
+    }
     t->want_exists = true;
     t->want_instances = app->instances;
     copy(t->want_cmd, sim_app_cmd(app));
@@ -434,5 +454,6 @@ void sim_user_release(struct sim *s)
     for (size_t i = 0; i < APPS_MAX; i++) {
         mu_app_unref(s->apps[i].wish.app);
         s->apps[i].wish.app = NULL;
+        mu_strings_release(&s->apps[i].wish.ids);
     }
 }
