@@ -17,7 +17,7 @@ subdir('agent')
 subdir('scheduler')
 subdir('codec')
 subdir('mesos')
-foreach folder : ['system', 'tls', 'access', 'join', 'http', 'journal', 'host', 'files', 'flags', 'loader', 'link', 'v0', 'drivers', 'operator', 'cli', 'process']
+foreach folder : ['system', 'tls', 'access', 'join', 'http', 'journal', 'host', 'files', 'flags', 'loader', 'link', 'v0', 'backup', 'drivers', 'operator', 'cli', 'process']
     subdir(folder)
 endforeach
 

@@ -5,6 +5,7 @@
 
 #include "cli/commands/app_changes.h"
 #include "cli/commands/app_views.h"
+#include "cli/commands/backup.h"
 #include "cli/commands/cluster.h"
 #include "cli/commands/drain.h"
 #include "cli/commands/events.h"
@@ -311,6 +312,28 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_APP,
      .run = cli_events},
+    {.name = "backup save",
+     .arguments = "FILE",
+     .summary = "write the whole state of the cluster to a file",
+     .text = "The file contains the apps' environment variables, which may include "
+             "passwords. Only you can read it. It does not contain the data of volumes.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_FILE,
+     .run = cli_backup_save},
+    {.name = "backup restore",
+     .arguments = "FILE",
+     .summary = "give the cluster the state that a backup holds",
+     .text = "Running tasks keep running. A cluster that has apps or settings is "
+             "restored only with --replace, and loses those that the file lacks.\n"
+             "\n"
+             "  muster backup restore --dry-run cluster.backup\n"
+             "  muster backup restore --replace cluster.backup",
+     .options = CLI_BIT(CLI_YES) | CLI_BIT(CLI_DRY_RUN) | CLI_BIT(CLI_REPLACE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_FILE,
+     .run = cli_backup_restore},
     {.name = "export",
      .arguments = "[FILE]",
      .summary = "write all apps and groups to a file, or to standard output",

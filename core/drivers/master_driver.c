@@ -428,8 +428,10 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
 static void on_recovered(void *arg, int status, const char *text)
 {
     struct master_driver *r = arg;
-    struct master_event ev = {
-        .type = MASTER_EV_RECOVERED, .status = status, .text = text};
+    struct master_event ev = {.type = MASTER_EV_RECOVERED,
+                              .status = status,
+                              .text = text,
+                              .is_restored = registry_store_is_restored(r->store)};
     step(r, &ev);
     /* After MU_E_FENCED, the machine gives up the leadership by itself. If this master is
      * elected again, it has a higher epoch. */
@@ -707,6 +709,11 @@ int master_driver_query(
         return volume_views_query(&r->volumes, r->machine, type, key, cb, arg);
     }
     return master_query(r->machine, type, key, cb, arg);
+}
+
+struct registry_store *master_driver_store(const struct master_driver *r)
+{
+    return r->store;
 }
 
 const struct master *master_driver_machine(const struct master_driver *r)

@@ -81,6 +81,8 @@ int master_driver_agent_connect(struct master_driver *r,
                                 struct mu_error *err);
 int master_driver_query(
     struct master_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);
+/* For the warden (backup/warden.h). */
+struct registry_store *master_driver_store(const struct master_driver *r);
 /* The machine, for reading. */
 const struct master *master_driver_machine(const struct master_driver *r);
 /* Call on_news for each change of the cluster from now on. Pass NULL as on_news to stop

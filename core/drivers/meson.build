@@ -50,6 +50,8 @@ runtime_sources += files(
     'agent/v0/reach.c',
     'agent/v0/v0_agent.c',
     'agent/with_master.c',
+    'backup/warden.c',
+    'backup/staging.c',
     'candidate.c',
     'channel_table.c',
     'channels.c',

@@ -14,7 +14,12 @@
  * A registry delivers all entries in one loop iteration. With 400,000 tasks, the owner
  * would need seconds for them, and the standbys depose a leader that is silent for 3 s.
  * So this module copies the entries of a large store, and passes them to the owner over
- * many loop iterations. */
+ * many loop iterations.
+ *
+ * A registry has no call that only reads. So a read for the warden is another recovery
+ * under the same epoch. A registry accepts no commit during a recovery, and may abort the
+ * commits that are under way. So a read waits for earlier commits, and later commits wait
+ * for the read. */
 #include "drivers/registry_store.h"
 
 #include <errno.h>
@@ -22,9 +27,11 @@
 
 #include <muster/buf.h>
 
+#include "backup/backup_file.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/list.h"
+#include "base/vec.h"
 #include "drivers/epoch_repair.h"
 
 #define HEAL_MIN_MS 1000u
@@ -58,6 +65,13 @@ struct registry_store {
     uint64_t epoch;   /* of the last successful recovery */
     mu_cb stopped_cb; /* set if a stop began while the store was closing */
     void *stopped_arg;
+    const struct registry_store_warden *warden; /* NULL: none */
+    void *warden_arg;
+    struct question *kept; /* a recovery that the warden holds back */
+    bool is_restored;
+    size_t commits;      /* of this generation, that the registry has not answered */
+    bool is_reading;     /* a read is under way, or waits for these commits */
+    struct mu_list held; /* struct question: commits that wait for the read */
 };
 
 /* A request to the registry, or an answer that this module gives itself. */
@@ -65,15 +79,19 @@ struct question {
     struct registry_store *store;
     uint64_t generation, token, epoch;
     bool is_recover;
+    bool is_wardens;     /* the warden gets the answer, or the entries */
+    struct mu_list link; /* in `held` */
     int status;
     char *text;
-    size_t entries;         /* how many the registry has delivered */
-    struct mu_list backlog; /* struct entry: not yet passed to the owner */
+    size_t entries; /* how many the registry has delivered */
+    /* struct entry: not yet passed to the owner, or the operations of a held commit */
+    struct mu_list backlog;
 };
 
 struct entry {
     struct mu_list link;
     size_t len;
+    bool is_removal;
     char bytes[]; /* the value, and then the key */
 };
 
@@ -118,6 +136,13 @@ static void question_destroy(struct question *q)
     free(q);
 }
 
+static void tell_warden(const struct registry_store *s, enum registry_store_state state)
+{
+    if (s->warden != NULL) {
+        s->warden->state(s->warden_arg, state);
+    }
+}
+
 static void answer(struct question *q, int status, const char *text)
 {
     struct registry_store *s = q->store;
@@ -126,7 +151,10 @@ static void answer(struct question *q, int status, const char *text)
         if (q->is_recover) {
             s->writing = status == 0 ? s->generation : 0;
             s->epoch = q->epoch;
+            tell_warden(s, status == 0 ? REGISTRY_STORE_OPEN : REGISTRY_STORE_CLOSED);
             s->events->recovered(s->arg, status, text);
+        } else if (q->is_wardens) {
+            s->warden->done(s->warden_arg, status, text);
         } else {
             s->events->committed(s->arg, q->token, status, text);
         }
@@ -141,6 +169,7 @@ static void keep_entry(struct question *q, const char *key, const void *value, s
     size_t key_size = strlen(key) + 1;
     struct entry *e = mu_xalloc(sizeof(*e) + len + key_size);
     e->len = len;
+    e->is_removal = value == NULL;
     if (len > 0) {
         memcpy(e->bytes, value, len);
     }
@@ -190,6 +219,16 @@ static void next_generation(struct registry_store *s)
         s->handing = NULL;
         s->handing_timer = NULL;
     }
+    if (s->kept != NULL) {
+        question_destroy(mu_steal(&s->kept));
+    }
+    for (struct mu_list *node; (node = mu_list_pop(&s->held)) != NULL;) {
+        question_destroy(mu_list_entry(node, struct question, link));
+    }
+    s->commits = 0;
+    s->is_reading = false;
+    s->is_restored = false;
+    tell_warden(s, REGISTRY_STORE_CLOSED);
 }
 
 /* ---- a recovery that is refused because of a higher epoch ---- */
@@ -301,9 +340,12 @@ static void break_down(struct registry_store *s,
     }
 }
 
+static void read_now(struct registry_store *s);
+
 static void on_answer(void *arg, int status, const char *text)
 {
     struct question *q = arg;
+    struct registry_store *s = q->store;
     if (status == MU_E_FENCED && q->is_recover && hold_refusal(q, text)) {
         return;
     }
@@ -318,6 +360,18 @@ static void on_answer(void *arg, int status, const char *text)
         q->store->writing = q->generation;
         hand_over_later(q);
         return;
+    }
+    bool is_current = q->generation == s->generation;
+    if (status == 0 && is_current && q->is_recover && s->warden != NULL &&
+        (q->is_wardens || q->entries == 0)) {
+        s->writing = s->generation;
+        s->epoch = q->epoch;
+        s->kept = q;
+        tell_warden(s, q->is_wardens ? REGISTRY_STORE_STAGED : REGISTRY_STORE_EMPTY);
+        return;
+    }
+    if (is_current && !q->is_recover && --s->commits == 0 && s->is_reading) {
+        read_now(s);
     }
     answer(q, status, text);
 }
@@ -344,7 +398,12 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
     if (q->generation != q->store->generation) {
         return;
     }
-    if (q->entries++ < REGISTRY_STORE_ENTRIES_AT_ONCE) {
+    if (q->entries == 0 && key[0] == BACKUP_OWN_KEY && q->store->warden != NULL) {
+        q->is_wardens = true;
+    }
+    if (q->is_wardens) {
+        q->store->warden->entry(q->store->warden_arg, key, value, len);
+    } else if (q->entries++ < REGISTRY_STORE_ENTRIES_AT_ONCE) {
         q->store->events->entry(q->store->arg, key, value, len);
     } else {
         keep_entry(q, key, value, len);
@@ -376,6 +435,7 @@ struct registry_store *registry_store_create(const struct mu_host *host,
                                  .name = mu_xstrdup(name),
                                  .events = events,
                                  .arg = arg};
+    mu_list_init(&s->held);
     return s;
 }
 
@@ -528,12 +588,9 @@ void registry_store_recover(struct registry_store *s, uint64_t epoch)
     }
 }
 
-void registry_store_commit(struct registry_store *s,
-                           const struct mu_registry_op *ops,
-                           size_t count,
-                           uint64_t token)
+static void commit_now(struct question *q, const struct mu_registry_op *ops, size_t count)
 {
-    struct question *q = question_create(s, false, token);
+    struct registry_store *s = q->store;
     struct mu_error err;
     if (s->broken && s->broken_text != NULL) {
         refuse(q, s->broken_status, s->broken_text);
@@ -543,7 +600,27 @@ void registry_store_commit(struct registry_store *s,
     int rc = s->ops->commit(s->open, ops, count, on_answer, q, &err);
     if (rc < 0) {
         refuse(q, rc, err.text);
+    } else {
+        s->commits++;
     }
+}
+
+void registry_store_commit(struct registry_store *s,
+                           const struct mu_registry_op *ops,
+                           size_t count,
+                           uint64_t token)
+{
+    struct question *q = question_create(s, false, token);
+    if (!s->is_reading) {
+        commit_now(q, ops, count);
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        keep_entry(q, ops[i].key, ops[i].value,
+                   ops[i].value != NULL ? ops[i].value_len : 0);
+    }
+    mu_list_init(&q->link);
+    mu_list_append(&s->held, &q->link);
 }
 
 void registry_store_tell_refusal(const struct registry_store *s, struct mu_buf *out)
@@ -580,6 +657,11 @@ void registry_store_stop(struct registry_store *s, mu_cb cb, void *arg)
     }
 }
 
+bool registry_store_is_restored(const struct registry_store *s)
+{
+    return s->is_restored;
+}
+
 void registry_store_destroy(struct registry_store *s)
 {
     if (s != NULL) {
@@ -587,4 +669,106 @@ void registry_store_destroy(struct registry_store *s)
         free(s->name);
         free(s);
     }
+}
+
+/* ---- the warden ---- */
+
+static void commit_held(struct question *q)
+{
+    struct mu_list entries;
+    mu_list_init(&entries);
+    mu_list_splice(&entries, &q->backlog);
+    MU_VEC(struct mu_registry_op) ops = {0};
+    mu_list_foreach (node, &entries) {
+        const struct entry *e = mu_list_entry(node, struct entry, link);
+        const struct mu_registry_op op = {e->bytes + e->len,
+                                          e->is_removal ? NULL : e->bytes, e->len};
+        MU_VEC_PUSH(&ops, op);
+    }
+    commit_now(q, ops.v, ops.count);
+    MU_VEC_RELEASE(&ops);
+    mu_list_foreach_safe (node, &entries) {
+        free(mu_list_entry(node, struct entry, link));
+    }
+}
+
+static void end_read(struct question *q, int status, const char *text)
+{
+    struct registry_store *s = q->store;
+    if (q->generation == s->generation) {
+        s->is_reading = false;
+        for (struct mu_list *node; (node = mu_list_pop(&s->held)) != NULL;) {
+            commit_held(mu_list_entry(node, struct question, link));
+        }
+    }
+    answer(q, status, text);
+}
+
+static void on_read(void *arg, int status, const char *text)
+{
+    struct question *q = arg;
+    struct registry_store *s = q->store;
+    bool is_failed = status < 0 && q->generation == s->generation;
+    if (is_failed) {
+        break_down(s, q, status, text != NULL ? text : mu_strerror(status));
+    }
+    end_read(q, status, text);
+    /* The store accepts no commit after a failed recovery. This module repairs only a
+     * full disk by itself, so in all other cases the leadership must end. */
+    if (is_failed && !is_full(status)) {
+        on_fenced(s);
+    }
+}
+
+static void read_now(struct registry_store *s)
+{
+    struct question *q = question_create(s, false, 0);
+    q->is_wardens = true;
+    struct mu_error err;
+    int rc = s->broken_text != NULL
+                 ? mu_fail(&err, s->broken_status, "%s", s->broken_text)
+                 : s->ops->recover(s->open, s->epoch, on_entry, on_read, q, &err);
+    if (rc < 0) {
+        end_read(q, rc, err.text);
+    }
+}
+
+void registry_store_set_warden(struct registry_store *s,
+                               const struct registry_store_warden *warden,
+                               void *arg)
+{
+    s->warden = warden;
+    s->warden_arg = arg;
+}
+
+void registry_store_read(struct registry_store *s)
+{
+    MU_PRE(s->writing == s->generation && !s->is_reading);
+    s->is_reading = true;
+    if (s->commits == 0) {
+        read_now(s);
+    }
+}
+
+void registry_store_write(struct registry_store *s,
+                          const struct mu_registry_op *ops,
+                          size_t count)
+{
+    MU_PRE(s->writing == s->generation && !s->is_reading);
+    struct question *q = question_create(s, false, 0);
+    q->is_wardens = true;
+    commit_now(q, ops, count);
+}
+
+void registry_store_release(struct registry_store *s, int status, const char *text)
+{
+    MU_PRE(s->kept != NULL);
+    answer(mu_steal(&s->kept), status, text);
+}
+
+void registry_store_reload(struct registry_store *s, bool is_restored)
+{
+    MU_PRE(s->kept != NULL);
+    registry_store_recover(s, s->epoch);
+    s->is_restored = is_restored;
 }

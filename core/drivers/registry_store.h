@@ -64,5 +64,40 @@ void registry_store_tell_space(const struct registry_store *s, struct mu_buf *ou
 void registry_store_drop(struct registry_store *s);
 void registry_store_stop(struct registry_store *s, mu_cb cb, void *arg);
 void registry_store_destroy(struct registry_store *s);
+/* True if the entries of this leadership come from a backup that was just restored. */
+bool registry_store_is_restored(const struct registry_store *s);
+
+/* ---- for the warden (backup/warden.h), the second user of a store ---- */
+
+enum registry_store_state {
+    /* The store is not recovered. The warden gets no answer to its earlier requests. */
+    REGISTRY_STORE_CLOSED,
+    REGISTRY_STORE_OPEN, /* the owner has the entries */
+    /* In the next two states the store is recovered, but the owner still waits. */
+    REGISTRY_STORE_EMPTY,
+    /* The first key begins with BACKUP_OWN_KEY, so the warden has got all entries. */
+    REGISTRY_STORE_STAGED,
+};
+
+/* These functions may run inside a step of the owner, and inside the calls below. */
+struct registry_store_warden {
+    void (*entry)(void *arg, const char *key, const void *value, size_t len);
+    void (*state)(void *arg, enum registry_store_state state);
+    void (*done)(void *arg, int status, const char *text); /* a read or a write */
+};
+
+void registry_store_set_warden(struct registry_store *s,
+                               const struct registry_store_warden *warden,
+                               void *arg);
+/* Pass all entries to the warden, with the changes of all earlier commits. Later commits
+ * of the owner wait until the entries are read. */
+void registry_store_read(struct registry_store *s);
+void registry_store_write(struct registry_store *s,
+                          const struct mu_registry_op *ops,
+                          size_t count);
+/* Answer the recovery that the owner waits for. It gets no entries. */
+void registry_store_release(struct registry_store *s, int status, const char *text);
+/* Repeat the recovery that the owner waits for. */
+void registry_store_reload(struct registry_store *s, bool is_restored);
 
 #endif

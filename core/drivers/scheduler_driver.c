@@ -540,6 +540,11 @@ void scheduler_driver_destroy(struct scheduler_driver *r)
     free(r);
 }
 
+struct registry_store *scheduler_driver_store(const struct scheduler_driver *r)
+{
+    return r->store;
+}
+
 /* ---- the functions of an api plugin ---- */
 
 int scheduler_driver_submit(struct scheduler_driver *r,

@@ -52,6 +52,8 @@ void scheduler_driver_connected(struct scheduler_driver *r, bool connected);
 void scheduler_driver_receive(struct scheduler_driver *r, struct mu_msg *msg);
 void scheduler_driver_stop(struct scheduler_driver *r, mu_cb cb, void *arg);
 void scheduler_driver_destroy(struct scheduler_driver *r);
+/* For the warden (backup/warden.h). */
+struct registry_store *scheduler_driver_store(const struct scheduler_driver *r);
 
 int scheduler_driver_submit(struct scheduler_driver *r,
                             const struct mu_command_request *cmd,

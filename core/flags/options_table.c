@@ -52,6 +52,11 @@ static const struct option option_table[] = {
                        "as --registry, "
                        "but "
                        "zk when that is in_memory and the election is zk."}},
+    {SCHEDULERS,
+     .flag = {"empty_registry", MU_FLAG_STRING, 0, "check", "check|restore|start",
+              "What to do if the registry is empty. check: exit if another registry has "
+              "the cluster's state. restore: wait for 'muster backup restore'. start: "
+              "start an empty cluster."}},
     {AGENTS,
      .flag = {"containerizers", MU_FLAG_LIST, 0, "docker,mesos", "NAME,...",
               "Containerizer plugins, in the order in which they are asked to take a "

@@ -9,7 +9,7 @@
  * methods, size of the ops, methods of the ops, and flags.
  *
  * The loader never unloads a plugin, because threads of the plugin may still execute its
- * code. Use the loader on the main thread during the start, because libltdl is not
+ * code. Use the loader only on the main thread, because libltdl is not
  * thread-safe. */
 #ifndef MU_LOADER_LOADER_H
 #define MU_LOADER_LOADER_H

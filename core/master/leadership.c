@@ -177,13 +177,13 @@ void master_on_entry(struct master *m, const struct master_record *record)
     master_leaving_mark_if_affected(m, a);
 }
 
-void master_on_recovered(struct master *m, int status, const char *text)
+void master_on_recovered(struct master *m, const struct master_event *ev)
 {
     struct leadership *l = m->leadership;
-    if (status < 0) {
+    if (ev->status < 0) {
         master_count(m, COUNT_REGISTRY_FAILURES);
         master_log(m, MU_ERROR, "the registry cannot be read: cause=%s",
-                   text != NULL ? text : mu_strerror(status));
+                   ev->text != NULL ? ev->text : mu_strerror(ev->status));
         /* Another master may be able to read the registry. */
         master_abdicate(m, "the registry cannot be read");
         return;
@@ -193,8 +193,10 @@ void master_on_recovered(struct master *m, int status, const char *text)
     l->began_mono_ms = m->now.mono_ms;
     m->fetch_ms = (double)(l->began_mono_ms - l->elected_mono_ms);
     /* Agents may run that the registry does not list: a private registry lacks the writes
-     * of other masters, and an empty registry may have just been created. */
-    l->may_lack_agents = m->cfg.registry_is_private || l->agents.count == 0;
+     * of other masters, a backup lacks the agents that joined later, and an empty
+     * registry may have just been created. */
+    l->may_lack_agents =
+        m->cfg.registry_is_private || ev->is_restored || l->agents.count == 0;
     master_failover_begin(m);
     master_old_records_begin(m);
     master_log(m, MU_INFO,

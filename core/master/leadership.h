@@ -21,6 +21,6 @@ void master_abdicate(struct master *m, const char *why);
 /* Load one record that the registry has delivered during the recovery. */
 void master_on_entry(struct master *m, const struct master_record *r);
 /* The recovery has ended. A negative status says that it failed. */
-void master_on_recovered(struct master *m, int status, const char *text);
+void master_on_recovered(struct master *m, const struct master_event *ev);
 
 #endif

@@ -204,7 +204,7 @@ static void dispatch(struct master *m, const struct master_event *ev)
         break;
     case MASTER_EV_RECOVERED:
         if (of_this_recovery(m, ev)) {
-            master_on_recovered(m, ev->status, ev->text);
+            master_on_recovered(m, ev);
         }
         break;
     case MASTER_EV_COMMITTED:

@@ -146,7 +146,7 @@ enum master_event_type {
     /* record, epoch: one record of the registry, during the recovery. Here and in
      * RECOVERED, epoch 0 means that the event answers the latest MASTER_FX_RECOVER. */
     MASTER_EV_ENTRY,
-    /* status, text, epoch: the recovery has ended. */
+    /* status, text, epoch, is_restored: the recovery has ended. */
     MASTER_EV_RECOVERED,
     MASTER_EV_COMMITTED,   /* token, status, text: the answer to COMMIT */
     MASTER_EV_MESSAGE,     /* link, msg (borrowed) */
@@ -160,6 +160,7 @@ struct master_event {
     uint64_t epoch, token, link;
     int status;
     const char *text;
+    bool is_restored; /* the entries come from a backup */
     const struct mu_member *leader;
     const struct master_record *record;
     const struct mu_msg *msg;

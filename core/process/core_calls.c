@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "drivers/agent/agent_driver.h"
 #include "drivers/agent/disk/keeper.h"
+#include "drivers/backup/warden.h"
 #include "drivers/master_driver.h"
 #include "drivers/remote_master.h"
 #include "drivers/remote_views.h"
@@ -75,6 +76,7 @@ query_process(const struct core_calls *calls, uint32_t type, mu_row_cb cb, void 
     if (calls->drivers->scheduler != NULL) {
         scheduler_driver_unwell(calls->drivers->scheduler, &unwell);
     }
+    warden_explain(calls->drivers->warden, &unwell);
     const struct mu_process_row row = {
         .roles = calls->roles,
         .version = MUSTER_VERSION,
@@ -329,6 +331,30 @@ static void core_file_roots(const struct mu_core *c,
     files_roots(&of_core(c)->files, role, principal, cb, arg);
 }
 
+/* ---- backups ---- */
+
+static int core_backup_save(const struct mu_core *c,
+                            mu_backup_cb cb,
+                            void *arg,
+                            struct mu_error *err)
+{
+    struct warden *warden = of_core(c)->drivers->warden;
+    return warden == NULL ? mu_fail(err, MU_E_UNSUPPORTED, "this process has no registry")
+                          : warden_save(warden, cb, arg, err);
+}
+
+static int core_backup_restore(const struct mu_core *c,
+                               struct mu_slice file,
+                               bool may_replace,
+                               mu_backup_cb cb,
+                               void *arg,
+                               struct mu_error *err)
+{
+    struct warden *warden = of_core(c)->drivers->warden;
+    return warden == NULL ? mu_fail(err, MU_E_UNSUPPORTED, "this process has no registry")
+                          : warden_restore(warden, file, may_replace, cb, arg, err);
+}
+
 /* ---- life ---- */
 
 void core_calls_stop(struct core_calls *calls)
@@ -374,6 +400,8 @@ void core_calls_init(struct core_calls *calls,
         .read_next = row_reader_next,
         .read_end = row_reader_end,
         .kept_delete = core_kept_delete,
+        .backup_save = core_backup_save,
+        .backup_restore = core_backup_restore,
     };
     calls->files = (struct files){.host = runtime->host,
                                   .core = &calls->latest,

@@ -19,6 +19,7 @@ struct role_drivers {
     struct roster *roster;         /* list of the masters, or of the app schedulers */
     struct remote_master *remote;  /* set if there is a scheduler but no master */
     struct master_api *master_api; /* Mesos' operator API of `master` */
+    struct warden *warden;         /* saves and restores the registry */
     struct agent_api *agent_api;   /* Mesos' operator API of `agent` */
 };
 

@@ -1,5 +1,6 @@
 runtime_sources += files(
     'access_setup.c',
+    'backup_setup.c',
     'certificates.c',
     'core_calls.c',
     'executor_tokens.c',

@@ -25,6 +25,7 @@
 #include "http/http_server.h"
 #include "loader/loader.h"
 #include "process/access_setup.h"
+#include "process/backup_setup.h"
 #include "process/certificates.h"
 #include "process/service_manager.h"
 #include "process/startup.h"
@@ -44,6 +45,7 @@ enum step {
     STEP_RUNNING,
     STEP_ROLES, /* roles.c ends the roles and the api plugins */
     STEP_API,
+    STEP_BACKUP,
     STEP_ELECTION,
     STEP_REGISTRY,
     STEP_CONTAINERIZER,
@@ -221,6 +223,7 @@ static void close_handles(struct process *p)
 static void destroy_plugins(struct process *p)
 {
     roles_destroy(&p->rt);
+    backup_setup_destroy(p->rt.backup);
     plugins_destroy(&p->rt);
     clock_watch_destroy(p->clock_watch);
     http_server_destroy(p->rt.http);
@@ -248,6 +251,9 @@ static void step_on(void *arg)
     case STEP_API:
         /* If there are roles, roles_stop() has already stopped the api plugins. */
         plugins_stop(&p->rt, MU_KIND_API, step_on, p);
+        return;
+    case STEP_BACKUP:
+        backup_setup_stop(p->rt.backup, step_on, p);
         return;
     case STEP_ELECTION:
         plugins_stop(&p->rt, MU_KIND_ELECTION, step_on, p);
@@ -555,6 +561,7 @@ int process_run(const struct startup *s)
     p->rt.loop = &p->loop;
     p->rt.options = &s->options;
     p->rt.flags = s->flags;
+    p->rt.loader = s->loader;
     p->rt.start_wall_ms = rt_clock_wall_ms();
     p->rt.request_stop = request_stop;
     if (open_process(p, s, &err) < 0) {

@@ -4,16 +4,32 @@
 #include <muster/json_writer.h>
 #include <muster/kind/registry.h>
 
+#include "process/backup_setup.h"
+
 #define DETAILS_MAX (1024u * 1024)
 
-void registry_explain(const struct runtime_plugin *registry,
-                      const char *store,
-                      struct mu_buf *out)
+static void registry_explain(const struct runtime_plugin *registry,
+                             const char *store,
+                             struct mu_buf *out)
 {
     const struct mu_registry_ops *ops = registry->plugin->ops;
     if (MU_HAS(struct mu_registry_ops, ops, explain) && ops->explain != NULL) {
         ops->explain(registry->instance, store, out);
     }
+}
+
+void registry_explain_master(void *runtime, struct mu_buf *out)
+{
+    const struct runtime *rt = runtime;
+    registry_explain(rt->registry, "master", out);
+    backup_setup_explain(rt->backup, out);
+}
+
+void registry_explain_apps(void *runtime, struct mu_buf *out)
+{
+    const struct runtime *rt = runtime;
+    registry_explain(rt->app_registry, "apps", out);
+    backup_setup_explain(rt->backup, out);
 }
 
 static void

@@ -7,14 +7,13 @@
 
 #include "process/roles.h"
 
-/* Maximum size of a buffer for registry_explain(). */
+/* Maximum size of a buffer for an explanation. */
 #define REGISTRY_WHY_MAX 4096u
 
-/* Append the reason why the store does not answer. Appends nothing if no reason is
- * known. */
-void registry_explain(const struct runtime_plugin *registry,
-                      const char *store,
-                      struct mu_buf *out);
+/* Append the reason why the store "master" or "apps" does not answer. Appends nothing if
+ * no reason is known. The first argument is the struct runtime. */
+void registry_explain_master(void *runtime, struct mu_buf *out);
+void registry_explain_apps(void *runtime, struct mu_buf *out);
 /* Calls cb with one struct mu_registry_row. */
 void registry_row(const struct runtime_plugin *registry,
                   const char *store,

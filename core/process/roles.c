@@ -35,6 +35,7 @@
 #include "operator/agent/agent_api.h"
 #include "operator/common_calls.h"
 #include "operator/master/master_api.h"
+#include "process/backup_setup.h"
 #include "process/core_calls.h"
 #include "process/executor_tokens.h"
 #include "process/host_load.h"
@@ -230,18 +231,6 @@ static bool on_may_act(void *arg)
                                      : master_driver_may_act(r->drivers.master);
 }
 
-static void explain_master_store(void *arg, struct mu_buf *out)
-{
-    const struct roles *r = arg;
-    registry_explain(r->runtime->registry, "master", out);
-}
-
-static void explain_app_store(void *arg, struct mu_buf *out)
-{
-    const struct roles *r = arg;
-    registry_explain(r->runtime->app_registry, "apps", out);
-}
-
 static void on_lease(void *arg)
 {
     struct roles *r = arg;
@@ -317,8 +306,8 @@ static void make_master(struct roles *r)
         .version = MUSTER_VERSION,
         .port = r->self.port,
         .seed = r->host->random(r->host),
-        .explain_registry = explain_master_store,
-        .explain_arg = r,
+        .explain_registry = registry_explain_master,
+        .explain_arg = rt,
         .clock_us = rt_clock_now_us,
     };
     memcpy(machine.id.s, r->master_id.s, sizeof(machine.id.s));
@@ -451,8 +440,8 @@ static void make_scheduler(struct roles *r)
         .local_port_max = (uint16_t)mu_flags_int(f, "local_port_max"),
         .max_versions = (uint32_t)mu_flags_int(f, "zk_max_versions"),
         .max_running_deployments = (uint32_t)mu_flags_int(f, "max_running_deployments"),
-        .explain_registry = explain_app_store,
-        .explain_arg = r,
+        .explain_registry = registry_explain_apps,
+        .explain_arg = rt,
     };
     const struct scheduler_driver_config cfg = {
         .host = r->host,
@@ -666,6 +655,7 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
         make_scheduler(r);
     }
     if ((roles & MU_ROLE_SCHEDULER) != 0) {
+        rc = rc < 0 ? rc : backup_setup_open(rt, &r->drivers, err);
         /* If this process was frozen, its lease on the leadership may have expired while
          * requests waited in the sockets. The guard checks the lease before a request is
          * answered. */

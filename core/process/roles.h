@@ -59,7 +59,9 @@ struct runtime {
     struct runtime_plugin *containerizers[OPTIONS_PLUGINS_MAX];
     struct runtime_plugin *apis[OPTIONS_PLUGINS_MAX];
 
+    struct loader *loader;
     struct roles *roles;
+    struct backup_setup *backup; /* NULL: this process has no registry */
     /* Stop the process in an orderly way. The stop begins later, from the loop. An
      * exit_code of 0 means that the stop was requested, so the reason is logged as info.
      * Other codes are errors. Further calls can only raise the exit code. */

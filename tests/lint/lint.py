@@ -47,13 +47,14 @@ ARROWS = {
     "core/loader": (("base", "flags", "loader"), ("ltdl.h",)),
     "core/link": (("base", "domain", "codec", "mesos", "link"), ("llhttp.h", "protobuf-c/")),
     "core/v0": (("base", "domain", "codec", "mesos", "tls", "access", "http", "v0"), ("llhttp.h", "protobuf-c/")),
+    "core/backup": (("base", "backup"), ()),
     "core/drivers": (("base", "domain", "codec", "mesos", "election", "master", "agent", "scheduler", "system", "http", "flags",
-                      "link", "v0", "drivers"), ("uv.h", "curl/")),
+                      "link", "v0", "backup", "drivers"), ("uv.h", "curl/")),
     "core/operator": (("base", "domain", "codec", "mesos", "master", "agent", "files", "flags", "host", "link", "drivers", "operator",
                        "common"), ("protobuf-c/",)),
-    "core/cli": (("base", "system", "join", "cli"), ("curl/", "jansson.h")),
+    "core/cli": (("base", "system", "join", "backup", "cli"), ("curl/", "jansson.h")),
     "core/process": (("base", "domain", "system", "access", "tls", "join", "http", "journal", "host", "files", "flags", "loader", "v0", "drivers",
-                      "operator", "cli", "process"), ("uv.h",)),
+                      "backup", "operator", "cli", "process"), ("uv.h",)),
 }
 # The shared folders in plugins/, which several plugins may include. Every plugin, and the ZooKeeper client, may include COMMON.
 COMMON = "plugins/common"

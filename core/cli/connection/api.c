@@ -32,21 +32,27 @@ static int refuse_unreachable(struct cli_session *s, const struct mu_error *err)
     return CLI_UNREACHABLE;
 }
 
-int cli_ask_text(struct cli_session *s,
-                 const char *method,
-                 const char *path,
-                 const char *body,
-                 struct cli_reply *out)
+/* If out_bytes is not NULL, it takes the body of an answer with the status 200. */
+static int ask(struct cli_session *s,
+               const char *method,
+               const char *path,
+               const struct cli_body *body,
+               struct cli_reply *out,
+               struct mu_buf *out_bytes)
 {
     *out = (struct cli_reply){0};
     struct cli_answer answer = {0};
     struct mu_error err;
-    int status = cli_client_call(s->client, method, path, body, &answer, &err);
+    int status = cli_client_send(s->client, method, path, body, &answer, &err);
     int result = CLI_DONE;
     if (status == 0) {
         out->status = answer.status;
         for (const char *text; (text = cli_client_next_warning(s->client)) != NULL;) {
             cli_hint(s, "%s", text);
+        }
+        if (out_bytes != NULL && answer.status == 200) {
+            *out_bytes = answer.body;
+            return CLI_DONE;
         }
         /* Accept \u0000, so that a single odd text does not make the whole answer
          * unreadable. */
@@ -63,6 +69,37 @@ int cli_ask_text(struct cli_session *s,
     }
     mu_buf_release(&answer.body);
     return result;
+}
+
+int cli_ask_text(struct cli_session *s,
+                 const char *method,
+                 const char *path,
+                 const char *body,
+                 struct cli_reply *out)
+{
+    const struct cli_body json = {body, body != NULL ? strlen(body) : 0, false};
+    return ask(s, method, path, body != NULL ? &json : NULL, out, NULL);
+}
+
+int cli_post_bytes(struct cli_session *s,
+                   const char *path,
+                   const char *data,
+                   size_t len,
+                   struct cli_reply *out)
+{
+    const struct cli_body bytes = {data, len, true};
+    return ask(s, "POST", path, &bytes, out, NULL);
+}
+
+int cli_get_bytes(struct cli_session *s, const char *path, struct mu_buf *out)
+{
+    struct cli_reply r;
+    int status = ask(s, "GET", path, NULL, &r, out);
+    if (status == CLI_DONE && r.status != 200) {
+        status = cli_reply_explain(s, &r);
+    }
+    cli_reply_release(&r);
+    return status;
 }
 
 int cli_ask(struct cli_session *s,

@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 struct cli_session;
+struct mu_buf;
 
 struct cli_reply {
     long status;  /* of HTTP */
@@ -28,6 +29,12 @@ int cli_ask_text(struct cli_session *s,
                  const char *path,
                  const char *body,
                  struct cli_reply *out);
+/* Like cli_ask(), for a POST whose body is not JSON. */
+int cli_post_bytes(struct cli_session *s,
+                   const char *path,
+                   const char *data,
+                   size_t len,
+                   struct cli_reply *out);
 void cli_reply_release(struct cli_reply *r);
 
 static inline bool cli_reply_is_good(const struct cli_reply *r)
@@ -46,6 +53,8 @@ int cli_find_master(struct cli_session *s);
 
 /* GET a path. Writes *out only on success, and prints an error otherwise. */
 int cli_get(struct cli_session *s, const char *path, json_t **out);
+/* Like cli_get(), for an answer that is not JSON. The caller releases *out. */
+int cli_get_bytes(struct cli_session *s, const char *path, struct mu_buf *out);
 
 /* Percent-encode a string for a URL. The caller frees the result. */
 char *cli_encode(const char *text);

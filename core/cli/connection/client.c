@@ -33,7 +33,7 @@ struct cli_client {
     struct cli_interrupt *interrupt;
     CURL *easy;
     char *ca; /* CA file for the masters; NULL: the system's CAs */
-    struct curl_slist *headers;
+    struct curl_slist *headers, *binary_headers;
     long timeout_ms, ready_ms;
     MU_VEC(char *) warnings; /* of all answers, each once */
     size_t warnings_taken;
@@ -74,6 +74,8 @@ int cli_client_create(const char *urls,
     /* libcurl would send large bodies only after the answer "100 Continue" (RFC 9110,
      * section 10.1.1), and wait a second for it. */
     c->headers = curl_slist_append(c->headers, "Expect:"); /* saves a second */
+    c->binary_headers = curl_slist_append(NULL, "Content-Type: application/octet-stream");
+    c->binary_headers = curl_slist_append(c->binary_headers, "Expect:");
     *out = c;
     return 0;
 }
@@ -93,6 +95,7 @@ void cli_client_destroy(struct cli_client *c)
      * it. */
     if (c->easy != NULL) {
         curl_slist_free_all(c->headers);
+        curl_slist_free_all(c->binary_headers);
         curl_easy_cleanup(c->easy);
     }
     free(c);
@@ -192,12 +195,13 @@ static int on_progress(
 static CURLcode send_request(struct cli_client *c,
                              const char *method,
                              const char *path,
-                             const char *body,
+                             const struct cli_body *body,
                              struct cli_answer *out)
 {
     curl_easy_reset(c->easy); /* the connection stays open */
     cli_client_prepare(c, c->easy, path);
-    CLI_SET_OPTION(c->easy, CURLOPT_HTTPHEADER, c->headers);
+    CLI_SET_OPTION(c->easy, CURLOPT_HTTPHEADER,
+                   body != NULL && body->is_binary ? c->binary_headers : c->headers);
     /* "" stands for all encodings that libcurl can decode. */
     CLI_SET_OPTION(c->easy, CURLOPT_ACCEPT_ENCODING, "");
     CLI_SET_OPTION(c->easy, CURLOPT_TIMEOUT_MS, c->timeout_ms);
@@ -209,8 +213,8 @@ static CURLcode send_request(struct cli_client *c,
     CLI_SET_OPTION(c->easy, CURLOPT_XFERINFOFUNCTION, on_progress);
     CLI_SET_OPTION(c->easy, CURLOPT_XFERINFODATA, c->interrupt);
     if (body != NULL) {
-        CLI_SET_OPTION(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)strlen(body));
-        CLI_SET_OPTION(c->easy, CURLOPT_POSTFIELDS, body);
+        CLI_SET_OPTION(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)body->len);
+        CLI_SET_OPTION(c->easy, CURLOPT_POSTFIELDS, body->data);
     } else {
         /* A change must never be repeated at another address, so follow redirects only
          * for GET. */
@@ -259,7 +263,7 @@ static const char *reason(struct cli_client *c, CURLcode code)
 static int call_once(struct cli_client *c,
                      const char *method,
                      const char *path,
-                     const char *body,
+                     const struct cli_body *body,
                      struct cli_answer *out,
                      struct mu_error *err)
 {
@@ -302,6 +306,17 @@ int cli_client_call(struct cli_client *c,
                     const char *method,
                     const char *path,
                     const char *body,
+                    struct cli_answer *out,
+                    struct mu_error *err)
+{
+    const struct cli_body json = {body, body != NULL ? strlen(body) : 0, false};
+    return cli_client_send(c, method, path, body != NULL ? &json : NULL, out, err);
+}
+
+int cli_client_send(struct cli_client *c,
+                    const char *method,
+                    const char *path,
+                    const struct cli_body *body,
                     struct cli_answer *out,
                     struct mu_error *err)
 {

@@ -53,6 +53,19 @@ MU_NODISCARD int cli_client_call(struct cli_client *c,
                                  struct cli_answer *out,
                                  struct mu_error *err);
 
+struct cli_body {
+    const char *data;
+    size_t len;
+    bool is_binary; /* not JSON */
+};
+/* Like cli_client_call(), for any bytes. body may be NULL. */
+MU_NODISCARD int cli_client_send(struct cli_client *c,
+                                 const char *method,
+                                 const char *path,
+                                 const struct cli_body *body,
+                                 struct cli_answer *out,
+                                 struct mu_error *err);
+
 /* Return the next header `Warning` of the answers so far, or NULL. Each text is returned
  * once. The client owns it. */
 const char *cli_client_next_warning(struct cli_client *c);

@@ -6,6 +6,7 @@
 
 #include "agent/exec.h"
 #include "agent/transfer.h"
+#include "backup/restore.h"
 #include "common/alloc.h"
 #include "instance.h"
 #include "master/agents.h"
@@ -51,6 +52,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
     plug_relays_stop(&m->relays);
     mst_changes_stop(m);
     plug_pieces_stop(&m->long_answers);
+    mst_restore_stop(m);
     mst_transfers_stop(m);
     mst_exec_stop(m);
     /* Workers and programs may still use m, so m must live until they have all ended. */

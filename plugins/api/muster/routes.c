@@ -8,6 +8,8 @@
 #include "agent/metrics.h"
 #include "agent/output.h"
 #include "agent/usage.h"
+#include "backup/restore.h"
+#include "backup/save.h"
 #include "common/alloc.h"
 #include "master/agents.h"
 #include "master/app.h"
@@ -48,6 +50,9 @@ static const struct endpoint of_master[] = {
     {"POST", "/muster/volumes/{id}/restore", mst_on_volume_restore,
      MU_ACTION_CHANGE_APPS},
     {"DELETE", "/muster/volumes/{id}", mst_on_volume_delete, MU_ACTION_CHANGE_APPS},
+    {"GET", "/muster/backup", mst_on_backup_save, MU_ACTION_CHANGE},
+    {"POST", "/muster/backup", mst_on_backup_restore, MU_ACTION_CHANGE},
+    {"GET", "/muster/backup/ready", mst_on_backup_ready, MU_ACTION_OPEN},
     {"POST", "/muster/operator", mst_on_operator, MU_ACTION_OPERATE},
     /* The master passes the following requests on to an agent. A path that matches only
      * {rest...} may start a program, so it needs the permission to run programs in

@@ -6,5 +6,5 @@ rlog_paxos = files('paxos/catchup.c', 'paxos/effects.c', 'paxos/explain.c', 'pax
     'paxos/replica/fetch.c', 'paxos/replica/join.c', 'paxos/replica/journal.c', 'paxos/replica/replay.c', 'paxos/replica/serve.c',
     'paxos/replica/snapshot.c', 'paxos/replica/votes.c')
 plugin_list += {'registry_replicated_log': {'sources': [rlog_pure, rlog_paxos, rlog_survey,
-    files('driver.c', 'health.c', 'log.c', 'log_tool/inspect.c', 'masters/incoming.c', 'masters/links.c', 'masters/outgoing.c', 'masters/zk_members.c', 'plugin.c', 'requests.c', 'space.c', 'log_paths.c')],
+    files('driver.c', 'health.c', 'log.c', 'log_tool/inspect.c', 'log_tool/search.c', 'masters/incoming.c', 'masters/links.c', 'masters/outgoing.c', 'masters/zk_members.c', 'plugin.c', 'requests.c', 'space.c', 'log_paths.c')],
     'deps': [dep_zk_session]}}

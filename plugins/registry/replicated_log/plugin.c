@@ -17,6 +17,7 @@
 #include "log.h"
 #include "log_paths.h"
 #include "log_tool/inspect.h"
+#include "log_tool/search.h"
 #include "masters/outgoing.h"
 #include "masters/zk_members.h"
 #include "paxos/types.h"
@@ -583,6 +584,7 @@ static const struct mu_registry_ops rlog_ops = {
     .describe = rlog_describe,
     .rival_epoch = rlog_store_rival_epoch,
     .explain_space = rlog_explain_space,
+    .search = rlog_search,
 };
 
 MU_PLUGIN_DEFINE(registry_replicated_log) = {

@@ -6,6 +6,7 @@
 #include "common/alloc.h"
 #include "privacy.h"
 #include "recovery.h"
+#include "search.h"
 #include "store.h"
 #include "writer.h"
 
@@ -221,6 +222,8 @@ const struct mu_registry_ops zkr_ops = {
     .commit = zkr_writer_commit,
     .close = close_store,
     .rival_epoch = rival_epoch,
+    .search = zkr_search,
+    .search_cancel = zkr_search_cancel,
 };
 
 /* ---- life ---- */

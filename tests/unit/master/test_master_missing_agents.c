@@ -440,6 +440,22 @@ static void master_with_a_private_registry_waits_for_unknown_agents(void **state
     kit_destroy(&k);
 }
 
+static void master_with_a_restored_registry_waits_for_unknown_agents(void **state)
+{
+    (void)state;
+    struct kit k;
+    kit_create(&k, NULL);
+    kit_elect(&k, 2);
+    kit_entry_on(&k, OLD_MASTER_ID "-S0", "host0", MASTER_AGENT_ADMITTED, 5);
+    kit_step(&k,
+             &(struct master_event){.type = MASTER_EV_RECOVERED, .is_restored = true});
+    come_back(&k, 0);
+    uint64_t framework = old_framework(&k);
+    ask(&k, framework, "t1", S(9)); /* its agent has joined after the backup */
+    assert_null(kit_status(&k, framework, "t1"));
+    kit_destroy(&k);
+}
+
 static void master_with_a_shared_registry_does_not_wait_for_unknown_agents(void **state)
 {
     (void)state;
@@ -672,6 +688,7 @@ int main(void)
         cmocka_unit_test(reregister_timeout_restarts_if_the_commit_for_the_agent_fails),
         cmocka_unit_test(unreachable_record_in_a_private_registry_is_not_trusted),
         cmocka_unit_test(master_with_a_private_registry_waits_for_unknown_agents),
+        cmocka_unit_test(master_with_a_restored_registry_waits_for_unknown_agents),
         cmocka_unit_test(master_with_a_shared_registry_does_not_wait_for_unknown_agents),
         cmocka_unit_test(old_unreachable_and_gone_agents_are_forgotten),
         cmocka_unit_test(oldest_agent_records_are_deleted_when_there_are_too_many),

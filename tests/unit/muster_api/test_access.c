@@ -471,6 +471,8 @@ static const struct {
     {"/muster/frameworks/{id}", {"/muster/frameworks/apps"}},
     {"/muster/roles", {"/muster/roles"}},
     {"/muster/volumes", {"/muster/volumes"}},
+    {"/muster/backup/ready", {"/muster/backup/ready"}},
+    {"/muster/backup", {NULL}}, /* for administrators: tests/integration/backup.py */
     {"/muster/tasks/{task}/{rest...}", {"/muster/tasks/team-a_web" UUID "/exec"}},
     {"/muster/nodes/{id}/agent/state", {"/muster/nodes/S0/agent/state"}},
     {"/muster/nodes/{id}/agent/muster/usage", {"/muster/nodes/S0/agent/muster/usage"}},

@@ -617,6 +617,17 @@ struct mu_watch;
 struct mu_reader;    /* a view that is read in parts; since 0.8 */
 struct mu_exec_call; /* one program that runs in a container; since 0.4 */
 
+/* Since 0.9: the largest file of backup_save() and backup_restore(), in bytes. */
+#define MU_BACKUP_MAX (512u * 1024 * 1024)
+/* Since 0.9. If status is negative, text is a phrase that says why. `file` is the result
+ * of backup_save(), and NULL in all other cases. The callback may take the file's memory
+ * by copying the struct and zeroing the original. */
+struct mu_buf;
+typedef void (*mu_backup_cb)(void *arg,
+                             int status,
+                             const char *text,
+                             struct mu_buf *file);
+
 /* ---- the functions that the core offers ---- */
 
 struct mu_core {
@@ -711,6 +722,28 @@ struct mu_core {
     /* Since 0.9. Destroy a kept volume of this process's agent. On success the volume is
      * gone for good, and a worker removes its files. MU_E_NOT_FOUND: no such volume. */
     int (*kept_delete)(const struct mu_core *c, const char *id, struct mu_error *err);
+
+    /* Since 0.9. Save all that the registry stores, as it is at this moment. The file
+     * holds the passwords of all apps. cb runs once, later, unless this returns an error.
+     * MU_E_UNAVAILABLE: try again later, on the leader. */
+    int (*backup_save)(const struct mu_core *c,
+                       mu_backup_cb cb,
+                       void *arg,
+                       struct mu_error *err);
+    /* Since 0.9. Replace all that the registry stores with such a file, and end the
+     * leadership. The next leader finishes the work, so every master must be of a version
+     * that has this call. The file's bytes must stay valid until cb runs. Errors of the
+     * call: MU_E_UNAVAILABLE, and others that describe the file. Statuses of cb:
+     *   0                     the cluster will have the state of the file
+     *   MU_E_EXISTS           it has apps or settings, and may_replace is false
+     *   MU_E_UNAVAILABLE      it keeps its state
+     *   MU_E_UNKNOWN_OUTCOME  it will have either its own state or that of the file */
+    int (*backup_restore)(const struct mu_core *c,
+                          struct mu_slice file,
+                          bool may_replace,
+                          mu_backup_cb cb,
+                          void *arg,
+                          struct mu_error *err);
 };
 
 struct mu_api_ops {

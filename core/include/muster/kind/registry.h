@@ -93,6 +93,25 @@ struct mu_registry_inspection {
                         struct mu_error *err);
 };
 
+/* Since 0.9. A master whose registry is empty asks other registry plugins whether they
+ * have the cluster's state. The struct is valid during the call of search(). */
+struct mu_registry_search {
+    uint32_t struct_size;
+    const struct mu_host *host; /* its work_dir() is the directory to look in */
+    const char *store;
+    const char *zk_url;                         /* the flag --zk; NULL: not given */
+    void *arg;                                  /* for the three functions */
+    void (*on_key)(void *arg, const char *key); /* in any order */
+    mu_registry_done_cb done;
+    /* As in struct mu_registry_inspection. */
+    int (*journal_read)(void *arg,
+                        const char *path,
+                        mu_journal_visit_cb on_record,
+                        void *record_arg,
+                        struct mu_journal_report *out,
+                        struct mu_error *err);
+};
+
 struct mu_registry_ops {
     uint32_t struct_size;
     /* Open a store, after start. name is "master" or "apps". events must stay valid until
@@ -104,7 +123,9 @@ struct mu_registry_ops {
                 struct mu_registry_store **out,
                 struct mu_error *err);
     /* Become the only writer. Calls on_entry for all entries in the order of their keys
-     * (strcmp), then cb. MU_E_FENCED: the store has seen a newer epoch. */
+     * (strcmp), then cb. MU_E_FENCED: the store has seen a newer epoch. To read the
+     * entries for a backup, the writer calls recover again with the same epoch, when all
+     * its commits are answered. */
     int (*recover)(struct mu_registry_store *s,
                    uint64_t epoch,
                    mu_registry_entry_cb on_entry,
@@ -144,6 +165,14 @@ struct mu_registry_ops {
      * registry, append a sentence that says so, until it has space again. The core also
      * calls this on standby masters, and while no change is made. */
     void (*explain_space)(void *instance, struct mu_buf *out);
+    /* Since 0.9, optional (NULL). Report the keys that the store would have if this
+     * process used the plugin. This works without an instance, and changes no store.
+     * Return 0 if all keys were reported inside the call. Or set *out_search and return
+     * 1: then `done` runs once, later, and search_cancel() makes that happen soon. */
+    int (*search)(const struct mu_registry_search *what,
+                  void **out_search,
+                  struct mu_error *err);
+    void (*search_cancel)(void *search);
 };
 
 /* A helper for registry plugins: check that all keys and values are within the limits.

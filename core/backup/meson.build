@@ -1,0 +1,1 @@
+runtime_sources += files('backup_file.c')

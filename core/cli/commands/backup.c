@@ -1,0 +1,191 @@
+/* See backup.h. Both commands check the whole file themselves. So a download that was cut
+ * off never replaces a good backup, and a damaged file never reaches a master. */
+#include "cli/commands/backup.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <muster/kind/api.h>
+#include <muster/time.h>
+
+#include "backup/backup_file.h"
+#include "base/alloc.h"
+#include "cli/connection/api.h"
+#include "cli/connection/client.h"
+#include "cli/exit_status.h"
+#include "cli/output/amounts.h"
+#include "cli/output_file.h"
+#include "cli/session.h"
+#include "system/clock.h"
+
+enum {
+    PIECE_BYTES = 4 * 1024 * 1024,
+    READ_BYTES = 256 * 1024,
+    /* How long to repeat a restore that has changed nothing, and the pause between. */
+    REPEAT_MS = 30000,
+    PAUSE_MS = 500,
+    /* How long the next leader may take to finish a restore. */
+    LOAD_MS = 600000,
+};
+
+static const char *plural(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+/* Print what the file holds. */
+static void describe(struct cli_session *s,
+                     const char *path,
+                     const struct backup_file *file,
+                     size_t len)
+{
+    const struct backup_counts n = backup_file_count(file);
+    char when[MU_TIME_TEXT], size[CLI_AMOUNT_TEXT];
+    mu_time_format(file->saved_ms, when);
+    if (s->wants_json) {
+        cli_print_json(s, json_pack("{s:s, s:I, s:I, s:I, s:I}", "saved", when, "bytes",
+                                    (json_int_t)len, "apps", (json_int_t)n.apps, "tasks",
+                                    (json_int_t)n.tasks, "agents", (json_int_t)n.agents));
+        return;
+    }
+    mu_auto_free char *agents =
+        file->has_master ? mu_xasprintf("%zu agent%s", n.agents, plural(n.agents))
+                         : mu_xstrdup("nothing of the masters");
+    cli_say(s, "%s holds the state of %s: %zu app%s, %zu task%s and %s (%s).", path, when,
+            n.apps, plural(n.apps), n.tasks, plural(n.tasks), agents,
+            cli_format_bytes((double)len, size));
+}
+
+int cli_backup_save(struct cli_session *s)
+{
+    const char *path = s->args.words.v[0];
+    if (strcmp(path, "-") == 0) {
+        cli_error(s, "A backup needs the name of a file. For a file named -, write ./-");
+        return CLI_USAGE;
+    }
+    struct mu_buf body = {0};
+    struct backup_file file;
+    struct mu_error err;
+    int status = cli_get_bytes(s, "/muster/backup", &body);
+    if (status == CLI_DONE &&
+        backup_file_decode(mu_buf_str(&body), body.len, &file, &err) < 0) {
+        cli_error(s, "The master's answer was not saved: %s.", err.text);
+        status = CLI_FAILED;
+    }
+    if (status == CLI_DONE) {
+        status = cli_write_file(s, path, body.data, body.len);
+    }
+    if (status == CLI_DONE) {
+        describe(s, path, &file, body.len);
+    }
+    mu_buf_release(&body);
+    return status;
+}
+
+/* ---- restore ---- */
+
+static int read_whole(const char *path, struct mu_buf *out)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+    if (fd < 0) {
+        return -errno;
+    }
+    mu_auto_free char *part = mu_xalloc(READ_BYTES);
+    ssize_t n;
+    int rc = 0;
+    while (rc == 0 && (n = read(fd, part, READ_BYTES)) != 0) {
+        if (n > 0 && mu_buf_append(out, part, (size_t)n) < 0) {
+            rc = -EFBIG;
+        } else if (n < 0 && errno != EINTR) {
+            rc = -errno;
+        }
+    }
+    (void)close(fd); /* it was only read */
+    return rc;
+}
+
+/* Send all pieces. *out is the last answer. */
+static int
+send_once(struct cli_session *s, const struct mu_buf *file, struct cli_reply *out)
+{
+    int status = CLI_DONE;
+    for (size_t at = 0; at < file->len; at += PIECE_BYTES) {
+        size_t left = file->len - at;
+        mu_auto_free char *path =
+            mu_xasprintf("/muster/backup?offset=%zu&size=%zu&replace=%s", at, file->len,
+                         cli_has(&s->args, CLI_REPLACE) ? "true" : "false");
+        cli_reply_release(out);
+        status = cli_post_bytes(s, path, file->data + at,
+                                left < PIECE_BYTES ? left : PIECE_BYTES, out);
+        if (status != CLI_DONE || !cli_reply_is_good(out)) {
+            break;
+        }
+    }
+    return status;
+}
+
+static int send_file(struct cli_session *s, const struct mu_buf *file)
+{
+    uint64_t until_ms = rt_clock_now_ms() + REPEAT_MS;
+    struct cli_reply r = {0};
+    int status = send_once(s, file, &r);
+    /* On this route, 503 means that nothing has changed. Masters that have just started
+     * answer so until one of them leads. */
+    while (status == CLI_DONE && r.status == 503 && rt_clock_now_ms() < until_ms) {
+        status = cli_interrupt_wait(&s->interrupt, PAUSE_MS) ? CLI_INTERRUPTED
+                                                             : send_once(s, file, &r);
+    }
+    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        status = cli_reply_explain(s, &r);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+static int wait_until_loaded(struct cli_session *s)
+{
+    json_t *apps = NULL;
+    cli_client_set_patience(s->client, LOAD_MS);
+    /* The app scheduler loads its store last, and answers this with 503 until then. */
+    int status = cli_get(s, "/muster/apps?search=%20", &apps);
+    json_decref(apps);
+    if (status != CLI_DONE) {
+        cli_hint(s, "The backup is stored. The next master that leads restores it.");
+    } else if (!s->wants_json) {
+        cli_say(s, "The backup is restored. 'muster status' shows the cluster.");
+    }
+    return status;
+}
+
+int cli_backup_restore(struct cli_session *s)
+{
+    const char *path = s->args.words.v[0];
+    struct mu_buf bytes;
+    struct backup_file file;
+    struct mu_error err;
+    mu_buf_init(&bytes, MU_BACKUP_MAX);
+    int rc = read_whole(path, &bytes);
+    rc = rc < 0 ? mu_fail(&err, rc, "%s", mu_strerror(rc))
+                : backup_file_decode(mu_buf_str(&bytes), bytes.len, &file, &err);
+    if (rc < 0) {
+        cli_error(s, "%s cannot be restored: %s.", path, err.text);
+        mu_buf_release(&bytes);
+        return CLI_FAILED;
+    }
+    describe(s, path, &file, bytes.len);
+    int status = CLI_DONE;
+    if (!cli_has(&s->args, CLI_DRY_RUN)) {
+        /* A script is not asked. Without --replace, it cannot replace any state. */
+        bool is_confirmed =
+            cli_has(&s->args, CLI_YES) || isatty(STDIN_FILENO) != 1 ||
+            cli_confirm(s, cli_has(&s->args, CLI_REPLACE)
+                               ? "Replace all apps and settings of the cluster with it?"
+                               : "Restore it?");
+        status = is_confirmed ? send_file(s, &bytes) : CLI_FAILED;
+        status = status == CLI_DONE ? wait_until_loaded(s) : status;
+    }
+    mu_buf_release(&bytes);
+    return status;
+}

@@ -1,0 +1,66 @@
+/* See output_file.h. */
+#include "cli/output_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/exit_status.h"
+#include "cli/session.h"
+
+/* Without this, a power failure could undo the rename. */
+static void sync_folder(const char *path)
+{
+    mu_auto_free char *copy = mu_xstrdup(path);
+    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd >= 0) {
+        (void)fsync(fd); /* some file systems cannot sync a folder */
+        (void)close(fd); /* nothing was written */
+    }
+}
+
+static int replace(const char *path, const char *data, size_t len)
+{
+    mu_auto_free char *temporary = mu_xasprintf("%s.%d.new", path, (int)getpid());
+    /* O_EXCL refuses a file or link that is already there, because its owner could read
+     * the passwords. */
+    int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    if (fd < 0) {
+        return -errno;
+    }
+    struct cli_screen file = {.fd = fd};
+    errno = EIO;
+    /* Without fsync(), a power failure after rename() could leave an empty file instead
+     * of the old one. */
+    int status = cli_screen_write(&file, data, len) && fsync(fd) == 0 ? 0 : -errno;
+    (void)close(fd); /* fsync has reported errors */
+    if (status == 0 && rename(temporary, path) < 0) {
+        status = -errno;
+    }
+    if (status < 0) {
+        (void)unlink(temporary); /* report the earlier error */
+    } else {
+        sync_folder(path);
+    }
+    return status;
+}
+
+int cli_write_file(struct cli_session *s, const char *path, const char *data, size_t len)
+{
+    struct stat st;
+    /* The rename would replace a device such as /dev/stdout, or a named pipe. */
+    if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
+        cli_error(s, "%s is not a regular file.", path);
+        return CLI_FAILED;
+    }
+    int status = replace(path, data, len);
+    if (status < 0) {
+        cli_error(s, "%s: %s", path, mu_strerror(status));
+        return CLI_FAILED;
+    }
+    return CLI_DONE;
+}

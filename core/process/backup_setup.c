@@ -1,0 +1,239 @@
+/* See backup_setup.h. */
+#include "process/backup_setup.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "drivers/backup/warden.h"
+#include "drivers/master_driver.h"
+#include "drivers/remote_master.h"
+#include "drivers/scheduler_driver.h"
+#include "journal/journal_read.h"
+#include "loader/loader.h"
+#include "process/core_calls.h"
+#include "process/roles.h"
+
+/* The registries whose place follows from the core's flags, and that flag. */
+static const struct {
+    const char *name, *flag;
+} others[] = {{"replicated_log", "work_dir"}, {"zk", "zk"}};
+
+struct backup_setup {
+    struct runtime *rt;
+    const struct role_drivers *drivers;
+    struct warden *warden;
+    /* The search that is running: */
+    enum backup_store store;
+    size_t other; /* index into `others` */
+    const struct mu_registry_ops *ops;
+    void *search; /* NULL: the plugin owes no answer */
+    bool has_state;
+    mu_cb stopped_cb;
+    void *stopped_arg;
+};
+
+static const struct runtime_plugin *registry_of(const struct runtime *rt,
+                                                enum backup_store store)
+{
+    return store == BACKUP_MASTER ? rt->registry : rt->app_registry;
+}
+
+/* ---- the search in other registries ---- */
+
+static void on_key(void *arg, const char *key)
+{
+    struct backup_setup *b = arg;
+    b->has_state = b->has_state || backup_is_setting(b->store, key);
+}
+
+static int read_journal(void *arg,
+                        const char *path,
+                        mu_journal_visit_cb on_record,
+                        void *record_arg,
+                        struct mu_journal_report *out,
+                        struct mu_error *err)
+{
+    (void)arg;
+    return journal_read(path, on_record, record_arg, out, err);
+}
+
+/* Return true if the result for the current registry has ended the search. A registry
+ * that cannot be read counts as one with state. */
+static bool report(struct backup_setup *b, int status, const char *text)
+{
+    if (!b->has_state && status >= 0) {
+        return false;
+    }
+    const char *name = others[b->other].name, *flag = others[b->other].flag;
+    const char *what = b->store == BACKUP_APPS ? "apps" : "quotas or other settings";
+    mu_auto_free char *found =
+        b->has_state
+            ? mu_xasprintf("the registry %s has %s at the same --%s", name, what, flag)
+            : mu_xasprintf("the registry %s may have %s at the same --%s (%s)", name,
+                           what, flag, text);
+    warden_searched(b->warden, found);
+    return true;
+}
+
+/* NULL if that registry is the store's own, has no place, or is not installed. */
+static const struct mu_registry_ops *load_other(const struct backup_setup *b)
+{
+    const char *name = others[b->other].name;
+    const char *place = mu_flags_string(b->rt->options->flags, others[b->other].flag);
+    const struct mu_plugin *plugin = NULL;
+    struct mu_error err;
+    if (strcmp(registry_of(b->rt, b->store)->plugin->name, name) == 0 || place == NULL ||
+        place[0] == '\0' ||
+        loader_open(b->rt->loader, MU_KIND_REGISTRY, name, &plugin, &err) < 0) {
+        return NULL;
+    }
+    const struct mu_registry_ops *ops = plugin->ops;
+    return MU_HAS(struct mu_registry_ops, ops, search_cancel) && ops->search != NULL
+               ? ops
+               : NULL;
+}
+
+static void on_search_done(void *arg, int status, const char *text);
+
+static void search_on(struct backup_setup *b)
+{
+    const struct mu_registry_search what = {
+        .struct_size = sizeof(what),
+        .host = b->rt->host,
+        .store = backup_store_name(b->store),
+        .zk_url = mu_flags_string(b->rt->options->flags, "zk"),
+        .arg = b,
+        .on_key = on_key,
+        .done = on_search_done,
+        .journal_read = read_journal,
+    };
+    for (; b->other < MU_COUNT_OF(others); b->other++) {
+        struct mu_error err = {0};
+        b->ops = load_other(b);
+        int rc = b->ops != NULL ? b->ops->search(&what, &b->search, &err) : 0;
+        if (rc == 1 || report(b, rc, err.text)) {
+            return;
+        }
+    }
+    warden_searched(b->warden, NULL);
+}
+
+static void on_search_done(void *arg, int status, const char *text)
+{
+    struct backup_setup *b = arg;
+    b->search = NULL;
+    if (b->stopped_cb != NULL) {
+        b->stopped_cb(b->stopped_arg);
+    } else if (!report(b, status, text)) {
+        b->other++;
+        search_on(b);
+    }
+}
+
+static void on_search(void *arg, enum backup_store store)
+{
+    struct backup_setup *b = arg;
+    b->store = store;
+    b->other = 0;
+    b->has_state = false;
+    search_on(b);
+}
+
+/* ---- the warden ---- */
+
+static void on_abdicate(void *arg)
+{
+    const struct backup_setup *b = arg;
+    if (b->drivers->remote != NULL) {
+        remote_master_abdicate(b->drivers->remote);
+    } else {
+        master_driver_abdicate(b->drivers->master);
+    }
+}
+
+static void on_failed(void *arg, const char *text)
+{
+    const struct backup_setup *b = arg;
+    b->rt->request_stop(b->rt, 1, text);
+}
+
+static int
+read_policy(const struct mu_flags *flags, enum warden_policy *out, struct mu_error *err)
+{
+    static const char *const names[] = {
+        [WARDEN_CHECK] = "check", [WARDEN_RESTORE] = "restore", [WARDEN_START] = "start"};
+    const char *given = mu_flags_string(flags, "empty_registry");
+    for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
+        if (strcmp(given, names[i]) == 0) {
+            *out = (enum warden_policy)i;
+            return 0;
+        }
+    }
+    return mu_fail(err, MU_E_INVALID,
+                   "--empty_registry: '%s' is not one of check, restore, start", given);
+}
+
+static bool is_private(const struct runtime_plugin *registry)
+{
+    const struct mu_registry_ops *ops = registry != NULL ? registry->plugin->ops : NULL;
+    return ops != NULL && MU_HAS(struct mu_registry_ops, ops, bits) &&
+           (ops->bits & MU_REGISTRY_PRIVATE) != 0;
+}
+
+int backup_setup_open(struct runtime *rt,
+                      struct role_drivers *drivers,
+                      struct mu_error *err)
+{
+    const struct mu_flags *flags = rt->options->flags;
+    struct warden_config cfg = {
+        .host = rt->host,
+        .stores = {drivers->master != NULL ? master_driver_store(drivers->master) : NULL,
+                   scheduler_driver_store(drivers->scheduler)},
+        /* A private registry is empty at each start. A master with such a registry may
+         * share its --work_dir with another master, so its apps are exempt too, unless
+         * the user has chosen a registry for them. */
+        .is_exempt = {is_private(rt->registry),
+                      is_private(rt->app_registry) ||
+                          (is_private(rt->registry) &&
+                           !mu_flags_is_set(flags, "app_registry"))},
+        .has_one_plugin = rt->registry == rt->app_registry,
+        .search = on_search,
+        .abdicate = on_abdicate,
+        .failed = on_failed,
+    };
+    int rc = read_policy(flags, &cfg.policy, err);
+    if (rc < 0) {
+        return rc;
+    }
+    struct backup_setup *b = MU_NEW(struct backup_setup);
+    cfg.arg = b;
+    *b = (struct backup_setup){.rt = rt, .drivers = drivers};
+    b->warden = warden_create(&cfg);
+    drivers->warden = b->warden;
+    rt->backup = b;
+    return 0;
+}
+
+void backup_setup_explain(const struct backup_setup *b, struct mu_buf *out)
+{
+    warden_explain(b != NULL ? b->warden : NULL, out);
+}
+
+void backup_setup_stop(struct backup_setup *b, mu_cb cb, void *arg)
+{
+    if (b == NULL || b->search == NULL) {
+        cb(arg);
+        return;
+    }
+    b->stopped_cb = cb;
+    b->stopped_arg = arg;
+    b->ops->search_cancel(b->search);
+}
+
+void backup_setup_destroy(struct backup_setup *b)
+{
+    if (b != NULL) {
+        warden_destroy(b->warden);
+        free(b);
+    }
+}
