@@ -144,7 +144,15 @@ static const struct cli_command table[] = {
     {.name = "app delete",
      .arguments = "APP...",
      .summary = "stop apps and delete them",
-     .options = CLI_DEPLOYS,
+     .text =
+         "First the command names the apps' volumes, with their hosts and sizes, and "
+         "the apps that depend on the deleted ones. If there are any, it asks in a "
+         "terminal. Scripts are not asked.\n"
+         "\n"
+         "Agents keep the data of persistent volumes for their --volume_retention, and "
+         "'muster volume restore' brings it back. Older agents, and those of Mesos, "
+         "destroy it at once. The command says which is the case.",
+     .options = CLI_DEPLOYS | CLI_BIT(CLI_YES),
      .least = 1,
      .most = CLI_ANY_NUMBER,
      .first = CLI_APP,

@@ -17,6 +17,7 @@ runtime_sources += files(
     'commands/app_views.c',
     'commands/backup.c',
     'commands/cluster.c',
+    'commands/deletion.c',
     'commands/drain.c',
     'commands/events.c',
     'commands/exec.c',

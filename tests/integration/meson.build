@@ -88,6 +88,15 @@ foreach run : [['external_volumes', 'with-own-network', []], ['external_volumes_
         depends: [muster, muster_container, all_plugins])
 endforeach
 
+# Volumes that lead into each other, and what a deletion says about them. Both tests also run the version that did neither.
+foreach run : [['mounts', 'with-dockerd'], ['deletions', 'with-own-network']]
+    test(run[0], find_program(run[1]), suite: 'integration', timeout: 1200,
+        args: ['sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1" ddc266ff) && export MUSTER_TEST_OLD_BINARY && exec "$2" "$3"',
+            files('released'), meson.project_build_root(), python.full_path(), meson.current_source_dir() / run[0] + '.py'],
+        env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
+        depends: [muster, muster_container, all_plugins])
+endforeach
+
 # Container networks. Their bridges and rules are in a network of the test's own.
 test('networks', own_network, suite: 'integration', timeout: 300,
     args: [python.full_path(), meson.current_source_dir() / 'networks.py'],

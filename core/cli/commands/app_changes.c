@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "cli/commands/deletion.h"
 #include "cli/commands/pods.h"
 #include "cli/commands/progress.h"
 #include "cli/commands/transfer.h"
@@ -326,13 +327,12 @@ int cli_app_restart(struct cli_session *s)
     return change_app(s, "POST", id, "/restart", NULL, CLI_APP_RUNS);
 }
 
-int cli_app_delete(struct cli_session *s)
+static int delete_apps(struct cli_session *s, const struct mu_strings *ids)
 {
     /* One app that does not exist must not keep the others from being deleted. */
     int result = CLI_DONE;
-    for (size_t i = 0; i < s->args.words.count; i++) {
-        mu_auto_free char *id = cli_app_id(s->args.words.v[i]);
-        int status = change_app(s, "DELETE", id, "", NULL, CLI_APP_GONE);
+    for (size_t i = 0; i < ids->count; i++) {
+        int status = change_app(s, "DELETE", ids->v[i], "", NULL, CLI_APP_GONE);
         /* If no master answers, the requests for the other apps would fail in the same
          * way, each after a long wait. */
         if (status == CLI_INTERRUPTED || status == CLI_UNREACHABLE) {
@@ -341,6 +341,19 @@ int cli_app_delete(struct cli_session *s)
         result = status != CLI_DONE ? status : result;
     }
     return result;
+}
+
+int cli_app_delete(struct cli_session *s)
+{
+    struct mu_strings ids = {0};
+    for (size_t i = 0; i < s->args.words.count; i++) {
+        mu_auto_free char *id = cli_app_id(s->args.words.v[i]);
+        mu_strings_add(&ids, id);
+    }
+    int status = cli_deletion_confirm(s, &ids);
+    status = status == CLI_DONE ? delete_apps(s, &ids) : status;
+    mu_strings_release(&ids);
+    return status;
 }
 
 /* ---- rollback ---- */

@@ -1,0 +1,214 @@
+/* See deletion.h. A master that does not tell the facts must not make a deletion
+ * impossible. In that case the command says what it does not know. */
+#include "cli/commands/deletion.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/amounts.h"
+#include "cli/session.h"
+
+struct facts {
+    struct cli_session *s;
+    const struct mu_strings *ids;
+    bool has_any;
+};
+
+/* ---- volumes ---- */
+
+static const char *format_time(int64_t seconds, char out[CLI_AMOUNT_TEXT])
+{
+    static const struct {
+        int64_t seconds;
+        const char *name;
+    } units[] = {{86400, "day"}, {3600, "hour"}, {60, "minute"}, {1, "second"}};
+    size_t i = 0;
+    while (seconds % units[i].seconds != 0) {
+        i++;
+    }
+    int64_t count = seconds / units[i].seconds;
+    (void)snprintf(out, CLI_AMOUNT_TEXT, "%" PRId64 " %s%s", count, units[i].name,
+                   count == 1 ? "" : "s");
+    return out;
+}
+
+/* Returns whether the data is kept. */
+static bool
+tell_volume(struct cli_session *s, const char *id, const json_t *row, bool can_keep)
+{
+    char size[CLI_AMOUNT_TEXT], time[CLI_AMOUNT_TEXT];
+    int64_t seconds = cli_integer(row, "keptSeconds");
+    mu_auto_free char *fate =
+        seconds > 0 ? mu_xasprintf("Its data is kept for %s, unless the disk runs short.",
+                                   format_time(seconds, time))
+        : !can_keep
+            ? mu_xstrdup(
+                  "Its data is destroyed at once, because this master keeps nothing.")
+        : json_object_get(row, "keptSeconds") != NULL
+            ? mu_xasprintf("Its data is destroyed at once. %s", cli_text(row, "notKept"))
+            : mu_xstrdup(
+                  "Its host is away, so nobody knows whether its data will be kept.");
+    cli_hint(s, "%s has the volume '%s' of %s on %s. %s", id, cli_text(row, "path"),
+             cli_format_bytes(cli_number(row, "size"), size), cli_text(row, "host"),
+             fate);
+    return seconds > 0;
+}
+
+static int tell_persistent(struct facts *f, const char *id)
+{
+    mu_auto_free char *query = cli_encode(id), *encoded = cli_encode_app(id);
+    mu_auto_free char *path = mu_xasprintf("/muster/volumes?app=%s", query);
+    struct cli_reply r;
+    int status = cli_ask(f->s, "GET", path, NULL, &r);
+    bool can_keep = r.status != 404;
+    if (status == CLI_DONE && !can_keep) {
+        /* Older masters list the volumes only with their app. */
+        mu_auto_free char *older = mu_xasprintf("/muster/apps%s", encoded);
+        cli_reply_release(&r);
+        status = cli_ask(f->s, "GET", older, NULL, &r);
+    }
+    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        cli_hint(f->s,
+                 "%s has persistent volumes, and their data may be destroyed at once. "
+                 "The master does not list them (status %ld).",
+                 id, r.status);
+        f->has_any = true;
+    }
+    bool is_kept = false;
+    size_t i;
+    json_t *row;
+    json_array_foreach (json_object_get(r.json, "volumes"), i, row) {
+        /* Leave out data that is no longer the app's. The state "kept" does not tell
+         * that, because older masters use it for idle volumes. */
+        if (json_object_get(row, "keptUntil") == NULL &&
+            strcmp(cli_text(row, "state"), "releasing") != 0 &&
+            strcmp(cli_text(row, "state"), "unknown") != 0) {
+            is_kept = tell_volume(f->s, id, row, can_keep) || is_kept;
+            f->has_any = true;
+        }
+    }
+    if (is_kept) {
+        cli_hint(f->s, "To get kept data back, create the app again, and use 'muster "
+                       "volume restore'.");
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+static int tell_volumes(struct facts *f, const json_t *app)
+{
+    const char *id = cli_text(app, "id");
+    bool has_persistent = false;
+    size_t i;
+    json_t *v;
+    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
+                        v) {
+        const json_t *external = json_object_get(v, "external");
+        has_persistent = has_persistent || json_object_get(v, "persistent") != NULL;
+        if (external != NULL) {
+            cli_hint(f->s,
+                     "%s has the external volume '%s'. Its data stays in its storage.",
+                     id, cli_text(external, "name"));
+            f->has_any = true;
+        }
+    }
+    return has_persistent ? tell_persistent(f, id) : CLI_DONE;
+}
+
+/* ---- dependencies ---- */
+
+/* A dependency names an app, a pod, or a group that stands for everything below it. */
+static bool depends_on(const json_t *app, const char *id)
+{
+    size_t i;
+    json_t *one;
+    json_array_foreach (json_object_get(app, "dependencies"), i, one) {
+        const char *name = json_is_string(one) ? json_string_value(one) : "";
+        size_t len = strlen(name);
+        if (len > 0 && strncmp(id, name, len) == 0 &&
+            (id[len] == '\0' || id[len] == '/' || len == 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_deleted(const struct facts *f, const char *id)
+{
+    for (size_t i = 0; i < f->ids->count; i++) {
+        if (strcmp(f->ids->v[i], id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* `app` is NULL if the id is not that of an app. */
+static int
+tell_dependents(struct facts *f, const json_t *apps, const char *id, const json_t *app)
+{
+    bool exists = app != NULL;
+    size_t i;
+    json_t *other;
+    json_array_foreach (apps, i, other) {
+        if (!depends_on(other, id) || is_deleted(f, cli_text(other, "id"))) {
+            continue;
+        }
+        if (!exists) {
+            /* The id may be a pod's, or a typing mistake, which the deletion reports. */
+            mu_auto_free char *encoded = cli_encode_app(id);
+            mu_auto_free char *path = mu_xasprintf("/v2/pods%s", encoded);
+            struct cli_reply r;
+            int status = cli_ask(f->s, "GET", path, NULL, &r);
+            exists = status == CLI_DONE && cli_reply_is_good(&r);
+            cli_reply_release(&r);
+            if (!exists) {
+                return status;
+            }
+        }
+        cli_hint(f->s, "%s depends on %s, and keeps running without it.",
+                 cli_text(other, "id"), id);
+        f->has_any = true;
+    }
+    return CLI_DONE;
+}
+
+int cli_deletion_confirm(struct cli_session *s, const struct mu_strings *ids)
+{
+    struct facts f = {.s = s, .ids = ids};
+    struct cli_reply r;
+    int status = cli_ask(s, "GET", "/v2/apps", NULL, &r);
+    const json_t *apps = json_object_get(r.json, "apps");
+    /* Without a sign-in, the deletion fails too, and explains that. */
+    if (status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 401) {
+        cli_hint(s,
+                 "The master does not list its apps (status %ld), so volumes and "
+                 "dependent apps cannot be named.",
+                 r.status);
+        f.has_any = true;
+    }
+    for (size_t i = 0; status == CLI_DONE && i < ids->count; i++) {
+        const json_t *app = cli_find(apps, "id", ids->v[i]);
+        status = tell_volumes(&f, app);
+        status = status == CLI_DONE ? tell_dependents(&f, apps, ids->v[i], app) : status;
+    }
+    cli_reply_release(&r);
+    if (status != CLI_DONE || !f.has_any || cli_has(&s->args, CLI_YES) ||
+        isatty(STDIN_FILENO) != 1) {
+        return status;
+    }
+    mu_auto_free char *question = ids->count == 1
+                                      ? mu_xasprintf("Delete %s?", ids->v[0])
+                                      : mu_xasprintf("Delete all %zu apps?", ids->count);
+    if (!cli_confirm(s, question)) {
+        cli_hint(s, "Nothing was deleted.");
+        return CLI_FAILED;
+    }
+    return CLI_DONE;
+}
