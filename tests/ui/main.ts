@@ -11,6 +11,7 @@ import { Masters, PASSWORD } from "./masters";
 import { Proxy } from "./proxy";
 import { ClosedCluster, signIn, signInTests, useTerminal } from "./signin";
 import { texts } from "./texts";
+import { volumeTests } from "./volumes";
 
 /* A host name that Muster does not know. An attacker could make such a name resolve to
  * this host (DNS rebinding), so Muster accepts no changes from a page that was opened
@@ -103,7 +104,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("button", { name: "More" }).click();
     await page.getByRole("menuitem", { name: "Delete" }).click();
     await page.getByLabel(/^Type/).fill("pair");
-    await page.keyboard.press("Enter");
+    await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
     await page.getByRole("link", { name: "pair", exact: true }).waitFor({ state: "detached" });
   }],
 
@@ -206,6 +207,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await page.getByText(/is being drained: \d+ tasks? left/).waitFor();
+    await page.getByText(/^Tasks that are left at .*\d.* are stopped/).waitFor();
     /* The tasks keep waiting, because the cluster has no other host for their
      * replacements. */
     await page.getByText("waits for its replacement on another host").first().waitFor();
@@ -213,6 +215,21 @@ const tests: Tests<Cluster> = [
     await page.getByRole("dialog").getByRole("button", { name: "Reactivate" }).click();
     await page.getByRole("button", { name: "Drain" }).waitFor();
     await page.getByRole("cell", { name: "/shop/clock" }).waitFor();
+  }],
+
+  ["an unreachable host is listed, and removed after its name is typed", async ({ cluster, page }) => {
+    /* A real agent would have to be away for more than a minute. */
+    const dead = { id: "dead-S9", hostname: "host-9", status: "unreachable", unreachable_since: new Date().toISOString(), total: {}, reserved: {}, tasks: 0 };
+    await page.route("**/muster/nodes", async (route) => route.fulfill({ json: { ...((await cluster.ask("GET", "/muster/nodes")) as object), unreachable: [dead], unreachable_count: 1 } }));
+    await page.goto(`${cluster.url}/ui/cluster`);
+    await page.locator(".card", { hasText: "host-9" }).getByRole("button", { name: "Remove" }).click();
+    await page.getByRole("dialog").getByText("empty persistent volumes").waitFor();
+    await page.getByLabel(/^Type/).fill("host-9");
+    await page.keyboard.press("Enter");
+    /* The master has understood the call, and does not know this agent. */
+    await page.getByRole("dialog").getByRole("alert").getByText("dead-S9").waitFor();
+    await page.unroute("**/muster/nodes");
+    await page.keyboard.press("Escape");
   }],
 
   ["a host shows what is offered, and the cluster sums it up", async ({ cluster, page }) => {
@@ -379,6 +396,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("menuitem", { name: "Delete" }).click();
     assert.ok(await page.getByRole("button", { name: "Delete" }).isDisabled());
     await page.getByLabel(/Type clock/).fill("clock");
+    await page.getByText("Looking for volumes").waitFor({ state: "detached" });
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "Apps" }).waitFor();
     await page.getByRole("link", { name: "clock" }).waitFor({ state: "detached" });
@@ -434,12 +452,13 @@ async function testPage<C extends Cluster>(cluster: C, all: Tests<C>): Promise<n
   return failed;
 }
 
-/* Open the page on a standby master, then kill the leading master. */
+/* Open the page on a standby master and on the leading master, then kill the latter. */
 async function testFailover(): Promise<number> {
   const masters = new Masters(`zk://${process.env.MUSTER_TEST_ZK}/muster`);
   const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: FLAGS });
-  const page = await browser.newPage();
-  page.setDefaultTimeout(60_000);
+  const context = await browser.newContext();
+  context.setDefaultTimeout(60_000);
+  const page = await context.newPage();
   try {
     await masters.start();
     await page.goto(`${masters.standbyUrl}/ui/`);
@@ -452,6 +471,9 @@ async function testFailover(): Promise<number> {
     const card = (name: string, text: RegExp) => page.locator(".masters .card", { hasText: name }).getByText(text);
     await card("master-1", /^leads for/).waitFor();
     await card("master-2", /^stands by/).waitFor();
+    const orphan = await context.newPage();
+    await orphan.goto(`${masters.leaderUrl}/ui/cluster`);
+    await orphan.locator(".masters .card", { hasText: "master-2" }).waitFor();
     masters.killLeader();
     await page.getByText("master-2 leads now").waitFor();
     await card("master-2", /^leads for/).waitFor();
@@ -461,6 +483,13 @@ async function testFailover(): Promise<number> {
     await page.getByRole("link", { name: "clock" }).click();
     await page.getByRole("log").getByText("good morning").waitFor();
     console.log("ok    the page shows all masters, and uses the new leader without a new sign-in");
+    await orphan.locator(".masters .card", { hasText: "master-1" }).getByText("does not answer").waitFor();
+    assert.equal(await orphan.getByText(/\bleads\b/).count(), 0, "the dead master is not shown as leading");
+    await orphan.getByPlaceholder("Find an app").fill("clock");
+    await orphan.locator(".banner").getByRole("link").click();
+    await orphan.getByText("master-2 leads").waitFor();
+    assert.equal(orphan.url(), `${masters.standbyUrl}/ui/apps?q=clock`);
+    console.log("ok    a page whose master has died leads to the same screen on the other master");
     return 0;
   } finally {
     await browser.close();
@@ -469,7 +498,7 @@ async function testFailover(): Promise<number> {
 }
 
 async function testAll(): Promise<number> {
-  return testTexts() + (await testPage(new Cluster(), tests)) + (await testPage(new ClosedCluster(), signInTests));
+  return testTexts() + (await testPage(new Cluster(), [...tests, ...volumeTests])) + (await testPage(new ClosedCluster(), signInTests));
 }
 
 (process.argv[2] === "failover" ? testFailover() : testAll()).then(

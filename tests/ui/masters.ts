@@ -12,6 +12,7 @@ export const PASSWORD = "a-secret";
 export class Masters {
   private readonly dir = mkdtempSync(join(tmpdir(), "muster-ui-"));
   private readonly processes: ChildProcess[] = [];
+  leaderUrl = "";
   standbyUrl = "";
 
   constructor(private readonly zk: string) {}
@@ -38,6 +39,7 @@ export class Masters {
       await until(`${name} answers`, async () => (await this.ask("/v2/apps")).ok);
     };
     await master("master-1", ports[0], ports[1]);
+    this.leaderUrl = this.standbyUrl;
     await master("master-2", ports[2], ports[3]);
     this.run("agent", `--master=${this.zk}`, `--port=${ports[4]}`, "--containerizers=mesos", `--credential=${users}`, `--http_credentials=${users}`, ...mustSignIn);
     await this.ask("/v2/apps", "POST", APP);

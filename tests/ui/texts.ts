@@ -1,14 +1,16 @@
 /* Tests of the page's pure functions. They need no browser. */
 import { strict as assert } from "node:assert";
 import { withChanges } from "../../plugins/api/ui/page/data/apps";
-import type { AppRow } from "../../plugins/api/ui/page/data/types";
+import type { AppRow, Master, Volume } from "../../plugins/api/ui/page/data/types";
 import { afterImageChange, cloned, editable, member, openProblems, problemsAt, withMember } from "../../plugins/api/ui/page/screens/edit/members";
 import { readable } from "../../plugins/api/ui/page/data/http";
 import { kindsOf } from "../../plugins/api/ui/page/parts/kinds";
 import { linesOf } from "../../plugins/api/ui/page/screens/apps/filter";
 import { spansOf } from "../../plugins/api/ui/page/text/ansi";
+import { dependentsOf, fateOf } from "../../plugins/api/ui/page/text/deletion";
 import { differences, inBrief } from "../../plugins/api/ui/page/text/differences";
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
+import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { amountsText, historyOf, ownReason, stepText, sumUpApps } from "../../plugins/api/ui/page/text/sentences";
 
@@ -142,5 +144,33 @@ export const texts: [string, () => void][] = [
     assert.equal(sumUpApps([app("/a"), app("/b", { status: "failing", running: 0 })]), "2 apps, 2 of 4 instances run. One app fails.");
     assert.deepEqual([{}, { cpus: 1.5 }, { cpus: 2, mem: 4096 * MB }].map(amountsText), ["", "1.5 CPU", "2 CPU, 4 GB"]);
     assert.equal(sumUpApps([app("/a", { instances: 0, running: 0, status: "suspended" })]), "1 app, none running.");
+  }],
+
+  ["links to other masters keep the kind of name and port", () => {
+    const master = (hostname: string, ip: string, port = 5050, marathon_port = 8080): Master => ({ hostname, ip, port, marathon_port });
+    const [m1, m2] = [master("m1", "10.0.0.1"), master("m2", "10.0.0.2")];
+    const cases: [string, Master, string | null][] = [
+      ["https://m1:8080", m2, "https://m2:8080/ui/x?y"],
+      ["http://10.0.0.1:5050", m2, "http://10.0.0.2:5050/ui/x?y"],
+      ["http://10.0.0.1:8080", master("m6", "fd00::6"), "http://[fd00::6]:8080/ui/x?y"],
+      /* A second master of the same host has no Marathon port, in three spellings. */
+      ["http://localhost:8080", master("m1", "10.0.0.1", 5054, 0), "http://localhost:5054/ui/x?y"],
+      ["http://m1:8080", master("m1", "10.0.0.1", 5054, 5054), "http://m1:5054/ui/x?y"],
+      ["http://m1:8080", master("m1", "10.0.0.1", 5054, 8080), "http://m1:5054/ui/x?y"],
+      ["https://proxy", m2, "https://m2:8080/ui/x?y"],
+      ["http://m1:8080", master("user@elsewhere/", "10.0.0.3"), null],
+    ];
+    for (const [here, other, want] of cases) assert.equal(addressOn(other, [m1, other], new URL(here), "/ui/x?y"), want, here);
+    assert.equal(servingMaster([m1, m2], new URL("http://m2:8080")), m2);
+    assert.equal(servingMaster([m1, m2], new URL("http://alias:8080")), undefined);
+  }],
+
+  ["a deletion names dependent apps and the fate of data", () => {
+    const apps = Object.entries({ "/a/web": "/a/db", "/all": "/", "/group": "/a", "/similar": "/a/d", "/sibling": "/ab" }).map(([id, name]) => ({ id, dependencies: [name] }));
+    assert.deepEqual(dependentsOf("/a/db", apps), ["/a/web", "/all", "/group"]);
+    assert.deepEqual(dependentsOf("/a", apps), ["/all", "/group", "/similar"]);
+    assert.match(fateOf({ keptSeconds: 5400 } as Volume), /kept for 90 minutes/);
+    assert.equal(fateOf({ keptSeconds: 0, notKept: "Its agent is old." } as Volume), "Its data is destroyed at once. Its agent is old.");
+    assert.match(fateOf({} as Volume), /nobody knows/);
   }],
 ];

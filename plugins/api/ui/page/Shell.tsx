@@ -6,6 +6,7 @@ import type { Status as ClusterStatus } from "./data/types";
 import { SHORTCUTS, useShortcuts } from "./keys";
 import { Age, Logo, Status } from "./parts/basics";
 import { Dialog } from "./parts/dialog";
+import { OtherMasters } from "./parts/masters";
 import { say, Toasts } from "./parts/toast";
 import { go, Link, usePlace } from "./router";
 import { Person, SignIn } from "./SignIn";
@@ -13,7 +14,7 @@ import { Person, SignIn } from "./SignIn";
 const TABS: [string, string, RegExp][] = [
   ["/apps", "Apps", /^\/(apps|create|edit|tasks)/],
   ["/deployments", "Deployments", /^\/deployments/],
-  ["/cluster", "Cluster", /^\/(cluster|nodes|frameworks)/],
+  ["/cluster", "Cluster", /^\/(cluster|nodes|frameworks|volumes)/],
 ];
 
 /* A search is a filter of the list of apps, and can be started from every screen. */
@@ -72,6 +73,7 @@ function Connection({ status }: { status?: ClusterStatus }) {
     return (
       <div className="banner" role="status">
         No master has answered for <Age at={new Date(lostSince).toISOString()} />. Your apps keep running, and this page will reconnect automatically.
+        <OtherMasters masters={status?.masters ?? []} />
       </div>
     );
   }

@@ -16,6 +16,7 @@ import { Framework } from "./screens/Framework";
 import { Frameworks } from "./screens/Frameworks";
 import { Node } from "./screens/Node";
 import { Task } from "./screens/Task";
+import { Volumes } from "./screens/Volumes";
 import { Shell } from "./Shell";
 import { nameOf } from "./text/format";
 
@@ -58,6 +59,8 @@ function screenOf(path: string): [string, ReactNode] {
       return ["Cluster", <Cluster />];
     case "nodes":
       return ["Host", <Node key={tail} id={tail} />];
+    case "volumes":
+      return ["Volumes", <Volumes />];
     case "frameworks":
       return tail === "" ? ["Frameworks", <Frameworks />] : ["Framework", <Framework key={tail} id={tail} />];
     default:

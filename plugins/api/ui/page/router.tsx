@@ -16,6 +16,9 @@ function subscribe(listener: () => void): () => void {
 
 const address = () => location.pathname + location.search;
 
+/* Where the user is, without the path of a proxy. Every master serves this path. */
+export const wholePath = (): string => address().slice(inRoot("").length) + location.hash;
+
 export interface Place {
   path: string;
   query: URLSearchParams;

@@ -1,6 +1,6 @@
 /* Everything that the user can change. Apps are changed through Marathon's API, and hosts through
  * Mesos' operator API, so that the page can do no more than a script. */
-import type { AppRow, Definition } from "./types";
+import type { AppRow, Definition, Volume } from "./types";
 import { readAgain } from "./feed";
 import { ask, send } from "./http";
 
@@ -73,10 +73,18 @@ export const deleteGroup = (id: string, force = false) => change("DELETE", `/v2/
 export const scaleGroup = (id: string, scaleBy: number, force = false) =>
   change("PUT", `/v2/groups${inUrl(id)}`, { scaleBy }, force);
 
+/* ---- volumes ---- */
+
+const volumeUrl = ({ id }: Volume) => `/muster/volumes/${encodeURIComponent(id)}`;
+
+export const restoreVolume = (volume: Volume) => change("POST", `${volumeUrl(volume)}/restore`);
+export const destroyVolume = (volume: Volume) => change("DELETE", `${volumeUrl(volume)}?node=${encodeURIComponent(volume.node)}`);
+
 /* ---- hosts ---- */
 
 const operate = (type: string, call: object) => change("POST", "/muster/operator", { type, [type.toLowerCase()]: call });
 
 export const drainNode = (id: string) => operate("DRAIN_AGENT", { agent_id: { value: id } });
+export const removeNode = (id: string) => operate("MARK_AGENT_GONE", { agent_id: { value: id } });
 /* The call always sets `force`, so it also stops a drain that is still under way. */
 export const reactivateNode = (id: string) => operate("REACTIVATE_AGENT", { agent_id: { value: id }, force: true });

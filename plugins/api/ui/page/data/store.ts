@@ -37,7 +37,13 @@ export const useShared = <T,>(shared: Shared<T>): T => useSyncExternalStore(shar
 const lostSince = new Shared(0);
 export const useLostSince = (): number => useShared(lostSince);
 
-function noteConnection(isLost: boolean): void {
+/* The page's own master gives no answer at all, not even that no master leads. */
+const isSilent = new Shared(false);
+export const useIsSilent = (): boolean => useShared(isSilent);
+
+function noteConnection(failure?: Failed): void {
+  const isLost = failure !== undefined && isAway(failure);
+  isSilent.set(failure?.status === 0);
   if (isLost !== lostSince.get() > 0) lostSince.set(isLost ? Date.now() : 0);
 }
 
@@ -77,12 +83,12 @@ function isCalm(path: string, data: unknown): boolean {
 async function read(path: string, e: Entry): Promise<Outcome> {
   try {
     const data = await readData(path, e);
-    noteConnection(false);
+    noteConnection();
     if (data !== e.answer.data || e.answer.error !== undefined) publish(e, { data });
     return isCalm(path, data) ? "calm" : "moving";
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
-    noteConnection(isAway(failed));
+    noteConnection(failed);
     /* While the leader changes, the page keeps showing the last answer. */
     if (!isAway(failed) || e.answer.data === undefined) {
       publish(e, { data: failed.status === 404 ? undefined : e.answer.data, error: failed });

@@ -21,6 +21,8 @@ export interface Master {
   hostname: string;
   ip?: string;
   port?: number;
+  /* 0: it has none. */
+  marathon_port?: number;
   status?: "leading" | "standby" | "away";
   /* For the leader, the time of its election. For a master that is away, the time when it
    * left. */
@@ -72,8 +74,32 @@ export interface AppPage extends AppRow {
   waiting?: string[];
   failures?: Failure[];
   deployment?: Deployment | null;
+  /* Missing: the app has no persistent volumes. */
+  volumes?: Volume[];
   /* Missing if the permission is not known. The page then lets the user try. */
   may_change?: boolean;
+}
+
+export interface Volume {
+  id: string;
+  /* docs/muster-api.md lists the states. */
+  state: string;
+  app?: string;
+  role?: string;
+  path: string;
+  size: number;
+  node: string;
+  host: string;
+  task?: string;
+  /* How long the data would outlive its app. Missing: nobody knows. */
+  keptSeconds?: number;
+  notKept?: string;
+  keptUntil?: string;
+}
+
+export interface VolumeList {
+  volumes: Volume[];
+  awayHosts?: string[];
 }
 
 export interface Failure {
@@ -167,6 +193,14 @@ export interface Node {
   tasks: number;
   version?: string;
   registered?: string;
+  drain_deadline?: string;
+}
+
+export interface NodeList {
+  nodes: Node[];
+  /* Hosts whose tasks were given up. The list may be shorter than the count. */
+  unreachable?: { id: string; hostname: string; unreachable_since?: string }[];
+  unreachable_count?: number;
 }
 
 export interface NodePage extends Node {

@@ -30,6 +30,16 @@ export function Dialog({ title, onClose, children }: DialogProps) {
   );
 }
 
+/* The field of a dialog whose change cannot be undone. */
+export function TypeToConfirm({ name, typed, onChange }: { name: string; typed: string; onChange: (text: string) => void }) {
+  return (
+    <label className="field">
+      <span>Type <b>{name}</b> to confirm</span>
+      <input type="text" autoFocus autoComplete="off" spellCheck={false} value={typed} onChange={(e) => onChange(e.target.value)} />
+    </label>
+  );
+}
+
 interface ChangeProps {
   title: string;
   /* The label of the button, such as "Restart". */

@@ -1,11 +1,14 @@
 /* The masters and hosts: which master leads, where resources are free, and what has
  * problems. */
 import { useState } from "react";
-import { useAnswer } from "../data/store";
-import type { Amounts, Master, Node, Status as ClusterStatus } from "../data/types";
+import { removeNode } from "../data/changes";
+import { useAnswer, useIsSilent, useLostSince } from "../data/store";
+import type { Amounts, Master, Node, NodeList, Status as ClusterStatus } from "../data/types";
 import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
+import { ChangeDialog, TypeToConfirm } from "../parts/dialog";
 import { Link, toNode } from "../router";
 import { count, number, size, sizeOf } from "../text/format";
+import { servingMaster } from "../text/masters";
 import { amountsText } from "../text/sentences";
 
 export const NODE_WORDS: Record<Node["status"], [Tone, string]> = {
@@ -48,13 +51,20 @@ function MasterCard({ master, status }: { master: Master; status: ClusterStatus 
   const isLeader = master.status === undefined || master.status === "leading";
   const isAway = master.status === "away";
   const since = isLeader ? status.leader?.since : master.since;
+  /* Without answers, the page knows only what was true when the last answer came. */
+  const isLost = useLostSince() > 0;
+  const isSilent = useIsSilent() && master === servingMaster(status.masters, location);
   return (
     <div className="card pad">
-      <Status tone={isAway ? "bad" : "good"}><b>{master.hostname}</b></Status>
-      <div className="why">
-        {isLeader ? "leads" : isAway ? "away" : "stands by"}{since && <> for <Age at={since} /></>}
-        {isLeader && registry && `, state in ${registry.plugin.replace("_", " ")}`}
-      </div>
+      <Status tone={isAway || isSilent ? "bad" : isLost ? "off" : "good"}><b>{master.hostname}</b></Status>
+      {isLost ? (
+        <div className="why">{isSilent ? "does not answer" : `${isLeader ? "led" : isAway ? "was away" : "stood by"} when last seen`}</div>
+      ) : (
+        <div className="why">
+          {isLeader ? "leads" : isAway ? "away" : "stands by"}{since && <> for <Age at={since} /></>}
+          {isLeader && registry && `, state in ${registry.plugin.replace("_", " ")}`}
+        </div>
+      )}
       <div className="why">{master.ip}:{master.port}{master.version && `, version ${master.version}`}</div>
     </div>
   );
@@ -134,9 +144,44 @@ function Hosts({ nodes }: { nodes: Node[] }) {
   );
 }
 
+function Remove({ id, hostname, onClose }: { id: string; hostname: string; onClose: () => void }) {
+  const [typed, setTyped] = useState("");
+  return (
+    <ChangeDialog title={`Remove ${hostname}?`} verb="Remove" isGrave isReady={typed === hostname} run={() => removeNode(id)} done={`${hostname} is removed.`} onClose={onClose}>
+      <p>Instances that wait for this host start elsewhere, with <b>empty persistent volumes</b> and with the same external volumes. It cannot be undone.</p>
+      <p>First make sure that the host is switched off and will not come back.</p>
+      <TypeToConfirm name={hostname} typed={typed} onChange={setTyped} />
+    </ChangeDialog>
+  );
+}
+
+function Unreachable({ unreachable = [], unreachable_count = 0 }: NodeList) {
+  const [asked, setAsked] = useState<{ id: string; hostname: string } | null>(null);
+  if (unreachable.length === 0) return null;
+  const shown = unreachable.slice(0, FIRST_CARDS);
+  return (
+    <section>
+      <h2>Unreachable hosts</h2>
+      <div className="masters">
+        {shown.map((n) => (
+          <div key={n.id} className="card pad beside">
+            <div className="grow">
+              <Status tone="bad"><b>{n.hostname}</b></Status>
+              <div className="why">unreachable{n.unreachable_since && <> for <Age at={n.unreachable_since} /></>}</div>
+            </div>
+            <button type="button" onClick={() => setAsked(n)}>Remove</button>
+          </div>
+        ))}
+      </div>
+      {unreachable_count > shown.length && <p className="muted">{count(unreachable_count - shown.length, "more host")} not shown.</p>}
+      {asked !== null && <Remove id={asked.id} hostname={asked.hostname} onClose={() => setAsked(null)} />}
+    </section>
+  );
+}
+
 export function Cluster() {
   const { data: status } = useAnswer<ClusterStatus>("/muster/status");
-  const { data, error } = useAnswer<{ nodes: Node[] }>("/muster/nodes");
+  const { data, error } = useAnswer<NodeList>("/muster/nodes");
   if (data === undefined) {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The cluster cannot be shown."><p>{error.message}</p></Notice>;
   }
@@ -151,7 +196,10 @@ export function Cluster() {
           <Room nodes={data.nodes} />
         </div>
         <span className="grow" />
-        <Link className="button" to="/frameworks">Frameworks</Link>
+        <div className="actions">
+          <Link className="button" to="/volumes">Volumes</Link>
+          <Link className="button" to="/frameworks">Frameworks</Link>
+        </div>
       </div>
       {problems.length > 0 && (
         <Notice title={problems.length === 1 ? "One thing needs attention." : `${problems.length} things need attention.`}>
@@ -166,6 +214,7 @@ export function Cluster() {
           </div>
         </section>
       )}
+      <Unreachable {...data} />
       {data.nodes.length === 0 ? (
         <Empty title="No hosts yet">
           <p>Apps run on hosts with an agent. Start one on each host:</p>

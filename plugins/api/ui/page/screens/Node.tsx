@@ -3,12 +3,14 @@
 import { useState } from "react";
 import { drainNode, reactivateNode } from "../data/changes";
 import { useAnswer } from "../data/store";
-import type { Node as NodeRow, NodePage } from "../data/types";
+import type { Node as NodeRow, NodePage, VolumeList } from "../data/types";
+import { VOLUMES } from "../data/volumes";
 import { Age, Empty, Loading, Notice, Status, type Tone } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
 import { TaskTable } from "../parts/tasks";
+import { VolumeTable } from "../parts/volumes";
 import { Link } from "../router";
-import { count, number, size } from "../text/format";
+import { count, exactMoment, number, size } from "../text/format";
 import { amountsText } from "../text/sentences";
 import { NODE_WORDS, NodeMeters } from "./Cluster";
 
@@ -17,6 +19,7 @@ function Drain({ node, onClose }: { node: NodeRow; onClose: () => void }) {
     <ChangeDialog title={`Drain ${node.hostname}?`} verb="Drain" run={() => drainNode(node.id)} done={`${node.hostname} is being drained.`} onClose={onClose}>
       <p>{node.tasks === 0 ? "No task runs here, and none will start." : `${count(node.tasks, "task")} will leave this host, and none will start here.`}</p>
       <p className="muted">New instances of your apps start on other hosts first. The old instances are stopped when enough others are healthy.</p>
+      <p className="muted">An instance with a persistent volume cannot move. If its app needs it, the drain waits. At the drain&apos;s deadline, by default in one hour, all tasks that are left are stopped.</p>
     </ChangeDialog>
   );
 }
@@ -47,6 +50,7 @@ function State({ node, tone }: { node: NodeRow; tone: Tone }) {
       return (
         <Notice title={`${node.hostname} is being drained: ${count(node.tasks, "task")} left.`}>
           <p>The list shows what each task waits for.</p>
+          {node.drain_deadline && <p>Tasks that are left at {exactMoment(node.drain_deadline)} are stopped. Volumes keep their data.</p>}
         </Notice>
       );
     case "drained":
@@ -58,12 +62,17 @@ function State({ node, tone }: { node: NodeRow; tone: Tone }) {
   }
 }
 
+function Volumes({ node }: { node: NodeRow }) {
+  const volumes = useAnswer<VolumeList>(VOLUMES).data?.volumes.filter((v) => v.node === node.id) ?? [];
+  return volumes.length === 0 ? null : <VolumeTable volumes={volumes} without="host" />;
+}
+
 export function Node({ id }: { id: string }) {
   const { data: node, error } = useAnswer<NodePage>(`/muster/nodes/${encodeURIComponent(id)}`);
   if (node === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
-      <Empty title="This host is not in the cluster"><p>Its agent may have registered again with another id. <Link to="/cluster">Show all hosts</Link>.</p></Empty>
+      <Empty title="This host is not in the cluster"><p>Its agent may be unreachable, or may have registered again with another id. <Link to="/cluster">Show all hosts</Link>.</p></Empty>
     ) : (
       <Notice tone="bad" title="The host cannot be shown."><p>{error.message}</p></Notice>
     );
@@ -90,9 +99,12 @@ export function Node({ id }: { id: string }) {
       </div>
       <State node={node} tone={tone} />
       <div className="two">
-        <div className="card">
-          {tasks.length === 0 ? <Empty title="No tasks"><p>{node.status === "active" ? "This host is free. New instances can start here." : "Nothing runs on this host."}</p></Empty> : <TaskTable tasks={tasks} shows="app" />}
-          {node.tasks > tasks.length && <p className="muted pad">{count(node.tasks - tasks.length, "more task")} not shown.</p>}
+        <div className="stack">
+          <div className="card">
+            {tasks.length === 0 ? <Empty title="No tasks"><p>{node.status === "active" ? "This host is free. New instances can start here." : "Nothing runs on this host."}</p></Empty> : <TaskTable tasks={tasks} shows="app" />}
+            {node.tasks > tasks.length && <p className="muted pad">{count(node.tasks - tasks.length, "more task")} not shown.</p>}
+          </div>
+          <Volumes node={node} />
         </div>
         <section className="card pad">
           <h2>Room</h2>

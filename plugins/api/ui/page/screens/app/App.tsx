@@ -2,13 +2,15 @@
 import { useState } from "react";
 import { inUrl, stopDeployment } from "../../data/changes";
 import { useAnswer } from "../../data/store";
-import type { AppPage, TaskRow } from "../../data/types";
+import type { AppPage, TaskRow, VolumeList } from "../../data/types";
+import { olderVolumes, volumesUrl } from "../../data/volumes";
 import { Empty, Loading, Notice } from "../../parts/basics";
 import { ChangeDialog } from "../../parts/dialog";
 import { AppStatusMark } from "../../parts/instances";
 import { Inside } from "../../parts/inside";
 import { Steps } from "../../parts/steps";
 import { TaskTable } from "../../parts/tasks";
+import { VolumeTable } from "../../parts/volumes";
 import { Link } from "../../router";
 import { count, groupOf, nameOf, number, sentence, shortTask, size } from "../../text/format";
 import { amountsText } from "../../text/sentences";
@@ -80,6 +82,14 @@ function Instances({ app }: { app: AppPage }) {
       {isLong && app.task_count > app.tasks.length && <p className="muted pad">{count(app.task_count - app.tasks.length, "more instance")} not shown.</p>}
     </div>
   );
+}
+
+/* The volumes of the app, and the kept data of earlier apps with its id. `app` is missing if
+ * the app was deleted. */
+function Volumes({ id, app }: { id: string; app?: AppPage }) {
+  const { data, error } = useAnswer<VolumeList>(volumesUrl(id));
+  const volumes = data?.volumes.filter((v) => v.app === id) ?? (error !== undefined && app !== undefined ? olderVolumes(app) : []);
+  return volumes.length === 0 ? null : <VolumeTable volumes={volumes} without="app" />;
 }
 
 /* The instance whose output is most likely wanted: the newest unhealthy instance, else
@@ -169,9 +179,12 @@ export function App({ id }: { id: string }) {
   if (app === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
-      <Empty title={`There is no app ${id}`}>
-        <p>Somebody may have deleted it. <Link to="/apps">Show all apps</Link> or <Link to={`/create?id=${encodeURIComponent(id)}`}>create it</Link>.</p>
-      </Empty>
+      <>
+        <Empty title={`There is no app ${id}`}>
+          <p>Somebody may have deleted it. <Link to="/apps">Show all apps</Link> or <Link to={`/create?id=${encodeURIComponent(id)}`}>create it</Link>.</p>
+        </Empty>
+        <Volumes id={id} />
+      </>
     ) : (
       <Notice tone="bad" title="The app cannot be shown."><p>{error.message}</p></Notice>
     );
@@ -190,6 +203,7 @@ export function App({ id }: { id: string }) {
       <div className="two">
         <div className="stack">
           <Instances app={app} />
+          {app.volumes !== undefined && <Volumes id={id} app={app} />}
           <Failures failures={app.failures ?? []} isOpen={app.status === "failing"} />
           <Live tasks={app.tasks} />
         </div>

@@ -2,6 +2,7 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { deleteApp, resetDelay, restartApp, scaleApp } from "../../data/changes";
 import type { AppPage, AppRow } from "../../data/types";
+import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
 import { say } from "../../parts/toast";
@@ -30,16 +31,10 @@ function Scale({ app, onClose }: AskProps) {
 }
 
 function Delete({ app, onClose }: AskProps) {
-  const [typed, setTyped] = useState("");
-  const name = nameOf(app.id);
   return (
-    <ChangeDialog title={`Delete ${name}?`} verb="Delete" isGrave isReady={typed === name} run={(force) => deleteApp(app, force)} done={`${name} is being deleted.`} onDone={() => go("/apps")} onClose={onClose}>
+    <DeleteDialog id={app.id} name={nameOf(app.id)} run={(force) => deleteApp(app, force)} onClose={onClose}>
       <p>This stops {app.running === 0 ? "nothing, because no instance runs," : count(app.running, "instance")} and removes the definition with its old versions. It cannot be undone.</p>
-      <label className="field">
-        <span>Type <b>{name}</b> to confirm</span>
-        <input type="text" autoFocus autoComplete="off" spellCheck={false} value={typed} onChange={(e) => setTyped(e.target.value)} />
-      </label>
-    </ChangeDialog>
+    </DeleteDialog>
   );
 }
 

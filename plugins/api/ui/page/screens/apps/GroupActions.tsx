@@ -2,9 +2,9 @@
 import { useState } from "react";
 import { deleteGroup, scaleGroup } from "../../data/changes";
 import type { AppRow } from "../../data/types";
+import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
-import { go } from "../../router";
 import { count } from "../../text/format";
 
 interface Props {
@@ -32,15 +32,10 @@ function Scale({ group, apps, onClose }: Props & { onClose: () => void }) {
 }
 
 function Delete({ group, apps, onClose }: Props & { onClose: () => void }) {
-  const [typed, setTyped] = useState("");
   return (
-    <ChangeDialog title={`Delete ${group}?`} verb="Delete" isGrave isReady={typed === group} run={(force) => deleteGroup(group, force)} done={`${group} is being deleted.`} onDone={() => go("/apps")} onClose={onClose}>
+    <DeleteDialog id={group} name={group} run={(force) => deleteGroup(group, force)} onClose={onClose}>
       <p>This stops and removes {count(apps.length, "app")} in this group and its subgroups. It cannot be undone.</p>
-      <label className="field">
-        <span>Type <b>{group}</b> to confirm</span>
-        <input type="text" autoFocus autoComplete="off" spellCheck={false} value={typed} onChange={(e) => setTyped(e.target.value)} />
-      </label>
-    </ChangeDialog>
+    </DeleteDialog>
   );
 }
 

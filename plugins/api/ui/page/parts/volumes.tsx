@@ -1,0 +1,105 @@
+/* A table of persistent volumes, with the buttons that restore and destroy them. */
+import { useState } from "react";
+import { destroyVolume, restoreVolume } from "../data/changes";
+import type { Volume } from "../data/types";
+import { Link, toApp, toNode, toTask } from "../router";
+import { count, exactMoment, shortTask, size } from "../text/format";
+import { Status, type Tone } from "./basics";
+import { ChangeDialog, TypeToConfirm } from "./dialog";
+
+const WORDS: Record<string, [Tone, string, string]> = {
+  used: ["good", "In use", ""],
+  waiting: ["busy", "Waiting", "Its instance is not running."],
+  creating: ["busy", "Being created", ""],
+  restoring: ["busy", "Being restored", ""],
+  releasing: ["busy", "Being given up", "It waits for its task to end, or for its host."],
+  idle: ["off", "Idle", "Its app was scaled down."],
+  kept: ["off", "Kept", ""],
+  other: ["off", "Not of an app", "A framework or an operator has created it."],
+  unknown: ["busy", "Unknown", "The masters have no record of it."],
+};
+const FIRST_ROWS = 20;
+
+interface AskProps {
+  volume: Volume;
+  onClose: () => void;
+}
+
+function Restore({ volume, onClose }: AskProps) {
+  return (
+    <ChangeDialog title={`Restore ${volume.path} of ${volume.app}?`} verb="Restore" run={() => restoreVolume(volume)} done={`${volume.app} gets its data back.`} onClose={onClose}>
+      <p>An instance of {volume.app} starts on {volume.host} with this data. The app must exist again.</p>
+      <p>If that instance replaces a running one, the data of the replaced instance is kept in turn.</p>
+    </ChangeDialog>
+  );
+}
+
+function Destroy({ volume, onClose }: AskProps) {
+  const [typed, setTyped] = useState("");
+  return (
+    <ChangeDialog title={`Destroy ${volume.path}${volume.app === undefined ? "" : ` of ${volume.app}`}?`} verb="Destroy" isGrave isReady={typed === volume.path} run={() => destroyVolume(volume)} done={`${volume.path} is being destroyed.`} onClose={onClose}>
+      <p>This destroys the data of this volume of {size(volume.size)} on {volume.host} at once. It cannot be undone.</p>
+      <TypeToConfirm name={volume.path} typed={typed} onChange={setTyped} />
+    </ChangeDialog>
+  );
+}
+
+function State({ volume: v }: { volume: Volume }) {
+  const [tone, word, why] = WORDS[v.state] ?? ["off", v.state, ""];
+  return (
+    <>
+      <Status tone={tone}>{word}</Status>
+      <div className="why">
+        {v.task !== undefined ? <Link className="mono" to={toTask(v.task)}>{shortTask(v.task)}</Link> : v.keptUntil !== undefined ? `until ${exactMoment(v.keptUntil)}` : why}
+      </div>
+    </>
+  );
+}
+
+/* `without` is the column that would be the same in all rows. */
+export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?: "app" | "host" }) {
+  const [isLong, setLong] = useState(false);
+  const [question, setQuestion] = useState<[typeof Restore, Volume] | null>(null);
+  const [Question, asked] = question ?? [];
+  const shown = isLong ? volumes : volumes.slice(0, FIRST_ROWS);
+  const app = (v: Volume) => (v.app === undefined ? v.role && `role ${v.role}` : <Link to={toApp(v.app)}>{v.app}</Link>);
+  const host = (v: Volume) => <Link to={toNode(v.node)}>{v.host}</Link>;
+  return (
+    <div className="card">
+      <table aria-label="Volumes">
+        <thead>
+          <tr>
+            <th scope="col">Volume</th>
+            <th scope="col">Status</th>
+            {without !== "app" && <th scope="col" className="wide">App</th>}
+            {without !== "host" && <th scope="col" className="wide">Host</th>}
+            <th scope="col" className="num">Size</th>
+          </tr>
+        </thead>
+        <tbody>
+          {shown.map((v) => (
+            <tr key={`${v.node} ${v.id}`}>
+              <td>
+                <span className="mono name" title={v.id}>{v.path}</span>
+                {without !== "app" && <div className="narrow why">{app(v)}</div>}
+                {without !== "host" && <div className="narrow why">{host(v)}</div>}
+              </td>
+              <td className="flexible">
+                <div className="beside">
+                  <div className="grow"><State volume={v} /></div>
+                  {v.state === "kept" && v.app !== undefined && <button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button>}
+                  {(v.state === "kept" || v.state === "idle") && <button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button>}
+                </div>
+              </td>
+              {without !== "app" && <td className="wide">{app(v)}</td>}
+              {without !== "host" && <td className="wide">{host(v)}</td>}
+              <td className="num">{size(v.size)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {shown.length < volumes.length && <button type="button" className="quiet more" onClick={() => setLong(true)}>Show all {count(volumes.length, "volume")}</button>}
+      {Question && asked && <Question volume={asked} onClose={() => setQuestion(null)} />}
+    </div>
+  );
+}

@@ -1,0 +1,38 @@
+/* All persistent volumes, and the kept data of deleted apps. */
+import { useAnswer } from "../data/store";
+import type { VolumeList } from "../data/types";
+import { VOLUMES } from "../data/volumes";
+import { Empty, Loading, Notice } from "../parts/basics";
+import { VolumeTable } from "../parts/volumes";
+import { Link } from "../router";
+
+export function Volumes() {
+  const { data, error } = useAnswer<VolumeList>(VOLUMES);
+  if (data === undefined) {
+    if (error === undefined) return <Loading />;
+    return (
+      <Notice tone="bad" title="The volumes cannot be shown.">
+        <p>{error.status === 404 ? "The leading master is too old to list them. The page of each app has its volumes." : error.message}</p>
+      </Notice>
+    );
+  }
+  const kept = data.volumes.filter((v) => v.state === "kept");
+  const others = data.volumes.filter((v) => v.state !== "kept");
+  const away = data.awayHosts ?? [];
+  return (
+    <>
+      <div className="top">
+        <div>
+          <nav className="crumbs" aria-label="Above"><Link to="/cluster">Cluster</Link></nav>
+          <h1>Volumes</h1>
+        </div>
+      </div>
+      {away.length > 0 && <Notice title="Kept volumes may be missing."><p>These hosts are away: {away.join(", ")}.</p></Notice>}
+      <div className="stack">
+        {data.volumes.length === 0 && <Empty title="No volumes yet"><p>An app gets a volume for each instance if its definition has a volume with the member <code>persistent</code>.</p></Empty>}
+        {others.length > 0 && <VolumeTable volumes={others} />}
+        {kept.length > 0 && <section><h2>Kept after a deletion</h2><VolumeTable volumes={kept} /></section>}
+      </div>
+    </>
+  );
+}

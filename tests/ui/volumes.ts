@@ -1,0 +1,80 @@
+/* Volumes on the page, and what the dialogs of deletions say about data. */
+import { strict as assert } from "node:assert";
+import type { Page } from "playwright-core";
+import type { VolumeList } from "../../plugins/api/ui/page/data/types";
+import { type Cluster, until } from "./cluster";
+
+const SMALL = { cpus: 0.1, mem: 32, taskKillGracePeriodSeconds: 0 };
+const DB = {
+  ...SMALL,
+  id: "/store/db",
+  cmd: "echo >>data/log; echo start $(wc -l <data/log); exec sleep 1000",
+  container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 100 } }] },
+};
+
+const row = (page: Page, state: string) => page.getByRole("table", { name: "Volumes" }).getByRole("row").filter({ hasText: state });
+const volumes = async (cluster: Cluster) => ((await cluster.ask("GET", "/muster/volumes")) as VolumeList).volumes;
+const isQuiet = async (cluster: Cluster) => ((await cluster.ask("GET", "/v2/deployments")) as unknown[]).length === 0;
+
+async function confirm(page: Page, name: string, verb: string): Promise<void> {
+  await page.getByLabel(/^Type/).fill(name);
+  await page.getByRole("dialog").getByRole("button", { name: verb }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+}
+
+export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Promise<void>][] = [
+  ["a volume is shown with its app and its host", async ({ cluster, page }) => {
+    await cluster.ask("POST", "/v2/apps", DB);
+    await page.goto(`${cluster.url}/ui/apps/store/db`);
+    await row(page, "In use").getByRole("cell", { name: "100 MB" }).waitFor();
+    const [{ host }] = await volumes(cluster);
+    await row(page, "In use").getByRole("link", { name: host, exact: true }).click();
+    await row(page, "In use").getByRole("link", { name: "/store/db" }).waitFor();
+    await page.getByRole("navigation", { name: "Above" }).getByRole("link", { name: "Cluster" }).click();
+    await page.getByRole("link", { name: "Volumes" }).click();
+    await row(page, "/store/db").getByRole("link", { name: host, exact: true }).waitFor();
+  }],
+
+  ["the deletion of a group or an app names its data and the apps that depend on it", async ({ cluster, page }) => {
+    await cluster.ask("POST", "/v2/apps", { ...SMALL, id: "/store/web", cmd: "true", instances: 0, dependencies: ["/store/db"] });
+    await cluster.ask("POST", "/v2/apps", { ...SMALL, id: "/report", cmd: "true", instances: 0, dependencies: ["/store"] });
+    await until("no deployment runs", () => isQuiet(cluster));
+    const [{ host }] = await volumes(cluster);
+    const names = async (dependents: RegExp) => {
+      await page.getByRole("list", { name: "Data" }).getByText(`/store/db has the volume data of 100 MB on ${host}.`).getByText("kept for 3 days").waitFor();
+      assert.match(await page.getByRole("list", { name: "Dependent apps" }).innerText(), dependents);
+    };
+    await page.goto(`${cluster.url}/ui/apps?group=/store`);
+    await page.getByRole("button", { name: "Change /store" }).click();
+    await page.getByRole("menuitem", { name: "Delete the group" }).click();
+    await names(/^1 app depends .*: \/report$/);
+    await page.goto(`${cluster.url}/ui/apps/store/db`);
+    await page.getByRole("button", { name: "More actions" }).click();
+    await page.getByRole("menuitem", { name: "Delete" }).click();
+    await names(/^2 apps depend .*: \/report, \/store\/web$/);
+    await confirm(page, "db", "Delete");
+  }],
+
+  ["kept data is restored, and other kept data is destroyed", async ({ cluster, page }) => {
+    await until("the data is kept", async () => (await isQuiet(cluster)) && (await volumes(cluster)).some((v) => v.state === "kept"));
+    await page.goto(`${cluster.url}/ui/apps/store/db`);
+    await page.getByRole("heading", { name: "There is no app" }).waitFor();
+    await row(page, "Kept").getByText(/^until /).waitFor();
+    await cluster.ask("POST", "/v2/apps", DB);
+    await page.getByRole("log").getByText("start 1").waitFor();
+    await row(page, "In use").waitFor();
+    await until("no deployment runs", () => isQuiet(cluster));
+    await row(page, "Kept").getByRole("button", { name: "Restore" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Restore" }).click();
+    await page.getByRole("log").getByText("start 2").waitFor();
+
+    /* The instance that was replaced has left its data. */
+    await until("the replaced data is kept", async () => (await volumes(cluster)).map((v) => v.state).sort().join() === "kept,used");
+    await page.goto(`${cluster.url}/ui/volumes`);
+    await row(page, "Kept").getByRole("button", { name: "Destroy" }).click();
+    assert.ok(await page.getByRole("dialog").getByRole("button", { name: "Destroy" }).isDisabled());
+    await confirm(page, "data", "Destroy");
+    await row(page, "Kept").waitFor({ state: "detached" });
+    await row(page, "In use").waitFor();
+  }],
+];
