@@ -61,15 +61,15 @@ function publish(e: Entry, answer: Answer<unknown>): void {
 }
 
 async function readData(path: string, e: Entry): Promise<unknown> {
-  const before = e.answer.data;
   if (path === APPS) {
+    const before = e.answer.data;
     const answer = await ask(changesUrl(before as AppList | undefined));
     return withChanges(before as AppList | undefined, (await answer.json()) as Changes);
   }
   const text = await (await ask(path)).text();
   /* If the answer has not changed, return the same object, so that nothing is drawn
-   * again. */
-  if (text === e.text && before !== undefined) return before;
+   * again. Look at it only now, because another request may have replaced it meanwhile. */
+  if (text === e.text && e.answer.data !== undefined) return e.answer.data;
   e.text = text;
   return JSON.parse(text) as unknown;
 }
