@@ -347,6 +347,11 @@ static void on_agent(void *arg, const void *row)
     visible.total_detailed = visible_part(f, visible.total_detailed, &parts[0]);
     visible.used_detailed = visible_part(f, visible.used_detailed, &parts[1]);
     visible.offered_detailed = visible_part(f, visible.offered_detailed, &parts[2]);
+    /* The reason of a drain may name a framework, and the executor of a pod. */
+    if (!f->v->sees_all && visible.waiting_for != NULL &&
+        strstr(visible.waiting_for, " of framework ") != NULL) {
+        visible.waiting_for = "its tasks to end or to move away";
+    }
     show(f, true, &visible);
     for (size_t i = 0; i < 3; i++) {
         free(parts[i].v);

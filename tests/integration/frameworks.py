@@ -250,7 +250,8 @@ def sign_in():
     """In a cluster that demands authentication, a framework needs a principal, and --acls limits its roles."""
     users = {"credentials": [{"principal": "ann", "secret": "a"}, {"principal": "bob", "secret": "b"}]}
     rules = {"permissive": True, "register_frameworks": [{"principals": {"values": ["ann"]}, "roles": {"values": ["dev"]}},
-                                                         {"principals": {"values": ["ann"]}, "roles": {"type": "NONE"}}]}
+                                                         {"principals": {"values": ["ann"]}, "roles": {"type": "NONE"}}],
+             "use_secrets": [{"principals": {"type": "NONE"}, "secrets": {"values": ["prod/%"]}}]}
     with tempfile.NamedTemporaryFile("w") as file:
         json.dump(users, file)
         file.flush()
@@ -267,6 +268,13 @@ def sign_in():
             check(refused(s.call, "UPDATE_FRAMEWORK", framework_info={**s.info, "role": "ops"})[0] == 403, "UPDATE_FRAMEWORK to a forbidden role gets 403")
             s.launch("hers")
             s.state("hers", "TASK_RUNNING")
+            offer = s.offer()
+            variable = {"name": "DB", "type": "SECRET", "secret": {"type": "REFERENCE", "reference": {"name": "./prod/db"}}}
+            thief = task(offer, "thief", "env")
+            thief["command"]["environment"] = {"variables": [variable]}
+            s.accept(offer, {"type": "LAUNCH", "launch": {"task_infos": [thief]}})
+            s.state("thief", "TASK_ERROR")
+            check("Not authorized to use the secret" in str(s.seen), "a task with a forbidden secret is refused", s.seen[-3:])
             s.headers = Scheduler(address, password="bob:b").headers
             check(refused(s.call, "TEARDOWN")[0] == 400, "bob cannot tear down ann's framework")
 

@@ -4,7 +4,7 @@ import json
 
 from access import basic, signed_in
 from cluster import check, connect, main, request, wait
-from visibility import ANY, TEAMS, USERS, company, rule
+from visibility import ANY, TEAMS, USERS, app, company, rule
 
 
 def path_of(c, flag):
@@ -53,7 +53,7 @@ def has_ended(s):
 def only_these_end(ended, kept):
     wait(lambda: all(has_ended(s) for s in ended), "the streams end")
     check(not any(has_ended(s) for s in kept), "the streams of other users go on")
-    for s in ended:
+    for s in (*ended, *kept):  # a process that stops waits for its clients to close
         s.close()
 
 
@@ -86,6 +86,18 @@ def changed_rules_end_only_the_streams_of_the_users_that_they_concern():
             wait(lambda: "Write '/team-b/%'" in p.log.read_text() and "If you mean 'eva'" in p.log.read_text(), f"{p.log.name} says what to write")
 
 
+def an_agent_comes_back_when_it_gets_its_new_password():
+    with company() as c:
+        agent = c.cluster.processes[1]
+        write(c, "credentials", USERS.replace("agent-secret", "fresh"))
+        c.cluster.accepted("POST", "/v2/apps", app("/team-a/new"))
+        wait(lambda: "answered 401" in agent.log.read_text(), "the agent's log says that the master refuses it")
+        with open(path_of(c, "credentials").replace("users", "agent"), "w") as file:
+            file.write("agent fresh")
+        c.cluster.wait_running("team-a/new", 1)
+        check([t["id"] for t in c.cluster.running("team-a/web")] == [c.tasks["a"]], "the old task runs on")
+
+
 def a_broken_file_keeps_the_old_settings_and_says_so():
     with company() as c:
         def problems():
@@ -105,4 +117,4 @@ def a_broken_file_keeps_the_old_settings_and_says_so():
 
 if __name__ == "__main__":
     main(a_changed_password_ends_only_the_sessions_and_streams_of_its_user, changed_rules_end_only_the_streams_of_the_users_that_they_concern,
-         a_broken_file_keeps_the_old_settings_and_says_so)
+         an_agent_comes_back_when_it_gets_its_new_password, a_broken_file_keeps_the_old_settings_and_says_so)

@@ -113,14 +113,16 @@ def reads(c, name, word):
 
 
 def add_pod_and_volumes(c):
-    """Team b gets a pod, a volume that a task uses, and a volume that is idle."""
+    """Team b gets a pod, a volume that a task uses, an idle one and a kept one."""
     c.cluster.accepted("POST", "/v2/pods", pod("/team-b/pod"))
-    for name in "db", "idle":
+    for name in "db", "idle", "gone":
         c.cluster.accepted("POST", "/v2/apps", database(f"/team-b/{name}"))
         c.cluster.wait_running(f"team-b/{name}", 1)
     c.cluster.accepted("PUT", "/v2/apps/team-b/idle", {"instances": 0})
     wait(lambda: not c.cluster.running("team-b/idle"), "the volume is idle")
     wait(lambda: c.cluster.get("/v2/pods/team-b/pod::status")["status"] == "STABLE", "the pod runs")
+    c.cluster.accepted("DELETE", "/v2/apps/team-b/gone")
+    wait(lambda: any(v["state"] == "kept" for v in c.cluster.get("/muster/volumes")["volumes"]), "the data is kept")
 
 
 def no_answer_reveals_the_apps_of_another_team():
@@ -132,6 +134,9 @@ def no_answer_reveals_the_apps_of_another_team():
         while seen[-1]["type"] != "TASK_ADDED":
             seen.append(events.next())
         check("team-a_last" in str(seen[-1]) and "team-b" not in str(seen), "Ann's stream of the operator API is about team a only", seen)
+        node = c.cluster.get("/muster/nodes")["nodes"][0]["id"]
+        c.cluster.accepted("POST", "/muster/operator", {"type": "DRAIN_AGENT", "drain_agent": {"agent_id": {"value": node}}})
+        wait(lambda: "team-b/db" in str(c.cluster.get(f"/muster/nodes/{node}")), "the drain waits for the database")
         found = reads(c, "ops", "team-b")
         check(len(found) > 10 and {"GET_EXECUTORS on port", "GET_AGENTS on port", "GET_EXECUTORS on agent_port"} <= set(found), "the operator sees both teams", found)
         check(len(reads(c, "ann", "team-a")) > 10, "Ann sees her own team")
@@ -157,6 +162,12 @@ def users_can_change_only_what_the_acls_allow():
                 ("ann", "PUT", "/v2/apps/team-a/web", {"instances": 2}, 200)):
             status, text = c.ask(name, method, path, body)
             check(status == wanted, f"{name}: {method} {path}", status, text)
+        disk = {"instances": 0, "upgradeStrategy": {"minimumHealthCapacity": 0, "maximumOverCapacity": 0},
+                "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "external": {"name": "db", "provider": "image"}}]}}
+        c.cluster.accepted("POST", "/v2/apps", app("/team-b/disk", **disk))
+        for name in "ann", "ops":
+            status, text = c.ask(name, "POST", "/v2/apps", app("/team-a/disk", **disk))
+            check(status == 422 and "same name" in text and ("team-b" in text) == (name == "ops"), f"a refusal shows {name} only visible apps", status, text)
         upgrade = {"Connection": "Upgrade", "Upgrade": "muster-exec", **basic("ben", "ben-secret")}
         status, _, text = request(c.cluster.agent_port, "GET", f"/muster/tasks/{own}/exec?arg=id", headers=upgrade)
         check(status == 403, "Ben may not run a program through the agent's own port", status, text)

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -245,7 +246,10 @@ static int agent_query(
         v[i] = (struct mu_resource){.name = roles[0], .role = roles[i]};
     }
     const struct mu_resources all = {.v = v, .count = 4};
-    const struct mu_agent_row row = {.total = &all, .total_detailed = &all};
+    const struct mu_agent_row row = {
+        .total = &all,
+        .total_detailed = &all,
+        .waiting_for = "executor team-b_pod.instance-1 of framework marathon to end"};
     cb(arg, &row);
     return 1;
 }
@@ -257,6 +261,7 @@ static void count_resources(void *arg, const void *row)
     counts[0] = a->total->count;
     counts[1] = a->total_detailed->count;
     assert_null(a->used_detailed);
+    assert_int_equal(strstr(a->waiting_for, TEAM_SECRET) != NULL, counts[1] == 4);
 }
 
 static void reservations_of_other_teams_are_not_shown(void **state)
@@ -272,6 +277,22 @@ static void reservations_of_other_teams_are_not_shown(void **state)
     assert_int_equal(plug_view(&ann, MU_Q_AGENTS, NULL, count_resources, counts), 1);
     assert_int_equal(counts[0], 4); /* the agent's totals are not filtered */
     assert_int_equal(counts[1], 2);
+}
+
+/* Offers and operations have such lists. */
+static void filter_list(void *arg, const void *row)
+{
+    struct mu_resources visible;
+    plug_view_resources(arg, ((const struct mu_agent_row *)row)->total, &visible);
+    assert_int_equal(visible.count, 2);
+    free(visible.v);
+}
+
+static void a_list_of_resources_loses_the_reservations_of_other_teams(void **state)
+{
+    (void)state;
+    struct plug_viewer ann = viewer_of("ann");
+    assert_int_equal(agent_query(NULL, MU_Q_AGENTS, NULL, filter_list, &ann), 1);
 }
 
 /* ---- tasks of this agent ---- */
@@ -357,6 +378,7 @@ int main(void)
         cmocka_unit_test(metrics_do_not_name_hidden_frameworks_and_roles),
         cmocka_unit_test(events_of_other_teams_are_not_shown),
         cmocka_unit_test(reservations_of_other_teams_are_not_shown),
+        cmocka_unit_test(a_list_of_resources_loses_the_reservations_of_other_teams),
         cmocka_unit_test(the_sandbox_of_a_hidden_task_cannot_be_accessed),
         cmocka_unit_test(the_id_of_a_task_names_its_app),
         cmocka_unit_test(the_id_of_a_container_names_its_pod),

@@ -297,8 +297,15 @@ static void answer_invalid(struct mrt *m,
      * dependencies. Clients get these faults in the same form as the problems that the
      * decoders find. */
     struct mrt_problems p = {0};
-    mrt_problem_add(&p, MRT_MODEL, r->path == NULL ? "/" : r->path, "%s",
-                    r->text == NULL ? "not valid" : r->text);
+    const char *text = r->text == NULL ? "not valid" : r->text;
+    /* Only this refusal names an app that the request does not name. */
+    if (strstr(text, "of same name in app(s)") != NULL &&
+        !m->host->may(m->host, m->host->http_request_of(x)->principal,
+                      MU_ACTION_VIEW_APPS, NULL)) {
+        text =
+            "Another app has an external volume of the same name. Choose another name.";
+    }
+    mrt_problem_add(&p, MRT_MODEL, r->path == NULL ? "/" : r->path, "%s", text);
     mrt_answer_problems(m, x, &p);
     mrt_problems_release(&p);
 }
