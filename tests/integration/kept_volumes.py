@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import pty
+import shutil
 import subprocess
 import tempfile
 import urllib.parse
@@ -12,8 +13,10 @@ import cluster
 from cluster import Cluster, check, request, wait
 from howto import Page
 from scheduler import Scheduler
+from visibility import company
 
 USAGE, NOT_FOUND = 2, 4  # exit statuses of the command line
+NEVER_HEALTHY = [{"protocol": "COMMAND", "command": {"value": "false"}, "gracePeriodSeconds": 600}]
 
 
 def app(name, word, paths=("data",), size=10, kind="root", **more):
@@ -90,7 +93,8 @@ def the_manual_brings_a_deleted_database_back():
         c.accepted("POST", "/v2/apps", app("/small", "x", both, size=9, instances=0))
         check("at least 10 MB" in muster(c, "volume", "restore", "db", "small", code=None), "a restore needs volumes that fit")
 
-        (c.dir / "db.json").write_text(json.dumps(app("/db", "new", both)))
+        has_written = [{"protocol": "COMMAND", "command": {"value": "test -e seen"}, "intervalSeconds": 1, "delaySeconds": 0}]
+        (c.dir / "db.json").write_text(json.dumps(app("/db", "new", both, healthChecks=has_written)))
         shown = Page("volumes.md").run("muster volume restore db", cwd=c.dir, MUSTER_URL=f"127.0.0.1:{c.api}")
         check(all(v["id"] in shown and v["keptUntil"] in shown for v in kept), "the list has the kept volumes", shown)
         sees(c, "db", ["old", "new", "old", "new"])
@@ -115,10 +119,9 @@ def the_manual_brings_a_deleted_database_back():
 
 def every_kind_of_deletion_keeps_the_data():
     with Cluster(docker="") as c:
-        never_ready = [{"protocol": "COMMAND", "command": {"value": "false"}, "gracePeriodSeconds": 600}]
         for group in "ab":
             c.accepted("POST", "/v2/groups", {"id": f"/{group}", "apps": [app(f"/{group}/db", group)]})
-        first = c.ask("POST", "/v2/apps", app("/c", "c", healthChecks=never_ready))[2]["deployments"][0]["id"]
+        first = c.ask("POST", "/v2/apps", app("/c", "c", healthChecks=NEVER_HEALTHY))[2]["deployments"][0]["id"]
         for name in "a/db", "b/db", "c":
             sees(c, name, [name[0]])
         check([v["app"] for v in c.get("/muster/volumes?app=/a")["volumes"]] == ["/a/db"], "the list can be limited to a group")
@@ -144,6 +147,32 @@ def a_volume_of_an_operator_is_listed_and_destroyed_at_once():
         check(not cluster.paths(c.dir, "work/kept/*"), "nothing is kept")
 
 
+def a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace():
+    with company() as team:
+        c = team.cluster
+        c.accepted("DELETE", "/v2/apps/team-b/waits")  # its deployment would never end
+        for name in "/team-a/db", "/team-b/db":
+            deploy(c, app(name, name[1:7]), [name[1:7]])
+            c.accepted("DELETE", f"/v2/apps{name}")
+        own, other = (v["id"] for v in wait_kept(c, 2))
+        c.accepted("POST", "/v2/apps", app("/team-a/db", "new", instances=2))
+        c.wait_running("team-a/db", 2)
+        first = volumes(c, "used")[0]
+        listed = team.ask("ann", "GET", "/muster/volumes")[1]
+        check(own in listed and other not in listed, "Ann sees only the kept volume of her team", listed)
+        for name, method, path, port, wanted in (
+                ("ann", "POST", f"volumes/{other}/restore?app=/team-a/db", c.api, 404), ("ann", "DELETE", f"volumes/{other}", c.api, 404),
+                ("ann", "DELETE", f"kept/{other}", c.agent_port, 404), ("ben", "DELETE", f"kept/{own}", c.agent_port, 403),
+                ("ben", "DELETE", f"volumes/{own}", c.api, 403), ("ben", "POST", f"volumes/{own}/restore", c.api, 403),
+                ("ann", "POST", f"volumes/{own}/restore?app=/team-b/web", c.api, 403), ("ann", "POST", f"volumes/{own}/restore", c.api, 409),
+                ("ann", "POST", f"volumes/{own}/restore?replace=none", c.api, 404),
+                ("ann", "POST", f"volumes/{own}/restore?replace={urllib.parse.quote(first['id'])}", c.api, 200), ("ops", "DELETE", f"volumes/{other}", c.api, 200)):
+            status, text = team.ask(name, method, f"/muster/{path}", port=port)
+            check(status == wanted, f"{name}: {method} {path}", status, text)
+        wait(lambda: sorted(p.read_text() for p in cluster.paths(c.dir, "agent/volumes/roles/*/*/log")) == ["new\n", "team-a\nnew\n"], "one instance has the kept data")
+        wait(lambda: [v["instance"] for v in volumes(c, "kept")] == [first["instance"]], "the named instance was replaced")
+
+
 def the_data_goes_when_its_time_is_over():
     with Cluster(docker="", agent_flags=["--volume_retention=1secs"]) as c:
         deploy(c, app("/db", "old"), ["old"])
@@ -157,7 +186,10 @@ def a_deletion_warns_if_nothing_is_kept():
         deploy(c, app("/db", "old"), ["old"])
         row = c.get("/muster/apps/db")["volumes"][0]
         check(row["keptSeconds"] == 0 and "--volume_retention=0secs" in row["notKept"], "the app says that nothing would be kept", row)
-        c.accepted("DELETE", "/v2/apps/db")
+        check("/db is destroyed for good" in muster(c, "app", "delete", "db"), "the deletion warns")
+        first = c.ask("POST", "/v2/apps", app("/new", "new", healthChecks=NEVER_HEALTHY))[2]["deployments"][0]["id"]
+        sees(c, "new", ["new"])
+        check("/new is destroyed for good" in c.ask("DELETE", f"/v2/deployments/{first}")[1].get("Warning", ""), "undoing a first deployment warns")
         wait(lambda: not cluster.paths(c.dir, "work/volumes/*/*/*") and "is not kept" in c.processes[0].log.read_text(), "the volume is gone, with a warning")
         check(not cluster.paths(c.dir, "work/kept/*"), "nothing is kept")
 
@@ -169,7 +201,7 @@ def a_separate_scheduler_says_that_it_keeps_nothing():
         (row,) = s.ask("GET", "/muster/volumes")[2]["volumes"]
         check(row["keptSeconds"] == 0 and "muster scheduler" in row["notKept"], "the API says that nothing would be kept", row)
         check([v["inUse"] for v in volumes(c, "other")] == [True], "the master lists the volume as that of another framework")
-        check(s.change("DELETE", "/v2/apps/db")[0] == 200, "the app is deleted")
+        check("destroyed for good" in s.change("DELETE", "/v2/apps/db")[1].get("Warning", ""), "the deletion warns")
         wait(lambda: not cluster.paths(c.dir, "agent/volumes/*/*/*") and "is not kept" in s.log(), "the volume is gone, with a warning")
         check(not cluster.paths(c.dir, "agent/kept/*"), "nothing is kept")
 
@@ -203,7 +235,25 @@ def a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest():
             check((metrics["slave/volumes_evicted"], metrics["slave/volumes_kept"]) == (1, 1), "the metrics count it", metrics)
 
 
+def old_sandboxes_go_before_kept_volumes():
+    if os.geteuid() != 0:
+        print("     skipped: only root can mount a disk")
+        return
+    # The agent measures the disk for its sandboxes less often than for its kept volumes.
+    with small_disk(64) as root, Cluster(docker="", work_dir=root, agent_flags=["--disk_watch_interval=4secs"]) as c:
+        c.accepted("POST", "/v2/apps", app("/db", "old"))
+        (seen,) = wait(lambda: cluster.paths(root, "slaves/*/frameworks/*/executors/*/runs/*-*/seen"), "the task has written")
+        c.accepted("DELETE", "/v2/apps/db?force=true")
+        kept = wait_kept(c, 1)
+        (seen.parent / "big").write_bytes(b"x" * (shutil.disk_usage(root).free - (2 << 20)))
+        wait(lambda: not seen.parent.exists(), "the sandbox makes room")
+        check(volumes(c, "kept") == kept, "the kept volume stays")
+        (root / "big").write_bytes(b"x" * (shutil.disk_usage(root).free - (2 << 20)))
+        wait_kept(c, 0)
+
+
 if __name__ == "__main__":
     cluster.main(the_manual_brings_a_deleted_database_back, every_kind_of_deletion_keeps_the_data, a_volume_of_an_operator_is_listed_and_destroyed_at_once,
                  the_data_goes_when_its_time_is_over, a_deletion_warns_if_nothing_is_kept, a_separate_scheduler_says_that_it_keeps_nothing,
-                 a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest)
+                 a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest, old_sandboxes_go_before_kept_volumes,
+                 a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace)

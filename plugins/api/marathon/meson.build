@@ -68,6 +68,7 @@ marathon_sources = files(
     'plugin.c',
     'requests/answer.c',
     'requests/calls.c',
+    'requests/data_loss.c',
     'requests/leader.c',
     'requests/pages.c',
     'requests/permission.c',

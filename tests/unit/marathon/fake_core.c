@@ -271,6 +271,8 @@ static int query_self(struct fake *f, uint32_t type, mu_row_cb cb, void *arg)
         cb(arg, &row);
         return 1;
     }
+    case MU_Q_HOMES: /* no app of these tests has persistent volumes */
+        return 0;
     default:
         assert_int_equal(type, MU_Q_FLAGS);
         for (size_t i = 0; i < 3; i++) {

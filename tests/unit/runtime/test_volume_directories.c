@@ -290,6 +290,25 @@ static void kept_data_comes_back_on_every_kind_of_disk(void **state)
     }
 }
 
+/* PostgreSQL, for example, closes its directory to other users, and checks that. */
+static void the_mode_of_a_mount_disk_goes_with_its_data(void **state)
+{
+    struct fixture *x = *state;
+    mu_auto_free char *old = role_on(x, "mount", 1), *new = role_on(x, "mount", 2);
+    mu_auto_free char *root = in(x, "disk");
+    struct stat st;
+    apply(x, MU_OPERATION_CREATE, "a", old);
+    assert_int_equal(chmod(root, 0750), 0);
+    keep(x, "b", old);
+    assert_int_equal(stat(root, &st), 0);
+    assert_int_equal(st.st_mode & 0777, geteuid() == 0 ? 0755 : 0750);
+    mu_auto_free char *id = kept_id(x);
+    assert_int_equal(restore(x, "c", new, id), 0);
+    mu_auto_free char *inner = in_volume(x, new, "."), *path = in(x, inner);
+    assert_int_equal(stat(path, &st), 0);
+    assert_int_equal(st.st_mode & 0777, 0750);
+}
+
 /* The task gets its paths while both operations still wait for the journal. */
 static void an_early_task_does_not_get_the_root_with_the_kept_data(void **state)
 {
@@ -361,6 +380,7 @@ int main(void)
         T(nothing_changes_below_a_disk_that_is_not_mounted),
         T(a_task_gets_its_volumes),
         T(kept_data_comes_back_on_every_kind_of_disk),
+        T(the_mode_of_a_mount_disk_goes_with_its_data),
         T(an_early_task_does_not_get_the_root_with_the_kept_data),
         T(a_restore_without_its_data_makes_no_volume),
         T(a_restore_that_fails_leaves_the_data_kept),

@@ -294,7 +294,11 @@ static int make_like(const char *to, const char *root, struct mu_error *err)
     struct stat st;
     /* The task could write to the root, so it may have left a link with this name. */
     (void)unlink(to);
-    if ((mkdir(to, 0700) < 0 && errno != EEXIST) || stat(root, &st) < 0 ||
+    int made = mkdir(to, 0700);
+    if (made < 0 && errno == EEXIST) {
+        return 0; /* an earlier attempt made it */
+    }
+    if (made < 0 || stat(root, &st) < 0 ||
         (geteuid() == 0 && lchown(to, st.st_uid, st.st_gid) < 0) ||
         chmod(to, st.st_mode & 07777) < 0) {
         return mu_fail(err, -errno, "make '%s': %s", to, mu_strerror(-errno));
@@ -380,6 +384,14 @@ static int keep(struct volumes *v,
     status = kept_store_write(v->work_dir, &k, err);
     status = status == 0 ? move_away(v, d, data, err) : status;
     status = status == 0 ? directories_sync_parent(data, err) : status;
+    /* The next task's user must be able to pass the root of a MOUNT disk, and the last
+     * task's user must not be able to move the kept data. */
+    if (status == 0 && d->source == DISK_MOUNT && geteuid() == 0 &&
+        (chown(d->root, 0, 0) < 0 || chmod(d->root, 0755) < 0)) {
+        v->host->log(v->host, MU_WARN,
+                     "the root of a disk could not be given back to root",
+                     "dir=%s error=%s", d->root, mu_strerror(-errno));
+    }
     if (status == 0) {
         v->host->log(v->host, MU_INFO, "the data of a volume is kept",
                      "app=%s path=%s volume=%s for_s=%llu dir=%s", app_id,

@@ -12,6 +12,7 @@
 #include "common/pieces.h"
 #include "marathon.h"
 #include "requests/arguments.h"
+#include "requests/data_loss.h"
 #include "requests/leader.h"
 #include "requests/permission.h"
 #include "requests/standby.h"
@@ -35,6 +36,7 @@ static void free_call(struct mrt_call *c)
     mu_buf_release(&c->body);
     free(c->location);
     free(c->unknown);
+    mu_strings_release(&c->losses);
     free(c);
     mrt_unfinished_remove(m);
 }
@@ -242,6 +244,9 @@ static void on_result(void *arg, const struct mu_command_result *r)
     /* The command is carried out even if the client is gone. In that case, no answer is
      * sent. */
     if (c->rq.x != NULL && r->status == 0) {
+        for (size_t i = 0; i < c->losses.count; i++) {
+            mrt_answer_warn(m, c->rq.x, c->losses.v[i]);
+        }
         c->done(c, r);
     } else if (c->rq.x != NULL) {
         mrt_answer_failure(m, c->rq.x, r);
@@ -295,6 +300,7 @@ void mrt_call_submit(struct mrt_call *c,
     /* The core writes client_ip and uri into its events (api_post_event). */
     cmd->client_ip = ip;
     cmd->uri = mu_buf_str(&uri);
+    mrt_data_loss(&c->rq.viewer, cmd, &c->losses);
     c->done = done;
     c->submitted = true;
     int rc = m->core->submit(m->core, cmd, on_result, c, &err);

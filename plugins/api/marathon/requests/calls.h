@@ -33,6 +33,7 @@ struct mrt_call {
     struct mu_buf body;
     /* With ?strict=true: the unknown member for which mrt_call_submit() refuses. */
     char *unknown;
+    struct mu_strings losses; /* warnings for the answer, if the command succeeds */
 };
 
 enum { MRT_CALLS_MAX = 500, MRT_CALL_WAIT_MS = 10000 };
