@@ -48,8 +48,8 @@ def move(c, node):
     node.start()
 
 
-def status(node, code=0):
-    return PAGE.run("muster status", code=code, MUSTER_URL=f"http://127.0.0.1:{node.port}")
+def status(node):
+    return PAGE.run("muster status", MUSTER_URL=f"http://127.0.0.1:{node.port}")
 
 
 def count(nodes, text):
@@ -98,7 +98,8 @@ def two_zookeepers_do_not_fight_over_one_log():
             with contextlib.suppress(OSError):
                 return reason in request(first.port, "GET", "/health")[2]
         wait(health, "the master in the new ZooKeeper says why it does not lead")
-        check(reason in status(first, code=3), "the status says it, too")  # this waits longer than a master needs to raise the epochs
+        # This answer takes 5 s, which is longer than a master needs to raise the epochs.
+        check(reason in request(first.port, "GET", "/muster/status")[2]["message"], "the status says it, too")
         check(c.ask("POST", "/v2/apps", {"id": "late", "cmd": "true", "instances": 0}, master=leader)[0] == 201, "the old leader still accepts changes")
         check(count(c.masters, RAISED) == 0 and count([leader], "elected as the leading master") == elections, "the old leader has not been deposed")
         for node in (second, leader, *c.agents):
