@@ -7,6 +7,7 @@
 
 #include "agent/executors/executor_list.h"
 #include "agent/timers.h"
+#include "domain/texts.h"
 #include "domain/uuid.h"
 
 #define RECOVERY_TIMEOUT_MS 900000u /* as in Mesos */
@@ -191,9 +192,10 @@ static void build_env(const struct agent *a, struct task *t)
         set_executor_env(a, t);
     }
     for (size_t i = 0; i < t->info->command.env.count; i++) {
-        mu_pairs_set(&t->env, t->info->command.env.v[i].key,
+        mu_pairs_add(&t->env, t->info->command.env.v[i].key,
                      t->info->command.env.v[i].value);
     }
+    texts_pairs_merge(&t->env);
 }
 
 struct task *agent_task_add(struct agent *a,

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/map.h"
 #include "domain/app/app.h"
+#include "domain/texts.h"
 
 /* The same limit as for a request body (MU_HTTP_BODY_MAX). The registry refuses values of
  * more than 1 MiB in any case. */
@@ -206,16 +208,22 @@ static void read_secrets(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
         const char *source = mu_jr_string(r, key + 1, "source");
         mu_pairs_add(&a->secrets, key->u.text, source == NULL ? "" : source);
     }
-    mu_jv_foreach_member(key, mu_jr_object(r, o, "env"))
+    const struct mu_jv *env = mu_jr_object(r, o, "env");
+    struct mu_map plain = {0};
+    if (env != NULL) {
+        texts_pairs_index(&a->env, &plain);
+    }
+    mu_jv_foreach_member(key, env)
     {
         const char *name = mu_jv_text(mu_jv_get(key + 1, "secret"));
         /* While an old master (see app_extra_json.h) was the leader, a client may have
          * replaced the secret with a plain value. That master does not update `extra`, so
          * the plain value is newer and takes precedence. */
-        if (name != NULL && mu_pairs_get(&a->env, key->u.text) == NULL) {
+        if (name != NULL && mu_map_get(&plain, key->u.text) == NULL) {
             mu_pairs_add(&a->secret_env, key->u.text, name);
         }
     }
+    mu_map_release(&plain);
 }
 
 /* Read the members that struct mu_app has fields for. */

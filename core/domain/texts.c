@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/map.h"
 #include "base/vec.h"
 #include "domain/texts.h"
 
@@ -77,6 +78,33 @@ const char *mu_pairs_get(const struct mu_pairs *p, const char *key)
 {
     const struct mu_pair *pair = find_pair(p, key);
     return pair != NULL ? pair->value : NULL;
+}
+
+void texts_pairs_merge(struct mu_pairs *p)
+{
+    struct mu_map firsts = {0};
+    size_t kept = 0;
+    for (size_t i = 0; i < p->count; i++) {
+        struct mu_pair *first = mu_map_get(&firsts, p->v[i].key);
+        if (first == NULL) {
+            p->v[kept] = p->v[i];
+            mu_map_put(&firsts, p->v[kept].key, &p->v[kept]);
+            kept++;
+        } else {
+            free(first->value);
+            first->value = p->v[i].value;
+            free(p->v[i].key);
+        }
+    }
+    p->count = kept;
+    mu_map_release(&firsts);
+}
+
+void texts_pairs_index(const struct mu_pairs *p, struct mu_map *out)
+{
+    for (size_t i = p->count; i > 0; i--) {
+        mu_map_put(out, p->v[i - 1].key, p->v[i - 1].value);
+    }
 }
 
 bool texts_pairs_same_order(const struct mu_pairs *a, const struct mu_pairs *b)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "domain/texts.h"
 
 /* The number of variables is limited, because the master and the agent compare each
  * variable with all others, which takes quadratic time. */
@@ -22,7 +23,7 @@ static int read_secret(const variable *v,
 {
     const Mesos__V1__Secret *s = v->secret;
     if (s != NULL && s->reference != NULL) {
-        mu_pairs_set(out_secret_env, v->name, s->reference->name);
+        mu_pairs_add(out_secret_env, v->name, s->reference->name);
         return 0;
     }
     if (s == NULL || s->value == NULL) {
@@ -40,7 +41,7 @@ static int read_secret(const variable *v,
                        v->name);
     }
     mu_auto_free char *text = mu_xasprintf("%.*s", (int)data->len, data->data);
-    mu_pairs_set(&out->env, v->name, text);
+    mu_pairs_add(&out->env, v->name, text);
     return 0;
 }
 
@@ -64,9 +65,11 @@ static int read_variables(const Mesos__V1__Environment *m,
                              "value set",
                              v->name);
         } else {
-            mu_pairs_set(&out->env, v->name, v->value);
+            mu_pairs_add(&out->env, v->name, v->value);
         }
     }
+    texts_pairs_merge(&out->env);
+    texts_pairs_merge(out_secret_env);
     return status;
 }
 

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/alloc.h"
 #include "base/vec.h"
@@ -39,16 +38,6 @@ void machines_copy(struct mu_machines *dst, const struct mu_machines *src)
     for (size_t i = 0; i < src->count; i++) {
         machines_add(dst, src->v[i].hostname, src->v[i].ip);
     }
-}
-
-size_t machines_find(const struct mu_machines *m, const char *hostname, const char *ip)
-{
-    size_t i = 0;
-    while (i < m->count &&
-           (strcasecmp(m->v[i].hostname, hostname) != 0 || strcmp(m->v[i].ip, ip) != 0)) {
-        i++;
-    }
-    return i;
 }
 
 void maintenance_release(struct maintenance *m)

@@ -22,9 +22,6 @@ void machines_release(struct mu_machines *m);
 void machines_copy(struct mu_machines *dst, const struct mu_machines *src);
 /* Append a machine. A NULL hostname or ip is stored as "". */
 void machines_add(struct mu_machines *m, const char *hostname, const char *ip);
-/* Return the index of the machine, or m->count if the list does not contain it. The case
- * of the host name does not matter. */
-size_t machines_find(const struct mu_machines *m, const char *hostname, const char *ip);
 
 struct maintenance_window {
     struct mu_machines machines;

@@ -1,11 +1,32 @@
 /* See quota.h. */
 #include "domain/operator/quota.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/vec.h"
+
+/* The elements of all lists begin with their name, and are sorted by it. Return whether
+ * the list has the name. *out_at is its index, or the index where it belongs. */
+static bool
+search(const void *v, size_t count, size_t size, const char *name, size_t *out_at)
+{
+    size_t low = 0, high = count;
+    int order = 1;
+    while (low < high && order != 0) {
+        size_t middle = low + (high - low) / 2;
+        order =
+            strcmp(*(char *const *)(const void *)((const char *)v + middle * size), name);
+        low = order < 0 ? middle + 1 : order == 0 ? middle : low;
+        high = order > 0 ? middle : high;
+    }
+    *out_at = low;
+    return order == 0;
+}
+#define SEARCH(list, name, out_at)                                                       \
+    search((list)->v, (list)->count, sizeof(*(list)->v), name, out_at)
 
 /* ---- weights ---- */
 
@@ -19,12 +40,9 @@ void role_weights_release(struct role_weights *w)
 
 void role_weights_set(struct role_weights *w, const char *role, uint64_t weight_milli)
 {
-    size_t i = 0;
-    while (i < w->count && strcmp(w->v[i].role, role) != 0) {
-        i++;
-    }
-    if (i == w->count) {
-        MU_VEC_PUSH(w, ((struct role_weight){.role = mu_xstrdup(role)}));
+    size_t i;
+    if (!SEARCH(w, role, &i)) {
+        MU_VEC_INSERT(w, i, ((struct role_weight){.role = mu_xstrdup(role)}));
     }
     w->v[i].weight_milli = weight_milli;
 }
@@ -58,22 +76,17 @@ void role_quotas_release(struct role_quotas *q)
 
 struct role_quota *role_quotas_find(const struct role_quotas *q, const char *role)
 {
-    for (size_t i = 0; i < q->count; i++) {
-        if (strcmp(q->v[i].role, role) == 0) {
-            return &q->v[i];
-        }
-    }
-    return NULL;
+    size_t i;
+    return SEARCH(q, role, &i) ? &q->v[i] : NULL;
 }
 
 struct role_quota *role_quotas_add(struct role_quotas *q, const char *role)
 {
-    struct role_quota *found = role_quotas_find(q, role);
-    if (found == NULL) {
-        MU_VEC_PUSH(q, ((struct role_quota){.role = mu_xstrdup(role)}));
-        found = &q->v[q->count - 1];
+    size_t i;
+    if (!SEARCH(q, role, &i)) {
+        MU_VEC_INSERT(q, i, ((struct role_quota){.role = mu_xstrdup(role)}));
     }
-    return found;
+    return &q->v[i];
 }
 
 void role_quotas_remove(struct role_quotas *q, const char *role)
@@ -87,14 +100,13 @@ void role_quotas_remove(struct role_quotas *q, const char *role)
 
 struct quota_item *role_quota_item(struct role_quota *q, const char *name)
 {
-    for (size_t i = 0; i < q->count; i++) {
-        if (strcmp(q->v[i].name, name) == 0) {
-            return &q->v[i];
-        }
+    size_t i;
+    if (!SEARCH(q, name, &i)) {
+        MU_VEC_INSERT(
+            q, i,
+            ((struct quota_item){.name = mu_xstrdup(name), .limit_milli = INT64_MAX}));
     }
-    MU_VEC_PUSH(
-        q, ((struct quota_item){.name = mu_xstrdup(name), .limit_milli = INT64_MAX}));
-    return &q->v[q->count - 1];
+    return &q->v[i];
 }
 
 void role_quotas_copy(struct role_quotas *dst, const struct role_quotas *src)

@@ -1,5 +1,5 @@
 /* Weights and quotas of roles, as operators set them. docs/fair-sharing.md explains what
- * they mean. These functions do no I/O. */
+ * they mean. These functions keep all lists sorted by name, and do no I/O. */
 #ifndef MU_DOMAIN_OPERATOR_QUOTA_H
 #define MU_DOMAIN_OPERATOR_QUOTA_H
 
@@ -17,7 +17,7 @@ struct role_weights {
 void role_weights_release(struct role_weights *w);
 /* The old content of dst is freed. */
 void role_weights_copy(struct role_weights *dst, const struct role_weights *src);
-/* Set the weight of the role. If the list does not contain the role, append the role. */
+/* Set the weight of the role. If the list does not contain the role, add the role. */
 void role_weights_set(struct role_weights *w, const char *role, uint64_t weight_milli);
 
 struct quota_item {

@@ -166,15 +166,20 @@ static int64_t guaranteed(const struct role_quotas *quotas, const char *name)
     return sum;
 }
 
+/* `checked` has the names of the resources that were checked for other roles. */
 static int check_capacity(const struct master *m,
                           const struct role_quotas *all,
                           const struct role_quota *q,
+                          struct mu_map *checked,
                           struct mu_error *err)
 {
     for (size_t i = 0; i < q->count; i++) {
         const char *name = q->v[i].name;
+        if (q->v[i].guarantee_milli == 0 || mu_map_put(checked, name, checked) != NULL) {
+            continue;
+        }
         int64_t wanted = guaranteed(all, name), there = capacity(m, name);
-        if (q->v[i].guarantee_milli > 0 && wanted > there) {
+        if (wanted > there) {
             return mu_fail(
                 err, MU_E_CONFLICT,
                 "Invalid QuotaConfig: total quota guarantees '%s:%.10g' exceed "
@@ -187,7 +192,7 @@ static int check_capacity(const struct master *m,
 }
 
 struct consumption {
-    const struct role_quota *quota;
+    const struct role_quotas *given, *all;
     struct mu_error *err;
     int status;
 };
@@ -198,8 +203,11 @@ static void compare_with_limits(void *arg, const void *data)
 {
     struct consumption *c = arg;
     const struct mu_role_row *row = data;
-    for (size_t i = 0; c->status == 0 && i < c->quota->count; i++) {
-        const struct quota_item *item = &c->quota->v[i];
+    const struct role_quota *q = role_quotas_find(c->given, row->name) != NULL
+                                     ? role_quotas_find(c->all, row->name)
+                                     : NULL;
+    for (size_t i = 0; c->status == 0 && q != NULL && i < q->count; i++) {
+        const struct quota_item *item = &q->v[i];
         const struct mu_resource *used =
             mu_resources_find(row->allocated, item->name, "*");
         int64_t milli = mu_resources_scalar(row->reserved, item->name) +
@@ -216,21 +224,21 @@ static void compare_with_limits(void *arg, const void *data)
     }
 }
 
+/* Check the quotas of the roles in `given`. `all` has all quotas after the change. */
 static int check_use(const struct master *m,
+                     const struct role_quotas *given,
                      const struct role_quotas *all,
-                     const char *role,
                      struct mu_error *err)
 {
-    const struct role_quota *q = role_quotas_find(all, role);
-    if (q == NULL) {
-        return 0;
+    struct mu_map checked = {0};
+    struct consumption c = {.given = given, .all = all, .err = err};
+    for (size_t i = 0; i < given->count && c.status == 0; i++) {
+        const struct role_quota *q = role_quotas_find(all, given->v[i].role);
+        c.status = q != NULL ? check_capacity(m, all, q, &checked, err) : 0;
     }
-    struct consumption c = {.quota = q, .err = err};
-    int status = check_capacity(m, all, q, err);
-    if (status == 0) {
-        (void)master_role_rows(m->leadership, role, compare_with_limits, &c);
-    }
-    return status < 0 ? status : c.status;
+    mu_map_release(&checked);
+    (void)master_role_rows(m->leadership, NULL, compare_with_limits, &c);
+    return c.status;
 }
 
 /* ---- orders ---- */
@@ -265,8 +273,8 @@ static int update(const struct master *m,
         const struct role_quota *made = role_quotas_find(out, q->role);
         status = status == 0 && made != NULL ? check_items(made, err) : status;
     }
-    for (size_t i = 0; status == 0 && !o->force && i < o->quotas.count; i++) {
-        status = check_use(m, out, o->quotas.v[i].role, err);
+    if (status == 0 && !o->force) {
+        status = check_use(m, &o->quotas, out, err);
         /* Only ADD_QUOTA answers with MU_E_CONFLICT. */
         status = status == MU_E_CONFLICT && !is_add ? MU_E_INVALID : status;
     }

@@ -104,6 +104,10 @@ int mesos_quota_request_read(const Mesos__V1__Quota__QuotaRequest *m,
     if (m->n_guarantee == 0) {
         return mu_fail(err, MU_E_INVALID, "QuotaInfo with empty 'guarantee'");
     }
+    if (m->n_guarantee > QUOTAS_MAX) {
+        return mu_fail(err, MU_E_INVALID, "QuotaInfo has more than %u resources",
+                       QUOTAS_MAX);
+    }
     out->type = MU_ORDER_ADD_QUOTA;
     out->force = m->force != 0;
     struct role_quota *q = role_quotas_add(&out->quotas, m->role);

@@ -2,6 +2,7 @@
 #include "mesos/operator/settings_write.h"
 
 #include "base/alloc.h"
+#include "base/map.h"
 #include "mesos/fields.h"
 #include "mesos/values.h"
 
@@ -89,8 +90,14 @@ Mesos__V1__Maintenance__Schedule *mesos_schedule_create(const struct maintenance
     return s;
 }
 
+/* The caller frees the result. */
+static char *key_of(const struct mu_machine *machine)
+{
+    return mu_xasprintf("%s %s", machine->hostname, machine->ip);
+}
+
 static void add_draining(Mesos__V1__Maintenance__ClusterStatus *s,
-                         const struct maintenance *m,
+                         const struct mu_map *down,
                          const struct maintenance_window *w)
 {
     s->draining_machines = mu_xrealloc_array(s->draining_machines,
@@ -98,7 +105,8 @@ static void add_draining(Mesos__V1__Maintenance__ClusterStatus *s,
                                              sizeof(*s->draining_machines));
     for (size_t i = 0; i < w->machines.count; i++) {
         const struct mu_machine *machine = &w->machines.v[i];
-        if (machines_find(&m->down, machine->hostname, machine->ip) == m->down.count) {
+        mu_auto_free char *key = key_of(machine);
+        if (mu_map_get(down, key) == NULL) {
             Mesos__V1__Maintenance__ClusterStatus__DrainingMachine *d =
                 CREATE(maintenance__cluster_status__draining_machine);
             d->id = create_machine(machine);
@@ -111,11 +119,17 @@ Mesos__V1__Maintenance__ClusterStatus *
 mesos_cluster_status_create(const struct maintenance *m)
 {
     Mesos__V1__Maintenance__ClusterStatus *s = CREATE(maintenance__cluster_status);
+    struct mu_map down = {0};
+    for (size_t i = 0; i < m->down.count; i++) {
+        mu_auto_free char *key = key_of(&m->down.v[i]);
+        mu_map_put(&down, key, &down);
+    }
     for (size_t i = 0; i < m->window_count; i++) {
         if (m->windows[i].machines.count > 0) {
-            add_draining(s, m, &m->windows[i]);
+            add_draining(s, &down, &m->windows[i]);
         }
     }
+    mu_map_release(&down);
     s->down_machines = mu_xcalloc(m->down.count, sizeof(*s->down_machines));
     for (size_t i = 0; i < m->down.count; i++) {
         s->down_machines[s->n_down_machines++] = create_machine(&m->down.v[i]);

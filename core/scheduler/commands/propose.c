@@ -124,28 +124,23 @@ static void propose_kill(struct scheduler *s, struct proposal *p)
     }
 }
 
-static void scale_down_by_one(struct scheduler *s, struct proposal *p, const char *id)
+/* The command may name many tasks of the app. `scaled` has the new definitions so far. */
+static void scale_down_by_one(struct scheduler *s,
+                              struct proposal *p,
+                              struct mu_map *scaled,
+                              const char *id)
 {
-    struct deployment *d = p->deployment;
-    /* The command may name several tasks of the app. If an earlier task has already added
-     * a change for the app, update that change. */
-    for (size_t i = 0; i < d->change_count; i++) {
-        if (strcmp(d->changes[i].app_id, id) == 0) {
-            struct mu_app *to = mu_app_clone(d->changes[i].to);
-            to->instances -= to->instances > 0;
-            mu_app_unref(d->changes[i].to);
-            d->changes[i].to = to;
-            return;
-        }
+    struct mu_app *to = mu_map_get(scaled, id);
+    if (to == NULL) {
+        const struct mu_app *old = app_definition(s, id);
+        to = mu_app_clone(old);
+        /* The configuration stays the same, and so does last_config_ms. Otherwise the
+         * other tasks would look outdated. */
+        to->version_ms = to->last_scaling_ms = p->deployment->version_ms;
+        proposal_add_change(p, id, old, to);
+        mu_map_put(scaled, id, to);
     }
-    const struct mu_app *old = app_definition(s, id);
-    struct mu_app *to = mu_app_clone(old);
     to->instances -= to->instances > 0;
-    /* The configuration stays the same, and so does last_config_ms. Otherwise the other
-     * tasks would look outdated. */
-    to->version_ms = to->last_scaling_ms = d->version_ms;
-    proposal_add_change(p, id, old, to);
-    mu_app_unref(to);
 }
 
 /* Add the task to the victims of the new deployment. Returns false if the task is a
@@ -161,6 +156,7 @@ static bool add_victim(struct proposal *p, const char *id)
 
 static void propose_kill_and_scale(struct scheduler *s, struct proposal *p)
 {
+    struct mu_map scaled = {0};
     for (size_t i = 0; i < p->command->ids.count; i++) {
         const char *id = p->command->ids.v[i];
         const struct sched_task *t = task_get(s, id);
@@ -174,9 +170,13 @@ static void propose_kill_and_scale(struct scheduler *s, struct proposal *p)
             continue;
         }
         if (add_victim(p, id)) {
-            scale_down_by_one(s, p, t->app->id);
+            scale_down_by_one(s, p, &scaled, t->app->id);
         }
     }
+    mu_map_foreach (e, &scaled) {
+        mu_app_unref(e->value);
+    }
+    mu_map_release(&scaled);
 }
 
 /* ---- stop ---- */
@@ -237,15 +237,14 @@ static bool is_cancelled(const struct proposal *p, const struct deployment *d)
     return false;
 }
 
-/* The app's running deployment will be cancelled. Copy its victims, which are the tasks
- * that users asked to kill, to the new deployment. */
+/* The running deployment d will be cancelled. Its victims are the tasks that users asked
+ * to kill. The new deployment takes those that belong to its own apps. */
 static void
-keep_victims(struct scheduler *s, struct proposal *p, const struct sched_app *a)
+keep_victims(struct scheduler *s, struct proposal *p, const struct deployment *d)
 {
-    const struct mu_strings *victims = &a->deployment->victims;
-    for (size_t i = 0; i < victims->count; i++) {
-        const struct sched_task *t = task_get(s, victims->v[i]);
-        if (t != NULL && t->app == a) {
+    for (size_t i = 0; i < d->victims.count; i++) {
+        const struct sched_task *t = task_get(s, d->victims.v[i]);
+        if (t != NULL && t->app->deployment == d && proposal_has_app(p, t->app->id)) {
             (void)add_victim(p, t->id);
         }
     }
@@ -269,10 +268,12 @@ static void find_conflicts(struct scheduler *s, struct proposal *p, struct outco
              * restart. */
             c->restart = c->restart || (a->restart_ms != 0 && c->to != NULL &&
                                         c->to->last_config_ms == a->restart_ms);
-            keep_victims(s, p, a);
         }
         if (is_cancelled(p, a->deployment)) {
             continue;
+        }
+        if (p->command->type != MU_CMD_DEPLOYMENT_STOP) {
+            keep_victims(s, p, a->deployment);
         }
         MU_VEC_PUSH(&p->cancelled, a->deployment->id);
         if (!force) {

@@ -16,12 +16,21 @@
 
 #define REFUSED "Persistent volumes can not be changed in this way: "
 
+/* There is a limit because volumes are compared with each other, here and in each offer.
+ */
+enum { DISKS_MAX = 256 };
+
 /* A path becomes the name of a directory in the sandbox, and a part of the volume's id.
  */
 static int
 check_paths(const struct mu_app *app, const char **out_path, struct mu_error *err)
 {
     *out_path = "/container/volumes";
+    if (app->disk_count > DISKS_MAX) {
+        return mu_fail(err, MU_E_INVALID,
+                       "got %zu persistent volumes, expected %d or less", app->disk_count,
+                       DISKS_MAX);
+    }
     for (size_t i = 0; i < app->disk_count; i++) {
         const char *path = app->disks[i].container_path;
         if (path[0] == '\0' || strchr(path, '/') != NULL || strcmp(path, ".") == 0 ||

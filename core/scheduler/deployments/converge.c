@@ -98,25 +98,16 @@ static void kill_surplus(struct scheduler *s,
                          uint32_t keep,
                          const struct mu_strings *named)
 {
-    struct mu_map by_id;
-    mu_map_init(&by_id, s->cfg.seed);
-    for (size_t i = 0; named != NULL && i < named->count; i++) {
-        struct sched_task *t = task_get(s, named->v[i]);
-        if (t != NULL && t->app == a) {
-            mu_map_put(&by_id, t->id, t);
-        }
-    }
     struct selection sel = {0};
     mu_omap_foreach (e, &a->tasks) {
         struct sched_task *t = e->value;
-        bool listed = mu_map_get(&by_id, t->id) != NULL;
+        bool listed = named != NULL && deployment_is_victim(named, t->id);
         bool is_alive =
             t->counted_class != CLASS_KILLING && t->counted_class != CLASS_INACTIVE;
         if (t->is_counted && (is_alive || listed)) {
             select_task(&sel, t, listed);
         }
     }
-    mu_map_release(&by_id);
     size_t victims = selection_pick(def, sel.v, sel.count, keep);
     MU_ASSERT(victims <= sel.count);
     for (size_t i = 0; i < victims; i++) {
@@ -344,9 +335,13 @@ static void restart_kills(struct scheduler *s, struct sched_app *a, const struct
 static void kill_victims(struct scheduler *s, struct sched_app *a)
 {
     const struct mu_strings *victims = take_victims(a);
-    for (size_t i = 0; i < victims->count; i++) {
-        struct sched_task *t = task_get(s, victims->v[i]);
-        if (t != NULL && t->app == a) {
+    if (victims->count == 0) {
+        return;
+    }
+    /* The list may have the victims of thousands of other apps too. */
+    mu_omap_foreach_safe (e, &a->tasks) {
+        struct sched_task *t = e->value;
+        if (deployment_is_victim(victims, t->id)) {
             task_kill(s, t, false);
         }
     }

@@ -45,6 +45,24 @@ void deployment_free(struct deployment *d)
     free(d);
 }
 
+static int by_id(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void deployment_sort_victims(struct deployment *d)
+{
+    if (d->victims.count > 1) {
+        qsort(d->victims.v, d->victims.count, sizeof(char *), by_id);
+    }
+}
+
+bool deployment_is_victim(const struct mu_strings *victims, const char *task_id)
+{
+    return victims->count > 0 &&
+           bsearch(&task_id, victims->v, victims->count, sizeof(char *), by_id) != NULL;
+}
+
 void deployment_mark_dirty(struct scheduler *s, struct deployment *d)
 {
     if (!mu_list_linked(&d->dirty)) {

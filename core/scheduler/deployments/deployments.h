@@ -25,10 +25,11 @@ struct deployment {
     struct scheduler_change *changes; /* sorted by id */
     struct change_state *states;      /* one per change */
     size_t change_count;
-    struct mu_strings victims; /* ids of tasks that users asked to kill */
+    struct mu_strings victims; /* ids of tasks that users asked to kill, sorted */
     struct planner_plan plan;
     /* The number of the current step, beginning with 1. 0: no step has begun. */
     size_t current;
+    size_t awaited; /* the action with which step_is_done() begins */
     uint32_t state; /* enum deployment_state */
     uint32_t trim;  /* enum deployment_trim */
     /* The registry is storing a command that cancels the deployment. */
@@ -43,6 +44,8 @@ struct deployment {
 struct deployment *deployment_create(void);
 void deployment_free(struct deployment *d); /* accepts NULL */
 struct deployment *deployment_get(const struct scheduler *s, const char *id);
+void deployment_sort_victims(struct deployment *d);
+bool deployment_is_victim(const struct mu_strings *victims, const char *task_id);
 /* Have converge() in scheduler.c advance the deployment before scheduler_step()
  * returns. */
 void deployment_mark_dirty(struct scheduler *s, struct deployment *d);

@@ -67,6 +67,7 @@ void deployment_plan(struct scheduler *s, struct deployment *d)
 {
     /* The planner and changes_find() need the changes sorted by app id. */
     changes_sort(d->changes, d->change_count);
+    deployment_sort_victims(d);
     bool *has_victims = find_victims(s, d), *has_old = find_old(s, d);
     struct planner_input in = {
         .tree = &s->tree,
@@ -166,12 +167,16 @@ void deployment_ended(struct scheduler *s, const struct mu_uuid *id)
     deployment_free(d);
 }
 
-static bool step_is_done(const struct scheduler *s, const struct deployment *d)
+/* This runs after each change of a task, and a step may have thousands of apps. So begin
+ * with the app that was not done the last time, and not with those that were. */
+static bool step_is_done(const struct scheduler *s, struct deployment *d)
 {
     const struct mu_deployment_step *step = &d->plan.steps[d->current - 1];
-    for (size_t i = 0; i < step->count; i++) {
+    for (size_t n = 0; n < step->count; n++) {
+        size_t i = (d->awaited + n) % step->count;
         const struct sched_app *a = app_get(s, step->actions[i].app_id);
         if (a != NULL && a->deployment == d && !goal_is_reached(a)) {
+            d->awaited = i;
             return false;
         }
     }

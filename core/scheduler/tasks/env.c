@@ -12,6 +12,7 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "domain/texts.h"
 
 /* Labels whose key has this many bytes or more are left out, so that the name of a
  * label's variable stays below 512 bytes. */
@@ -24,7 +25,7 @@ static void set_number(struct mu_pairs *env, const char *key, uint64_t n)
 {
     char text[24];
     (void)snprintf(text, sizeof(text), "%" PRIu64, n);
-    mu_pairs_set(env, key, text);
+    mu_pairs_add(env, key, text);
 }
 
 static char *upper(const char *s)
@@ -70,7 +71,7 @@ void env_add_ports(struct mu_pairs *env,
         }
     }
     set_number(env, "PORT", effective[0]);
-    mu_pairs_set(env, "PORTS", mu_buf_str(&list));
+    mu_pairs_add(env, "PORTS", mu_buf_str(&list));
     mu_buf_release(&list);
 }
 
@@ -115,7 +116,7 @@ static void set_milli(struct mu_pairs *env, const char *key, int64_t milli)
     while (text[len - 1] == '0' && text[len - 2] != '.') {
         text[--len] = '\0';
     }
-    mu_pairs_set(env, key, text);
+    mu_pairs_add(env, key, text);
 }
 
 /* The label as part of a variable's name: in upper case, with one '_' for each run of
@@ -148,11 +149,18 @@ static void add_labels(const struct mu_pairs *labels, struct mu_pairs *env)
         }
         mu_auto_free char *name = label_variable(l->key);
         mu_auto_free char *key = mu_xasprintf("MARATHON_APP_LABEL_%s", name);
-        mu_pairs_set(env, key, l->value);
+        mu_pairs_add(env, key, l->value);
         (void)mu_buf_printf(&names, names.len == 0 ? "%s" : " %s", name);
     }
-    mu_pairs_set(env, "MARATHON_APP_LABELS", mu_buf_str(&names));
+    mu_pairs_add(env, "MARATHON_APP_LABELS", mu_buf_str(&names));
     mu_buf_release(&names);
+}
+
+static void add_all(struct mu_pairs *out, const struct mu_pairs *more)
+{
+    for (size_t i = 0; i < more->count; i++) {
+        mu_pairs_add(out, more->v[i].key, more->v[i].value);
+    }
 }
 
 void env_build(const struct task_place *place, struct mu_pairs *out)
@@ -160,35 +168,26 @@ void env_build(const struct task_place *place, struct mu_pairs *out)
     const struct mu_app *app = place->app;
     char version[MU_TIME_TEXT];
     mu_time_format(app->version_ms, version);
-    mu_pairs_set(out, "MESOS_TASK_ID", place->task_id.s);
-    mu_pairs_set(out, "MARATHON_APP_ID", app->id);
-    mu_pairs_set(out, "MARATHON_APP_VERSION", version);
+    mu_pairs_add(out, "MESOS_TASK_ID", place->task_id.s);
+    mu_pairs_add(out, "MARATHON_APP_ID", app->id);
+    mu_pairs_add(out, "MARATHON_APP_VERSION", version);
     if (app->container_type == MU_CONTAINER_DOCKER && app->image != NULL) {
-        mu_pairs_set(out, "MARATHON_APP_DOCKER_IMAGE", app->image);
+        mu_pairs_add(out, "MARATHON_APP_DOCKER_IMAGE", app->image);
     }
     set_milli(out, "MARATHON_APP_RESOURCE_CPUS", app->cpus_milli);
     set_milli(out, "MARATHON_APP_RESOURCE_MEM", app->mem_milli);
     set_milli(out, "MARATHON_APP_RESOURCE_DISK", app->disk_milli);
     set_number(out, "MARATHON_APP_RESOURCE_GPUS", app->gpus);
-    mu_pairs_set(out, "MARATHON_APP_ENFORCE_GROUP_ROLE", "FALSE");
+    mu_pairs_add(out, "MARATHON_APP_ENFORCE_GROUP_ROLE", "FALSE");
     add_labels(&app->labels, out);
-    mu_pairs_set(out, "HOST", place->host);
+    mu_pairs_add(out, "HOST", place->host);
     add_port_variables(place, out);
-    /* mu_pairs_set() replaces a variable of the same name, so the app's own variables
-     * win. */
-    for (size_t i = 0; i < app->env.count; i++) {
-        mu_pairs_set(out, app->env.v[i].key, app->env.v[i].value);
-    }
+    /* The last variable of a name wins, so the app's own variables come last. */
+    add_all(out, &app->env);
+    texts_pairs_merge(out);
 }
 
 /* ---- containers of pods ---- */
-
-static void set_all(struct mu_pairs *out, const struct mu_pairs *more)
-{
-    for (size_t i = 0; i < more->count; i++) {
-        mu_pairs_set(out, more->v[i].key, more->v[i].value);
-    }
-}
 
 /* Each container gets variables for the endpoints of all containers, because the
  * containers of a pod share one address. */
@@ -223,18 +222,19 @@ void env_build_container(const struct task_place *place,
     mu_time_format(place->app->version_ms, version);
     /* In pods, Marathon's variables replace the user's variables of the same name. In
      * apps, it is the other way round. */
-    set_all(out, &place->app->env);
-    set_all(out, &c->command.env);
-    mu_pairs_set(out, "HOST", place->host);
-    mu_pairs_set(out, "MESOS_TASK_ID", id->s);
-    mu_pairs_set(out, "MESOS_EXECUTOR_ID", place->task_id.s);
-    mu_pairs_set(out, "MARATHON_APP_ID", place->app->id);
-    mu_pairs_set(out, "MARATHON_APP_VERSION", version);
-    mu_pairs_set(out, "MARATHON_CONTAINER_ID", c->name);
+    add_all(out, &place->app->env);
+    add_all(out, &c->command.env);
+    mu_pairs_add(out, "HOST", place->host);
+    mu_pairs_add(out, "MESOS_TASK_ID", id->s);
+    mu_pairs_add(out, "MESOS_EXECUTOR_ID", place->task_id.s);
+    mu_pairs_add(out, "MARATHON_APP_ID", place->app->id);
+    mu_pairs_add(out, "MARATHON_APP_VERSION", version);
+    mu_pairs_add(out, "MARATHON_CONTAINER_ID", c->name);
     set_milli(out, "MARATHON_CONTAINER_RESOURCE_CPUS", c->cpus_milli);
     set_milli(out, "MARATHON_CONTAINER_RESOURCE_MEM", c->mem_milli);
     set_milli(out, "MARATHON_CONTAINER_RESOURCE_DISK", c->disk_milli);
     set_number(out, "MARATHON_CONTAINER_RESOURCE_GPUS", c->gpus);
     add_labels(labels, out);
     add_endpoints(place, out);
+    texts_pairs_merge(out);
 }

@@ -20,7 +20,7 @@ struct task_place { /* where a task will run */
 
 /* Add the variables that describe ports: PORT, PORTS, PORT0.., PORT_<requested>,
  * PORT_<NAME>. The arrays `requested` and `effective` have `count` entries. Entries of
- * `names` may be NULL. */
+ * `names` may be NULL. A name may be added twice, and then the last value counts. */
 void env_add_ports(struct mu_pairs *env,
                    const uint16_t *requested,
                    const uint16_t *effective,

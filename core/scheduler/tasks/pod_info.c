@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "domain/task.h"
+#include "domain/texts.h"
 #include "scheduler/tasks/containers.h"
 #include "scheduler/tasks/task_info.h"
 
@@ -86,8 +87,9 @@ merge(const struct mu_pairs *pod, const struct mu_pairs *container, struct mu_pa
 {
     mu_pairs_copy(out, pod);
     for (size_t i = 0; i < container->count; i++) {
-        mu_pairs_set(out, container->v[i].key, container->v[i].value);
+        mu_pairs_add(out, container->v[i].key, container->v[i].value);
     }
+    texts_pairs_merge(out);
 }
 
 static void add_volumes(const struct mu_pod *pod,

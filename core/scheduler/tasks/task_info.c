@@ -12,7 +12,9 @@
 #include <muster/json_writer.h>
 
 #include "base/alloc.h"
+#include "base/map.h"
 #include "base/vec.h"
+#include "domain/texts.h"
 #include "scheduler/tasks/env.h"
 
 #define DISCOVERY_MAX (256u * 1024)
@@ -279,13 +281,16 @@ void task_checks_build(const struct task_place *place, struct mu_checks *out)
  * the variable and the source. */
 static void build_secrets(const struct mu_app *app, struct mu_pairs *out)
 {
+    struct mu_map sources = {0};
+    texts_pairs_index(&app->secrets, &sources);
     for (size_t i = 0; i < app->secret_env.count; i++) {
         const struct mu_pair *e = &app->secret_env.v[i];
-        const char *source = mu_pairs_get(&app->secrets, e->value);
+        const char *source = mu_map_get(&sources, e->value);
         if (source != NULL) {
             mu_pairs_add(out, e->key, source);
         }
     }
+    mu_map_release(&sources);
 }
 
 struct mu_task_info *task_info_begin(const struct task_place *place,

@@ -415,6 +415,30 @@ static void the_registry_is_not_blamed_for_a_stall_of_the_master(void **state)
     fake_close(f);
 }
 
+static void a_list_may_change_one_app_100_times(void **state)
+{
+    (void)state;
+    struct fake *f = fake_open(NULL);
+    struct mu_buf body;
+    mu_buf_init(&body, 1 << 16);
+    (void)mu_buf_puts(&body, "[{\"id\":\"c\",\"cmd\":\"x\"},{\"id\":\"a\",\"cmd\":\"x\"},"
+                             "{\"id\":\"b\",\"cmd\":\"x\"}");
+    for (int i = 2; i <= 100; i++) {
+        (void)mu_buf_printf(&body, ",{\"id\":\"a\",\"instances\":%d}", i);
+    }
+    (void)mu_buf_puts(&body, "]");
+    (void)fake_ask(f, "PUT", "/v2/apps", mu_buf_str(&body));
+    assert_int_equal(fake_command(f)->app_count, 3);
+    assert_int_equal(fake_command(f)->apps[1]->instances, 100);
+    fake_succeed(f);
+    body.len--;
+    (void)mu_buf_puts(&body, ",{\"id\":\"a\"}]");
+    fake_expect(f, "PUT", "/v2/apps", mu_buf_str(&body), 422,
+                "{\"message\":\"The list changes '/a' more than 100 times.\"}");
+    mu_buf_release(&body);
+    fake_close(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -435,6 +459,7 @@ int main(void)
         cmocka_unit_test(
             the_plugin_finishes_its_stop_after_submitted_commands_are_answered),
         cmocka_unit_test(the_registry_is_not_blamed_for_a_stall_of_the_master),
+        cmocka_unit_test(a_list_may_change_one_app_100_times),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

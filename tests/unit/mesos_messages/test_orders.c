@@ -157,8 +157,10 @@ static void a_schedule_has_windows_with_machines(void **state)
     const struct maintenance_window *w = &o.maintenance.windows[0];
     assert_int_equal(w->start_ns, 1795360973128557824);
     assert_int_equal(w->duration_ns, 3600000000000);
-    assert_int_equal(machines_find(&w->machines, "host1", "10.0.0.1"), 0);
-    assert_int_equal(machines_find(&w->machines, "host2", ""), 1);
+    assert_string_equal(w->machines.v[0].hostname, "host1");
+    assert_string_equal(w->machines.v[0].ip, "10.0.0.1");
+    assert_string_equal(w->machines.v[1].hostname, "host2");
+    assert_string_equal(w->machines.v[1].ip, "");
     mu_order_release(&o);
     o = read_good("{\"type\":\"START_MAINTENANCE\",\"start_maintenance\":{\"machines\":[{"
                   "\"hostname\":\"host2\"}]}}");

@@ -18,8 +18,9 @@
 #include "rows/app_row.h"
 #include "json/problems.h"
 
-/* Maximum number of apps in one request. */
-enum { APPS_MAX = 5000 };
+/* Maximum number of apps in one request, and of changes of one app. Each change copies
+ * the whole app. */
+enum { APPS_MAX = 5000, REPEATS_MAX = 100 };
 
 static void set_location(struct mrt_call *c, const char *path, const char *id)
 {
@@ -252,7 +253,8 @@ void mrt_app_patch(struct mrt_call *c)
  * the same id is applied on top of the earlier result. */
 struct results {
     struct mrt_apps apps;
-    uint16_t *by_id; /* indices of `apps`, sorted by the apps' ids */
+    uint16_t *by_id;  /* indices of `apps`, sorted by the apps' ids */
+    uint8_t *repeats; /* for each of `apps`: further elements with its id */
 };
 
 /* Return the place in by_id where the id is, or where it belongs. */
@@ -289,6 +291,11 @@ static bool add_update(struct mrt_call *c,
     size_t place = find_place(r, id);
     bool is_again = place < apps->count && strcmp(apps->v[r->by_id[place]]->id, id) == 0;
     size_t at = is_again ? r->by_id[place] : apps->count;
+    if (is_again && ++r->repeats[at] == REPEATS_MAX) {
+        mrt_call_refuse(c, 422, "The list changes '%s' more than %d times.", id,
+                        (int)REPEATS_MAX);
+        return false;
+    }
     int rc = 0;
     /* The same app may occur twice. The second change must not undo the first change. */
     if (is_again) {
@@ -316,6 +323,7 @@ static bool add_update(struct mrt_call *c,
         memmove(&r->by_id[place + 1], &r->by_id[place],
                 (at - place) * sizeof(r->by_id[0]));
         r->by_id[place] = (uint16_t)at;
+        r->repeats[at] = 0;
         mrt_apps_add(apps, app);
     }
     bool ok = app != NULL;
@@ -353,6 +361,7 @@ static void update_many(struct mrt_call *c, bool may_create)
                         mrt_body_count(b), (int)APPS_MAX);
     } else {
         results.by_id = plug_alloc_array(APPS_MAX, sizeof(*results.by_id));
+        results.repeats = plug_alloc_array(APPS_MAX, sizeof(*results.repeats));
         for (size_t i = 0;
              open && i < mrt_body_count(b) && mrt_problems_spend(&problems, 0); i++) {
             open = add_update(c, b, i, may_create, &results, &problems);
@@ -366,6 +375,7 @@ static void update_many(struct mrt_call *c, bool may_create)
     }
     mrt_apps_release(&results.apps);
     free(results.by_id);
+    free(results.repeats);
     mrt_problems_release(&problems);
     mrt_body_free(b);
 }
