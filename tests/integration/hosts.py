@@ -79,6 +79,7 @@ def a_dead_host_is_listed_and_removed_and_joins_again():
         wait(lambda: node(c, "unreachable").get("unreachable_since"), "the next leader knows the host by its name")
         check(any("cannot be reached: host-03" in p for p in c.get("/muster/status")["problems"]), "the status names the host")
         with user.terminal("node", "remove", "host-03", columns=200) as t:
+            t.expect("/db has the volume 'data' on this host")
             t.expect("empty volumes")
             t.type("n\n")
             t.end(1)

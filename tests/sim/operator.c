@@ -2,7 +2,8 @@
  *
  * The master must not launch tasks on an agent that it has marked as deactivated. During
  * a drain, the master kills the tasks of frameworks that cannot move their tasks. It must
- * not kill tasks of the app scheduler, and sim_check_stop() fails the run if it does.
+ * not kill tasks of the app scheduler before the drain's deadline, and sim_check_stop()
+ * fails the run if it does.
  * When the faults are over, each drain must end, unless an app fits on no other agent. */
 #include "sim.h"
 
@@ -17,6 +18,7 @@ struct view {
     const char *wanted_id; /* NULL: any agent of the host */
     bool found, deactivated;
     uint32_t drain;
+    int64_t deadline_ms;
     struct mu_agent_id id;
     char waits_for[200];
 };
@@ -30,6 +32,7 @@ static void take_agent(void *arg, const void *data)
         v->found = true;
         v->deactivated = row->deactivated;
         v->drain = row->drain;
+        v->deadline_ms = row->drain_deadline_ms;
         (void)snprintf(v->id.s, sizeof(v->id.s), "%s", row->id);
         (void)snprintf(v->waits_for, sizeof(v->waits_for), "%s",
                        row->waiting_for != NULL ? row->waiting_for : "");
@@ -58,6 +61,11 @@ order(struct sim *s, size_t k, const struct view *v, uint32_t type, bool force)
     if (type == MU_ORDER_DRAIN && sim_rand(s, 0, 1) == 0) {
         o.has_grace = true;
         o.grace_ms = sim_rand(s, 0, 30000);
+    }
+    /* Only seeds with persistent volumes have drains that must wait for a deadline. */
+    if (type == MU_ORDER_DRAIN && sim_has_residents(s) && sim_rand(s, 0, 1) == 0) {
+        o.has_deadline = true;
+        o.deadline_ms = sim_rand(s, 0, 4) * 30000;
     }
     sim_note(s, "an operator gives order %u for %s", type, v->host);
     struct master_event ev = {
@@ -96,7 +104,9 @@ static void finish(struct sim *s, size_t k, size_t i)
 {
     const struct view v = look(s, k, i);
     uint64_t after_ms = s->now.mono_ms - FAULT_TIME_MS;
-    bool may_wait = strstr(v.waits_for, "to move away") != NULL;
+    /* The deadline can still be ahead, because the wall clock may have been set back. */
+    bool is_overdue = v.deadline_ms != 0 && v.deadline_ms + PAUSE_MS < s->now.wall_ms;
+    bool may_wait = strstr(v.waits_for, "to move away") != NULL && !is_overdue;
     /* A drain waits until the end of each task is acknowledged. The frameworks of
      * rivals.c ignore updates for a while after the faults, and the agent waits longer
      * and longer before it repeats an update. */
@@ -155,11 +165,15 @@ void sim_operator_look(struct sim *s, size_t k, size_t i, const struct mu_msg *m
     if (is_launch && v.deactivated) {
         sim_fail(s, "master %zu starts a task on agent %zu, which is deactivated", k, i);
     }
-    /* The master itself kills the tasks of other frameworks during a drain. No scheduler
-     * sends KILL for these tasks, so record here that they may stop. */
+    /* The master itself kills the tasks of other frameworks during a drain, and all tasks
+     * after its deadline. No scheduler sends KILL for these tasks, so record here that
+     * they may stop. */
+    bool is_late = v.deadline_ms != 0 && v.deadline_ms <= s->now.wall_ms;
     if (v.drain == MU_DRAINING && m->type == MU_MSG_KILL_TASK &&
-        sim_is_foreign(s, m->framework_id.s)) {
+        (is_late || sim_is_foreign(s, m->framework_id.s))) {
         mu_omap_put(&s->asked_to_stop, m->task_id.s, s);
-        mu_omap_put(&s->may_stop, m->task_id.s, s);
+        struct mu_task_id instance;
+        bool is_part = sim_instance_of(m->task_id.s, &instance);
+        mu_omap_put(&s->may_stop, is_part ? instance.s : m->task_id.s, s);
     }
 }

@@ -308,9 +308,29 @@ static int check_deadline(struct cli_session *s)
     return status;
 }
 
+/* Name the apps that lose data with the node. An older master does not list volumes. */
+static void say_losses(struct cli_session *s, const char *id)
+{
+    struct cli_reply r;
+    if (cli_ask(s, "GET", "/muster/volumes", NULL, &r) == CLI_DONE &&
+        cli_reply_is_good(&r)) {
+        size_t i;
+        json_t *volume;
+        json_array_foreach (json_object_get(r.json, "volumes"), i, volume) {
+            if (strcmp(cli_text(volume, "node"), id) == 0 &&
+                cli_text(volume, "app")[0] != '\0') {
+                cli_hint(s, "%s has the volume '%s' on this host.",
+                         cli_text(volume, "app"), cli_text(volume, "path"));
+            }
+        }
+    }
+    cli_reply_release(&r);
+}
+
 static int remove_node(struct cli_session *s, const json_t *node)
 {
     const char *id = cli_text(node, "id"), *host = cli_text(node, "hostname");
+    say_losses(s, id);
     mu_auto_free char *question = mu_xasprintf("Instances with persistent volumes on %s "
                                                "will start elsewhere with empty volumes. "
                                                "Is the host switched off for good?",
@@ -345,6 +365,8 @@ static int drain_node(struct cli_session *s, const json_t *node)
             print_result(&d, "draining");
         } else {
             cli_say(s, "%s is being drained. 'muster node list' shows it.", d.host);
+            cli_hint(s, "At the deadline of the drain, the master stops the tasks that "
+                        "are left.");
         }
     } else if (status == CLI_DONE) {
         cli_status_line_begin(&d.line, s, "The drain");

@@ -323,6 +323,9 @@ static void restart_kills(struct scheduler *s, struct sched_app *a, const struct
     }
     uint32_t up = tally_both(&a->tally, CLASS_UP), budget = l.kill_now;
     budget -= kill_running(s, a, g->def, 1, false, budget);
+    /* The budget counts instances that are not up. Such an instance may have to stay for
+     * now (resize_may_stop()), and then no instance that is up may end in its place. */
+    budget = missing(budget, running(a, 1, false));
     budget -= kill_running(s, a, g->def, 1, true, budget);
     kill_new_surplus(s, a, g, budget);
     /* Falling below the minimum health here would be a bug, which scheduler_check()

@@ -33,6 +33,10 @@ struct home_resize {
     uint32_t asks;     /* requests to the master since that comparison */
     uint64_t asked_ms; /* monotonic time of the last one */
     char *why;         /* why the last offer did not help; NULL: none has failed */
+    /* The latest task has the definition from before the deployment, because the host has
+     * no room for the new one. fell_back_ms is the monotonic time of that launch. */
+    bool has_fallen_back;
+    uint64_t fell_back_ms;
     /* The app has another number of ports than the home. A master of an older version
      * would read past the end of one of the two lists. So the home's record gets the
      * resource HOME_BAR, which no agent offers, and such a master starts no task here. */

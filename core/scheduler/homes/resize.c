@@ -41,6 +41,12 @@ static void fit_home(const struct sched_home *h,
     home_fit(&in, out);
 }
 
+/* The app's definition before its running deployment, or NULL. */
+static const struct mu_app *previous_def(const struct sched_app *a)
+{
+    return a->deployment != NULL ? a->deployment->changes[a->change].from : NULL;
+}
+
 /* From now on, resize_use_offer() looks for h in the offers of its agent. */
 static void watch(struct scheduler *s, struct sched_home *h)
 {
@@ -116,8 +122,7 @@ static void judge(struct scheduler *s, struct sched_home *h, const struct mu_app
 static void
 bar_older(struct scheduler *s, const struct sched_app *a, struct sched_home *h)
 {
-    const struct mu_app *from =
-        a->deployment != NULL ? a->deployment->changes[a->change].from : NULL;
+    const struct mu_app *from = previous_def(a);
     bool bars = (a->def != NULL && ports_defined(a->def) != h->port_count) ||
                 (from != NULL && ports_defined(from) != h->port_count);
     if (bars != h->resize.bars_older) {
@@ -332,6 +337,52 @@ static bool has_all_volumes(const struct mu_resources *offered,
     return count > 0;
 }
 
+/* Give the next task of h the resources that f has chosen for def. */
+static void settle_on(struct scheduler *s,
+                      struct sched_home *h,
+                      const struct mu_app *def,
+                      struct home_fit *f,
+                      const struct resize_offer *o)
+{
+    mu_resources_copy(&h->resources, &f->use);
+    free(h->ports);
+    h->ports = mu_steal(&f->ports);
+    h->port_count = ports_defined(def);
+    if (!mu_resources_empty(&f->spare)) {
+        watch(s, h);
+    }
+    subtract(o->free, &f->spare);
+    home_operations_add(o->ops, MU_OPERATION_UNRESERVE, &f->spare, 0);
+}
+
+/* The host has no room for the new definition. Return true if h takes the previous one.
+ */
+static bool fall_back(struct scheduler *s,
+                      struct sched_home *h,
+                      const struct mu_resources *own,
+                      const struct resize_offer *o)
+{
+    const struct sched_app *a = app_get(s, h->app_id);
+    const struct mu_app *def = previous_def(a);
+    struct goal g;
+    goal_of(a, &g);
+    /* Failures of an old definition cause no launch delay, so limit the rate here. */
+    bool is_early = h->resize.fell_back_ms != 0 &&
+                    s->now.mono_ms - h->resize.fell_back_ms < ASK_PAUSE_MS;
+    if (g.mode != GOAL_RESTART || def == NULL || def->disk_count == 0 || is_early) {
+        return false;
+    }
+    struct home_fit f;
+    fit_home(h, def, own, NULL, &f);
+    bool fits = home_fit_is_ready(&f);
+    if (fits) {
+        h->resize.fell_back_ms = s->now.mono_ms;
+        settle_on(s, h, def, &f, o);
+    }
+    home_fit_release(&f);
+    return fits;
+}
+
 enum resize_answer resize_for_launch(struct scheduler *s,
                                      struct sched_home *h,
                                      const struct mu_app *def,
@@ -345,18 +396,13 @@ enum resize_answer resize_for_launch(struct scheduler *s,
     collect(o->free, h, &own);
     fit_home(h, def, &own, o, &f);
     enum resize_answer answer = RESIZE_REFUSED;
-    if (home_fit_is_ready(&f)) {
+    h->resize.has_fallen_back = f.why[0] != '\0' && fall_back(s, h, &own, o);
+    if (h->resize.has_fallen_back) {
+        answer = RESIZE_READY;
+    } else if (home_fit_is_ready(&f)) {
         answer = RESIZE_READY;
         set_why(s, h, NULL);
-        mu_resources_copy(&h->resources, &f.use);
-        free(h->ports);
-        h->ports = mu_steal(&f.ports);
-        h->port_count = ports_defined(def);
-        if (!mu_resources_empty(&f.spare)) {
-            watch(s, h);
-        }
-        subtract(o->free, &f.spare);
-        home_operations_add(o->ops, MU_OPERATION_UNRESERVE, &f.spare, 0);
+        settle_on(s, h, def, &f, o);
     } else if (ask(s, h, &f, o)) {
         /* Mesos does not let the same ACCEPT use a volume that it has grown. */
         answer = RESIZE_ASKED;
@@ -369,4 +415,10 @@ enum resize_answer resize_for_launch(struct scheduler *s,
     home_fit_release(&f);
     mu_resources_release(&own);
     return answer;
+}
+
+const struct mu_app *resize_launch_def(const struct sched_app *a,
+                                       const struct sched_home *h)
+{
+    return h != NULL && h->resize.has_fallen_back ? previous_def(a) : a->launch.def;
 }

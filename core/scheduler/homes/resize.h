@@ -51,5 +51,10 @@ enum resize_answer resize_for_launch(struct scheduler *s,
                                      struct sched_home *h,
                                      const struct mu_app *def,
                                      const struct resize_offer *o);
+/* Return the definition of the task that starts after RESIZE_READY. If the old task has
+ * ended by itself while the host has no room, the instance starts again as it was. h is
+ * NULL for an app without persistent volumes. */
+const struct mu_app *resize_launch_def(const struct sched_app *a,
+                                       const struct sched_home *h);
 
 #endif

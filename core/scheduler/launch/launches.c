@@ -101,7 +101,8 @@ static bool wants_rest(const struct scheduler *s, const struct launch *l)
     }
     bool is_news = s->demand.new_work || l->revives != s->demand.revives;
     bool is_full = l->items.count >= s->cfg.max_tasks_per_offer;
-    return !mu_list_empty(&s->queue.ready) && (is_news || is_full);
+    bool is_needed = !mu_list_empty(&s->queue.ready) || s->homes.resizing.count > 0;
+    return is_needed && (is_news || is_full);
 }
 
 /* ACCEPT was sent for t. */

@@ -16,6 +16,7 @@
 #include "scheduler/apps/apps.h"
 #include "scheduler/apps/wanted.h"
 #include "scheduler/homes/homes.h"
+#include "scheduler/homes/resize.h"
 #include "scheduler/launch/launches.h"
 #include "scheduler/launch/offers.h"
 #include "scheduler/launch/queue.h"
@@ -165,15 +166,17 @@ static void make_id(struct scheduler *s, const struct mu_app *app, struct mu_tas
     }
 }
 
-static struct sched_task *
-make_task(struct scheduler *s, struct sched_app *a, const struct sched_offer *o)
+static struct sched_task *make_task(struct scheduler *s,
+                                    struct sched_app *a,
+                                    const struct mu_app *def,
+                                    const struct sched_offer *o)
 {
     struct mu_task_id id;
-    make_id(s, a->launch.def, &id);
+    make_id(s, def, &id);
     struct sched_task *t = task_add(s, a, id.s);
     agents_add_task(s, t, &o->offer.agent_id, o->offer.hostname, o->offer.ip,
                     &o->offer.attributes);
-    t->def = mu_app_ref(a->launch.def);
+    t->def = mu_app_ref(def);
     t->version_ms = t->def->version_ms;
     t->is_old = wanted_is_old(t);
     /* This is the time in the task's id. */
@@ -259,7 +262,7 @@ static void place_instance(struct round *r,
     struct scheduler *s = r->s;
     struct sched_app *a = mu_container_of(e, struct sched_app, launch);
     advance_task_time(s, home);
-    struct sched_task *t = make_task(s, a, o);
+    struct sched_task *t = make_task(s, a, resize_launch_def(a, home), o);
     if (home != NULL) {
         home->last_staged_ms = t->staged_ms;
         t->home = home;

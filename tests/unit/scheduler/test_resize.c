@@ -150,6 +150,32 @@ static void without_room_the_old_instance_keeps_running(void **state)
     }
 }
 
+static void without_room_a_failed_instance_starts_again_as_it_was(void **state)
+{
+    (void)state;
+    struct world w;
+    mu_auto_free char *volume = open_with(&w, 1, small);
+    struct size z = large;
+    z.mem_mb = HUGE_MB;
+    change(&w, sized(1, z));
+    fake_update(&w, fake_nth(&w, "/db", 0), MU_TASK_FAILED);
+    world_advance(&w, 10000);
+    assert_int_equal(fake_count(&w, "/db", true, NULL), 1);
+    assert_string_equal(volume_of(&w, fake_nth(&w, "/db", 0)), volume);
+    assert_non_null(strstr(view_deployment(&w).waiting_for, " MB of memory"));
+    /* A program that fails at once is not started all the time. */
+    w.run_state = 'f';
+    size_t launched = w.launched;
+    fake_update(&w, fake_nth(&w, "/db", 0), MU_TASK_FAILED);
+    world_advance(&w, MINUTE_MS);
+    assert_in_range(w.launched - launched, 1, 12);
+    w.run_state = 0;
+    change(&w, sized(1, small));
+    assert_runs(&w, 1, small);
+    assert_int_equal(w.kills, 0);
+    world_close(&w);
+}
+
 static void the_change_goes_on_when_the_host_has_room(void **state)
 {
     (void)state;
@@ -348,6 +374,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_instance_changes_its_size_and_keeps_its_volume),
         cmocka_unit_test(without_room_the_old_instance_keeps_running),
+        cmocka_unit_test(without_room_a_failed_instance_starts_again_as_it_was),
         cmocka_unit_test(the_change_goes_on_when_the_host_has_room),
         cmocka_unit_test(a_rollback_gives_back_the_additions_and_shrinks_no_volume),
         cmocka_unit_test(a_crash_at_any_commit_loses_no_volume_and_leaves_no_reservation),
