@@ -284,6 +284,12 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
          * the status updates of the containers report the end too. */
         emit_log(s, MU_WARN, "the master reports a lost agent: agent=%s", m->agent_id.s);
         leaving_forget(s, &m->agent_id);
+        /* The master sends no update for idle volumes of an agent that is removed, nor
+         * for tasks that it has not seen since a failover. Their instances would wait for
+         * the agent until the next reconciliation. */
+        if (m->text != NULL && strstr(m->text, "marked gone") != NULL) {
+            reconcile_soon(s);
+        }
     } else if (m->type == MU_MSG_INVERSE_OFFERS || m->type == MU_MSG_RESCIND_INVERSE) {
         leaving_on_message(s, m);
     }

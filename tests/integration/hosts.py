@@ -67,7 +67,7 @@ def drain_agent_has_the_default_deadline():
 
 
 def a_dead_host_is_listed_and_removed_and_joins_again():
-    with Cluster(["--agent_ping_timeout=1secs", "--max_agent_ping_timeouts=3"], docker="", two_processes=True) as c:
+    with Cluster(["--agent_ping_timeout=1secs", "--max_agent_ping_timeouts=3", "--reconciliation_initial_delay=600000"], docker="", two_processes=True) as c:
         user = User(c)
         host, task = add_host_with_database(c)
         wait(lambda: starts(c) == 1, "the database has written")

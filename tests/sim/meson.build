@@ -9,7 +9,7 @@ test('sim_operator', sim_exe, args: ['--seeds', '2000001..2000060'], suite: 'sim
 # In these seeds the app scheduler gets fewer offers at a time than there are agents.
 test('sim_paced', sim_exe, args: ['--seeds', '2750001..2750010', '--once'], suite: 'sim', timeout: 900)
 # Each of these seeds fails without the fix for the bug that seeds.txt describes.
-foreach seed : ['500016', '505033', '505053', '520121', '2005167', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033', '2780030']
+foreach seed : ['500016', '505033', '505053', '520121', '2005167', '2500021', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033', '2780030']
     test('sim_seed_' + seed, sim_exe, args: ['--seeds', seed + '..' + seed, '--once'], suite: 'sim', timeout: 300)
 endforeach
 # The golden traces: what happens, in which order and when. After an intended change, run: sim --story NAME > golden/NAME.txt
