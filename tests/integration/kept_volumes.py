@@ -169,8 +169,8 @@ def a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace():
                 ("ann", "POST", f"volumes/{own}/restore?replace={urllib.parse.quote(first['id'])}", c.api, 200), ("ops", "DELETE", f"volumes/{other}", c.api, 200)):
             status, text = team.ask(name, method, f"/muster/{path}", port=port)
             check(status == wanted, f"{name}: {method} {path}", status, text)
-        wait(lambda: sorted(p.read_text() for p in cluster.paths(c.dir, "agent/volumes/roles/*/*/log")) == ["new\n", "team-a\nnew\n"], "one instance has the kept data")
         wait(lambda: [v["instance"] for v in volumes(c, "kept")] == [first["instance"]], "the named instance was replaced")
+        wait(lambda: sorted(p.read_text() for p in cluster.paths(c.dir, "agent/volumes/roles/*/*/log")) == ["new\n", "team-a\nnew\n"], "one instance has the kept data")
 
 
 def the_data_goes_when_its_time_is_over():

@@ -84,7 +84,7 @@ int kept_store_read(const char *work_dir,
     if (rc < 0) {
         return rc;
     }
-    struct kept_volume k;
+    struct kept_volume k = {0};
     rc = kept_volume_decode(text, &k, err);
     if (rc < 0) {
         return mu_wrap(err, rc, "file '%s'", path);
@@ -124,7 +124,7 @@ bool kept_store_owns(const char *work_dir, const char *name)
 static char *data_of(const char *work_dir, const char *id)
 {
     mu_auto_free char *name = mu_xasprintf("%s.json", id);
-    struct kept_volume k;
+    struct kept_volume k = {0};
     struct mu_error err;
     if (!kept_id_is_valid(id) || kept_store_read(work_dir, name, &k, &err) < 0) {
         return NULL;
