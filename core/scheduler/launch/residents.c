@@ -4,6 +4,7 @@
 #include "scheduler/launch/residents.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -52,6 +53,7 @@ static void make_home(struct sched_home *h, struct sched_offer *o, struct home_m
     mu_pairs_copy(&h->attributes, &o->offer.attributes);
     mu_resources_copy(&h->resources, &m->reserved);
     h->port_count = m->result.ports.count;
+    free(h->ports);
     h->ports = m->result.ports.host;
     m->result.ports.host = NULL;
     int rc = mu_resources_subtract(&o->free, &m->result.resources, NULL);
