@@ -9,9 +9,11 @@ import tempfile
 import urllib.parse
 
 import cluster
+import v1_scheduler
 from cluster import check, request, wait
 
 BYTES, OBJECTS, VALUES, AGENT_BYTES, AGENT_VALUES = 8 << 20, 512 << 10, 1 << 20, 64 << 20, 3 << 20
+TASKS = 65536
 SPARE = 20  # for the members around a list
 HAS_SANITIZER = b"__asan_init" in pathlib.Path(cluster.MUSTER).read_bytes()  # it reserves terabytes of address space
 PROTOBUF = {"Content-Type": "application/x-protobuf"}
@@ -87,9 +89,29 @@ def the_largest_trees_fit():
         tree = largest_tree()
         m.send(m.port, "/api/v1", tree, 400, "type")
         m.send(m.port, "/api/v1", b"\xf8\x07\x00" * VALUES, 400, "type", headers=PROTOBUF)
-        launch = '{"type":"ACCEPT","framework_id":{"value":"f"},"accept":{"operations":[%s]}}'
-        m.send(m.port, "/api/v1/scheduler", launch % many("{}", OBJECTS - SPARE), 400)
-        m.send(m.port, "/api/v1/scheduler", '{"type":"RECONCILE","framework_id":{"value":"f"},"reconcile":{"tasks":[%s]}}' % many('{"task_id":{"value":"a"}}', OBJECTS // 2 - SPARE), 400)
+
+
+def the_largest_calls_of_a_framework_fit():
+    """The master answers each task with an update."""
+    def ids(count):
+        return [{"value": f"{i:x}"} for i in range(count)]
+
+    def accept(count):
+        tasks = [{"name": "", "task_id": i, "agent_id": i} for i in ids(count)]
+        return "ACCEPT", {"offer_ids": ids(1), "operations": [{"type": "LAUNCH", "launch": {"task_infos": tasks}}]}
+
+    def reconcile(count):
+        return "RECONCILE", {"tasks": [{"task_id": i} for i in ids(count)]}
+    with Master() as m:
+        for (kind, members), want in ((reconcile(TASKS + 1), 400), (accept(TASKS + 1), 400), (reconcile(TASKS), 202), (accept(TASKS), 202)):
+            s = v1_scheduler.Scheduler(f"127.0.0.1:{m.port}")
+            s.read = lambda answer, events: events.put(json.loads(answer.read(int(answer.readline()))))  # only SUBSCRIBED
+            s.subscribe()
+            call = json.dumps({"type": kind, "framework_id": s.info["id"], kind.lower(): members})
+            m.send(m.port, "/api/v1/scheduler", call, want, "More than 65536 tasks" if want == 400 else "", headers={"Mesos-Stream-Id": s.stream_id})
+            check(m.answers(), f"the master survives {kind}")
+            s.answer.close()
+            s.connection.close()
 
 
 def the_largest_definitions_fit():
@@ -140,5 +162,5 @@ def a_group_of_10000_ordinary_apps_is_accepted():
 
 
 if __name__ == "__main__":
-    OF_MEMORY = () if HAS_SANITIZER else (the_largest_trees_fit, the_largest_definitions_fit, the_largest_reports_of_an_agent_fit)
+    OF_MEMORY = () if HAS_SANITIZER else (the_largest_trees_fit, the_largest_calls_of_a_framework_fit, the_largest_definitions_fit, the_largest_reports_of_an_agent_fit)
     cluster.main(a_body_beyond_a_limit_of_values_is_refused_on_every_route, a_route_without_sign_in_takes_only_small_bodies, a_group_of_10000_ordinary_apps_is_accepted, *OF_MEMORY)

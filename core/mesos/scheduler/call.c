@@ -20,6 +20,10 @@
 /* The size of a FrameworkInfo is limited, because agents store a copy with each task. */
 #define FRAMEWORK_MAX (256u * 1024)
 
+/* The master may answer each task of a call with an update, which takes some kilobytes
+ * until it is sent. With ids of the usual length, a body has room for hardly more. */
+#define TASKS_MAX 65536u
+
 typedef Mesos__V1__Scheduler__Call scheduler_call;
 
 /* Replace an id that is too long by one that matches nothing. A truncated id could match
@@ -100,6 +104,17 @@ static int check_uuid(const ProtobufCBinaryData *bytes, struct mu_error *err)
     return mesos_uuid_decode(bytes, &uuid, err);
 }
 
+static size_t count_tasks(const scheduler_call *c)
+{
+    size_t count = c->reconcile != NULL ? c->reconcile->n_tasks : 0;
+    for (size_t i = 0; c->accept != NULL && i < c->accept->n_operations; i++) {
+        const Mesos__V1__Offer__Operation *o = c->accept->operations[i];
+        count += o->launch != NULL ? o->launch->n_task_infos : 0;
+        count += o->launch_group != NULL ? o->launch_group->task_group->n_tasks : 0;
+    }
+    return count;
+}
+
 int scheduler_call_check(const scheduler_call *c,
                          const char *principal,
                          struct mu_error *err)
@@ -113,6 +128,11 @@ int scheduler_call_check(const scheduler_call *c,
     const char *missing = missing_part(c);
     if (missing != NULL) {
         return mu_fail(err, MU_E_INVALID, "Expecting '%s' to be present", missing);
+    }
+    if (count_tasks(c) > TASKS_MAX) {
+        return mu_fail(err, MU_E_INVALID,
+                       "More than %u tasks in one call; send them in several calls",
+                       TASKS_MAX);
     }
     if (c->type == TYPE(SUBSCRIBE)) {
         return check_framework(c, c->subscribe->framework_info, "subscribe", principal,
