@@ -59,7 +59,8 @@ int cli_client_create(const char *urls,
     }
     /* Send the password only to servers whose certificates are signed by the cluster's
      * own authority. */
-    if (c->ca != NULL && profile->user != NULL && profile->password != NULL) {
+    if (profile != NULL && c->ca != NULL && profile->user != NULL &&
+        profile->password != NULL) {
         cli_addresses_sign_in(&c->addresses, profile->user, profile->password);
     }
     status = curl_library_start(err);
