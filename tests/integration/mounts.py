@@ -10,9 +10,11 @@ import tempfile
 from unittest import mock
 
 import cluster
+import volumes as framework
 from cluster import Cluster, check, files_below, paths, request, wait
 from howto import Page
 from native_images import save_image
+from v1_scheduler import scalar, task
 
 DATA = {"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}
 DOCKER = {"type": "DOCKER", "docker": {"image": "busybox"}}
@@ -83,6 +85,21 @@ def an_external_containerizer_gets_resolved_paths():
             check([v["host_path"] for v in volumes] == [f"{volume[0]}/sub", str(volume[0])], "both paths are in the volume", volumes)
 
 
+def the_tasks_of_a_group_get_the_persistent_volume_of_their_executor():
+    with Cluster(two_processes=True, docker="") as c:
+        c.dir.chmod(0o755)
+        s = framework.subscribed(c)
+        offer = framework.offer_with(s, framework.is_free_disk)
+        small = [{**scalar(name, value), **framework.ALLOCATED} for name, value in (("cpus", 0.1), ("mem", 32), ("disk", 32))]
+        volume = {"container_path": "db", "mode": "RW", "source": {"type": "SANDBOX_PATH", "sandbox_path": {"type": "PARENT", "path": "data"}}}
+        writer = task(offer, "writer", "echo row >db/table", resources=small, container={"type": "MESOS", "volumes": [volume]})
+        writer["command"]["user"] = "nobody"
+        executor = {"executor_id": {"value": "pod"}, "type": "DEFAULT", "resources": [*small, framework.VOLUME]}
+        s.accept(offer, framework.RESERVE, framework.CREATE, {"type": "LAUNCH_GROUP", "launch_group": {"executor": executor, "task_group": {"tasks": [writer]}}})
+        s.state("writer", "TASK_FINISHED")
+        check(files_below(c.dir, "table") == [c.dir / "agent/volumes/roles/db/data-1/table"], "the data is in the volume", files_below(c.dir, "table"))
+
+
 def data_that_an_older_agent_left_in_sandboxes_is_kept_and_named():
     c = Cluster(two_processes=True)
     agent = c.processes[1]
@@ -134,4 +151,4 @@ def data_that_an_older_agent_left_in_sandboxes_is_kept_and_named():
 
 if __name__ == "__main__":
     cluster.main(data_outlives_the_task_in_every_kind_of_container, an_external_containerizer_gets_resolved_paths,
-                 data_that_an_older_agent_left_in_sandboxes_is_kept_and_named)
+                 the_tasks_of_a_group_get_the_persistent_volume_of_their_executor, data_that_an_older_agent_left_in_sandboxes_is_kept_and_named)
