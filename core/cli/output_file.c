@@ -3,8 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,8 +15,10 @@
 /* Without this, a power failure could undo the rename. */
 static void sync_folder(const char *path)
 {
-    mu_auto_free char *copy = mu_xstrdup(path);
-    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const char *slash = strrchr(path, '/');
+    mu_auto_free char *folder =
+        slash != NULL ? mu_xstrndup(path, (size_t)(slash - path) + 1) : mu_xstrdup(".");
+    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd >= 0) {
         (void)fsync(fd); /* some file systems cannot sync a folder */
         (void)close(fd); /* nothing was written */

@@ -170,7 +170,7 @@ static void keep_entry(struct question *q, const char *key, const void *value, s
     struct entry *e = mu_xalloc(sizeof(*e) + len + key_size);
     e->len = len;
     e->is_removal = value == NULL;
-    if (len > 0) {
+    if (value != NULL) {
         memcpy(e->bytes, value, len);
     }
     memcpy(e->bytes + len, key, key_size);
@@ -398,10 +398,9 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
     if (q->generation != q->store->generation) {
         return;
     }
-    if (q->entries == 0 && key[0] == BACKUP_OWN_KEY && q->store->warden != NULL) {
+    if (q->store->warden != NULL &&
+        (q->is_wardens || (q->entries == 0 && key[0] == BACKUP_OWN_KEY))) {
         q->is_wardens = true;
-    }
-    if (q->is_wardens) {
         q->store->warden->entry(q->store->warden_arg, key, value, len);
     } else if (q->entries++ < REGISTRY_STORE_ENTRIES_AT_ONCE) {
         q->store->events->entry(q->store->arg, key, value, len);

@@ -163,7 +163,7 @@ int cli_backup_restore(struct cli_session *s)
 {
     const char *path = s->args.words.v[0];
     struct mu_buf bytes;
-    struct backup_file file;
+    struct backup_file file = {0};
     struct mu_error err;
     mu_buf_init(&bytes, MU_BACKUP_MAX);
     int rc = read_whole(path, &bytes);
