@@ -17,7 +17,8 @@
 #include "backup/backup_file.h"
 #include "base/vec.h"
 
-#define STAGING_PIECE_BYTES ((size_t)256 * 1024)
+/* A ZooKeeper server keeps its last 500 requests in memory, so they must be small. */
+#define STAGING_PIECE_BYTES ((size_t)64 * 1024)
 
 /* One commit of the staging. `op` points into this struct and into the file. */
 struct staging_write {
