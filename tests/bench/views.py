@@ -60,11 +60,11 @@ def apps(tasks):
 
 
 @contextlib.contextmanager
-def tasks_running(tasks, flags=("--registry=in_memory",)):
+def tasks_running(tasks):
     """Start a master with `tasks` running tasks. Yield its ports by name, and its process id."""
     master_port, marathon_port = cluster.free_ports(2)
     with tempfile.TemporaryDirectory(prefix="muster-it-") as work:
-        master = cluster.Process(["master", "--ip=127.0.0.1", f"--port={master_port}", f"--marathon_port={marathon_port}", *flags,
+        master = cluster.Process(["master", "--ip=127.0.0.1", f"--port={master_port}", f"--marathon_port={marathon_port}", "--registry=in_memory",
                                   "--max_tasks_per_offer=1000"], pathlib.Path(work, "log")).start()
         agents = None
 

@@ -189,6 +189,8 @@ if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
         test(script, find_program('with-zookeeper'), args: ['1', python.full_path(), meson.current_source_dir() / script + '.py'],
             suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     endforeach
+    test('backup', find_program('with-zookeeper'), args: ['1', python.full_path(), meson.current_source_dir() / 'backup.py'],
+        suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     test('migration', find_program('with-dockerd'), args: [zookeeper, '1', python.full_path(), meson.current_source_dir() / 'migration.py'],
         suite: 'integration', timeout: 600, env: ha_env, depends: [muster, muster_container, all_plugins])
     foreach run : [['ha_log_versions', '3', '9420823'], ['last_release', '1', 'ddc266ff']]

@@ -169,6 +169,28 @@ def check_runs(muster, plugins, work_dir, env):
         running_task(ask, other_than=first)
 
 
+def check_backup(muster, plugins, work_dir, env):
+    """Check that `muster backup` saves and restores what the registry plugin stores."""
+    process = subprocess.Popen(
+        [str(muster), "master", "--registry=oot", f"--plugin_dir={plugins}", f"--work_dir={work_dir}",
+         "--ip=127.0.0.1", "--port=0", "--marathon_port=0"], stderr=subprocess.PIPE, env=env)
+    try:
+        port = read_until(process, r"for=marathon ip=127\.0\.0\.1 port=(\d+)\n", 60).group(1)
+
+        def command(*words):
+            return run([str(muster), *words], env={**env, "MUSTER_URL": f"http://127.0.0.1:{port}"}, stdin=subprocess.DEVNULL)
+        command("app", "list")  # it waits for the leader
+        command("run", "--name=before", "--instances=0", "--native", "true")
+        command("backup", "save", f"{work_dir}/file")
+        command("run", "--name=after", "--instances=0", "--native", "true")
+        command("backup", "restore", "--replace", f"{work_dir}/file")
+        apps = command("app", "list")
+        expect("before" in apps and "after" not in apps, "the backup is restored", apps)
+    finally:
+        process.kill()
+        process.communicate()
+
+
 def retried(ask):
     """Post the app, with retries, because the master answers 503 until it has read the registry."""
     end = time.monotonic() + 60
@@ -201,6 +223,7 @@ def main():
             plugins = plain_cc(cc, source, dest, tmp / headers.name, headers)
             check_loads(muster, plugins, env, minor)
             check_runs(muster, plugins, tmp / f"work-{minor}", env)
+            check_backup(muster, plugins, tmp / f"backup-{minor}", env)
     return 0
 
 
