@@ -13,6 +13,7 @@
 #include "cli/commands/export.h"
 #include "cli/commands/files.h"
 #include "cli/commands/logs.h"
+#include "cli/commands/orphans.h"
 #include "cli/commands/secure.h"
 #include "cli/commands/transfer.h"
 #include "cli/commands/volumes.h"
@@ -300,6 +301,26 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_TEXT,
      .run = cli_volume_delete},
+    {.name = "orphan list",
+     .arguments = "",
+     .summary = "list the tasks and volumes that the registry has never known",
+     .text = "Orphans are left when the masters' state is lost, or when an older state "
+             "is restored. An app takes its orphans back if it has room for them.",
+     .run = cli_orphan_list},
+    {.name = "orphan delete",
+     .arguments = "ID|/APP...",
+     .summary = "kill orphaned tasks, and delete orphaned volumes",
+     .text = "An app or group, written with its leading slash, stands for all its "
+             "orphans. A task ends together with its volumes.\n"
+             "\n"
+             "  muster orphan delete /shop/db\n"
+             "  muster orphan delete --yes /",
+     .options = CLI_BIT(CLI_YES),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .run = cli_orphan_delete},
     {.name = "deployment list",
      .arguments = "",
      .summary = "list the running deployments, and what they wait for",

@@ -27,6 +27,7 @@ runtime_sources += files(
     'commands/last_output.c',
     'commands/logs.c',
     'commands/old_versions.c',
+    'commands/orphans.c',
     'commands/pods.c',
     'commands/progress.c',
     'commands/secure.c',

@@ -270,6 +270,7 @@ void message_encode(struct mu_buf *out, const struct mu_msg *m)
         mu_jw_uint(w, m->grace_ms);
     }
     mu_jw_opt_true(w, "mark_gone", m->mark_gone);
+    mu_jw_opt_true(w, "unlisted", m->is_unlisted);
     mu_jw_opt_uint(w, "latest", m->latest_state);
     mu_jw_opt_text(w, "text", m->text);
     if (m->framework != NULL) {
@@ -285,6 +286,7 @@ void message_encode(struct mu_buf *out, const struct mu_msg *m)
     checks_encode(w, "checks", &m->checks);
     check_results_encode(w, "results", &m->results);
     strings_encode(w, "roles", &m->roles);
+    strings_encode(w, "task_ids", &m->task_ids);
     mu_jw_opt_string(w, "executor_id", m->executor_id.s);
     mu_jw_opt_int(w, "exit", m->exit_status);
     bytes_encode(w, "data", m->data, m->data_len);
@@ -478,6 +480,7 @@ int message_decode(const void *data, size_t len, struct mu_msg *out, struct mu_e
     m.has_grace = mu_jv_get(o, "grace") != NULL;
     m.grace_ms = mu_jr_uint(r, o, "grace", INT64_MAX);
     m.mark_gone = mu_jr_bool(r, o, "mark_gone");
+    m.is_unlisted = mu_jr_bool(r, o, "unlisted");
     /* Refuse a number above the last task state, so that no `switch` sees an unknown
      * value. */
     m.latest_state = (uint32_t)mu_jr_uint(r, o, "latest", MU_TASK_STATE_COUNT - 1);
@@ -490,6 +493,7 @@ int message_decode(const void *data, size_t len, struct mu_msg *out, struct mu_e
     checks_decode(r, o, "checks", &m.checks);
     check_results_decode(r, o, "results", &m.results);
     mu_strings_decode(r, o, "roles", &m.roles);
+    mu_strings_decode(r, o, "task_ids", &m.task_ids);
     MU_JR_ID(r, o, "executor_id", &m.executor_id);
     m.exit_status = (int32_t)mu_jr_int(r, o, "exit");
     m.data = bytes_decode(r, o, "data", &m.data_len);

@@ -14,14 +14,18 @@
 #include "codec/app_json.h"
 #include "codec/check_json.h"
 
-/* A mark is the record of a group or of a callback (a URL that receives events). The key
- * of a callback contains a hash of its URL, because the URL may be too long for a key or
- * contain bytes that keys must not have. There are at most 100 callbacks, so two URLs
- * practically never have the same 64-bit hash. */
+/* A mark is the record of a group, a tombstone or a callback (a URL that receives
+ * events). The key of a callback contains a hash of its URL, because the URL may be too
+ * long for a key or contain bytes that keys must not have. There are at most 100
+ * callbacks, so two URLs practically never have the same 64-bit hash. */
 static void mark_key(const struct scheduler_mark_record *m, struct mu_buf *out)
 {
     if (m->kind == MARK_GROUP) {
         mu_buf_printf(out, "groups%s", m->name);
+    } else if (m->kind == MARK_ORPHANS) {
+        mu_buf_puts(out, "orphans");
+    } else if (m->kind == MARK_ENDED) {
+        mu_buf_printf(out, "ended/%s", m->name);
     } else {
         mu_buf_printf(out, "callbacks/%016" PRIx64,
                       mu_hash64(0, m->name, strlen(m->name)));
@@ -350,7 +354,7 @@ static void mark_encode(struct mu_jw *w, const struct scheduler_mark_record *m)
 static struct scheduler_mark_record *mark_decode(struct mu_jr *r, const struct mu_jv *o)
 {
     struct scheduler_mark_record *m = mu_xcalloc(1, sizeof(*m));
-    m->kind = (uint32_t)mu_jr_uint(r, o, "kind", MARK_CALLBACK);
+    m->kind = (uint32_t)mu_jr_uint(r, o, "kind", MARK_ORPHANS);
     m->name = mu_jr_strdup(r, o, "name");
     m->version_ms = mu_jr_int(r, o, "version");
     if (m->kind == 0 || m->name == NULL) {
@@ -470,12 +474,13 @@ static uint32_t kind_of_key(const char *key)
         const char *prefix;
         uint32_t kind;
     } kinds[] = {
-        /* Only this key has no slash, because there is only one framework record. */
+        /* A key without a slash names a single record. */
         {"framework", SCHED_REC_FRAMEWORK}, {"apps/", SCHED_REC_APP},
         {"versions/", SCHED_REC_VERSION},   {"deployments/", SCHED_REC_DEPLOYMENT},
         {"tasks/", SCHED_REC_TASK},         {"failures/", SCHED_REC_FAILURE},
         {"delays/", SCHED_REC_DELAY},       {"groups/", SCHED_REC_MARK},
         {"callbacks/", SCHED_REC_MARK},     {"homes/", SCHED_REC_HOME},
+        {"ended/", SCHED_REC_MARK},         {"orphans", SCHED_REC_MARK},
     };
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         if (strncmp(key, kinds[i].prefix, strlen(kinds[i].prefix)) == 0) {

@@ -162,6 +162,7 @@ void mu_msg_release(struct mu_msg *m)
     mu_checks_release(&m->checks);
     mu_check_results_release(&m->results);
     mu_strings_release(&m->roles);
+    mu_strings_release(&m->task_ids);
     offer_constraints_unref(m->constraints);
     free(m->data);
     free(m->operation_id);
@@ -202,6 +203,7 @@ void mu_msg_copy(struct mu_msg *dst, const struct mu_msg *src)
         .has_grace = src->has_grace,
         .grace_ms = src->grace_ms,
         .mark_gone = src->mark_gone,
+        .is_unlisted = src->is_unlisted,
         .latest_state = src->latest_state,
         .text = mu_xstrdup(src->text),
         .abilities = src->abilities,
@@ -211,6 +213,7 @@ void mu_msg_copy(struct mu_msg *dst, const struct mu_msg *src)
     };
     mu_msg_set_data(dst, src->data, src->data_len);
     mu_strings_copy(&dst->roles, &src->roles);
+    mu_strings_copy(&dst->task_ids, &src->task_ids);
     if (src->constraints != NULL) {
         dst->constraints = offer_constraints_ref(src->constraints);
     }

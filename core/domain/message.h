@@ -104,6 +104,8 @@
 #include "domain/offer_constraints.h"
 #include "domain/operation.h"
 
+/* AGENT_REPORT, DESCRIBE and DESCRIPTIONS pass only between a master and the app
+ * scheduler of its process. core/master/agents/reports.h lists their members. */
 #define MU_MSG_TYPES(X)                                                                  \
     X(SUBSCRIBE)                                                                         \
     X(TEARDOWN)                                                                          \
@@ -152,6 +154,9 @@
     X(ACCEPT_INVERSE)                                                                    \
     X(DECLINE_INVERSE)                                                                   \
     X(DRAIN)                                                                             \
+    X(AGENT_REPORT)                                                                      \
+    X(DESCRIBE)                                                                          \
+    X(DESCRIPTIONS)                                                                      \
     X(DEACTIVATE)                                                                        \
     X(KEPT_VOLUMES)
 
@@ -303,6 +308,7 @@ struct mu_msg {
     bool has_grace;
     uint64_t grace_ms;
     bool mark_gone;
+    bool is_unlisted; /* the agent has brought an id that the registry did not list */
     uint32_t latest_state;
     char *text;
     struct mu_framework_info *framework;
@@ -341,6 +347,7 @@ struct mu_msg {
     size_t operation_status_count;
     const struct mu_executor_info **executors;
     size_t executor_count;
+    struct mu_strings task_ids;
 };
 
 const char *mu_msg_type_name(enum mu_msg_type t); /* "RUN_TASK" */

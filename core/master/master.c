@@ -96,8 +96,7 @@ static void fire(struct master *m, const struct master_timer *t, uint64_t due_ms
         master_framework_heartbeat(m, t->owner);
         break;
     case TIMER_FRAMEWORK_GRACE:
-        master_framework_remove(m, t->owner,
-                                "did not return within its failover_timeout");
+        master_framework_on_timeout(m, t->owner);
         break;
     case TIMER_OFFER:
         master_offer_expire(m, t->owner);

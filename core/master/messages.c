@@ -6,10 +6,12 @@
 #include "master/agents/agents.h"
 #include "master/agents/registration.h"
 #include "master/agents/removal.h"
+#include "master/agents/reports.h"
 #include "master/agents/timeouts.h"
 #include "master/counts.h"
 #include "master/effects.h"
 #include "master/executors/executor_messages.h"
+#include "master/frameworks/former.h"
 #include "master/frameworks/frameworks.h"
 #include "master/frameworks/roles.h"
 #include "master/frameworks/subscribe.h"
@@ -54,10 +56,10 @@ from_framework(struct master *m, struct master_framework *f, const struct mu_msg
         master_on_reconcile(m, f, msg);
         break;
     case MU_MSG_KILL:
-        master_on_kill(m, f, msg);
+        master_on_kill(m, master_framework_of_task(m, f, &msg->task_id), msg);
         break;
     case MU_MSG_ACKNOWLEDGE:
-        master_on_acknowledge(m, f, msg);
+        master_on_acknowledge(m, master_framework_of_task(m, f, &msg->task_id), msg);
         break;
     case MU_MSG_SHUTDOWN_EXECUTOR:
         master_on_shutdown_executor(m, f, msg);
@@ -76,7 +78,10 @@ from_framework(struct master *m, struct master_framework *f, const struct mu_msg
         master_on_inverse_answer(m, f, msg);
         break;
     case MU_MSG_SET_CHECKS:
-        master_on_set_checks(m, f, msg);
+        master_on_set_checks(m, master_framework_of_task(m, f, &msg->task_id), msg);
+        break;
+    case MU_MSG_DESCRIBE:
+        master_on_describe(m, f, msg);
         break;
     default: /* frameworks may not send this type */
         master_count(m, COUNT_DROPPED_MESSAGES);

@@ -144,6 +144,9 @@ struct master_framework {
     uint32_t state; /* enum master_framework_state */
     bool is_new;    /* its id was assigned during this leadership */
     bool is_own;    /* it is the app scheduler of this process */
+    /* See frameworks/former.h. heir is NULL unless this is a former framework. */
+    struct master_framework *heir;
+    bool has_formers;
     bool in_allocator;
     struct mu_list terminating; /* in leadership.terminating */
     int64_t registered_ms, reregistered_ms, unregistered_ms; /* wall clock */
@@ -318,6 +321,8 @@ struct leadership {
     uint64_t elected_mono_ms;
     uint64_t began_mono_ms; /* when the registry was recovered */
     bool may_lack_agents;   /* the registry may not list all running agents */
+    /* The framework of this process's app scheduler. NULL: it has not subscribed. */
+    struct master_framework *own;
     struct mu_map agents, agents_by_address, frameworks, completed, offers, links;
     struct mu_map commits;      /* by token */
     struct mu_map principals;   /* struct master_principal */

@@ -311,6 +311,7 @@ static int framework_row(const struct sink *s, const struct master_framework *f)
         .capability_count = capabilities_of(&f->info, capabilities),
         .labels = &f->info.labels,
         .task_count = f->tasks.count,
+        .is_former = f->heir != NULL,
     };
     s->cb(s->arg, &row);
     mu_resources_release(&used);

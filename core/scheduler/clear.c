@@ -10,6 +10,7 @@
 #include "scheduler/launch/queue.h"
 #include "scheduler/machine.h"
 #include "scheduler/moves/leaving.h"
+#include "scheduler/orphans/adopt.h"
 #include "scheduler/store/answers.h"
 #include "scheduler/tasks/tasks.h"
 #include "scheduler/timers.h"
@@ -59,6 +60,7 @@ void scheduler_clear(struct scheduler *s)
     clear_tasks(s);
     clear_apps(s);
     homes_clear(s);
+    orphans_clear(s);
     marks_clear(s);
     leaving_clear(s);
     /* A timer of the old state must not fire while the records are being loaded. */

@@ -12,6 +12,7 @@
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/launches.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/ended.h"
 #include "scheduler/states.h"
 #include "scheduler/store/batch.h"
 #include "scheduler/tasks/kills.h"
@@ -142,6 +143,7 @@ void link_on_subscribed(struct scheduler *s, const struct mu_msg *m)
             app_mark_dirty(s, t->app);
         }
     }
+    orphans_forget_all(s); /* the master reports them again */
     /* The master's answers about tasks may have been lost when the previous link
      * broke. */
     homes_suspect_tasks(s, NULL);
@@ -155,6 +157,7 @@ static void on_removed(struct scheduler *s)
     mu_map_foreach (e, &s->tasks) {
         struct sched_task *t = e->value;
         if (t->phase == TASK_LAUNCHED) {
+            ended_add(s, t->id); /* its agent may be away */
             task_end(s, t, MU_TASK_KILLED);
             emit_task_event(s, t, "framework was removed");
             store_task(s, t, false);

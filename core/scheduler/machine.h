@@ -24,6 +24,7 @@
 #include "scheduler/launch/offers.h"
 #include "scheduler/launch/queue.h"
 #include "scheduler/moves/leaving.h"
+#include "scheduler/orphans/orphans.h"
 #include "scheduler/scheduler.h"
 #include "scheduler/states.h"
 #include "scheduler/store/commits.h"
@@ -84,7 +85,8 @@ struct scheduler {
     struct sched_offers offers; /* the offers that arrived in this step */
     struct launches launches;
 
-    struct homes homes; /* reserved resources and volumes: homes/homes.h */
+    struct homes homes;     /* reserved resources and volumes: homes/homes.h */
+    struct orphans orphans; /* tasks and homes without a record: orphans/orphans.h */
 
     struct commands commands;
     struct mu_omap groups, callbacks; /* name -> int64_t version_ms: commands/marks.h */

@@ -27,6 +27,9 @@
 #include "scheduler/link.h"
 #include "scheduler/machine.h"
 #include "scheduler/moves/leaving.h"
+#include "scheduler/orphans/adopt.h"
+#include "scheduler/orphans/reports.h"
+#include "scheduler/orphans/wait.h"
 #include "scheduler/states.h"
 #include "scheduler/store/answers.h"
 #include "scheduler/store/commits.h"
@@ -70,6 +73,9 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     mu_prng_seed(&s->prng, cfg->seed);
     mu_map_init(&s->tasks, cfg->seed);
     mu_map_init(&s->agents, cfg->seed);
+    mu_map_init(&s->orphans.by_id, cfg->seed);
+    mu_map_init(&s->orphans.hosts, cfg->seed);
+    mu_map_init(&s->orphans.ended, cfg->seed);
     struct mu_list *const lists[] = {
         &s->deployments,      &s->dirty_apps,    &s->dirty_deployments,
         &s->queue.ready,      &s->queue.delayed, &s->store.ops,
@@ -87,6 +93,8 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     s->load_timer.kind = TIMER_LOAD;
     s->leaving.timer.kind = TIMER_LEAVING;
     s->homes.timer.kind = TIMER_HOMES;
+    s->orphans.wait_timer.kind = TIMER_RETURNS;
+    s->orphans.redeploy_timer.kind = TIMER_REDEPLOY;
     s->ports.range = cfg->local_port_max > cfg->local_port_min
                          ? (size_t)(cfg->local_port_max - cfg->local_port_min)
                          : 0;
@@ -112,6 +120,9 @@ void scheduler_destroy(struct scheduler *s)
     mu_arena_release(&s->arena);
     mu_map_release(&s->tasks);
     mu_map_release(&s->agents);
+    mu_map_release(&s->orphans.by_id);
+    mu_map_release(&s->orphans.hosts);
+    mu_map_release(&s->orphans.ended);
     mu_omap_release(&s->apps);
     mu_omap_release(&s->with_tasks);
     mu_omap_release(&s->queue.waiting);
@@ -233,6 +244,12 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_HOMES:
         homes_on_timer(s);
         return;
+    case TIMER_RETURNS:
+        orphans_on_wait_timer(s);
+        return;
+    case TIMER_REDEPLOY:
+        s->orphans.may_redeploy = true;
+        return;
     }
 }
 
@@ -292,6 +309,8 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
         }
     } else if (m->type == MU_MSG_INVERSE_OFFERS || m->type == MU_MSG_RESCIND_INVERSE) {
         leaving_on_message(s, m);
+    } else if (m->type == MU_MSG_AGENT_REPORT || m->type == MU_MSG_DESCRIPTIONS) {
+        orphans_on_message(s, m);
     }
 }
 
@@ -349,6 +368,7 @@ static void converge(struct scheduler *s)
         struct mu_list *n = mu_list_pop(&s->dirty_apps);
         if (n != NULL) {
             struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
+            orphans_adopt(s, a);
             converge_app(s, a);
             app_free_if_idle(s, a);
             continue;
@@ -367,11 +387,13 @@ static void converge(struct scheduler *s)
 static void settle(struct scheduler *s)
 {
     converge(s);
+    orphans_redeploy(s);
     commands_run(s);
     converge(s);
     link_settle(s);
     offers_settle(s);
     converge(s);
+    orphans_wait_settle(s);
     store_flush(s);
     demand_settle(s);
 }

@@ -65,7 +65,7 @@ struct scheduler_config {
 /* The records in the registry. Keys: "framework", "apps/<id>" (current),
  * "versions/<id>/<version ms, 20 digits>", "deployments/<id>", "tasks/<task id>",
  * "failures/<app id>", "delays/<app id>", "groups/<id>", "callbacks/<hash of the URL>",
- * "homes/<id>".
+ * "homes/<id>", "ended/<id of a task or home>", "orphans".
  * Ids keep their '/' in keys. The driver encodes the records with
  * core/codec/scheduler_json.c. */
 enum scheduler_record_kind {
@@ -146,7 +146,10 @@ struct scheduler_delay_record {
     int64_t failed_ms; /* wall time of the last failure */
     uint64_t delay_ms; /* measured from failed_ms */
 };
-enum mark_kind { MARK_GROUP = 1, MARK_CALLBACK };
+/* MARK_ENDED is a tombstone (orphans/ended.h). Its name is the id of a task or home, and
+ * version_ms is the time at which the scheduler ended it. MARK_ORPHANS says that there
+ * are orphans (orphans/wait.h). */
+enum mark_kind { MARK_GROUP = 1, MARK_CALLBACK, MARK_ENDED, MARK_ORPHANS };
 struct scheduler_mark_record {
     uint32_t kind;      /* enum mark_kind */
     char *name;         /* the id of a group, or a URL */
@@ -208,6 +211,9 @@ enum scheduler_event_type {
      * token. */
     SCHED_EV_COMMAND,
 };
+/* The token of the commands that the scheduler gives itself. A driver never chooses it,
+ * and ignores their replies. */
+#define SCHED_NO_TOKEN 0u
 struct scheduler_event {
     uint32_t type;
     struct mu_now now;

@@ -22,8 +22,10 @@ enum sched_timer_kind {
     TIMER_STORE,
     TIMER_STORE_SLOW,
     TIMER_LOAD,
-    TIMER_LEAVING, /* the maintenance of an agent begins or ends */
-    TIMER_HOMES,   /* the volumes of a home were not created in time */
+    TIMER_LEAVING,  /* the maintenance of an agent begins or ends */
+    TIMER_HOMES,    /* the volumes of a home were not created in time */
+    TIMER_RETURNS,  /* launches have waited long enough: orphans/wait.h */
+    TIMER_REDEPLOY, /* adopted tasks may be outdated: orphans/adopt.h */
 };
 struct sched_timer {
     struct mu_heap_node node;

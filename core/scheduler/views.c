@@ -20,6 +20,7 @@
 #include "scheduler/matching/matcher.h"
 #include "scheduler/matching/needs.h"
 #include "scheduler/moves/explain.h"
+#include "scheduler/orphans/rows.h"
 #include "scheduler/rows.h"
 #include "scheduler/states.h"
 #include "scheduler/store/commits.h"
@@ -432,6 +433,8 @@ int scheduler_query(const struct scheduler *s,
         return query_tasks(s, key, &tasks);
     case MU_Q_HOMES:
         return query_homes(s, key, cb, arg);
+    case MU_Q_ORPHANS:
+        return orphans_query(s, key, cb, arg);
     case MU_Q_DEPLOYMENTS:
         return query_deployments(s, now->mono_ms, cb, arg);
     case MU_Q_QUEUE:
@@ -478,6 +481,10 @@ void scheduler_metrics(const struct scheduler *s,
         {"marathon.instances.unhealthy.gauge", shown[SHOWN_UNHEALTHY]},
         {"marathon.instances.unconfirmed.gauge", s->unsure_count},
         {"marathon.instances.leaving.gauge", s->leaving.tasks},
+        {"marathon.instances.adopted.counter", (double)s->orphans.adopted_tasks},
+        {"marathon.orphans.tasks.gauge",
+         (double)(s->orphans.by_id.count - s->orphans.homes)},
+        {"marathon.orphans.volumes.gauge", (double)s->orphans.homes},
         {"marathon.launch-queue.apps.gauge", waiting},
         {"marathon.launch-queue.instances.gauge", wanted},
         {"marathon.launch-queue.matches.counter", (double)s->stats.matches},

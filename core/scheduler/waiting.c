@@ -16,6 +16,7 @@
 #include "scheduler/launch/demand.h"
 #include "scheduler/machine.h"
 #include "scheduler/matching/needs.h"
+#include "scheduler/orphans/wait.h"
 #include "scheduler/states.h"
 #include "scheduler/store/commits.h"
 #include "scheduler/tasks/tally.h"
@@ -204,6 +205,8 @@ void waiting_put_launch(const struct scheduler *s,
         (void)mu_buf_puts(out, "the registry could not store the last launch");
     } else if (restore_awaited(s, a->id) != NULL) {
         restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
+    } else if (orphans_put_wait(s, a->launch.def, now_ms, out)) {
+        return;
     } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->resize.why != NULL) {
         (void)mu_buf_printf(out, "room on %s, which has the volumes of the instance: %s",
                             awaited_home(s, a)->host, awaited_home(s, a)->resize.why);

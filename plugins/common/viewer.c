@@ -252,6 +252,12 @@ static void on_home(void *arg, const void *row)
     show(arg, sees_app(arg, ((const struct mu_home_row *)row)->app_id), row);
 }
 
+static void on_orphan(void *arg, const void *row)
+{
+    const struct mu_orphan_row *o = row;
+    show(arg, o->app_id != NULL && sees_app(arg, o->app_id), row);
+}
+
 static void on_queued(void *arg, const void *row)
 {
     show(arg, sees_app(arg, ((const struct mu_queue_row *)row)->app->id), row);
@@ -459,6 +465,9 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
     case MU_Q_HOMES:
         *out_is_open = v->sees_apps;
         return on_home;
+    case MU_Q_ORPHANS:
+        *out_is_open = v->sees_apps;
+        return on_orphan;
     case MU_Q_DEPLOYMENTS:
         *out_is_open = v->sees_apps;
         return on_deployment;

@@ -398,6 +398,7 @@ void sim_master_start(struct sim *s, size_t k)
         .registry_gc_interval_ms = 900000,
         .registry_max_agent_age_ms = UINT64_C(14) * 24 * 3600 * 1000,
         .registry_max_agent_count = 102400,
+        .registry_is_private = s->own_master_store,
         .max_completed_frameworks = 50,
         .max_completed_tasks = 1000,
     };

@@ -1,4 +1,4 @@
-sim_exe = executable('sim', 'agent.c', 'checks.c', 'decliner.c', 'disks.c', 'election.c', 'health.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'pods.c', 'probes.c', 'programs.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'user.c', 'waiting.c',
+sim_exe = executable('sim', 'agent.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'launches.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'pods.c', 'probes.c', 'programs.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'user.c', 'waiting.c',
     include_directories: test_inc, c_args: busy_args,
     link_with: [mu_election, mu_codec, mu_master, mu_agent, mu_scheduler, mu_base], dependencies: dep_jansson)
 test('sim', sim_exe, args: ['--seeds', '1..200'], suite: 'sim', timeout: 900)
@@ -8,6 +8,9 @@ test('sim_frameworks', sim_exe, args: ['--seeds', '1000001..1000060'], suite: 's
 test('sim_operator', sim_exe, args: ['--seeds', '2000001..2000060'], suite: 'sim', timeout: 900)
 # In these seeds the app scheduler gets fewer offers at a time than there are agents.
 test('sim_paced', sim_exe, args: ['--seeds', '2750001..2750010', '--once'], suite: 'sim', timeout: 900)
+# Seeds from 3000000 on end with the loss of the registries, or with an older copy of them. The second range has persistent volumes.
+test('sim_disaster', sim_exe, args: ['--seeds', '3000001..3000010', '--once'], suite: 'sim', timeout: 900)
+test('sim_disaster_volumes', sim_exe, args: ['--seeds', '3500001..3500020', '--once'], suite: 'sim', timeout: 900)
 # Each of these seeds fails without the fix for the bug that seeds.txt describes.
 foreach seed : ['500016', '505033', '505053', '520121', '2005167', '2500021', '2505032', '2505098', '2755017', '2755032', '2755041', '2755125', '2759033', '2780030']
     test('sim_seed_' + seed, sim_exe, args: ['--seeds', seed + '..' + seed, '--once'], suite: 'sim', timeout: 300)

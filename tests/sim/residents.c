@@ -201,7 +201,9 @@ static void check_home(struct sim *s, const struct scheduler_home_record *h, boo
                  "wiped the instance",
                  h->app_id, h->id.s);
     }
-    if (is_new && !h->is_given_up && !is_deleted && h->restore.count == 0) {
+    /* A home whose first record has data was adopted (disaster.c). */
+    if (is_new && !h->is_given_up && !is_deleted && h->restore.count == 0 &&
+        !h->has_data) {
         size_t kept = count_kept(s, h->app_id, NULL),
                most = sim_most_instances(s, h->app_id);
         if (kept >= most) {

@@ -467,6 +467,9 @@ static void run_seed(struct sim *s, uint64_t seed, bool trace)
     if (!s->failed) {
         sim_check_end(s);
     }
+    if (!s->failed && seed >= SIM_DISASTER_SEEDS) {
+        sim_disaster(s);
+    }
 }
 
 /* ---- the golden traces ---- */

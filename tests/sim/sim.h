@@ -56,6 +56,8 @@
 #define SIM_RIVAL_SEEDS 1000000u
 /* Runs with this seed or a higher one have an operator, too. */
 #define SIM_OPERATOR_SEEDS 2000000u
+/* Runs with this seed or a higher one end with a disaster. */
+#define SIM_DISASTER_SEEDS 3000000u
 /* A run has an app with persistent volumes if its seed modulo 1,000,000 is at least this
  * number. */
 #define SIM_RESIDENT_SEEDS 500000u
@@ -508,6 +510,9 @@ void sim_check_destroyed(struct sim *s,
 void sim_check_volumes(struct sim *s, size_t i, const struct container *c);
 /* Check the homes at the end of the run. Master k is the leader. */
 void sim_check_homes(struct sim *s, size_t k);
+
+/* disaster.c */
+void sim_disaster(struct sim *s);
 
 /* launches.c: the answer to AGENT_FX_LOOK */
 void sim_launch_look(struct sim *s, size_t i, const struct agent_effect *fx);

@@ -254,8 +254,8 @@ static void add_checks(struct mu_app *app)
     struct mu_check *ready = mu_checks_add(&app->checks);
     ready->purpose = MU_CHECK_READINESS;
     ready->protocol = MU_CHECK_HTTP;
-    ready->has_port = true;
-    ready->port = 8080;
+    /* The registry stores only the name of a readiness check's port. */
+    ready->port_name = mu_xstrdup("http");
     ready->path = mu_xstrdup("/ready");
     ready->interval_ms = 5000;
     ready->timeout_ms = 2000;

@@ -208,7 +208,10 @@ static void take_wish(void *arg, const void *data)
     struct wishes *w = arg;
     const struct mu_queue_row *row = data;
     const char *id = row->app->id;
-    if (row->delay_left_ms > 0 || !is_asked_for(w, id)) {
+    /* After a disaster (disaster.c), launches wait for the other agents. */
+    bool is_held = row->waiting_for != NULL &&
+                   strstr(row->waiting_for, "which the registry lacks") != NULL;
+    if (row->delay_left_ms > 0 || is_held || !is_asked_for(w, id)) {
         return;
     }
     const struct master_node *n = &w->s->masters[w->leader];

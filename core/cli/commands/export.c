@@ -54,8 +54,8 @@ int cli_export(struct cli_session *s)
     }
     struct cli_collection c;
     struct mu_error err;
-    /* The export itself is `root`. The collection only checks the answer, and counts apps
-     * and groups. */
+    /* The export itself is `root`. The collection only checks the answer, and counts
+     * what it holds. */
     if (cli_collection_read(root, &c, &err) < 0) {
         cli_error(s, "%s", err.text);
         cli_collection_release(&c);
@@ -75,9 +75,13 @@ int cli_export(struct cli_session *s)
         json_decref(root);
         if (status == CLI_DONE) {
             size_t apps = json_array_size(c.apps), groups = json_array_size(c.groups);
-            cli_say(s, "%s has %zu app%s and %zu group%s. 'muster import %s' reads it.",
-                    path, apps, apps == 1 ? "" : "s", groups, groups == 1 ? "" : "s",
-                    path);
+            size_t pods = json_array_size(c.pods);
+            mu_auto_free char *of_pods =
+                pods == 0 ? mu_xstrdup("")
+                          : mu_xasprintf(", %zu pod%s", pods, pods == 1 ? "" : "s");
+            cli_say(s, "%s has %zu app%s%s and %zu group%s. 'muster import %s' reads it.",
+                    path, apps, apps == 1 ? "" : "s", of_pods, groups,
+                    groups == 1 ? "" : "s", path);
         }
     }
     cli_collection_release(&c);

@@ -12,6 +12,7 @@
 #include "master/effects.h"
 #include "master/executors/executor_messages.h"
 #include "master/executors/executors.h"
+#include "master/frameworks/former.h"
 #include "master/maintenance/machines.h"
 #include "master/offers/allocator/allocator.h"
 #include "master/offers/inverse.h"
@@ -158,9 +159,9 @@ static void empty(struct master *m, struct master_agent *a)
     bool is_late = watch_deadline(m, a);
     mu_list_foreach (node, &a->tasks) {
         struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
-        struct master_framework *f = t->framework;
+        struct master_framework *f = master_scheduler_of(t->framework);
         if (mu_task_state_is_terminal(t->state) || t->is_unreachable ||
-            f->state == FRAMEWORK_TERMINATING) {
+            t->framework->state == FRAMEWORK_TERMINATING) {
             continue; /* the task has ended or is being ended already */
         }
         enum way way = is_draining ? way_of(m, f) : WAY_MOVES;
@@ -179,7 +180,7 @@ static void empty(struct master *m, struct master_agent *a)
             continue;
         }
         if (!is_draining) {
-            ask(m, a, e->framework);
+            ask(m, a, master_scheduler_of(e->framework));
         } else if (!e->is_doomed && !master_executor_is_used(e)) {
             /* The executor may wait for more tasks, but none will come. */
             master_executor_shut_down(m, e);

@@ -2,6 +2,7 @@
 #include "master/agents/drain_text.h"
 
 #include "master/agents/agents.h"
+#include "master/frameworks/former.h"
 
 static const char *name_of(const struct master_framework *f)
 {
@@ -17,7 +18,7 @@ struct wait {
 
 static const char *what_for(const struct master_task *t)
 {
-    const struct master_framework *f = t->framework;
+    const struct master_framework *f = master_scheduler_of(t->framework);
     bool is_here = f->state == FRAMEWORK_CONNECTED;
     if (mu_task_state_is_terminal(t->state) && !t->is_unreachable) {
         return is_here ? "to be acknowledged"

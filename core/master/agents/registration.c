@@ -15,6 +15,7 @@
 #include "master/agents/leaving.h"
 #include "master/agents/removal.h"
 #include "master/agents/reported_tasks.h"
+#include "master/agents/reports.h"
 #include "master/agents/timeouts.h"
 #include "master/agents/unreachable_queue.h"
 #include "master/effects.h"
@@ -268,6 +269,7 @@ void master_on_admit_committed(struct master *m, struct master_agent *a)
     master_log(m, MU_INFO, "agent registered: agent=%s host=%s", a->info.id.s,
                a->info.hostname);
     send_registered(m, a);
+    master_report_agent(m, a, false);
 }
 
 /* ---- REREGISTER ---- */
@@ -287,6 +289,7 @@ static void complete_return(struct master *m,
     master_address_confirm(m, a);
     master_count(m, COUNT_REREGISTRATIONS);
     master_take_reported_tasks(m, a, msg, from, &reply);
+    master_report_agent(m, a, from == AGENT_READMITTING);
     master_feedback_compare(m, a, msg);
     master_log(
         m, master_failover_log_level(m),
@@ -420,6 +423,7 @@ void master_on_info_committed(struct master *m,
     if (a->in_allocator) {
         allocator_set_total(&m->leadership->allocator, &a->alloc, &a->info.resources);
     }
+    master_report_agent(m, a, false);
     master_log(
         m, MU_INFO,
         "agent has a new address, version, attributes or resources: agent=%s host=%s",

@@ -12,6 +12,7 @@
 #include "master/counts.h"
 #include "master/effects.h"
 #include "master/executors/executors.h"
+#include "master/frameworks/former.h"
 #include "master/frameworks/roles.h"
 #include "master/link_table.h"
 #include "master/news.h"
@@ -109,6 +110,7 @@ struct master_framework *master_framework_recover(struct master *m,
         return NULL;
     }
     struct master_framework *f = master_framework_create(m, info, FRAMEWORK_RECOVERED);
+    master_formers_find(m, f);
     /* The scheduler must first find this master, so it gets at least
      * agent_reregister_timeout, even if its failover timeout is shorter. */
     uint64_t wait_ms = m->cfg.agent_reregister_timeout_ms;
@@ -137,6 +139,7 @@ struct master_framework *master_framework_reopen(struct master *m,
 
 void master_framework_destroy(struct master *m, struct master_framework *f)
 {
+    master_formers_forget(m, f);
     master_link_forget(m, &f->peer);
     master_timer_stop(m, &f->heartbeat);
     master_timer_stop(m, &f->failover);

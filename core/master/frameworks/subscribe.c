@@ -11,9 +11,11 @@
 
 #include "base/alloc.h"
 #include "base/sm.h"
+#include "master/agents/reports.h"
 #include "master/counts.h"
 #include "master/effects.h"
 #include "master/frameworks/driver_address.h"
+#include "master/frameworks/former.h"
 #include "master/frameworks/frameworks.h"
 #include "master/frameworks/roles.h"
 #include "master/link_table.h"
@@ -186,8 +188,15 @@ static void connect_link(struct master *m,
     allocator_activate_framework(&m->leadership->allocator, &f->alloc, true);
     master_roles_suppress(m, f, &msg->roles);
     master_constraints_changed(m, f, msg);
+    master_formers_find(m, f);
     greet(m, f);
+    master_report_on_connect(m, f);
     master_inverse_on_connect(m, f);
+    for (struct master_framework *former = master_formers_next(m, f, NULL);
+         former != NULL; former = master_formers_next(m, f, former)) {
+        master_resend_updates(m, former);
+        master_inverse_on_connect(m, former);
+    }
 }
 
 static void subscribe_new(struct master *m, uint64_t link, const struct mu_msg *msg)

@@ -47,6 +47,7 @@ static void end_task(struct master *m, struct master_framework *f, struct master
         master_task_set_state(m, t, s.state);
         master_note_add(m, t, &s);
         master_tell_status(m, t, &s);
+        master_tell_heir(m, f, &s);
         master_task_complete(m, t);
         return;
     }
@@ -87,6 +88,15 @@ void master_framework_remove(struct master *m,
     master_framework_end_inverse(m, f);
     master_framework_move(m, f, FRAMEWORK_TERMINATING);
     master_tell_framework(m, MASTER_FRAMEWORK_REMOVED, f);
+}
+
+void master_framework_on_timeout(struct master *m, struct master_framework *f)
+{
+    /* A former framework (former.h) has a scheduler, although none subscribes with its
+     * id. */
+    if (f->heir == NULL) {
+        master_framework_remove(m, f, "did not return within its failover_timeout");
+    }
 }
 
 void master_framework_disconnect(struct master *m, struct master_framework *f)

@@ -13,5 +13,7 @@ void master_framework_remove(struct master *m,
 /* The scheduler has stopped working, but its link is open. Rescind its offers, and send
  * no new offers until it subscribes on another link. */
 void master_framework_deactivate(struct master *m, struct master_framework *f);
+/* The failover_timeout of f is over. */
+void master_framework_on_timeout(struct master *m, struct master_framework *f);
 
 #endif

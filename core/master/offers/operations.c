@@ -9,6 +9,7 @@
 #include "domain/resource_forms.h"
 #include "domain/resource_words.h"
 #include "domain/uuid.h"
+#include "master/agents/reports.h"
 #include "master/effects.h"
 #include "master/offers/agent_resources.h"
 #include "master/offers/allocator/allocator.h"
@@ -131,6 +132,10 @@ bool master_operation_apply(struct master *m,
         return false;
     }
     bool is_done = convert(m, a, pool, &from, &to);
+    if (is_done &&
+        (op->type == MU_OPERATION_DESTROY || op->type == MU_OPERATION_UNRESERVE)) {
+        master_report_release(m, a);
+    }
     if (is_done) {
         struct mu_operation sent;
         mu_operation_copy(&sent, op);

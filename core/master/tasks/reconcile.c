@@ -2,6 +2,7 @@
 #include "master/tasks/reconcile.h"
 
 #include "master/agents/agents.h"
+#include "master/frameworks/former.h"
 #include "master/offers/allocator/allocator.h"
 #include "master/structs.h"
 #include "master/tasks/descriptions.h"
@@ -131,7 +132,8 @@ void master_answer_about(struct master *m,
                          const struct mu_task_id *task_id,
                          const struct mu_agent_id *agent_id)
 {
-    struct master_task *t = master_task_find(f, task_id);
+    struct master_task *t =
+        master_task_find(master_framework_of_task(m, f, task_id), task_id);
     struct verdict v;
     if (t != NULL) {
         answer_known(m, f, t);
@@ -162,14 +164,23 @@ void master_answer_some(struct master *m, struct master_framework *f)
     }
 }
 
+static void answer_all(struct master *m, struct master_framework *f)
+{
+    f->to_answer = f->tasks.count; /* replaces an unfinished reconciliation */
+    master_timer_stop(m, &f->answer);
+    master_answer_some(m, f);
+}
+
 void master_on_reconcile(struct master *m,
                          struct master_framework *f,
                          const struct mu_msg *msg)
 {
     if (msg->status_count == 0) {
-        f->to_answer = f->tasks.count; /* replaces an unfinished reconciliation */
-        master_timer_stop(m, &f->answer);
-        master_answer_some(m, f);
+        answer_all(m, f);
+        for (struct master_framework *former = master_formers_next(m, f, NULL);
+             former != NULL; former = master_formers_next(m, f, former)) {
+            answer_all(m, former);
+        }
         return;
     }
     for (size_t i = 0; i < msg->status_count; i++) {

@@ -101,6 +101,7 @@ static void send_update(struct master *m,
     /* A disconnected framework loses nothing if the update is dropped. When it subscribes
      * again, the master repeats the unacknowledged updates. The framework learns the
      * other states through reconciliation. */
+    f = f->heir != NULL ? f->heir : f;
     if (f->peer.link == 0) {
         return;
     }
@@ -124,6 +125,17 @@ void master_send_update(struct master *m,
                         const struct mu_task_status *s)
 {
     send_update(m, f, s, &(struct extras){0});
+}
+
+void master_tell_heir(struct master *m,
+                      const struct master_framework *f,
+                      const struct mu_task_status *s)
+{
+    if (f->heir != NULL) {
+        struct mu_task_status settled = *s;
+        settled.uuid = (struct mu_uuid){0};
+        master_send_update(m, f, &settled);
+    }
 }
 
 void master_send_task_update(struct master *m,

@@ -43,5 +43,10 @@ void master_send_progress(struct master *m,
                           const struct master_task *t,
                           const struct mu_task_status *s,
                           uint64_t next_ms);
+/* f is being removed, so the master acknowledges s itself. If f has an heir
+ * (frameworks/former.h), that scheduler must still learn of s. */
+void master_tell_heir(struct master *m,
+                      const struct master_framework *f,
+                      const struct mu_task_status *s);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "master/agents/agents.h"
 #include "master/effects.h"
+#include "master/frameworks/former.h"
 #include "master/frameworks/frameworks.h"
 #include "master/news.h"
 #include "master/structs.h"
@@ -101,6 +102,7 @@ static void settle_update(struct master *m,
     master_note_add(m, t, s);
     master_tell_status(m, t, s);
     if (mu_task_state_is_terminal(s->state)) {
+        master_tell_heir(m, t->framework, s);
         master_task_complete(m, t);
     }
 }
@@ -190,7 +192,7 @@ void master_on_status_update(struct master *m,
     if (t != NULL) {
         take_update(m, t, msg, &u);
     }
-    bool sound = t != NULL && f->peer.link != 0;
+    bool sound = t != NULL && master_scheduler_of(f)->peer.link != 0;
     master_count(m, sound ? COUNT_VALID_UPDATES : COUNT_INVALID_UPDATES);
     master_pass_update(m, f, t, &u);
 }

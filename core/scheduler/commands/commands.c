@@ -20,6 +20,7 @@
 #include "scheduler/emit.h"
 #include "scheduler/homes/homes.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/delete.h"
 #include "scheduler/states.h"
 #include "scheduler/store/commits.h"
 #include "scheduler/store/records.h"
@@ -133,6 +134,9 @@ void proposal_committed(struct scheduler *s,
 {
     s->commands.in_flight = false;
     mark_given_up(s, p, false);
+    if (p->command->type == MU_CMD_ORPHANS_DELETE) {
+        orphans_end_deletion(s, &p->command->ids, status >= 0);
+    }
     if (status >= 0) {
         proposal_apply(s, p);
     } else {
@@ -197,6 +201,21 @@ static void run_reset(struct scheduler *s, struct queued_command *c)
     commit_or_apply(s, p, &records);
 }
 
+static void run_orphan_deletion(struct scheduler *s, struct queued_command *c)
+{
+    struct proposal *p = MU_NEW(struct proposal);
+    struct record_list records = {0};
+    struct mu_error err;
+    p->command = c;
+    int rc = orphans_propose_deletion(s, &c->ids, &records, &err);
+    if (rc < 0) {
+        reply_error(s, c->token, rc, err.text);
+        proposal_free(p);
+    } else {
+        commit_or_apply(s, p, &records);
+    }
+}
+
 /* The command changes nothing, as far as this process knows. But another process may have
  * become the leader and changed the apps. In that case the registry refuses every write
  * from this process. So write the framework id again, as a test of leadership. */
@@ -240,6 +259,9 @@ void commands_run(struct scheduler *s)
         switch (c->type) {
         case MU_CMD_QUEUE_RESET:
             run_reset(s, c);
+            break;
+        case MU_CMD_ORPHANS_DELETE:
+            run_orphan_deletion(s, c);
             break;
         case MU_CMD_ABDICATE:
             /* Answer before giving up leadership, because the next leader cannot answer

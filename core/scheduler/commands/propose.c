@@ -419,8 +419,9 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         restore_propose(s, p, o);
         break;
     case MU_CMD_QUEUE_RESET:
+    case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_ABDICATE:
-        MU_NEVER("this command stores nothing, so it needs no proposal");
+        MU_NEVER("commands.c does not pass this command on");
     }
     if (o->status == 0 && p->changes_tree) {
         finish_tree_change(s, p, o);

@@ -5,13 +5,16 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
 #include "domain/texts.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/emit.h"
 #include "scheduler/homes/resources.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/ended.h"
 #include "scheduler/store/batch.h"
 #include "scheduler/tasks/reconcile.h"
+#include "scheduler/tasks/task_info.h"
 #include "scheduler/tasks/tasks.h"
 
 /* If no offer contains a new home within this time, the request may have been lost. The
@@ -113,6 +116,13 @@ void homes_give_up_all(struct scheduler *s, const char *app_id)
 
 void home_forget(struct scheduler *s, struct sched_home *h)
 {
+    /* No offer has shown the home since it was given up, so it may still exist. */
+    if (h->state == HOME_GIVEN_UP && !h->is_clearing) {
+        mu_auto_free char *path = app_id_safe_path(h->app_id);
+        mu_auto_free char *id = mu_xasprintf("%s.%s", path, h->id.s);
+        ended_add(s, id);
+        store_ended(s, id);
+    }
     store_home(s, h); /* store_flush() will not find h, and removes its record */
     home_free(s, h);
 }

@@ -14,6 +14,8 @@
 #include "scheduler/launch/placement.h"
 #include "scheduler/machine.h"
 #include "scheduler/moves/leaving.h"
+#include "scheduler/orphans/reports.h"
+#include "scheduler/orphans/wait.h"
 #include "scheduler/states.h"
 
 static bool can_launch(const struct scheduler *s)
@@ -32,6 +34,7 @@ void offers_on_message(struct scheduler *s, const struct mu_msg *m)
             launch_decline(s, &m->offers[i].id);
             continue;
         }
+        orphans_on_offer(s, &m->offers[i]);
         MU_VEC_PUSH_ZERO(&s->offers);
         struct sched_offer *o = &s->offers.v[s->offers.count - 1];
         mu_offer_copy(&o->offer, &m->offers[i]);
@@ -83,7 +86,9 @@ void offers_settle(struct scheduler *s)
      * frameworks may need them. */
     if (can_launch(s)) {
         serve_homes(s);
-        placement_run(s);
+        if (!orphans_hold_launches(s)) {
+            placement_run(s);
+        }
     }
     for (size_t i = 0; i < s->offers.count; i++) {
         struct sched_offer *o = &s->offers.v[i];

@@ -27,6 +27,7 @@
 #include "scheduler/matching/needs.h"
 #include "scheduler/matching/ports.h"
 #include "scheduler/moves/moves.h"
+#include "scheduler/orphans/wait.h"
 #include "scheduler/states.h"
 #include "scheduler/tasks/containers.h"
 #include "scheduler/tasks/env.h"
@@ -183,6 +184,7 @@ static struct sched_task *make_task(struct scheduler *s,
     t->staged_ms = s->launches.last_task_ms;
     t->state = MU_TASK_STAGING;
     t->phase = TASK_PREPARING;
+    t->is_of_this_leader = true;
     if (t->def->pod != NULL) {
         containers_create(&t->containers, t->def->pod, s->now.wall_ms);
     }
@@ -334,6 +336,8 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
         if (answer != RESIDENT_REFUSED && e->def->constraint_count > 0) {
             find_homes(r->s, c, a->id);
         }
+    } else if (orphans_hold_volumes(r->s, e->def)) {
+        m = (struct match_result){.reason = MATCH_RESERVATION};
     } else {
         match_offer(&in, &r->s->prng, &m);
     }

@@ -19,6 +19,7 @@
 #include "scheduler/homes/restore.h"
 #include "scheduler/launch/launches.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/wait.h"
 
 static bool is_empty(const struct sched_home *h)
 {
@@ -125,6 +126,10 @@ enum resident_answer resident_match(struct scheduler *s,
         (void)snprintf(out->text, sizeof(out->text),
                        "its volumes are on %.60s, the offer is for %.60s",
                        waiting != NULL ? waiting->host : "another host", in->place.host);
+        return RESIDENT_REFUSED;
+    }
+    if (orphans_hold_volumes(s, in->app)) {
+        out->reason = MATCH_RESERVATION;
         return RESIDENT_REFUSED;
     }
     if (!homes_fit_role(s, &o->offer)) {

@@ -178,6 +178,12 @@ void leaving_forget(struct scheduler *s, const struct mu_agent_id *agent_id)
     set_timer(s);
 }
 
+bool leaving_is_due(const struct scheduler *s, const struct mu_agent_id *agent_id)
+{
+    const struct leaving_agent *l = mu_omap_get(&s->leaving.agents, agent_id->s);
+    return l != NULL && l->is_due;
+}
+
 void leaving_on_timer(struct scheduler *s)
 {
     mu_omap_foreach (e, &s->leaving.agents) {

@@ -31,6 +31,8 @@ struct leaving {
 void leaving_on_message(struct scheduler *s, const struct mu_msg *m);
 /* The master has removed this agent. */
 void leaving_forget(struct scheduler *s, const struct mu_agent_id *agent_id);
+/* Must the tasks on this agent leave now? */
+bool leaving_is_due(const struct scheduler *s, const struct mu_agent_id *agent_id);
 void leaving_on_timer(struct scheduler *s);
 /* The master offers resources of an agent. Returns true if no task may start on that
  * agent, because the agent's maintenance begins soon. */

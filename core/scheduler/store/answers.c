@@ -15,6 +15,7 @@
 #include "scheduler/homes/homes.h"
 #include "scheduler/launch/launches.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/orphans.h"
 #include "scheduler/states.h"
 #include "scheduler/store/batch.h"
 #include "scheduler/store/commits.h"
@@ -50,6 +51,7 @@ static void item_done(struct scheduler *s, const struct store_item *i)
     }
     if (i->kind == STORE_FRAMEWORK) {
         s->framework_stored = !MU_ID_EMPTY(s->framework_id);
+        orphans_mark_apps(s);
         /* The scheduler declined all offers while the framework id was not stored. So ask
          * for offers again. */
         s->demand.new_work = true;

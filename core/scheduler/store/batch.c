@@ -79,6 +79,16 @@ void store_home(struct scheduler *s, const struct sched_home *h)
     i->gives_up = h->state == HOME_GIVEN_UP;
 }
 
+void store_ended(struct scheduler *s, const char *id)
+{
+    add(&s->store.batch, STORE_ENDED)->app_id = mu_xstrdup(id);
+}
+
+void store_orphans_mark(struct scheduler *s)
+{
+    (void)add(&s->store.batch, STORE_ORPHANS_MARK);
+}
+
 void store_deployment_trim(struct scheduler *s, const struct mu_uuid *id)
 {
     add(&s->store.batch, STORE_DEPLOYMENT_TRIM)->uuid = *id;

@@ -23,7 +23,9 @@ enum store_item_kind {
     STORE_FRAMEWORK,
     STORE_VERSION_REMOVAL,
     STORE_DELAY,
-    STORE_HOME
+    STORE_HOME,
+    STORE_ENDED,
+    STORE_ORPHANS_MARK
 };
 struct store_item {
     uint32_t kind;             /* enum store_item_kind */
@@ -37,7 +39,7 @@ struct store_item {
     struct mu_uuid uuid; /* of the update, the deployment or the home */
     /* TASK: the id in the update. It differs from task_id for a container of a pod. */
     struct mu_task_id update_id;
-    char *app_id;       /* FAILURE, VERSION_REMOVAL, DELAY; HOME: its key */
+    char *app_id; /* FAILURE, VERSION_REMOVAL, DELAY; HOME: its key; ENDED: its id */
     int64_t version_ms; /* VERSION_REMOVAL */
 };
 struct store_items {
@@ -59,6 +61,8 @@ void store_deployment_trim(struct scheduler *s, const struct mu_uuid *id);
 void store_deployment_end(struct scheduler *s, const struct mu_uuid *id);
 void store_framework(struct scheduler *s);
 void store_home(struct scheduler *s, const struct sched_home *h);
+void store_ended(struct scheduler *s, const char *id); /* a tombstone: orphans/ended.h */
+void store_orphans_mark(struct scheduler *s);          /* see orphans/wait.h */
 void store_version_removal(struct scheduler *s, const char *app_id, int64_t version_ms);
 
 #endif

@@ -15,6 +15,7 @@
 #include "scheduler/emit.h"
 #include "scheduler/homes/homes.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/ended.h"
 #include "scheduler/states.h"
 #include "scheduler/store/batch.h"
 #include "scheduler/store/records.h"
@@ -76,6 +77,9 @@ record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
             record_left_home(s, t, out);
             record_task_removal(out, &i->task_id);
         }
+        if (i->removes && ended_has(s, i->task_id.s)) {
+            ended_record(s, i->task_id.s, out);
+        }
         return;
     }
     case STORE_FAILURE: {
@@ -118,6 +122,12 @@ record_item(struct scheduler *s, struct store_item *i, struct record_list *out)
         }
         return;
     }
+    case STORE_ENDED:
+        ended_record(s, i->app_id, out);
+        return;
+    case STORE_ORPHANS_MARK:
+        record_mark(out, MARK_ORPHANS, "", 0, !s->orphans.is_marked);
+        return;
     case STORE_FRAMEWORK:
         record_framework(out, &s->framework_id);
         return;

@@ -25,6 +25,8 @@
 #include "scheduler/launch/queue.h"
 #include "scheduler/link.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/adopt.h"
+#include "scheduler/orphans/ended.h"
 #include "scheduler/states.h"
 #include "scheduler/store/batch.h"
 #include "scheduler/store/records.h"
@@ -160,7 +162,13 @@ void load_entry(struct scheduler *s, const struct scheduler_record *r)
         load_delay(s, r->delay);
         return;
     case SCHED_REC_MARK:
-        marks_load(s, r->mark);
+        if (r->mark->kind == MARK_ENDED) {
+            ended_load(s, r->mark);
+        } else if (r->mark->kind == MARK_ORPHANS) {
+            s->orphans.is_marked = true;
+        } else {
+            marks_load(s, r->mark);
+        }
         return;
     case SCHED_REC_HOME:
         homes_load(s, r->home);
@@ -410,6 +418,7 @@ void load_finished(struct scheduler *s, int status, const char *text)
     finish_apps(s);
     resume_deployments(s);
     drop_leftovers(s);
+    orphans_begin(s);
     /* replacements_restore() needs to know which apps have a deployment. */
     mu_omap_foreach (e, &s->apps) {
         replacements_restore(e->value);

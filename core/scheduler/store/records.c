@@ -194,6 +194,17 @@ void record_home_removal(struct record_list *l, const struct mu_uuid *id)
     add(l, SCHED_REC_HOME, true)->home = r;
 }
 
+void record_mark(struct record_list *l,
+                 enum mark_kind kind,
+                 const char *name,
+                 int64_t version_ms,
+                 bool remove)
+{
+    struct scheduler_mark_record *r = MU_NEW(struct scheduler_mark_record);
+    *r = (struct scheduler_mark_record){kind, mu_xstrdup(name), version_ms};
+    add(l, SCHED_REC_MARK, remove)->mark = r;
+}
+
 void record_framework(struct record_list *l, const struct mu_framework_id *id)
 {
     /* An empty id means that the scheduler has no framework. Then the record is removed,

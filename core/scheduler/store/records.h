@@ -28,6 +28,11 @@ void record_delay(struct record_list *l, const struct sched_app *a);
 void record_delay_removal(struct record_list *l, const char *app_id);
 void record_home(struct record_list *l, const struct sched_home *h);
 void record_home_removal(struct record_list *l, const struct mu_uuid *id);
+void record_mark(struct record_list *l,
+                 enum mark_kind kind,
+                 const char *name,
+                 int64_t version_ms,
+                 bool remove);
 void record_framework(struct record_list *l, const struct mu_framework_id *id);
 
 struct scheduler_failure_record *failure_copy(const struct scheduler_failure_record *f);

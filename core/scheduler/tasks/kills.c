@@ -6,6 +6,7 @@
 #include "base/sm.h"
 #include "scheduler/emit.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/ended.h"
 #include "scheduler/states.h"
 #include "scheduler/store/batch.h"
 #include "scheduler/tasks/containers.h"
@@ -15,6 +16,7 @@ void task_forget(struct scheduler *s, struct sched_task *t)
 {
     emit_log(s, MU_INFO, "forgetting a task, because its agent is unreachable: task=%s",
              t->id);
+    ended_add(s, t->id);
     task_end(s, t, t->state);
     store_task(s, t, false);
 }

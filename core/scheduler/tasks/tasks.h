@@ -48,8 +48,9 @@ struct sched_task {
     bool is_scaled;
     /* The task ended before any agent started it, so it wrote no data into its home. */
     bool never_ran;
-    bool is_old;     /* it does not run the wanted configuration: apps/wanted.h */
-    bool is_leaving; /* it must leave its agent: moves/leaving.h */
+    bool is_of_this_leader; /* it was neither loaded nor adopted (orphans/adopt.h) */
+    bool is_old;            /* it does not run the wanted configuration: apps/wanted.h */
+    bool is_leaving;        /* it must leave its agent: moves/leaving.h */
     /* The master or the agent has reported the task's state since the records were
      * loaded. */
     bool confirmed;

@@ -8,10 +8,10 @@
  * instance for inactiveAfterSeconds. Then the task is replaced, and after
  * expungeAfterSeconds the scheduler forgets it. If the task comes back between these two
  * times, the app has one instance too many. If the task comes back later, the scheduler
- * treats it as an unknown task.
+ * kills it.
  *
  * If an update is about a task that the scheduler does not know, the scheduler
- * acknowledges the update, and kills the task if the task still runs. */
+ * acknowledges the update, and orphans/reports.h decides what becomes of the task. */
 #include "scheduler/tasks/updates.h"
 
 #include <stdlib.h>
@@ -27,6 +27,9 @@
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/queue.h"
 #include "scheduler/machine.h"
+#include "scheduler/orphans/delete.h"
+#include "scheduler/orphans/ended.h"
+#include "scheduler/orphans/reports.h"
 #include "scheduler/states.h"
 #include "scheduler/store/batch.h"
 #include "scheduler/tasks/containers.h"
@@ -81,6 +84,7 @@ static uint32_t meaning_of(const struct mu_task_status *st)
 static void on_foreign_task(struct scheduler *s, const struct mu_task_status *st)
 {
     uint32_t state = meaning_of(st);
+    bool is_ended = orphans_on_update(s, st, state);
     /* This may be the answer to ask_about_homes() in reconcile.c: the agent is gone, and
      * its volumes are lost. */
     if (state == MU_TASK_GONE_BY_OPERATOR) {
@@ -101,16 +105,9 @@ static void on_foreign_task(struct scheduler *s, const struct mu_task_status *st
     acknowledge(s, st);
     homes_suspect_tasks(s, &st->agent_id);
     /* A KILL could not reach the task's agent now. */
-    if (state == MU_TASK_UNREACHABLE || state == MU_TASK_UNKNOWN) {
-        return;
+    if (is_ended && state != MU_TASK_UNREACHABLE && state != MU_TASK_UNKNOWN) {
+        orphan_send_kill(s, &st->task_id, &st->agent_id);
     }
-    emit_log(s, MU_WARN, "killing a task that belongs to no app: task=%s state=%s",
-             st->task_id.s, mu_task_state_name(state));
-    struct mu_msg m;
-    mu_msg_init(&m, MU_MSG_KILL);
-    m.task_id = st->task_id;
-    m.agent_id = st->agent_id;
-    emit_send(s, &m);
 }
 
 static bool is_failure(uint32_t state)
@@ -159,6 +156,16 @@ static bool is_unstarted(uint32_t state, const char *reason)
            strcmp(reason, "REASON_TASK_KILLED_DURING_LAUNCH") == 0;
 }
 
+/* Has somebody only concluded that the task has ended, because its agent is lost? A
+ * master answers RECONCILE with TASK_GONE only if the agent is there. */
+static bool is_guess(uint32_t state, const struct mu_task_status *st)
+{
+    bool is_lost =
+        state == MU_TASK_GONE_BY_OPERATOR ||
+        (state == MU_TASK_GONE && strcmp(st->reason, "REASON_RECONCILIATION") != 0);
+    return is_lost && st->source == MU_SOURCE_MASTER && MU_ID_EMPTY(st->uuid);
+}
+
 static void on_terminal(struct scheduler *s,
                         struct sched_task *t,
                         uint32_t state,
@@ -167,6 +174,9 @@ static void on_terminal(struct scheduler *s,
     bool asked_for = is_asked_for(t);
     struct sched_home *home = t->home;
     t->never_ran = t->started_ms == 0 && is_unstarted(state, st->reason);
+    if (is_guess(state, st)) {
+        ended_add(s, t->id);
+    }
     task_end(s, t, state);
     if (home != NULL && state == MU_TASK_GONE_BY_OPERATOR) {
         homes_lose_agent(s, &home->agent_id);

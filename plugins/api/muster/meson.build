@@ -25,6 +25,7 @@ muster_api_sources = muster_api_pure + files(
     'master/metrics.c',
     'master/nodes.c',
     'master/operator.c',
+    'master/orphans.c',
     'master/roles.c',
     'master/scheduler_id.c',
     'master/status.c',

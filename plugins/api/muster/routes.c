@@ -18,6 +18,7 @@
 #include "master/metrics.h"
 #include "master/nodes.h"
 #include "master/operator.h"
+#include "master/orphans.h"
 #include "master/roles.h"
 #include "master/status.h"
 #include "master/task.h"
@@ -53,6 +54,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/backup", mst_on_backup_save, MU_ACTION_CHANGE},
     {"POST", "/muster/backup", mst_on_backup_restore, MU_ACTION_CHANGE},
     {"GET", "/muster/backup/ready", mst_on_backup_ready, MU_ACTION_OPEN},
+    {"GET", "/muster/orphans", mst_on_orphans, MU_ACTION_VIEW_APPS},
+    {"DELETE", "/muster/orphans/{id}", mst_on_orphan_delete, MU_ACTION_CHANGE_APPS},
     {"POST", "/muster/operator", mst_on_operator, MU_ACTION_OPERATE},
     /* The master passes the following requests on to an agent. A path that matches only
      * {rest...} may start a program, so it needs the permission to run programs in

@@ -293,6 +293,17 @@ static int core_query(
         return show_usage(cb, arg);
     case MU_Q_FRAMEWORKS:
         return show_frameworks(key, cb, arg);
+    case MU_Q_ORPHANS:
+        for (; rows < 2; rows++) {
+            const char *app = w->apps[rows]->id;
+            cb(arg, &(struct mu_orphan_row){.id = app,
+                                            .app_id = app,
+                                            .agent_id = "S0",
+                                            .host = "h",
+                                            .is_task = true,
+                                            .why = ""});
+        }
+        return rows;
     default:
         return show_one(type, cb, arg);
     }
@@ -470,6 +481,7 @@ static const struct {
     {"/muster/frameworks", {"/muster/frameworks"}},
     {"/muster/frameworks/{id}", {"/muster/frameworks/apps"}},
     {"/muster/roles", {"/muster/roles"}},
+    {"/muster/orphans", {"/muster/orphans"}},
     {"/muster/volumes", {"/muster/volumes"}},
     {"/muster/backup/ready", {"/muster/backup/ready"}},
     {"/muster/backup", {NULL}}, /* for administrators: tests/integration/backup.py */

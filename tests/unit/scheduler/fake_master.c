@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "codec/message_json.h"
 #include "domain/message.h"
 #include "domain/resource_forms.h"
 
@@ -513,6 +514,67 @@ static void on_acknowledge(struct world *w, const struct mu_msg *m)
     fake_send_first(w, t);
 }
 
+static void set_agent(struct mu_msg *m, struct fake_agent *a)
+{
+    const struct mu_agent_info info = {.id = a->id,
+                                       .hostname = a->host,
+                                       .resources = a->total,
+                                       .attributes = a->attributes};
+    mu_msg_set_agent(m, &info);
+}
+
+static bool runs_on(const struct world *w, const struct fake_task *t, size_t agent)
+{
+    return t->agent == agent && w->agents[agent].is_up &&
+           !mu_task_state_is_terminal(t->state);
+}
+
+void fake_report(struct world *w, size_t agent)
+{
+    struct fake_agent *a = &w->agents[agent];
+    if (!a->is_up || !a->is_known || !w->subscribed || w->cfg.has_remote_master) {
+        return;
+    }
+    struct mu_msg *m = to_scheduler(w, MU_MSG_AGENT_REPORT);
+    set_agent(m, a);
+    m->is_unlisted = a->is_unlisted;
+    a->is_unlisted = false;
+    if (!MU_ID_EMPTY(w->other_framework)) {
+        mu_msg_add_framework(m, &(struct mu_framework_info){.id = w->other_framework});
+    }
+    mu_map_foreach (e, &w->tasks) {
+        if (runs_on(w, e->value, agent)) {
+            mu_strings_add(&m->task_ids, e->key);
+        }
+    }
+}
+
+static void on_describe(struct world *w, const struct mu_msg *question)
+{
+    size_t agent = agent_of(w, &question->agent_id);
+    assert_false(w->cfg.has_remote_master);
+    struct mu_msg *m = to_scheduler(w, MU_MSG_DESCRIPTIONS);
+    m->agent_id = question->agent_id;
+    if (agent < WORLD_AGENTS) {
+        set_agent(m, &w->agents[agent]);
+    }
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        if (runs_on(w, t, agent)) {
+            mu_msg_add_record(m, &(struct mu_task_record){.info = t->info,
+                                                          .state = t->state,
+                                                          .results = t->results});
+        }
+    }
+    /* The real master has the descriptions as the agent has sent them. */
+    struct mu_buf text;
+    mu_buf_init(&text, MU_MESSAGE_MAX);
+    message_encode(&text, m);
+    mu_msg_release(m);
+    assert_int_equal(message_decode(text.data, text.len, m, NULL), 0);
+    mu_buf_release(&text);
+}
+
 static void on_subscribe(struct world *w, const struct mu_msg *m)
 {
     assert_non_null(m->framework);
@@ -529,6 +591,7 @@ static void on_subscribe(struct world *w, const struct mu_msg *m)
     for (size_t i = 0; i < WORLD_AGENTS; i++) {
         w->agents[i].is_offered = false;
         w->agents[i].refused_until_ms = 0;
+        fake_report(w, i);
         if (w->agents[i].is_drained) {
             ask_to_leave(w, i);
         }
@@ -566,6 +629,8 @@ void fake_on_message(struct world *w, const struct mu_msg *m)
         on_kill(w, m);
     } else if (m->type == MU_MSG_RECONCILE) {
         on_reconcile(w, m);
+    } else if (m->type == MU_MSG_DESCRIBE) {
+        on_describe(w, m);
     } else if (m->type == MU_MSG_ACKNOWLEDGE) {
         on_acknowledge(w, m);
     } else if (m->type == MU_MSG_SET_CHECKS) {
@@ -598,6 +663,7 @@ void fake_reachable(struct world *w, size_t agent)
 {
     w->agents[agent].is_up = true;
     w->agents[agent].is_known = true;
+    fake_report(w, agent);
     mu_map_foreach (e, &w->tasks) {
         struct fake_task *t = e->value;
         if (t->agent != agent) {

@@ -529,7 +529,7 @@ static void kill_is_repeated_until_the_task_ends(void **state)
     world_close(&w);
 }
 
-static void unknown_tasks_are_killed_or_acknowledged(void **state)
+static void updates_of_unknown_tasks_are_acknowledged_and_kill_nothing(void **state)
 {
     WORLD(w);
     world_put(&w, make_app("/a", 1));
@@ -547,7 +547,7 @@ static void unknown_tasks_are_killed_or_acknowledged(void **state)
         world_step(&w, &(struct scheduler_event){.type = SCHED_EV_MESSAGE, .msg = &m});
         mu_msg_release(&m);
     }
-    assert_int_equal(w.kills, kills + 1);
+    assert_int_equal(w.kills, kills); /* test_orphans.c has the tasks that must end */
     assert_int_equal(w.acks, acks + 3);
     assert_string_equal(mu_buf_str(&w.log), "unknown_terminated");
     world_close(&w);
@@ -773,7 +773,7 @@ int main(void)
         cmocka_unit_test(queue_reset_launches_at_once),
         cmocka_unit_test(killed_task_is_replaced_without_delay),
         cmocka_unit_test(kill_is_repeated_until_the_task_ends),
-        cmocka_unit_test(unknown_tasks_are_killed_or_acknowledged),
+        cmocka_unit_test(updates_of_unknown_tasks_are_acknowledged_and_kill_nothing),
         cmocka_unit_test(tasks_of_an_unreachable_agent_are_replaced_at_once_by_default),
         cmocka_unit_test(unreachable_strategy_waits_then_replaces_then_forgets),
         cmocka_unit_test(

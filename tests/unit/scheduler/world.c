@@ -21,34 +21,48 @@ static void drop_record(struct scheduler_record *r)
 }
 
 /* Encode the record and decode it again, as the driver does. So the scheduler gets back
- * only what the registry stores. */
-static void store(struct world *w, const struct scheduler_record *r)
+ * only what the registry stores. Returns the size of the value. */
+static size_t store(struct mu_omap *records, const struct scheduler_record *r)
 {
     struct mu_buf key, value;
     mu_buf_init(&key, MU_REGISTRY_KEY_MAX);
     mu_buf_init(&value, 4 * MU_REGISTRY_VALUE_MAX);
     scheduler_record_key(r, &key);
     if (r->remove) {
-        drop_record(mu_omap_remove(&w->records, mu_buf_str(&key)));
+        drop_record(mu_omap_remove(records, mu_buf_str(&key)));
     } else {
         struct scheduler_record *back = MU_NEW(struct scheduler_record);
         struct mu_error err = {0};
         scheduler_record_encode(&value, r);
-        w->largest_value = value.len > w->largest_value ? value.len : w->largest_value;
         if (scheduler_record_decode(mu_buf_str(&key), mu_buf_str(&value), value.len, back,
                                     &err) < 0) {
             fail_msg("%s: %s", mu_buf_str(&key), err.text);
         }
-        drop_record(mu_omap_put(&w->records, mu_buf_str(&key), back));
+        drop_record(mu_omap_put(records, mu_buf_str(&key), back));
     }
+    size_t size = value.len;
     mu_buf_release(&key);
     mu_buf_release(&value);
+    return size;
+}
+
+void world_copy_records(struct mu_omap *dst, const struct mu_omap *src)
+{
+    mu_omap_foreach (e, dst) {
+        drop_record(e->value);
+    }
+    mu_omap_release(dst);
+    for (const struct mu_omap_entry *e = src != NULL ? src->first : NULL; e != NULL;
+         e = e->next) {
+        (void)store(dst, e->value);
+    }
 }
 
 static void make_durable(struct world *w, struct world_commit *c)
 {
     for (size_t i = 0; i < c->count; i++) {
-        store(w, &c->records[i]);
+        size_t size = store(&w->records, &c->records[i]);
+        w->largest_value = size > w->largest_value ? size : w->largest_value;
         scheduler_record_release(&c->records[i]);
     }
     free(c->records);
@@ -223,7 +237,9 @@ static void handle(struct world *w, struct scheduler_effect *fx)
         }
         break;
     case SCHED_FX_REPLY:
-        keep_reply(w, fx);
+        if (fx->token != SCHED_NO_TOKEN) {
+            keep_reply(w, fx);
+        }
         break;
     case SCHED_FX_ABDICATE:
         w->abdicated = true;
@@ -537,10 +553,7 @@ void world_close(struct world *w)
         free(t);
     }
     mu_map_release(&w->tasks);
-    mu_omap_foreach (e, &w->records) {
-        drop_record(e->value);
-    }
-    mu_omap_release(&w->records);
+    world_copy_records(&w->records, NULL);
     for (size_t i = 0; i < WORLD_AGENTS; i++) {
         mu_resources_release(&w->agents[i].total);
         mu_resources_release(&w->agents[i].offered);

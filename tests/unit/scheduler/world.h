@@ -27,7 +27,8 @@ struct fake_agent {
     bool is_up, is_known;
     bool is_old; /* the agent has an older version, which runs no checks */
     bool is_drained;
-    bool is_gone; /* an operator has marked it as gone */
+    bool is_unlisted; /* its next report says that the master's registry lacked it */
+    bool is_gone;     /* an operator has marked it as gone */
     struct mu_unavailability unavailable;
     struct mu_offer_id offer;
     /* The resources in the offer. After the scheduler has answered, these are the
@@ -110,6 +111,7 @@ struct world {
     /* If true, the master answers a reconciliation with TASK_UNKNOWN for the tasks of
      * agents that are not registered. Otherwise it does not answer. */
     bool forgetful;
+    struct mu_framework_id other_framework; /* reports name it as another scheduler's */
     const char *role;       /* of the offers; NULL if the framework has one role */
     uint64_t kill_takes_ms; /* from KILL to the task's end */
     /* After a crash, the agents need this time to register again. */
@@ -157,6 +159,8 @@ void world_connect(struct world *w);
 void world_disconnect(struct world *w);
 /* Destroy the scheduler and start a new one from the durable records. */
 void world_crash(struct world *w);
+/* Make dst, which may be zeroed, a copy of the durable records src. src may be NULL. */
+void world_copy_records(struct mu_omap *dst, const struct mu_omap *src);
 void world_run(struct world *w);
 void world_advance(struct world *w, uint64_t ms);
 /* Let one second pass, which is SCHED_SETTLE_MS. After that, running tasks without health
@@ -195,6 +199,8 @@ size_t fake_check_all(struct world *w, const char *app_id, bool is_good);
 void fake_upgrade(struct world *w, size_t agent);
 void fake_unreachable(struct world *w, size_t agent);
 void fake_reachable(struct world *w, size_t agent); /* returns with all its tasks */
+/* Send AGENT_REPORT, if the agent is registered. */
+void fake_report(struct world *w, size_t agent);
 void fake_offers(struct world *w);
 /* The master stops offering the agent's resources, and asks the scheduler to move its
  * tasks off the agent. */

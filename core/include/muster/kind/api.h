@@ -63,6 +63,9 @@ enum mu_command_type {
      * The task of the replaced home is killed, and its agent is asked to keep its data.
      */
     MU_CMD_VOLUME_RESTORE = 20,
+    /* Since 0.9. ids: orphans (struct mu_orphan_row). Tasks are killed. Volumes go like
+     * those of a deleted app, together with the orphan that uses them. */
+    MU_CMD_ORPHANS_DELETE = 30,
 };
 
 struct mu_command_request {
@@ -145,9 +148,10 @@ enum mu_query_type {
     /* Since 0.7: struct mu_home_row for each instance of an app with persistent volumes,
      * including instances that do not run; key: the app's id, or MU_HOMES_ALL */
     MU_Q_HOMES,
-    MU_Q_MASTER = 20, /* one struct mu_master_row */
-    MU_Q_AGENTS,      /* struct mu_agent_row */
-    MU_Q_FRAMEWORKS,  /* struct mu_framework_row */
+    MU_Q_ORPHANS = 18, /* since 0.9: struct mu_orphan_row, by app; key: an orphan's id */
+    MU_Q_MASTER = 20,  /* one struct mu_master_row */
+    MU_Q_AGENTS,       /* struct mu_agent_row */
+    MU_Q_FRAMEWORKS,   /* struct mu_framework_row */
     /* struct mu_task_row, by framework; live tasks come before completed ones */
     MU_Q_TASKS,
     MU_Q_OFFERS, /* struct mu_offer_row */
@@ -287,6 +291,19 @@ struct mu_app_task_row {
     size_t container_count;
     const struct mu_home_row *home; /* since 0.7; NULL: no persistent volumes */
 };
+/* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
+ * registry has never known and that no app has adopted. */
+struct mu_orphan_row {
+    const char *id;     /* of a task or a pod's instance, or like mu_home_row.id */
+    const char *app_id; /* NULL: not known */
+    const char *agent_id, *host;
+    bool is_task;
+    uint32_t state;                        /* of a task */
+    int64_t staged_ms;                     /* of a task; 0: not known */
+    const struct mu_local_volume *volumes; /* for a task: the volumes that it uses */
+    size_t volume_count;
+    const char *why; /* a sentence: why no app has adopted it */
+};
 struct mu_group_row {
     const char *id;
     int64_t version_ms;
@@ -422,6 +439,9 @@ struct mu_framework_row {
     /* Since 0.8: the number of this framework's rows in MU_Q_TASKS that are not
      * completed. */
     size_t task_count;
+    /* Since 0.9: the app scheduler had this framework before its registry was lost, and
+     * still answers for its tasks. */
+    bool is_former;
 };
 /* Since 0.5. */
 struct mu_executor_row {

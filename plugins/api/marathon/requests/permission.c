@@ -306,7 +306,8 @@ static int check_objects(const struct plug_viewer *v,
     /* The permission check of the route is enough for this command. */
     case MU_CMD_ABDICATE:
         return 0;
-    case MU_CMD_VOLUME_RESTORE: /* Marathon's API has no such request */
+    case MU_CMD_VOLUME_RESTORE: /* Marathon's API has no such requests */
+    case MU_CMD_ORPHANS_DELETE:
         break;
     }
     (void)mu_buf_puts(out_text, "You may not do this.");

@@ -115,6 +115,15 @@ static void on_task(void *arg, const void *row)
     add(l, &f);
 }
 
+static void on_framework(void *arg, const void *row)
+{
+    struct list *l = arg;
+    const struct mu_framework_row *f = row;
+    if (f->is_former) {
+        (void)plug_view(&l->cluster->viewer, MU_Q_TASKS, f->id, on_task, l);
+    }
+}
+
 void mst_write_failures(struct mu_jw *w,
                         const struct mst_cluster *c,
                         const struct mu_app_row *app)
@@ -125,6 +134,9 @@ void mst_write_failures(struct mu_jw *w,
     /* Tasks of other frameworks may have ids that look like those of an app. */
     mst_scheduler_id_read(&c->viewer, &scheduler);
     (void)plug_view(&c->viewer, MU_Q_TASKS, scheduler.s, on_task, &l);
+    if (scheduler.has_formers) {
+        (void)plug_view(&c->viewer, MU_Q_FRAMEWORKS, NULL, on_framework, &l);
+    }
     /* For a pod, the app scheduler's last failure names the whole instance. Prefer the
      * failed containers that the master knows, because users can read the output of a
      * container. */

@@ -36,6 +36,9 @@ static void write_members(struct list *l, const struct mu_framework_row *f)
     mu_jw_kv_string(w, "id", f->id);
     mst_write_text(w, "name", f->name);
     mu_jw_kv_string(w, "status", f->completed ? "ended" : f->active ? "active" : "away");
+    if (f->is_former) {
+        mu_jw_kv_bool(w, "former", true);
+    }
     mst_write_text(w, "user", f->user);
     mst_write_text(w, "role", f->role);
     mu_jw_key(w, "roles");

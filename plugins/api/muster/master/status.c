@@ -11,6 +11,7 @@
 #include "master/cluster.h"
 #include "master/frameworks.h"
 #include "master/leader.h"
+#include "master/orphans.h"
 #include "requests/answers.h"
 #include "verdict/words.h"
 
@@ -289,6 +290,7 @@ static void read_summary(struct summary *s)
     }
     (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, count_tasks, s);
     app_problems(s);
+    mst_write_orphan_problem(&s->w, v);
     mu_jw_array_end(&s->w);
 }
 

@@ -154,7 +154,8 @@ static void on_task(void *arg, const void *row)
     /* A task has only the id of its agent. People look for the name of the host. */
     v.host = mst_cluster_host(&wr->cluster, v.node);
     wr->view = &v;
-    if (strcmp(v.framework, wr->scheduler.s) == 0 && plug_app_of_task(v.id, &app)) {
+    if (mst_scheduler_has(&wr->cluster.viewer, &wr->scheduler, v.framework) &&
+        plug_app_of_task(v.id, &app)) {
         v.app_id = app.s;
         (void)plug_view(&wr->cluster.viewer, MU_Q_APP_TASKS, app.s, on_app_task, wr);
         (void)plug_view(&wr->cluster.viewer, MU_Q_POD_INSTANCES, app.s, on_instance, wr);

@@ -29,8 +29,9 @@ is_wanted(const struct list *l, const struct mu_task_row *t, struct plug_app_id 
 {
     const struct mst_task_filter *f = l->filter;
     /* Tasks of other frameworks may have ids that look like those of an app. */
-    bool is_of_app = strcmp(t->info->framework_id.s, l->scheduler.s) == 0 &&
-                     plug_app_of_task(t->info->id.s, app);
+    bool is_of_app =
+        mst_scheduler_has(&l->cluster.viewer, &l->scheduler, t->info->framework_id.s) &&
+        plug_app_of_task(t->info->id.s, app);
     if (!is_of_app) {
         app->s[0] = '\0';
     }

@@ -12,6 +12,7 @@
 #include "requests/arguments.h"
 
 struct reading {
+    const struct plug_viewer *viewer;
     struct mst_inventory *all;
     size_t of_homes; /* this many rows at the beginning are sorted by home_id */
     struct mst_scheduler_id scheduler;
@@ -93,6 +94,12 @@ static bool note_home(struct reading *r, const char *home_id)
     return high > low;
 }
 
+static void ignore_row(void *arg, const void *row)
+{
+    (void)arg;
+    (void)row;
+}
+
 static void on_volume(void *arg, const void *data)
 {
     struct reading *r = arg;
@@ -102,9 +109,11 @@ static void on_volume(void *arg, const void *data)
         return;
     }
     struct plug_app_id app;
-    bool is_ours = row->framework_id != NULL && row->home_id != NULL &&
-                   strcmp(row->framework_id, r->scheduler.s) == 0 &&
-                   plug_app_of_task(row->home_id, &app);
+    bool is_ours =
+        row->framework_id != NULL && row->home_id != NULL &&
+        (strcmp(row->framework_id, r->scheduler.s) == 0 ||
+         plug_view(r->viewer, MU_Q_ORPHANS, row->home_id, ignore_row, NULL) > 0) &&
+        plug_app_of_task(row->home_id, &app);
     struct mst_volume *v = add(r->all, row->id, row->container_path);
     v->state = is_kept ? MST_KEPT : is_ours ? MST_UNKNOWN : MST_OTHER;
     v->app_id = plug_strdup(is_ours ? app.s : row->app_id);
@@ -162,7 +171,7 @@ static void sort(struct mst_inventory *all, int (*compare)(const void *, const v
 int mst_inventory_read(const struct plug_viewer *viewer, struct mst_inventory *out)
 {
     *out = (struct mst_inventory){0};
-    struct reading r = {.all = out};
+    struct reading r = {.viewer = viewer, .all = out};
     mst_scheduler_id_read(viewer, &r.scheduler);
     /* A process may run only a master, or only an app scheduler. */
     int rc = plug_view(viewer, MU_Q_HOMES, MU_HOMES_ALL, on_home, &r);

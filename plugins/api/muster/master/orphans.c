@@ -1,0 +1,161 @@
+/* See orphans.h. */
+#include "master/orphans.h"
+
+#include <string.h>
+
+#include "master/leader.h"
+#include "requests/answers.h"
+#include "volumes/pending.h"
+
+/* The sentence in the status names at most this many apps. */
+#define NAMES_MAX 3
+
+/* ---- the list ---- */
+
+static void write_orphan(void *arg, const void *row)
+{
+    struct mu_jw *w = arg;
+    const struct mu_orphan_row *o = row;
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", o->id);
+    mu_jw_kv_string(w, "kind", o->is_task ? "task" : "volumes");
+    mst_write_text(w, "app", o->app_id);
+    mu_jw_kv_string(w, "node", o->agent_id);
+    mu_jw_kv_string(w, "host", o->host);
+    if (o->is_task) {
+        mu_jw_kv_string(w, "state", mu_task_state_name(o->state));
+        mst_write_time(w, "staged", o->staged_ms);
+    }
+    mu_jw_key(w, "volumes");
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < o->volume_count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "id", o->volumes[i].persistence_id);
+        mu_jw_kv_string(w, "path", o->volumes[i].container_path);
+        mst_write_bytes(w, "size", o->volumes[i].size_milli);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+    mu_jw_kv_string(w, "why", o->why);
+    mu_jw_object_end(w);
+}
+
+void mst_on_orphans(void *arg,
+                    struct mu_http_exchange *x,
+                    const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct mst_object o;
+    struct plug_viewer viewer;
+    if (!mst_lead(m, x, mst_on_orphans)) {
+        return;
+    }
+    mst_viewer_init(m, req, &viewer);
+    mst_object_begin(&o);
+    mu_jw_key(&o.w, "orphans");
+    mu_jw_array_begin(&o.w);
+    int rc = plug_view(&viewer, MU_Q_ORPHANS, NULL, write_orphan, &o.w);
+    mu_jw_array_end(&o.w);
+    if (rc < 0) {
+        mst_object_drop(&o);
+        mst_refuse_code(m, x, rc);
+    } else {
+        mst_object_reply(&o, m, x);
+    }
+}
+
+/* ---- the status ---- */
+
+struct count {
+    size_t tasks, volumes;
+    struct mu_strings apps; /* at most NAMES_MAX + 1 */
+};
+
+static void count_orphan(void *arg, const void *row)
+{
+    struct count *c = arg;
+    const struct mu_orphan_row *o = row;
+    c->tasks += o->is_task;
+    /* A reservation without a volume counts too, because it holds resources. */
+    c->volumes += o->is_task ? 0 : o->volume_count > 0 ? o->volume_count : 1;
+    /* The rows are sorted by app. */
+    if (o->app_id != NULL && c->apps.count <= NAMES_MAX &&
+        (c->apps.count == 0 || strcmp(c->apps.v[c->apps.count - 1], o->app_id) != 0)) {
+        mu_strings_add(&c->apps, o->app_id);
+    }
+}
+
+void mst_write_orphan_problem(struct mu_jw *w, const struct plug_viewer *viewer)
+{
+    struct count c = {0};
+    if (plug_view(viewer, MU_Q_ORPHANS, NULL, count_orphan, &c) <= 0) {
+        return;
+    }
+    struct mu_buf text;
+    mu_buf_init(&text, 8192);
+    (void)mu_buf_puts(&text, "the registry does not know ");
+    if (c.tasks > 0) {
+        (void)mu_buf_printf(&text, "%zu task%s%s", c.tasks, c.tasks == 1 ? "" : "s",
+                            c.volumes > 0 ? " and " : "");
+    }
+    if (c.volumes > 0) {
+        (void)mu_buf_printf(&text, "%zu volume%s", c.volumes, c.volumes == 1 ? "" : "s");
+    }
+    for (size_t i = 0; i < c.apps.count; i++) {
+        (void)mu_buf_printf(&text, "%s%s", i == 0 ? " of " : ", ",
+                            i < NAMES_MAX ? c.apps.v[i] : "...");
+    }
+    (void)mu_buf_puts(&text, " ('muster orphan list' says what to do)");
+    mu_jw_string(w, mu_buf_str(&text));
+    mu_buf_release(&text);
+    mu_strings_release(&c.apps);
+}
+
+/* ---- deletion ---- */
+
+struct permission {
+    struct plug_viewer viewer;
+    bool may;
+};
+
+static void ask_permission(void *arg, const void *row)
+{
+    struct permission *p = arg;
+    /* Without an app, the person needs the permission for all apps. */
+    p->may = plug_may(&p->viewer, MU_ACTION_CHANGE_APPS,
+                      ((const struct mu_orphan_row *)row)->app_id);
+}
+
+void mst_on_orphan_delete(void *arg,
+                          struct mu_http_exchange *x,
+                          const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct permission p = {0};
+    if (!mst_lead(m, x, mst_on_orphan_delete)) {
+        return;
+    }
+    const char *id = req->params[0];
+    mst_viewer_init(m, req, &p.viewer);
+    int rc = plug_view(&p.viewer, MU_Q_ORPHANS, id, ask_permission, &p);
+    if (rc < 0) {
+        mst_refuse_code(m, x, rc);
+        return;
+    }
+    if (rc == 0) {
+        mst_refuse(m, x, 404,
+                   "There is no orphan '%.300s'. It may have ended, or its app may have "
+                   "adopted it.",
+                   id);
+        return;
+    }
+    if (!p.may) {
+        mst_refuse(m, x, 403, "You may not change this app: --acls does not allow it.");
+        return;
+    }
+    struct mu_command_request command = {
+        .type = MU_CMD_ORPHANS_DELETE, .ids = &id, .id_count = 1};
+    struct mst_object answer;
+    mst_object_begin(&answer);
+    mst_submit(m, x, &command, &answer);
+}

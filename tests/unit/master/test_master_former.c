@@ -1,0 +1,199 @@
+/* The app scheduler of the master's process answers for the tasks of its former
+ * frameworks, and learns what the agents hold. */
+#include "master_kit.h"
+
+#include "base/alloc.h"
+
+#define AGENT OLD_MASTER_ID "-S0"
+#define UUID "bbbbbbbb-0000-4000-8000-000000000000"
+#define BUILT_IN (MU_CAP_PARTITION_AWARE | MU_CAP_TASK_KILLING_STATE)
+
+static uint64_t subscribe_own(struct kit *k, const char *id)
+{
+    struct mu_framework_info info = framework_info(id, "marathon");
+    info.capabilities = BUILT_IN | MU_CAP_MOVES;
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_SUBSCRIBE);
+    mu_msg_set_framework(&msg, &info);
+    uint64_t link = kit_link(k);
+    kit_step(k,
+             &(struct master_event){
+                 .type = MASTER_EV_MESSAGE, .link = link, .msg = &msg, .is_own = true});
+    mu_msg_release(&msg);
+    mu_framework_info_release(&info);
+    return link;
+}
+
+/* The agent has a task of a lost app scheduler, one of Marathon and one of `muster
+ * scheduler`. */
+static uint64_t return_agent(struct kit *k)
+{
+    struct mu_msg msg;
+    reregister_msg(&msg, AGENT, "host1");
+    add_record(&msg, "old", "ours", MU_TASK_RUNNING);
+    add_record(&msg, "marathon", "of_marathon", MU_TASK_RUNNING);
+    add_record(&msg, "remote", "of_remote", MU_TASK_RUNNING);
+    msg.frameworks[0].capabilities = BUILT_IN;
+    msg.frameworks[1].capabilities = BUILT_IN | MU_CAP_MESOS;
+    msg.frameworks[2].capabilities = BUILT_IN | MU_CAP_MUSTER | MU_CAP_MOVES;
+    uint64_t link = kit_link(k);
+    kit_message(k, link, &msg);
+    return link;
+}
+
+static struct scene begin(struct kit *k)
+{
+    kit_create(k, NULL);
+    kit_lead(k);
+    struct scene s = {.framework = subscribe_own(k, "")};
+    s.agent = return_agent(k);
+    return s;
+}
+
+static void call(struct kit *k, uint64_t link, uint32_t type, const char *task)
+{
+    struct mu_msg msg;
+    mu_msg_init(&msg, type);
+    snprintf(msg.agent_id.s, sizeof(msg.agent_id.s), AGENT);
+    snprintf(msg.task_id.s, sizeof(msg.task_id.s), "%s", task);
+    kit_message(k, link, &msg);
+}
+
+static void the_heir_gets_only_the_tasks_of_the_lost_app_scheduler(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct scene s = begin(&k);
+    assert_non_null(kit_status(&k, s.framework, "ours"));
+    assert_true(kit_expect(&k, s.framework, MU_MSG_AGENT_REPORT)->is_unlisted);
+    kit_simple(&k, s.framework, MU_MSG_RECONCILE);
+    assert_int_equal(kit_count(&k, s.framework, MU_MSG_UPDATE), 2);
+    call(&k, s.framework, MU_MSG_DESCRIBE, "");
+    const struct mu_msg *answer = kit_expect(&k, s.framework, MU_MSG_DESCRIPTIONS);
+    assert_int_equal(answer->record_count, 1);
+    assert_string_equal(answer->records[0].info->id.s, "ours");
+    call(&k, s.framework, MU_MSG_KILL, "of_marathon");
+    call(&k, s.framework, MU_MSG_KILL, "of_remote");
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_KILL_TASK), 0);
+    kit_destroy(&k);
+}
+
+static void a_scheduler_that_subscribes_after_the_agent_gets_the_ids(void **state)
+{
+    (void)state;
+    struct kit k;
+    kit_create(&k, NULL);
+    kit_lead(&k);
+    (void)return_agent(&k);
+    const struct mu_msg *report =
+        kit_expect(&k, subscribe_own(&k, ""), MU_MSG_AGENT_REPORT);
+    assert_true(report->is_unlisted);
+    assert_int_equal(report->task_ids.count, 1);
+    assert_string_equal(report->task_ids.v[0], "ours");
+    kit_destroy(&k);
+}
+
+static void keep_agents_in_memory(struct master_config *cfg)
+{
+    cfg->registry_is_private = true;
+}
+
+static void a_private_registry_misses_agents_only_beside_a_new_framework(void **state)
+{
+    (void)state;
+    for (size_t is_new = 0; is_new < 2; is_new++) {
+        struct kit k;
+        kit_create(&k, keep_agents_in_memory);
+        kit_lead(&k);
+        uint64_t own = subscribe_own(&k, is_new == 1 ? "" : "old");
+        (void)return_agent(&k);
+        assert_int_equal(kit_count(&k, own, MU_MSG_AGENT_REPORT), is_new);
+        kit_destroy(&k);
+    }
+}
+
+static void the_agent_gets_the_heirs_calls_with_the_old_id(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct scene s = begin(&k);
+    call(&k, s.framework, MU_MSG_KILL, "ours");
+    assert_string_equal(kit_expect(&k, s.agent, MU_MSG_KILL_TASK)->framework_id.s, "old");
+    /* In the second round, the agent has missed the first acknowledgement. */
+    for (int round = 0; round < 2; round++) {
+        kit_forget(&k);
+        kit_update(&k, s.agent, "old", "ours", MU_TASK_KILLED, UUID);
+        assert_int_equal(kit_status(&k, s.framework, "ours")->state, MU_TASK_KILLED);
+        kit_ack(&k, s.framework, AGENT, "ours", UUID);
+        assert_string_equal(kit_expect(&k, s.agent, MU_MSG_ACK_UPDATE)->framework_id.s,
+                            "old");
+    }
+    kit_destroy(&k);
+}
+
+static void other_frameworks_get_no_descriptions(void **state)
+{
+    (void)state;
+    struct kit k;
+    (void)begin(&k);
+    uint64_t other = kit_subscribe(&k, "other");
+    call(&k, other, MU_MSG_DESCRIBE, "");
+    assert_int_equal(kit_count(&k, other, MU_MSG_DESCRIPTIONS), 0);
+    assert_int_equal(kit_count(&k, other, MU_MSG_AGENT_REPORT), 0);
+    kit_destroy(&k);
+}
+
+static void a_former_framework_has_no_failover_timeout(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct scene s = begin(&k);
+    for (int i = 0; i < 100; i++) {
+        kit_wait(&k, 10000);
+        kit_simple(&k, s.agent, MU_MSG_PONG);
+    }
+    assert_int_equal(kit_count(&k, s.agent, MU_MSG_KILL_TASK), 2);
+    for (size_t i = 0; i < 2; i++) {
+        assert_string_not_equal(kit_find(&k, s.agent, MU_MSG_KILL_TASK, i)->task_id.s,
+                                "ours");
+    }
+    kit_destroy(&k);
+}
+
+static void the_heir_learns_of_a_teardown(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct scene s = begin(&k);
+    struct mu_order order = {.type = MU_ORDER_TEARDOWN, .framework_id = {"old"}};
+    assert_int_equal(kit_order(&k, &order), 0);
+    kit_update(&k, s.agent, "old", "ours", MU_TASK_KILLED, UUID);
+    assert_int_equal(kit_status(&k, s.framework, "ours")->state, MU_TASK_KILLED);
+    kit_destroy(&k);
+}
+
+static void a_drain_asks_the_heir_to_move_the_tasks(void **state)
+{
+    (void)state;
+    struct kit k;
+    struct scene s = begin(&k);
+    struct mu_order order = {.type = MU_ORDER_DRAIN, .agent_id = {AGENT}};
+    assert_int_equal(kit_order(&k, &order), 0);
+    assert_int_equal(kit_count(&k, s.framework, MU_MSG_INVERSE_OFFERS), 1);
+    kit_destroy(&k);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_private_registry_misses_agents_only_beside_a_new_framework),
+        cmocka_unit_test(the_heir_gets_only_the_tasks_of_the_lost_app_scheduler),
+        cmocka_unit_test(a_scheduler_that_subscribes_after_the_agent_gets_the_ids),
+        cmocka_unit_test(the_agent_gets_the_heirs_calls_with_the_old_id),
+        cmocka_unit_test(other_frameworks_get_no_descriptions),
+        cmocka_unit_test(a_former_framework_has_no_failover_timeout),
+        cmocka_unit_test(the_heir_learns_of_a_teardown),
+        cmocka_unit_test(a_drain_asks_the_heir_to_move_the_tasks),
+    };
+    return cmocka_run_group_tests_name("master former", tests, NULL, NULL);
+}
