@@ -369,6 +369,32 @@ static void data_stays_in_its_volume_if_it_cannot_be_kept(void **state)
     assert_true(volume_has(x, VOLUME, "old"));
 }
 
+/* The master gives the disk to the next app while the agent still repeats the DESTROY. */
+static void a_mount_disk_gets_no_volume_until_its_old_data_has_left(void **state)
+{
+    struct fixture *x = *state;
+    for (int keeps = 0; keeps < 2; keeps++) {
+        mu_auto_free char *old = role_on(x, "mount", 1 + 2 * keeps);
+        mu_auto_free char *new = role_on(x, "mount", 2 + 2 * keeps);
+        const char *destroy = keeps ? "keep" : "destroy";
+        apply(x, MU_OPERATION_CREATE, "a", old);
+        write_to_volume(x, old, "old");
+        has_disk = false;
+        x->keep_for = keeps ? mu_xstrdup("/db") : NULL;
+        assert_true(try(x, MU_OPERATION_DESTROY, destroy, old) < 0);
+        has_disk = true;
+        assert_int_equal(try(x, MU_OPERATION_CREATE, "b", new), MU_E_UNAVAILABLE);
+        assert_false(volume_has(x, new, "."));
+        apply(x, MU_OPERATION_DESTROY, keeps ? "f" : "g", new);
+        assert_int_equal(try(x, MU_OPERATION_CREATE, "b", new), MU_E_UNAVAILABLE);
+        x->keep_for = keeps ? mu_xstrdup("/db") : NULL;
+        apply(x, MU_OPERATION_DESTROY, destroy, old);
+        apply(x, MU_OPERATION_CREATE, "c", new);
+        assert_true(volume_has(x, new, ".") && !volume_has(x, new, "old"));
+        apply(x, MU_OPERATION_DESTROY, keeps ? "d" : "e", new);
+    }
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -385,6 +411,7 @@ int main(void)
         T(a_restore_without_its_data_makes_no_volume),
         T(a_restore_that_fails_leaves_the_data_kept),
         T(data_stays_in_its_volume_if_it_cannot_be_kept),
+        T(a_mount_disk_gets_no_volume_until_its_old_data_has_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

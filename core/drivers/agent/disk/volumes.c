@@ -28,6 +28,7 @@ struct volumes {
     char *work_dir;
     uint64_t retention_ms;
     struct mu_omap keeping; /* roots of MOUNT disks whose data is about to be kept */
+    struct mu_omap blocked; /* root of a MOUNT disk -> id of the volume that it retains */
     bool (*is_mount)(const char *path);
     atomic_bool is_cancelled;
     volumes_cb cb;
@@ -185,16 +186,23 @@ static int check_disk(const struct volumes *v,
 
 /* ---- CREATE ---- */
 
+/* A new volume on such a disk would show the old data. The repeated DESTROY would then
+ * take the new data with it. */
+static bool is_blocked(const struct volumes *v, const struct resource_details *d)
+{
+    return d->source == DISK_MOUNT && mu_omap_get(&v->blocked, d->root) != NULL;
+}
+
 /* Give a new volume on a MOUNT disk a directory of its own, if the disk has kept data or
- * is about to. The link also comes before a restore that will fail, because a task that
- * is on its way must not start in the empty root. */
+ * is about to. The link also comes before a CREATE that will fail, because a task that is
+ * on its way must not start in the root. */
 static int step_aside(const struct volumes *v,
                       const struct mu_operation *o,
                       const struct resource_details *d,
                       struct mu_error *err)
 {
     if (d->source != DISK_MOUNT ||
-        (mu_pairs_get(&o->restore, d->container_path) == NULL &&
+        (mu_pairs_get(&o->restore, d->container_path) == NULL && !is_blocked(v, d) &&
          mu_omap_get(&v->keeping, d->root) == NULL && !kept_store_is_on(d->root))) {
         return 0;
     }
@@ -223,6 +231,11 @@ static int make_one(const struct volumes *v,
     status = status == 0 && pass == PASS_CHECK ? step_aside(v, o, d, err) : status;
     if (status < 0) {
         return status;
+    }
+    if (is_blocked(v, d)) {
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "the disk '%s' still has the data of its previous volume",
+                       d->root);
     }
     mu_auto_free char *path = directory_of(v->work_dir, d);
     if (kept == NULL) {
@@ -469,6 +482,24 @@ static int detach_all(struct volumes *v,
     return status;
 }
 
+/* A DESTROY is repeated as a whole, so its failure blocks all its MOUNT disks. */
+static void set_blocked(struct volumes *v, const struct mu_operation *o, bool has_failed)
+{
+    struct resource_details d;
+    for (size_t i = 0; i < o->resources.count; i++) {
+        if (!read_volume(&o->resources.v[i], &d)) {
+            continue;
+        }
+        const char *id = d.source == DISK_MOUNT ? mu_omap_get(&v->blocked, d.root) : NULL;
+        if (has_failed && d.source == DISK_MOUNT && id == NULL) {
+            (void)mu_omap_put(&v->blocked, d.root, mu_xstrdup(d.volume_id));
+        } else if (!has_failed && id != NULL && strcmp(id, d.volume_id) == 0) {
+            free(mu_omap_remove(&v->blocked, d.root));
+        }
+        resource_details_release(&d);
+    }
+}
+
 static void work_remove(void *arg)
 {
     struct job *j = arg;
@@ -532,6 +563,9 @@ void volumes_apply(struct volumes *v, const struct mu_operation *o)
     j->operation = o->uuid;
     j->status = o->type == MU_OPERATION_CREATE ? make_all(v, o, &j->err)
                                                : detach_all(v, o, &j->trash, &j->err);
+    if (o->type == MU_OPERATION_DESTROY) {
+        set_blocked(v, o, j->status < 0);
+    }
     /* If no worker is available, the moved data is not removed. */
     if (j->status < 0 || j->trash.count == 0 ||
         v->host->work(v->host, work_remove, on_removed, j) < 0) {
@@ -573,6 +607,10 @@ void volumes_destroy(struct volumes *v)
 {
     if (v != NULL) {
         mu_omap_release(&v->keeping);
+        mu_omap_foreach (e, &v->blocked) {
+            free(e->value);
+        }
+        mu_omap_release(&v->blocked);
         free(v->work_dir);
         free(v);
     }
