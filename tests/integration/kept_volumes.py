@@ -235,6 +235,28 @@ def a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest():
             check((metrics["slave/volumes_evicted"], metrics["slave/volumes_kept"]) == (1, 1), "the metrics count it", metrics)
 
 
+def the_data_stays_on_a_disk_that_is_mounted_at_volumes():
+    if os.geteuid() != 0:
+        print("     skipped: only root can mount a disk")
+        return
+    with small_disk(64) as work, small_disk(8) as root:
+        (work / "volumes").mkdir()
+        subprocess.run(["mount", "--bind", root, work / "volumes"], check=True)
+        with Cluster(docker="", work_dir=work) as c:
+            c.accepted("POST", "/v2/apps", app("/db", "old"))
+            wait(lambda: [p for p in cluster.paths(root, "roles/*/*/log") if p.read_text()], "the task has written")
+            c.accepted("DELETE", "/v2/apps/db")
+            wait_kept(c, 1)
+            c.accepted("POST", "/v2/apps", app("/db", "new", instances=0))
+            muster(c, "volume", "restore", "db")
+            c.accepted("PUT", "/v2/apps/db", {"instances": 1})
+            wait(lambda: [p.read_text() for p in cluster.paths(root, "roles/*/*/log")] == ["old\nnew\n"], "the app has its data again")
+            c.accepted("DELETE", "/v2/apps/db")
+            kept = wait(lambda: cluster.paths(root, "kept/*"), "the data is kept again")[0]
+            (kept / "big").write_bytes(b"x" * (7900 << 10))
+            wait(lambda: not kept.exists(), "the kept volume makes room on its own disk")
+
+
 def old_sandboxes_go_before_kept_volumes():
     if os.geteuid() != 0:
         print("     skipped: only root can mount a disk")
@@ -255,5 +277,5 @@ def old_sandboxes_go_before_kept_volumes():
 if __name__ == "__main__":
     cluster.main(the_manual_brings_a_deleted_database_back, every_kind_of_deletion_keeps_the_data, a_volume_of_an_operator_is_listed_and_destroyed_at_once,
                  the_data_goes_when_its_time_is_over, a_deletion_warns_if_nothing_is_kept, a_separate_scheduler_says_that_it_keeps_nothing,
-                 a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest, old_sandboxes_go_before_kept_volumes,
+                 a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest, the_data_stays_on_a_disk_that_is_mounted_at_volumes, old_sandboxes_go_before_kept_volumes,
                  a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace)

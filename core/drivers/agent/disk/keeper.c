@@ -24,6 +24,7 @@
 
 struct entry {
     struct kept_volume volume;
+    char *disk;       /* see kept_store_disk() */
     uint64_t seen_ms; /* see kept_is_due() */
     bool is_inherited;
     bool is_condemned;
@@ -64,11 +65,6 @@ static uint64_t now_ms(const struct keeper *k)
     return k->host->now_ms(k->host);
 }
 
-static const char *disk_of(const struct keeper *k, const struct entry *e)
-{
-    return e->volume.root != NULL ? e->volume.root : k->work_dir;
-}
-
 static bool has(const struct mu_strings *list, const char *text)
 {
     bool found = false;
@@ -85,6 +81,7 @@ static void drop_all(struct mu_omap *entries)
     mu_omap_foreach (n, entries) {
         struct entry *e = n->value;
         kept_volume_release(&e->volume);
+        free(e->disk);
         free(e);
     }
     mu_omap_release(entries);
@@ -100,6 +97,7 @@ static struct entry *read_entry(struct keeper *k, const char *name, bool is_inhe
                      "error=%s", err.text);
         return NULL;
     }
+    e.disk = kept_store_disk(k->work_dir, &e.volume);
     return mu_xmemdup(&e, sizeof(e));
 }
 
@@ -167,7 +165,7 @@ static int condemn(
         return rc;
     }
     k->host->log(k->host, level, why, "volume=%s app=%s path=%s disk=%s", v->id,
-                 v->app_id, v->container_path, disk_of(k, e));
+                 v->app_id, v->container_path, e->disk);
     e->is_condemned = k->must_report = true;
     e->retry_ms = 0;
     return 0;
@@ -208,7 +206,7 @@ static void make_room(struct keeper *k, const struct job *j)
     struct entry *oldest = NULL;
     mu_omap_foreach (n, &k->entries) {
         struct entry *e = n->value;
-        const char *disk = disk_of(k, e);
+        const char *disk = e->disk;
         if (e->retry_ms > now_ms(k) ||
             !(has(&j->far, disk) || (has(&j->near, disk) && !sandboxes_go_first))) {
             continue;
@@ -243,6 +241,7 @@ static void on_removed(struct keeper *k, const struct job *j)
     }
     (void)mu_omap_remove(&k->entries, j->id);
     kept_volume_release(&e->volume);
+    free(e->disk);
     free(e);
 }
 
@@ -284,8 +283,8 @@ static void start_job(struct keeper *k)
         if (j->id == NULL && e->is_condemned && e->retry_ms <= now_ms(k)) {
             j->id = mu_xstrdup(e->volume.id);
         }
-        if (!has(&j->disks, disk_of(k, e))) {
-            mu_strings_add(&j->disks, disk_of(k, e));
+        if (!has(&j->disks, e->disk)) {
+            mu_strings_add(&j->disks, e->disk);
         }
     }
     if (j->id != NULL || k->measure_at_ms <= now_ms(k)) {

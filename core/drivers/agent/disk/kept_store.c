@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -20,11 +21,23 @@ static char *record_of(const char *work_dir, const char *id, const char *suffix)
     return mu_xasprintf("%s/kept/%s%s", work_dir, id, suffix);
 }
 
+char *kept_store_disk(const char *work_dir, const struct kept_volume *k)
+{
+    const char *base = k->root != NULL ? k->root : work_dir;
+    mu_auto_free char *volumes = mu_xasprintf("%s/volumes", base);
+    struct stat outer, inner;
+    /* rename() crosses no mount point, not even within one file system. */
+    bool is_apart = k->source != DISK_MOUNT && stat(base, &outer) == 0 &&
+                    stat(volumes, &inner) == 0 &&
+                    (outer.st_dev != inner.st_dev || directories_is_mount(volumes));
+    return mu_xstrdup(is_apart ? volumes : base);
+}
+
 char *kept_store_data(const char *work_dir, const struct kept_volume *k)
 {
-    return k->source == DISK_MOUNT
-               ? mu_xasprintf("%s/%s%s", k->root, on_mount, k->id)
-               : record_of(k->source == DISK_PATH ? k->root : work_dir, k->id, "");
+    mu_auto_free char *disk = kept_store_disk(work_dir, k);
+    return k->source == DISK_MOUNT ? mu_xasprintf("%s/%s%s", disk, on_mount, k->id)
+                                   : record_of(disk, k->id, "");
 }
 
 int kept_store_write(const char *work_dir,

@@ -15,6 +15,9 @@
 
 #include "domain/kept.h"
 
+/* The directory below which k's data is kept: the work_dir or the root of k's disk, or
+ * volumes/ in there if that is another mount. The caller frees the text. */
+char *kept_store_disk(const char *work_dir, const struct kept_volume *k);
 /* The directory of k's data. The caller frees the text. */
 char *kept_store_data(const char *work_dir, const struct kept_volume *k);
 /* Write the record of k. The caller then moves the data to kept_store_data(). */
