@@ -244,7 +244,8 @@ int cli_volume_delete(struct cli_session *s)
         json_decref(rows);
         return status != CLI_DONE ? status : CLI_USAGE;
     }
-    if (!cli_has(&s->args, CLI_YES) && isatty(STDIN_FILENO) == 1) {
+    bool cancels = is(json_array_get(rows, 0), "state", "restoring");
+    if (!cancels && !cli_has(&s->args, CLI_YES) && isatty(STDIN_FILENO) == 1) {
         if (!s->wants_json) {
             print_table(s, rows);
         }
@@ -259,6 +260,8 @@ int cli_volume_delete(struct cli_session *s)
         send_about(s, "DELETE", s->args.words.v[0], json_array_get(rows, 0), "?", &r);
     if (status == CLI_DONE && s->wants_json) {
         cli_print_json(s, json_pack("{s:O}", "deleted", rows));
+    } else if (status == CLI_DONE && cancels) {
+        cli_say(s, "The restore is cancelled, and its data stays kept.");
     } else if (status == CLI_DONE) {
         cli_say(s, "%s is deleted.", s->args.words.v[0]);
     }

@@ -110,7 +110,8 @@ void proposal_record(const struct scheduler *s,
         record_home(out, h);
         if (h->state != HOME_GIVEN_UP) {
             out->v[out->count - 1].home->is_given_up = true;
-            out->v[out->count - 1].home->keeps_data = !p->wipes && home_may_have_data(h);
+            out->v[out->count - 1].home->keeps_data =
+                p->wipes ? h->restore.count > 0 : home_may_have_data(h);
         }
     }
     if (p->restored.home != NULL) {

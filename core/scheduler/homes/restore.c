@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "domain/reservation.h"
 #include "scheduler/emit.h"
 #include "scheduler/homes/settle.h"
@@ -75,6 +76,20 @@ static bool has_volume_of(const struct mu_offer *o, const struct sched_home *h)
     return has;
 }
 
+/* The attempt that seemed to have failed has made the home. The host may have no room for
+ * another attempt, and the data has moved already. */
+static void take_back(struct scheduler *s, struct sched_home *h, const struct mu_offer *o)
+{
+    for (size_t i = 0; i < o->resources.count; i++) {
+        const struct mu_resources one = {.v = &o->resources.v[i], .count = 1, .cap = 1};
+        int rc =
+            home_is_in(&one, h->id.s) ? mu_resources_add(&h->resources, &one, NULL) : 0;
+        MU_ASSERT(rc == 0); /* the parts of one offer do not overflow */
+    }
+    mu_pairs_copy(&h->attributes, &o->attributes);
+    store_home(s, h);
+}
+
 bool restore_check_offer(struct scheduler *s, const struct mu_offer *o)
 {
     if (!s->homes.may_restore) {
@@ -86,6 +101,9 @@ bool restore_check_offer(struct scheduler *s, const struct mu_offer *o)
     mu_omap_foreach (e, &s->homes.all) {
         struct sched_home *h = e->value;
         s->homes.may_restore = s->homes.may_restore || is_restoring(h);
+        if (restore_needs_room(h) && restore_fits(s, h, o) && has_volume_of(o, h)) {
+            take_back(s, h, o);
+        }
         if (!is_restoring(h) || !h->is_overdue || restore_needs_room(h) ||
             !restore_fits(s, h, o) || has_volume_of(o, h)) {
             continue;

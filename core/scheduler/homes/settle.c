@@ -104,7 +104,7 @@ void home_give_up(struct scheduler *s, struct sched_home *h)
 
 void home_wipe(struct scheduler *s, struct sched_home *h)
 {
-    give_up(s, h, false);
+    give_up(s, h, h->restore.count > 0);
 }
 
 void homes_give_up_all(struct scheduler *s, const char *app_id)
@@ -198,8 +198,29 @@ static uint32_t count_wanted(const struct scheduler *s, const char *app_id)
 
 static void set_wanted(struct scheduler *s, struct sched_home *h, bool wanted)
 {
+    if (!wanted && h->restore.count > 0) {
+        emit_log(s, MU_WARN,
+                 "a restore waits until its app is scaled up, and its data can expire "
+                 "meanwhile: app=%s host=%s volume=%s",
+                 h->app_id, h->host, h->restore.v[0].value);
+    }
     h->is_wanted = wanted;
     store_home(s, h);
+}
+
+/* Give instances to idle homes, until the app has `count` homes with instances. */
+static void
+want_idle(struct scheduler *s, const char *app_id, uint32_t count, bool only_restores)
+{
+    uint32_t wanted = count_wanted(s, app_id);
+    for (struct sched_home *h = homes_first(s, app_id); h != NULL && wanted < count;
+         h = homes_next(s, h)) {
+        if (!h->is_wanted && h->state != HOME_GIVEN_UP &&
+            (!only_restores || h->restore.count > 0)) {
+            set_wanted(s, h, true);
+            wanted++;
+        }
+    }
 }
 
 /* The order in which homes lose their instances: first homes that were never used, then
@@ -223,14 +244,10 @@ void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count)
             home_asked(s, h); /* wait for an offer that shows the home again */
         }
     }
+    /* Homes that are being restored come first, because their kept data can expire. */
+    want_idle(s, a->id, count, true);
+    want_idle(s, a->id, count, false);
     uint32_t wanted = count_wanted(s, a->id);
-    for (struct sched_home *h = homes_first(s, a->id); h != NULL && wanted < count;
-         h = homes_next(s, h)) {
-        if (!h->is_wanted && h->state != HOME_GIVEN_UP) {
-            set_wanted(s, h, true);
-            wanted++;
-        }
-    }
     for (int rank = 0; rank < 3 && wanted > count; rank++) {
         for (struct sched_home *h = homes_first(s, a->id); h != NULL && wanted > count;
              h = homes_next(s, h)) {

@@ -14,7 +14,8 @@ void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count);
 /* Remove the volumes of h, and ask its agent to keep their data for a while. If a task
  * uses h, this happens only after that task has ended. */
 void home_give_up(struct scheduler *s, struct sched_home *h);
-/* Like home_give_up(), but the data is destroyed at once. */
+/* Like home_give_up(), but the data is destroyed at once. If h is being restored, this
+ * only cancels the restore, so data that has moved already is kept again. */
 void home_wipe(struct scheduler *s, struct sched_home *h);
 /* Call home_give_up() for all homes of an app that a user has deleted. */
 void homes_give_up_all(struct scheduler *s, const char *app_id);

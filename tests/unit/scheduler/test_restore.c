@@ -17,7 +17,7 @@ static void delete_app(struct world *w)
 
 static void take_home_id(void *arg, const void *row)
 {
-    snprintf(arg, MU_ID_MAX, "%s", ((const struct mu_home_row *)row)->id);
+    (void)snprintf(arg, MU_ID_MAX, "%s", ((const struct mu_home_row *)row)->id);
 }
 
 /* Restore the kept volume "k1" of this agent, in place of the app's home if it has one.
@@ -196,6 +196,97 @@ static void a_restore_that_cannot_work_is_refused(void **state)
     world_close(&w);
 }
 
+/* The data has moved, but no task gets as far as running. */
+static void restore_without_a_task(struct world *w)
+{
+    world_open(w);
+    put_ok(w, resident_app(0));
+    assert_ok(w, restore(w, 1, false));
+    w->run_state = 'f';
+    put_ok(w, resident_app(1));
+    world_advance(w, MINUTE_MS);
+    assert_int_equal(w->volumes_restored, 1);
+}
+
+static void a_cancelled_restore_keeps_the_data_that_has_moved(void **state)
+{
+    (void)state;
+    for (uint64_t at = 0; at < 3; at++) {
+        struct world w;
+        char home[MU_ID_MAX];
+        restore_without_a_task(&w);
+        (void)scheduler_query(w.s, &w.now, MU_Q_HOMES, "/db", take_home_id, home);
+        w.crash_at = at > 0 ? w.durable + at : 0;
+        const char *id = home;
+        (void)world_command(&w, &(struct mu_command_request){
+                                    .struct_size = sizeof(struct mu_command_request),
+                                    .type = MU_CMD_TASKS_KILL,
+                                    .ids = &id,
+                                    .id_count = 1,
+                                    .wipe = true});
+        w.run_state = 0;
+        world_advance(&w, 10 * MINUTE_MS);
+        assert_int_equal(w.volumes_destroyed, 0);
+        assert_int_equal(w.volumes_kept, 1);
+        world_close(&w);
+    }
+}
+
+/* An offer lacks the volume while an earlier offer of the same agent holds it. */
+static void a_restore_finds_a_volume_that_one_offer_has_lacked(void **state)
+{
+    (void)state;
+    struct world w;
+    restore_without_a_task(&w);
+    struct mu_resources all = {0};
+    mu_resources_copy(&all, &w.agents[1].total);
+    mu_resources_release(&w.agents[1].total);
+    assert_int_equal(mu_resources_add_scalar(&w.agents[1].total, "mem", "*", 1000, NULL),
+                     0);
+    world_advance(&w, 10 * MINUTE_MS);
+    /* The host has no room for a second instance. */
+    for (size_t i = 0; i < all.count; i++) {
+        const struct mu_resources one = {.v = &all.v[i], .count = 1, .cap = 1};
+        if (reservation_is_dynamic(one.v->role)) {
+            assert_int_equal(mu_resources_add(&w.agents[1].total, &one, NULL), 0);
+        }
+    }
+    mu_resources_release(&all);
+    w.run_state = 0;
+    world_advance(&w, 10 * MINUTE_MS);
+    assert_int_equal(agent_of_instance(&w), 1);
+    assert_int_equal(w.volumes_restored, 1);
+    world_close(&w);
+}
+
+static void the_next_instance_gets_the_restored_data_before_idle_volumes(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_ok(&w, resident_app(6));
+    put_ok(&w, resident_app(0));
+    assert_ok(&w, restore(&w, 1, true));
+    put_ok(&w, resident_app(1));
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(w.volumes_restored, 1);
+    world_close(&w);
+}
+
+static void a_restore_that_loses_its_instance_causes_a_warning(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    put_ok(&w, resident_app(2));
+    w.offer_nothing = true;
+    assert_ok(&w, restore(&w, 1, true));
+    w.warnings = 0;
+    put_ok(&w, resident_app(1));
+    assert_int_equal(w.warnings, 1);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +297,10 @@ int main(void)
         cmocka_unit_test(a_restore_replaces_the_instance_wherever_the_leader_dies),
         cmocka_unit_test(a_restored_instance_never_starts_empty),
         cmocka_unit_test(a_restore_that_cannot_work_is_refused),
+        cmocka_unit_test(a_cancelled_restore_keeps_the_data_that_has_moved),
+        cmocka_unit_test(a_restore_finds_a_volume_that_one_offer_has_lacked),
+        cmocka_unit_test(the_next_instance_gets_the_restored_data_before_idle_volumes),
+        cmocka_unit_test(a_restore_that_loses_its_instance_causes_a_warning),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
