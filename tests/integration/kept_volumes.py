@@ -98,6 +98,7 @@ def the_manual_brings_a_deleted_database_back():
         shown = Page("volumes.md").run("muster volume restore db", cwd=c.dir, MUSTER_URL=f"127.0.0.1:{c.api}")
         check(all(v["id"] in shown and v["keptUntil"] in shown for v in kept), "the list has the kept volumes", shown)
         sees(c, "db", ["old", "new", "old", "new"])
+        wait(lambda: not {v["id"] for v in kept} & {v["id"] for v in volumes(c, "kept")}, "the restored volumes have left the list")
         replaced = wait_kept(c, 2)
         logs = [(c.dir / "agent/kept" / v["id"] / "log").read_text() for v in replaced]
         check(logs == ["new\n"] * 2, "the new app began empty, and its data is kept in turn", logs)
