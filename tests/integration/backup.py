@@ -8,7 +8,7 @@ import subprocess
 import access
 import cluster
 from cluster import check, request, wait
-from ha_cluster import NATIVE, HaCluster, wait_identities
+from ha_cluster import NATIVE, HaCluster, identities, wait_identities
 from ha_log_kit import begin, logged
 from howto import Page
 
@@ -103,7 +103,7 @@ def a_cluster_goes_back_to_its_backup():
         check("[y/N]" in muster(url, "backup", "restore", "--replace", file, code=1, stdin=terminal), "a person is asked")
         check(app_ids(c) == ["/later", "/steady"], "nothing has changed", app_ids(c))
 
-        example(c, "--replace")
+        example(c, "restore --replace")
         check([a["id"] for a in c.ask("GET", "/v2/apps")[2]["apps"]] == ["/deleted", "/steady"], "the command ends when the apps are back")
         check(weights(c) == [{"role": "a", "weight": 2}], "the weights are back", weights(c))
         wait_identities(c, want, "steady")
@@ -118,6 +118,26 @@ def a_cluster_goes_back_to_its_backup():
         check("waits for" in muster(url, "backup", "save", file, code=5) and file.read_bytes() == good, "a cluster that waits for its backup does not replace it")
         example(c, "restore cluster.backup")
         wait_identities(c, want, "steady")
+
+
+def what_began_after_the_backup_keeps_running():
+    volume = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}
+    later = {**NATIVE, "id": "later", "container": volume}
+    with HaCluster(masters=1, docker="", registry=("replicated_log", 1)) as c:
+        before = begin(c)[0]
+        muster(url_of(c), "backup", "save", c.dir / "cluster.backup")
+        ended = min(before)
+        c.accepted("DELETE", f"/v2/apps/steady/tasks/{ended}")
+        c.accepted("POST", "/v2/apps", later)
+        wait(lambda: len({t["id"] for t in c.running("steady")} - {ended}) == 2, "the killed task is replaced")
+        c.wait_running("later", 1)
+        steady, both = identities(c, "steady")[0].keys(), identities(c, "steady", "later")[0].keys()
+
+        example(c, "restore --replace")
+        wait(lambda: identities(c, "steady")[0].keys() == steady, "the app adopts the task that the backup does not know")
+        wait(lambda: sorted((o["app"], o["kind"]) for o in c.get("/muster/orphans")["orphans"]) == [("/later", "task"), ("/later", "volumes")], "the later app's parts are listed")
+        c.accepted("POST", "/v2/apps", later)
+        wait(lambda: identities(c, "steady", "later")[0].keys() == both, "the app that is defined again gets its task back")
 
 
 def the_registry_is_changed_and_changed_back():
@@ -239,5 +259,5 @@ def an_app_scheduler_saves_only_its_apps():
 
 
 if __name__ == "__main__":
-    cluster.main(a_cluster_goes_back_to_its_backup, the_registry_is_changed_and_changed_back, a_large_restore_outlives_two_leaders, only_administrators_save_and_restore,
-                 an_app_scheduler_saves_only_its_apps)
+    cluster.main(a_cluster_goes_back_to_its_backup, what_began_after_the_backup_keeps_running, the_registry_is_changed_and_changed_back,
+                 a_large_restore_outlives_two_leaders, only_administrators_save_and_restore, an_app_scheduler_saves_only_its_apps)
