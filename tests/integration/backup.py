@@ -77,7 +77,11 @@ def a_cluster_goes_back_to_its_backup():
         want = begin(c)
         c.accepted("POST", "/v2/apps", {**IDLE, "id": "deleted"})
         check(request(c.masters[0].port, "PUT", "/weights", [{"role": "a", "weight": 2}])[0] == 200, "a weight is set")
-        check("2 apps, 2 tasks and 1 agent " in example(c, "--dry-run"), "the command says what the file holds")
+        machines = [{"hostname": "away", "ip": "127.0.0.9"}]
+        request(c.masters[0].port, "POST", "/maintenance/schedule", {"windows": [{"machine_ids": machines, "unavailability": {"start": {"nanoseconds": 1}}}]})
+        check(request(c.masters[0].port, "POST", "/machine/down", machines)[0] == 200, "a machine is down")
+        said = example(c, "--dry-run")
+        check("2 apps, 2 tasks and 1 agent " in said and "the machine away is DOWN" in said, "the command says what the file holds", said)
         file = c.dir / "cluster.backup"
         check(file.stat().st_mode & 0o777 == 0o600, "only the owner can read the file")
         example(c, "BACKUP_DIR", BACKUP_DIR=str(c.dir / "nightly"))

@@ -15,6 +15,7 @@
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
+#include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/output_file.h"
 #include "cli/session.h"
@@ -106,6 +107,28 @@ static int read_whole(const char *path, struct mu_buf *out)
     return rc;
 }
 
+/* A master ends the agent of a machine that is down, with all its tasks. */
+static void warn_of_down_machines(struct cli_session *s, const struct backup_file *file)
+{
+    struct backup_entries list = file->stores[BACKUP_MASTER];
+    struct mu_registry_op e;
+    while (backup_entries_take(&list, &e)) {
+        if (strcmp(e.key, "maintenance") != 0) {
+            continue;
+        }
+        json_t *record = json_loadb(e.value, e.value_len, 0, NULL), *machine;
+        size_t i;
+        json_array_foreach (json_object_get(record, "down"), i, machine) {
+            const char *name = cli_text(machine, "hostname");
+            cli_hint(s,
+                     "In this backup, the machine %s is DOWN for maintenance. If it runs "
+                     "tasks now, the restore stops them, so drain it first.",
+                     name[0] != '\0' ? name : cli_text(machine, "ip"));
+        }
+        json_decref(record);
+    }
+}
+
 /* Send all pieces. *out is the last answer. */
 static int
 send_once(struct cli_session *s, const struct mu_buf *file, struct cli_reply *out)
@@ -175,6 +198,7 @@ int cli_backup_restore(struct cli_session *s)
         return CLI_FAILED;
     }
     describe(s, path, &file, bytes.len);
+    warn_of_down_machines(s, &file);
     int status = CLI_DONE;
     if (!cli_has(&s->args, CLI_DRY_RUN)) {
         /* A script is not asked. Without --replace, it cannot replace any state. */
