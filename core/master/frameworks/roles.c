@@ -97,6 +97,11 @@ void master_roles_suppress(struct master *m,
                            const struct mu_strings *suppressed)
 {
     struct allocator *al = &m->leadership->allocator;
+    /* Each call below looks at all roles, so the usual case takes only one. */
+    if (suppressed->count == 0) {
+        allocator_unsuppress(al, &f->alloc, NULL);
+        return;
+    }
     struct master_roles roles = master_framework_roles(&f->info);
     const struct master_roles to_suppress = {(const char *const *)suppressed->v,
                                              suppressed->count};
