@@ -97,10 +97,11 @@ uint16_t *likeness_ports_of(const struct orphan *o, size_t *out_count)
         }
     }
     /* The resources do not have the order of the ports, but the variables do. */
+    static const struct mu_pairs none;
     const struct mu_pairs *env =
-        o->parts.count > 0 ? &o->parts.v[0].info->command.env : NULL;
+        o->parts.count > 0 ? &o->parts.v[0].info->command.env : &none;
     size_t placed = 0;
-    for (size_t i = 0; env != NULL && i < env->count; i++) {
+    for (size_t i = 0; i < env->count; i++) {
         uint64_t port;
         if (!names_port(env->v[i].key) ||
             mu_parse_u64(env->v[i].value, &port, NULL) < 0) {

@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/emit.h"
+#include "scheduler/homes/resources.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/machine.h"
 #include "scheduler/orphans/delete.h"
@@ -18,13 +19,13 @@
 #include "scheduler/tasks/tasks.h"
 
 /* Let the app decide again what it adopts. */
-static void mark_app(struct scheduler *s, const char *app_id)
+static void mark_app(struct scheduler *s, const char *app_id, bool has_lost_one)
 {
     struct sched_app *a = app_get(s, app_id);
     if (a != NULL) {
         app_mark_dirty(s, a);
-        /* The app's launches may have waited for an orphan. */
-        s->demand.new_work = s->demand.new_work || a->launch.is_ready;
+        /* The app's launches may have waited for the orphan that is gone. */
+        s->demand.new_work = s->demand.new_work || (has_lost_one && a->launch.is_ready);
     }
 }
 
@@ -62,7 +63,11 @@ static struct orphan *find_or_add(struct scheduler *s,
                  ? "found volumes that the registry does not know: id=%s app=%s host=%s"
                  : "found a task that the registry does not know: id=%s app=%s host=%s",
              id, app_id, orphan_host_name(h));
-    orphans_note_return(s); /* the agents that follow may have orphans too */
+    /* The agents that follow may have orphans too. end_report() takes a home with a
+     * tombstone out of the table again. */
+    if (!ended_has(s, id)) {
+        orphans_note_return(s);
+    }
     return orphan_add(s, h, app_id, id, is_home);
 }
 
@@ -82,11 +87,17 @@ static void end_report(struct scheduler *s, struct orphan_host *h, bool of_homes
 {
     mu_list_foreach_safe (n, &h->orphans) {
         struct orphan *o = mu_list_entry(n, struct orphan, on_host);
-        mark_app(s, o->app_id);
-        if (o->is_home == of_homes && o->resources.count == 0 && o->parts.count == 0) {
-            orphan_free(s, o);
-        } else if (o->is_home && ended_has(s, o->id)) {
+        bool is_gone =
+            o->is_home == of_homes && o->resources.count == 0 && o->parts.count == 0;
+        bool is_ended = !is_gone && o->is_home && ended_has(s, o->id);
+        /* A home that has lost its volumes holds no launch back either. */
+        mark_app(s, o->app_id,
+                 is_gone || is_ended ||
+                     (o->is_home && !orphan_has_volumes(o) && !s->cfg.has_remote_master));
+        if (is_ended) {
             orphan_give_up_home(s, o);
+        }
+        if (is_gone || is_ended) {
             orphan_free(s, o);
         }
     }
@@ -149,7 +160,13 @@ void orphans_on_offer(struct scheduler *s, const struct mu_offer *o)
     }
     struct orphan_host *h = orphan_host_make(s, &o->agent_id);
     take_info(h, o->hostname, o->ip, &o->attributes);
-    begin_report(h, true);
+    /* A home that this offer lacks may be in another offer, so it stays in the table. */
+    mu_list_foreach (n, &h->orphans) {
+        struct orphan *home = mu_list_entry(n, struct orphan, on_host);
+        if (home->is_home && home_is_in(&o->resources, home->home_id.s)) {
+            orphan_release_parts(home);
+        }
+    }
     take_homes(s, h, &o->resources, NULL);
     end_report(s, h, true);
 }
@@ -321,7 +338,7 @@ bool orphans_on_update(struct scheduler *s,
         o = add_task(s, orphan_host_make(s, &st->agent_id), st->task_id.s, NULL);
         o->state = state;
     } else if (o != NULL) {
-        mark_app(s, o->app_id);
+        mark_app(s, o->app_id, true);
         orphan_remove(s, o);
     }
     return false;

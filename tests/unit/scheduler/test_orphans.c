@@ -555,6 +555,14 @@ static void beside_a_remote_master_tasks_are_listed_and_volumes_adopted(void **s
     put_ok(&w, resident_app(0));
     restore(&w, &copy);
     assert_untouched(&w);
+    /* An app that waits for a decision must not ask for offers again and again. */
+    struct mu_app *other = resident_app(1);
+    set_text(&other->disks[0].container_path, "other");
+    put_ok(&w, other);
+    size_t revives = w.revives;
+    world_advance(&w, MINUTE_MS);
+    assert_in_range(w.revives - revives, 0, 3);
+    delete_app(&w, "/db");
     put_ok(&w, resident_app(1));
     world_advance(&w, MINUTE_MS);
     assert_int_equal(view_app(&w, "/db").running, 1);
