@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/vec.h"
 
 /* The elements of all lists begin with their name, and are sorted by it. Return whether
@@ -44,6 +45,7 @@ void role_weights_set(struct role_weights *w, const char *role, uint64_t weight_
     if (!SEARCH(w, role, &i)) {
         MU_VEC_INSERT(w, i, ((struct role_weight){.role = mu_xstrdup(role)}));
     }
+    MU_ASSERT(i < w->count);
     w->v[i].weight_milli = weight_milli;
 }
 
