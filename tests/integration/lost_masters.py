@@ -9,7 +9,7 @@ from howto import Page
 
 PAGE = Page("lost-masters.md")
 VOLUME = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}
-CHECK = {"protocol": "COMMAND", "command": {"value": "true"}, "intervalSeconds": 1, "timeoutSeconds": 30}
+CHECK = {"protocol": "COMMAND", "command": {"value": "true"}, "delaySeconds": 0, "intervalSeconds": 1, "timeoutSeconds": 30}
 
 
 class Site:
