@@ -11,6 +11,7 @@
 #include "base/sm.h"
 #include "base/vec.h"
 #include "master/agents/agents.h"
+#include "master/agents/drain.h"
 #include "master/agents/failover_progress.h"
 #include "master/agents/leaving.h"
 #include "master/agents/old_records.h"
@@ -199,6 +200,9 @@ void master_on_recovered(struct master *m, const struct master_event *ev)
         m->cfg.registry_is_private || ev->is_restored || l->agents.count == 0;
     master_failover_begin(m);
     master_old_records_begin(m);
+    if (ev->is_restored) {
+        master_drains_on_restored(m);
+    }
     master_log(m, MU_INFO,
                "leading, the registry has been read: epoch=%" PRIu64
                " agents=%u unreachable=%u",

@@ -45,6 +45,7 @@ scheduler_sources += files(
     'health/verdict.c',
     'homes/fit.c',
     'homes/homes.c',
+    'homes/missing.c',
     'homes/resize.c',
     'homes/resources.c',
     'homes/restore.c',

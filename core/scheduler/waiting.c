@@ -10,6 +10,7 @@
 #include "scheduler/health/replacements.h"
 #include "scheduler/health/verdict.h"
 #include "scheduler/homes/homes.h"
+#include "scheduler/homes/missing.h"
 #include "scheduler/homes/resize.h"
 #include "scheduler/homes/restore.h"
 #include "scheduler/launch/backoff.h"
@@ -207,6 +208,8 @@ void waiting_put_launch(const struct scheduler *s,
         restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
     } else if (orphans_put_wait(s, a->launch.def, now_ms, out)) {
         return;
+    } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->is_missing) {
+        missing_put_waiting(awaited_home(s, a), out);
     } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->resize.why != NULL) {
         (void)mu_buf_printf(out, "room on %s, which has the volumes of the instance: %s",
                             awaited_home(s, a)->host, awaited_home(s, a)->resize.why);

@@ -170,6 +170,22 @@ def an_older_copy_kills_nothing():
         check(len(s.logs()) == 2, "there is no new volume", s.logs())
 
 
+def a_backup_names_volumes_that_are_gone():
+    with Cluster(two_processes=True, docker="") as c:
+        s, file = Site(c), str(c.dir / "backup")
+        s.create_db("db")
+        wait(lambda: s.logs() == ["started\n"], "the database has data")
+        c.wait_quiet()
+        s.muster("backup", "save", file)
+        s.muster("app", "delete", "db")
+        wait(lambda: [v["state"] for v in c.get("/muster/volumes")["volumes"]] == ["kept"], "the data is kept")
+        wait(lambda: not any(a["reserved_resources"] for a in request(c.port, "GET", "/slaves")[2]["slaves"]), "the agent has no reservation")
+        s.muster("backup", "restore", "--replace", file)
+        wait(lambda: "'muster volume restore /db'" in json.dumps(c.ask("GET", "/v2/queue?embed=waitingFor")[2]), "the app says what it waits for")
+        s.muster("volume", "restore", "/db")
+        wait(lambda: s.logs() == ["started\nstarted\n"], "the database starts on its data")
+
+
 def a_late_database_takes_the_place_of_the_empty_one():
     with Cluster(two_processes=True, docker="") as c:
         s = Site(c)
@@ -195,5 +211,6 @@ def a_late_database_takes_the_place_of_the_empty_one():
 
 
 if __name__ == "__main__":
-    main(the_apps_take_back_what_still_runs, an_older_copy_kills_nothing, a_late_database_takes_the_place_of_the_empty_one,
+    main(the_apps_take_back_what_still_runs, an_older_copy_kills_nothing, a_backup_names_volumes_that_are_gone,
+         a_late_database_takes_the_place_of_the_empty_one,
          *if_docker(a_docker_container_is_adopted_as_it_runs))

@@ -59,6 +59,25 @@ void master_drain_on_failed(struct master *m, struct master_agent *a)
     a->drain_written = last != NULL ? *last : a->drain;
 }
 
+void master_drains_on_restored(struct master *m)
+{
+    mu_map_foreach (e, &m->leadership->agents) {
+        struct master_agent *a = e->value;
+        if (a->state == AGENT_GONE || a->drain.state != MU_DRAINING ||
+            a->drain.deadline_ms == 0 || a->drain.deadline_ms > m->now.wall_ms) {
+            continue;
+        }
+        master_log(m, MU_WARN,
+                   "the backup has a drain whose deadline has passed. The host keeps its "
+                   "tasks, and gets no new ones until 'muster node undrain': host=%s",
+                   a->info.hostname);
+        /* Do not wait for the registry, because the agent may return before it answers.
+         */
+        a->drain = (struct master_drain){.deactivated = true};
+        master_drain_store(m, a, &a->drain, 0);
+    }
+}
+
 /* ---- the agent's process ---- */
 
 static void tell(struct master *m, struct master_agent *a)

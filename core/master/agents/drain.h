@@ -34,5 +34,8 @@ void master_drain_on_return(struct master *m, struct master_agent *a);
 /* Part of each step: continue the drain or the maintenance of each agent that leaving.h
  * has marked. */
 void master_drains_settle(struct master *m);
+/* The registry was restored from a backup. End the drains that are past their deadline,
+ * because their hosts may have been in use again for a long time. */
+void master_drains_on_restored(struct master *m);
 
 #endif

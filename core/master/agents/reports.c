@@ -51,6 +51,13 @@ begin_report(const struct master *m, const struct master_agent *a, struct mu_msg
     }
 }
 
+/* An agent that returns without reservations matters too, because the scheduler may
+ * believe that it has some (scheduler/homes/missing.h). */
+static bool may_concern_homes(const struct master_agent *a)
+{
+    return a->reregistered_ms != 0 || resources_have_details(&a->info.resources);
+}
+
 /* Is an agent that the registry did not list a sign that state was lost? A private
  * registry lacks all agents after each failover. */
 static bool misses_agents(const struct master *m)
@@ -72,7 +79,7 @@ void master_report_agent(struct master *m, struct master_agent *a, bool is_unlis
 {
     /* The updates that follow a re-registration name the agent's tasks. */
     bool is_sign = is_unlisted && own_link(m) != 0 && misses_agents(m);
-    if (is_sign || resources_have_details(&a->info.resources)) {
+    if (is_sign || may_concern_homes(a)) {
         report(m, a, is_sign);
     }
 }
@@ -95,8 +102,7 @@ static void report_late(struct master *m, const struct master_agent *a)
             mu_strings_add(&msg.task_ids, t->id);
         }
     }
-    bool has_news = msg.is_unlisted || msg.task_ids.count > 0 ||
-                    resources_have_details(&a->info.resources);
+    bool has_news = msg.is_unlisted || msg.task_ids.count > 0 || may_concern_homes(a);
     master_send(m, has_news ? own_link(m) : 0, &msg);
 }
 

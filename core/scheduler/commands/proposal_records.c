@@ -111,7 +111,7 @@ void proposal_record(const struct scheduler *s,
         if (h->state != HOME_GIVEN_UP) {
             out->v[out->count - 1].home->is_given_up = true;
             out->v[out->count - 1].home->keeps_data =
-                p->wipes ? h->restore.count > 0 : home_may_have_data(h);
+                p->wipes ? h->restore.count > 0 : home_is_worth_keeping(h);
         }
     }
     if (p->restored.home != NULL) {

@@ -21,6 +21,7 @@
 #include "scheduler/health/announce.h"
 #include "scheduler/health/replacements.h"
 #include "scheduler/health/verdict.h"
+#include "scheduler/homes/missing.h"
 #include "scheduler/homes/resize.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/queue.h"
@@ -404,6 +405,7 @@ void converge_app(struct scheduler *s, struct sched_app *a)
         break;
     }
     if (g.def != NULL && g.def->disk_count > 0 && g.mode != GOAL_STOP) {
+        missing_settle(s, a->id, g.count);
         homes_settle(s, a, g.count);
     } else if (g.def != NULL && g.def->disk_count == 0 && homes_first(s, a->id) != NULL) {
         /* A user has cancelled the deployment that added the volumes. They keep their

@@ -87,6 +87,12 @@ bool home_may_have_data(const struct sched_home *h)
     return h->has_data || h->task != NULL || h->restore.count > 0;
 }
 
+bool home_is_worth_keeping(const struct sched_home *h)
+{
+    /* A restored record does not know of the tasks that ran after it was saved. */
+    return home_may_have_data(h) || h->is_loaded;
+}
+
 void home_free(struct scheduler *s, struct sched_home *h)
 {
     s->homes.given_up -= h->state == HOME_GIVEN_UP;
@@ -128,6 +134,7 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
      * because a wipe writes a record that sets only is_given_up. */
     h->is_wanted = !r->is_kept && !r->is_given_up;
     h->has_data = h->is_data_stored = r->has_data;
+    h->is_loaded = true;
     h->may_clear = r->is_given_up;
     h->keeps_data = r->keeps_data;
     mu_pairs_copy(&h->restore, &r->restore);
@@ -186,6 +193,7 @@ void homes_clear(struct scheduler *s)
     }
     mu_pairs_release(&s->homes.tenants);
     mu_omap_release(&s->homes.resizing);
+    mu_omap_release(&s->homes.unreported);
     s->homes.need_role = s->homes.has_role = false;
     s->homes.polled_ms = 0;
     timer_set(s, &s->homes.timer, MU_NEVER_MS);

@@ -62,6 +62,8 @@ struct sched_home {
     bool is_wanted;
     /* A task may have written data there. Without data, the home can be replaced. */
     bool has_data;
+    bool is_loaded;          /* from a record, which may be older than the data */
+    bool is_missing;         /* its agent does not have it: missing.h */
     bool is_data_stored;     /* the registry is known to have has_data */
     struct sched_task *task; /* the task that uses this home; NULL: none */
     int64_t last_staged_ms;  /* staged_ms of the latest task in this home */
@@ -91,6 +93,8 @@ struct sched_home {
 struct homes {
     struct mu_omap all;      /* key -> struct sched_home */
     struct mu_omap resizing; /* the homes that wait for an offer, see resize.h */
+    /* "<agent id> <key>" of the loaded homes whose agent has not reported: missing.h */
+    struct mu_omap unreported;
     size_t given_up;
     bool may_restore; /* false: no home is being restored */
     /* There are resident apps, so the framework needs a role that can reserve resources.
@@ -127,6 +131,8 @@ home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id);
 void home_move(struct scheduler *s, struct sched_home *h, enum home_state to);
 /* Return true if the volumes of h may hold something that a user would miss. */
 bool home_may_have_data(const struct sched_home *h);
+/* Must the agent keep the data when h is given up without a wipe? */
+bool home_is_worth_keeping(const struct sched_home *h);
 /* Records are loaded in any order. So homes_load_tenant() only remembers the home of a
  * task. When all records are loaded, homes_connect() links the tasks to their homes. */
 void homes_load(struct scheduler *s, const struct scheduler_home_record *r);

@@ -99,7 +99,7 @@ static void give_up(struct scheduler *s, struct sched_home *h, bool keeps_data)
 
 void home_give_up(struct scheduler *s, struct sched_home *h)
 {
-    give_up(s, h, home_may_have_data(h));
+    give_up(s, h, home_is_worth_keeping(h));
 }
 
 void home_wipe(struct scheduler *s, struct sched_home *h)

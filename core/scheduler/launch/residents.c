@@ -36,6 +36,7 @@ static void take_home(struct scheduler *s,
     if (h->state != HOME_MADE) {
         home_move(s, h, HOME_MADE);
     }
+    h->is_missing = false;
     /* The agent's id may have changed, if the host was reinstalled but kept its
      * volumes. */
     h->agent_id = o->offer.agent_id;

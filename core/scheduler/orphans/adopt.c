@@ -13,6 +13,7 @@
 #include "scheduler/emit.h"
 #include "scheduler/emit_events.h"
 #include "scheduler/health/results.h"
+#include "scheduler/homes/restore.h"
 #include "scheduler/machine.h"
 #include "scheduler/orphans/delete.h"
 #include "scheduler/orphans/ended.h"
@@ -95,18 +96,25 @@ is_current(const struct scheduler *s, struct orphan *o, const struct mu_app *def
 
 /* ---- homes ---- */
 
+static void
+take_ports(struct sched_home *h, const struct orphan *o, const struct mu_app *def)
+{
+    struct ports_pick ports = {0};
+    /* If ports are missing, homes/resize.h reserves them before the next launch. */
+    if (likeness_pick_ports(o, def, &ports)) {
+        free(h->ports);
+        h->port_count = ports.count;
+        h->ports = mu_steal(&ports.host);
+    }
+    ports_pick_release(&ports);
+}
+
 /* o is the home, or the task that uses it: a task has all resources of its home. */
 static struct sched_home *
 adopt_home(struct scheduler *s, const struct orphan *o, const struct mu_app *def)
 {
     struct sched_home *h = orphan_make_home(s, o);
-    struct ports_pick ports = {0};
-    /* If ports are missing, homes/resize.h reserves them before the next launch. */
-    if (likeness_pick_ports(o, def, &ports)) {
-        h->port_count = ports.count;
-        h->ports = mu_steal(&ports.host);
-    }
-    ports_pick_release(&ports);
+    take_ports(h, o, def);
     emit_log(s, MU_INFO, "adopted persistent volumes: app=%s host=%s home=%s", h->app_id,
              h->host, h->id.s);
     return h;
@@ -177,7 +185,16 @@ static void note_if_outdated(struct scheduler *s, const struct sched_task *t)
 static void move_in(struct scheduler *s, struct sched_task *t, const struct orphan *o)
 {
     struct sched_home *h = home_find(s, o->app_id, &o->home_id);
-    h = h != NULL ? h : adopt_home(s, o, t->def);
+    if (h == NULL) {
+        h = adopt_home(s, o, t->def);
+    } else {
+        /* Since its record was saved, h may have been resized, or have got kept data. */
+        mu_resources_copy(&h->resources, &o->resources);
+        take_ports(h, o, t->def);
+    }
+    if (t->state == MU_TASK_RUNNING) {
+        restore_end(s, h);
+    }
     if (h->state == HOME_ASKED) {
         home_move(s, h, HOME_MADE);
     }

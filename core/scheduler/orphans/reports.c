@@ -8,6 +8,7 @@
 #include "base/vec.h"
 #include "scheduler/apps/apps.h"
 #include "scheduler/emit.h"
+#include "scheduler/homes/missing.h"
 #include "scheduler/homes/resources.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/machine.h"
@@ -287,6 +288,7 @@ static void on_report(struct scheduler *s, const struct mu_msg *m)
     begin_report(h, true);
     take_homes(s, h, &agent->resources, m);
     end_report(s, h, true);
+    missing_on_report(s, agent);
 }
 
 void orphans_on_message(struct scheduler *s, const struct mu_msg *m)

@@ -21,6 +21,7 @@
 #include "scheduler/health/replacements.h"
 #include "scheduler/health/results.h"
 #include "scheduler/homes/homes.h"
+#include "scheduler/homes/missing.h"
 #include "scheduler/homes/settle.h"
 #include "scheduler/launch/queue.h"
 #include "scheduler/link.h"
@@ -411,6 +412,7 @@ void load_finished(struct scheduler *s, int status, const char *text)
      * the deployments before the tasks. A deployment can only be planned when its tasks
      * are known, so resume the deployments afterwards. */
     homes_connect(s);
+    missing_begin(s);
     homes_set_timer(s);
     resolve_deployments(s);
     resolve_tasks(s);

@@ -518,6 +518,36 @@ static void at_the_deadline_the_master_kills_the_tasks_that_have_not_moved(void 
     kit_destroy(&k);
 }
 
+static void an_overdue_drain_from_a_backup_kills_nothing(void **state)
+{
+    (void)state;
+    for (int is_restored = 0; is_restored < 2; is_restored++) {
+        struct kit k;
+        kit_create(&k, NULL);
+        kit_elect(&k, 1);
+        struct master_record r = {
+            .state = MASTER_AGENT_ADMITTED,
+            .drain = {.deactivated = true, .state = MU_DRAINING, .deadline_ms = 1}};
+        agent_info(&r.agent, S0, "host1");
+        kit_step(&k, &(struct master_event){.type = MASTER_EV_ENTRY, .record = &r});
+        mu_agent_info_release(&r.agent);
+        k.hold_commits = true;
+        kit_step(&k, &(struct master_event){.type = MASTER_EV_RECOVERED,
+                                            .is_restored = is_restored});
+        struct mu_msg msg;
+        reregister_msg(&msg, S0, "host1");
+        add_record(&msg, FW, "t1", MU_TASK_RUNNING);
+        uint64_t agent = kit_link(&k);
+        kit_message(&k, agent, &msg);
+        if (is_restored) {
+            kit_commit(&k, 0); /* the next leader must not find the drain either */
+        }
+        assert_int_equal(kit_count(&k, agent, MU_MSG_KILL_TASK), !is_restored);
+        assert_true(view(&k).deactivated);
+        kit_destroy(&k);
+    }
+}
+
 static void a_cancelled_drain_has_no_deadline(void **state)
 {
     (void)state;
@@ -596,6 +626,7 @@ int main(void)
             after_a_failover_a_drain_kills_no_task_until_its_framework_subscribes),
         cmocka_unit_test(at_the_deadline_the_master_kills_the_tasks_that_have_not_moved),
         cmocka_unit_test(a_cancelled_drain_has_no_deadline),
+        cmocka_unit_test(an_overdue_drain_from_a_backup_kills_nothing),
         cmocka_unit_test(a_drain_shuts_down_an_executor_without_tasks_and_waits_for_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -107,7 +107,7 @@ static void a_private_registry_misses_agents_only_beside_a_new_framework(void **
         kit_lead(&k);
         uint64_t own = subscribe_own(&k, is_new == 1 ? "" : "old");
         (void)return_agent(&k);
-        assert_int_equal(kit_count(&k, own, MU_MSG_AGENT_REPORT), is_new);
+        assert_int_equal(kit_expect(&k, own, MU_MSG_AGENT_REPORT)->is_unlisted, is_new);
         kit_destroy(&k);
     }
 }

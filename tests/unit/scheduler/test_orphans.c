@@ -519,6 +519,82 @@ static void an_older_copy_adopts_or_lists_what_is_newer(void **state)
     world_close(&w);
 }
 
+static void a_volume_that_was_deleted_since_the_copy_asks_for_a_decision(void **state)
+{
+    WORLD(w);
+    struct mu_omap copy = {0};
+    put_ok(&w, resident_app(1));
+    world_copy_records(&copy, &w.records);
+    delete_app(&w, "/db");
+    world_advance(&w, LONG_MS);
+    restore(&w, &copy);
+    put_ok(&w, resident_app(0));
+    world_put(&w, resident_app(1));
+    assert_untouched(&w);
+    const char *why = view_queue(&w, "/db").waiting_for;
+    assert_non_null(strstr(why, "'muster volume restore /db'"));
+    const char *named = strstr(why, "delete db.");
+    assert_non_null(named);
+    named += strlen("delete ");
+    mu_auto_free char *id = mu_xstrndup(named, strcspn(named, "'"));
+    wipe(&w, id);
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(view_app(&w, "/db").running, 1);
+    world_close(&w);
+}
+
+static void a_volume_that_was_replaced_since_the_copy_is_forgotten(void **state)
+{
+    for (uint32_t runs = 0; runs < 2; runs++) {
+        WORLD(w);
+        struct mu_omap copy = {0};
+        put_ok(&w, resident_app(1));
+        world_copy_records(&copy, &w.records);
+        wipe(&w, fake_nth(&w, "/db", 0));
+        world_advance(&w, LONG_MS);
+        mu_auto_free char *volume = mu_xstrdup(volume_of(&w, fake_nth(&w, "/db", 0)));
+        put_ok(&w, resident_app(runs));
+        restore(&w, &copy);
+        world_advance(&w, MINUTE_MS);
+        assert_int_equal(view_app(&w, "/db").running, 1);
+        assert_string_equal(volume_of(&w, fake_nth(&w, "/db", 0)), volume);
+        assert_int_equal(view_count(&w, MU_Q_HOMES, "/db"), 1);
+        world_close(&w);
+    }
+}
+
+static void take_keeps_data(void *arg, const void *data)
+{
+    const struct mu_home_row *row = data;
+    *(int *)arg += row->is_given_up && row->keeps_data;
+}
+
+static void data_that_is_newer_than_the_copy_is_kept(void **state)
+{
+    WORLD(w);
+    struct mu_omap copy = {0};
+    put_on_second(&w, resident_app(1));
+    world_copy_records(&copy, &w.records);
+    /* The copy is from the time before the first task. */
+    mu_omap_foreach_safe (e, &copy) {
+        struct scheduler_record *r = e->value;
+        if (r->kind == SCHED_REC_HOME) {
+            r->home->has_data = false;
+        } else if (r->kind == SCHED_REC_TASK) {
+            scheduler_record_release(r);
+            free(r);
+            (void)mu_omap_remove(&copy, e->key);
+        }
+    }
+    stay_away(&w, 1);
+    restore(&w, &copy);
+    world_advance(&w, MINUTE_MS);
+    int kept = 0;
+    (void)scheduler_query(w.s, &w.now, MU_Q_HOMES, MU_HOMES_ALL, take_keeps_data, &kept);
+    assert_int_equal(kept, 1);
+    world_close(&w);
+}
+
 static void an_older_copy_does_not_roll_a_newer_task_back(void **state)
 {
     WORLD(w);
@@ -699,6 +775,9 @@ int main(void)
         cmocka_unit_test(volumes_of_other_schedulers_are_not_orphans),
         cmocka_unit_test(an_adopted_task_leaves_a_drained_agent),
         cmocka_unit_test(an_older_copy_adopts_or_lists_what_is_newer),
+        cmocka_unit_test(a_volume_that_was_deleted_since_the_copy_asks_for_a_decision),
+        cmocka_unit_test(a_volume_that_was_replaced_since_the_copy_is_forgotten),
+        cmocka_unit_test(data_that_is_newer_than_the_copy_is_kept),
         cmocka_unit_test(an_older_copy_does_not_roll_a_newer_task_back),
         cmocka_unit_test(beside_a_remote_master_tasks_are_listed_and_volumes_adopted),
         cmocka_unit_test(a_deletion_that_is_stored_survives_the_leader),

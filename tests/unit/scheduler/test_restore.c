@@ -62,6 +62,33 @@ static void a_deletion_keeps_the_data_wherever_the_leader_dies(void **state)
     }
 }
 
+static void count_restored(void *arg, const void *data)
+{
+    const struct mu_home_row *row = data;
+    *(int *)arg += row->restore->count == 0 && row->volume_count == 1;
+}
+
+static void an_older_copy_learns_that_its_restore_has_happened(void **state)
+{
+    (void)state;
+    struct world w;
+    struct mu_omap copy = {0};
+    world_open(&w);
+    put_ok(&w, resident_app(0));
+    assert_ok(&w, restore(&w, 0, false));
+    world_copy_records(&copy, &w.records);
+    put_ok(&w, resident_app(1));
+    world_copy_records(&w.records, &copy);
+    world_copy_records(&copy, NULL);
+    world_crash(&w);
+    world_run(&w);
+    put_ok(&w, resident_app(1));
+    int restored = 0;
+    (void)scheduler_query(w.s, &w.now, MU_Q_HOMES, "/db", count_restored, &restored);
+    assert_int_equal(restored, 1);
+    world_close(&w);
+}
+
 static void a_wipe_keeps_nothing(void **state)
 {
     (void)state;
@@ -292,6 +319,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_deletion_keeps_the_data_wherever_the_leader_dies),
         cmocka_unit_test(a_wipe_keeps_nothing),
+        cmocka_unit_test(an_older_copy_learns_that_its_restore_has_happened),
         cmocka_unit_test(an_agent_that_keeps_nothing_causes_a_warning),
         cmocka_unit_test(an_older_master_sees_an_idle_home_of_no_app),
         cmocka_unit_test(a_restore_replaces_the_instance_wherever_the_leader_dies),
