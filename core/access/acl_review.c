@@ -123,7 +123,8 @@ static char *proper_path(const char *bare, bool is_app)
         if (part > 1 || (part == 1 && *at != '.')) {
             *end++ = '/';
             for (size_t i = 0; i < part; i++) {
-                *end++ = (char)(is_app ? tolower((unsigned char)at[i]) : at[i]);
+                bool is_capital = is_app && at[i] >= 'A' && at[i] <= 'Z';
+                *end++ = (char)(is_capital ? at[i] - 'A' + 'a' : at[i]);
             }
         }
         at += part;
