@@ -247,7 +247,8 @@ static const struct cli_command table[] = {
              "  muster node drain host-03\n"
              "  muster node undrain host-03",
      .options = CLI_BIT(CLI_DEADLINE) | CLI_BIT(CLI_FORCE) | CLI_BIT(CLI_GRACE) |
-                CLI_BIT(CLI_GONE) | CLI_BIT(CLI_DETACH) | CLI_BIT(CLI_TIMEOUT),
+                CLI_BIT(CLI_GONE) | CLI_BIT(CLI_YES) | CLI_BIT(CLI_DETACH) |
+                CLI_BIT(CLI_TIMEOUT),
      .least = 1,
      .most = 1,
      .first = CLI_NODE,

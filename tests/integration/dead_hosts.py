@@ -36,6 +36,12 @@ def a_drain_waits_for_the_only_instance_of_a_database():
     with Cluster(["--drain_deadline=2hrs"], docker="", two_processes=True) as c:
         user = User(c)
         _, task = add_host_with_database(c)
+        with user.terminal("node", "drain", "host-03", "--gone", columns=250) as t:
+            t.expect("/db has the volume 'data' on this host")
+            t.expect("Remove the host after the drain?")
+            t.type("n\n")
+            t.expect("host-03 was not removed")
+        check(node(c)["status"] == "active", "the drain has not begun", node(c))
         with user.terminal("node", "drain", "host-03", columns=250) as t:
             t.expect("/db waits for the deadline of the drain, because /db has persistent volumes on this host")
             t.expect("Then the master stops the tasks that are left")

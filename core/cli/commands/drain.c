@@ -308,9 +308,11 @@ static int check_deadline(struct cli_session *s)
     return status;
 }
 
-/* Name the apps that lose data with the node. An older master does not list volumes. */
-static void say_losses(struct cli_session *s, const char *id)
+/* Name the apps that lose data with the node, and return whether there are any. An older
+ * master does not list volumes. */
+static bool say_losses(struct cli_session *s, const char *id)
 {
+    bool has_any = false;
     struct cli_reply r;
     if (cli_ask(s, "GET", "/muster/volumes", NULL, &r) == CLI_DONE &&
         cli_reply_is_good(&r)) {
@@ -321,23 +323,34 @@ static void say_losses(struct cli_session *s, const char *id)
                 cli_text(volume, "app")[0] != '\0') {
                 cli_hint(s, "%s has the volume '%s' on this host.",
                          cli_text(volume, "app"), cli_text(volume, "path"));
+                has_any = true;
             }
         }
     }
     cli_reply_release(&r);
+    return has_any;
+}
+
+/* Scripts are not asked. */
+static bool is_confirmed(struct cli_session *s, const char *host, const char *question)
+{
+    cli_hint(s,
+             "Instances with persistent volumes on %s will start elsewhere with empty "
+             "volumes.",
+             host);
+    if (isatty(STDIN_FILENO) == 1 && !cli_has(&s->args, CLI_YES) &&
+        !cli_confirm(s, question)) {
+        cli_error(s, "%s was not removed.", host);
+        return false;
+    }
+    return true;
 }
 
 static int remove_node(struct cli_session *s, const json_t *node)
 {
     const char *id = cli_text(node, "id"), *host = cli_text(node, "hostname");
-    say_losses(s, id);
-    mu_auto_free char *question = mu_xasprintf("Instances with persistent volumes on %s "
-                                               "will start elsewhere with empty volumes. "
-                                               "Is the host switched off for good?",
-                                               host);
-    if (isatty(STDIN_FILENO) == 1 && !cli_has(&s->args, CLI_YES) &&
-        !cli_confirm(s, question)) {
-        cli_error(s, "%s was not removed.", host);
+    (void)say_losses(s, id); /* the host may have volumes that the master does not list */
+    if (!is_confirmed(s, host, "Is the host switched off for good?")) {
         return CLI_FAILED;
     }
     int status = operate(s, json_pack("{s:s, s:{s:{s:s}}}", "type", "MARK_AGENT_GONE",
@@ -359,6 +372,10 @@ static int drain_node(struct cli_session *s, const json_t *node)
                       .id = cli_text(node, "id"),
                       .host = cli_text(node, "hostname"),
                       .tasks = (int)cli_integer(node, "tasks")};
+    if (cli_has(&s->args, CLI_GONE) && say_losses(s, d.id) &&
+        !is_confirmed(s, d.host, "Remove the host after the drain?")) {
+        return CLI_FAILED;
+    }
     int status = operate(s, drain_call(s, d.id));
     if (status == CLI_DONE && cli_has(&s->args, CLI_DETACH)) {
         if (s->wants_json) {
