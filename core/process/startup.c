@@ -314,6 +314,30 @@ static int choose_master_election(struct startup *s,
     return 0;
 }
 
+static void note_several_peers(void *arg, const char *name, const char *value)
+{
+    if (strcmp(name, "log_peers") == 0 && value != NULL && strchr(value, ',') != NULL) {
+        *(bool *)arg = true;
+    }
+}
+
+/* options_resolve() refuses a --quorum above 1 without an election. It cannot see
+ * --log_peers, which is a flag of the plugin. */
+static int check_peers_have_election(struct startup *s)
+{
+    const char *election = s->options.plugins.election;
+    bool has_peers = false;
+    flags_each(s->flags, note_several_peers, &has_peers);
+    if (!has_peers || election == NULL || strcmp(election, "in_memory") != 0) {
+        return 0;
+    }
+    (void)mu_buf_puts(&s->errors,
+                      "--log_peers names several masters, but they have no election, so "
+                      "each of them would lead. Give all masters "
+                      "--zk=zk://HOST:PORT,.../PATH and the right --quorum\n");
+    return MU_E_INVALID;
+}
+
 static enum startup_outcome
 prepare_run(struct startup *s, const struct startup_input *in, const struct arguments *a)
 {
@@ -333,6 +357,7 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     flags_doubt(s->flags, &s->warnings);
     hand_on_zk_url(s);
     int resolved = options_resolve(s->command, s->core, &s->options, &s->errors);
+    resolved = resolved < 0 ? resolved : check_peers_have_election(s);
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);
     return loaded < 0 || parsed < 0 || resolved < 0 ? STARTUP_REFUSED : STARTUP_RUN;
 }

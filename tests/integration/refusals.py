@@ -130,6 +130,10 @@ def a_failed_start_of_muster_names_the_cause():
     with tempfile.NamedTemporaryFile() as file:
         text = run_and_fail(*ports, f"--work_dir={file.name}/x")
         check(file.name in text, "the error names the work_dir that is below a file", text[-400:])
+    for quorum in (1, 2):
+        with tempfile.TemporaryDirectory() as work:
+            text = run_and_fail(*ports, f"--work_dir={work}", f"--quorum={quorum}", f"--log_peers=127.0.0.1:{port},127.0.0.1:{api},127.0.0.1:{agent}")
+            check("no election" in text and "--zk=" in text, "masters without an election are refused with the reason", text)
     text = run_and_fail("--no_such_flag=1")
     check("no_such_flag" in text, "the error names the unknown flag", text)
     text = run_and_fail("--resource=cpus:1")
