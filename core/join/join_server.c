@@ -130,6 +130,19 @@ static int add_route(struct join_server *s,
     return s->host->http_serve(s->host, &route, err);
 }
 
+/* ZooKeeper's password opens the registry, and every user of a host can read agent.conf.
+ * An agent needs no password, because everybody may read the znodes of the election. */
+static char *without_login(const char *master)
+{
+    static const char scheme[] = "zk://";
+    const char *at = NULL;
+    if (strncmp(master, scheme, strlen(scheme)) == 0) {
+        const char *rest = master + strlen(scheme);
+        at = memrchr(rest, '@', strcspn(rest, "/"));
+    }
+    return at != NULL ? mu_xasprintf("%s%s", scheme, at + 1) : mu_xstrdup(master);
+}
+
 int join_server_create(const struct mu_host *host,
                        const char *dir,
                        const char *master,
@@ -140,7 +153,7 @@ int join_server_create(const struct mu_host *host,
     s->host = host;
     s->dir = mu_xstrdup(dir);
     s->tokens = mu_xasprintf("%s/tokens", dir);
-    s->master = mu_xstrdup(master);
+    s->master = without_login(master);
     /* Read ca.pem now, so that a master fails at its start if the folder of --secure_dir
      * is missing. */
     mu_auto_free char *cert = NULL;

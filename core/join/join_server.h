@@ -16,7 +16,8 @@
 
 struct join_server;
 
-/* `master` is the value that a new agent gets for its flag --master. The strings are
+/* `master` is the value that a new agent gets for its flag --master, except for
+ * the user and password in a ZooKeeper URL. The strings are
  * copied. The call fails if dir has no readable ca.pem, or if a route is already
  * registered. */
 MU_NODISCARD int join_server_create(const struct mu_host *host,

@@ -51,7 +51,7 @@ def main():
         c.user = (admin["user"], admin["password"])
 
         def master(i):
-            return hosts[i].process("master", f"--zk={zk}", "--quorum=1", "--registry=in_memory",
+            return hosts[i].process("master", "--zk=" + zk.replace("zk://", "zk://masters:p@ss@"), "--quorum=1", "--registry=in_memory",
                                     f"--port={ports[i]}", f"--marathon_port={ports[2 + i]}")
 
         def join(role, i):
@@ -65,7 +65,7 @@ def main():
         join("agent", 2)
         agent = [f"--port={ports[4]}", "--resources=cpus:4;mem:2048;disk:1000;ports:[31000-31100]", f"--cgroups_root={root.name}",
                  "--containerizers=" + ("docker,mesos" if docker else "mesos")] + ([f"--docker_socket={docker}"] if docker else [])
-        check(f"master={zk}" in (hosts[2].dir / "config/agent.conf").read_text(), "the agent learns where the masters are")
+        check(f"master={zk}" in (hosts[2].dir / "config/agent.conf").read_text(), "the agent learns where the masters are, but not ZooKeeper's password")
         processes.append(hosts[2].process("agent", *agent))
 
         story = cluster.STORY if docker else {"id": "ubuntu", "cmd": "while :; do sleep 0.1; done", "cpus": 0.1, "mem": 16}
