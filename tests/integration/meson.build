@@ -65,9 +65,10 @@ test('agent_operator_api', find_program('with-dockerd'), args: [python.full_path
     suite: 'integration', timeout: 300, env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
     depends: [muster, muster_container, all_plugins])
 
-# The most expensive request bodies, on a master with little memory.
+# The most expensive request bodies, on a master with little memory. Meson's default for MALLOC_PERTURB_ would fill every allocation, which
+# makes this test several times slower.
 test('large_bodies', own_network, args: [python.full_path(), meson.current_source_dir() / 'large_bodies.py'], suite: 'integration', timeout: 900,
-    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'], depends: [muster, all_plugins])
+    env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1', 'MALLOC_PERTURB_=0'], depends: [muster, all_plugins])
 
 # Pods through Marathon's API and the commands, natively.
 test('pods_api', own_network, args: [python.full_path(), meson.current_source_dir() / 'pods_api.py'], suite: 'integration', timeout: 300,
