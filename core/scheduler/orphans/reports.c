@@ -177,7 +177,7 @@ void orphans_on_offer(struct scheduler *s, const struct mu_offer *o)
 /* The id of the task, or of its instance if the task is a container of a pod. */
 static struct mu_task_id instance_of(const struct mu_task_id *id)
 {
-    struct mu_task_id instance;
+    struct mu_task_id instance = {0};
     /* The id of an instance ends with a time, and the name of a container does not. */
     bool is_container = likeness_time_of(id->s) == 0 &&
                         container_split_id(id, &instance) != NULL &&

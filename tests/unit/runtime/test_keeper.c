@@ -59,8 +59,8 @@ static void a_bad_report_is_refused(void **state)
         "{\"volumes\":[1]}",
         "{\"volumes\":[{\"id\":\"../x\",\"app\":\"/a\",\"path\":\"d\"}]}",
         "{\"volumes\":[{\"id\":\"a\",\"app\":\"/a\",\"path\":\"d\",\"source\":1}]}",
-        "{\"volumes\":[{\"id\":\"a\",\"app\":\"/"
-        "a\",\"path\":\"d\",\"source\":3,\"root\":\"/\"}]}",
+        ("{\"volumes\":[{\"id\":\"a\",\"app\":\"/a\",\"path\":\"d\","
+         "\"source\":3,\"root\":\"/\"}]}"),
     };
     for (size_t i = 0; i < MU_COUNT_OF(bad); i++) {
         struct kept_report r;
