@@ -223,7 +223,6 @@ static void close_handles(struct process *p)
 static void destroy_plugins(struct process *p)
 {
     roles_destroy(&p->rt);
-    backup_setup_destroy(p->rt.backup);
     plugins_destroy(&p->rt);
     clock_watch_destroy(p->clock_watch);
     http_server_destroy(p->rt.http);

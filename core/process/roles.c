@@ -779,6 +779,8 @@ void roles_destroy(struct runtime *rt)
     operator_common_release(&r->operator_common);
     remote_master_destroy(r->drivers.remote);
     roster_destroy(r->drivers.roster);
+    backup_setup_destroy(rt->backup);
+    rt->backup = NULL;
     mu_agent_info_release(&r->agent_info);
     free(r);
     rt->roles = NULL;
