@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "cli/app_members.h"
 
 #define MEGABYTE (1024.0 * 1024.0)
 
@@ -131,6 +132,10 @@ int cli_definition_set(json_t *change,
         return cli_definition_set_pair(change, current, "labels", assignment + 7, err);
     }
     mu_auto_free char *key = mu_xstrndup(assignment, len);
+    int status = cli_check_member(current, key, err);
+    if (status < 0) {
+        return status;
+    }
     if (strcmp(key, "image") == 0) {
         free(key);
         key = mu_xstrdup("container.docker.image");

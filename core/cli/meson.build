@@ -1,4 +1,5 @@
 runtime_sources += files(
+    'app_members.c',
     'arguments.c',
     'cli.c',
     'command_table.c',

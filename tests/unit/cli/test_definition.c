@@ -167,6 +167,26 @@ static void set_refuses_arguments_without_a_name_or_a_valid_value(void **state)
     json_decref(change);
 }
 
+/* Masters would ignore such a member, and the change would seem to have succeeded. */
+static void set_refuses_members_that_apps_do_not_have(void **state)
+{
+    (void)state;
+    json_t *change = json_object();
+    json_t *current = json_pack("{s:i}", "brandNew", 1);
+    struct mu_error err;
+    assert_int_equal(cli_definition_set(change, current, "memory=64", &err),
+                     MU_E_INVALID);
+    assert_string_equal(err.text, "apps have no 'memory'; did you mean 'mem'?");
+    assert_int_equal(cli_definition_set(change, current, "colour.sky=blue", &err),
+                     MU_E_INVALID);
+    assert_string_equal(err.text, "apps have no 'colour'");
+    /* A member that the command does not know is accepted if the current app has it,
+     * because the master may be newer than the command. */
+    assert_int_equal(cli_definition_set(change, current, "brandNew=2", &err), 0);
+    check_json(change, "{'brandNew':2}");
+    json_decref(current);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -174,6 +194,7 @@ int main(void)
         cmocka_unit_test(run_refuses_invalid_and_conflicting_options),
         cmocka_unit_test(set_changes_a_member_and_keeps_the_rest_of_its_object),
         cmocka_unit_test(set_refuses_arguments_without_a_name_or_a_valid_value),
+        cmocka_unit_test(set_refuses_members_that_apps_do_not_have),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
