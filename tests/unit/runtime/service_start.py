@@ -100,6 +100,12 @@ def main():
             check(f"{line!r} in {encoding}", flags({"etc/muster/master.conf": f"{line}\r\n".encode(encoding)}, "master"), [f"--{meant}"])
     check("a flag that is set twice", flags({"etc/muster/master.conf": "port=1\nport=2"}, "master", warning="'port' is set twice"), ["--port=2"])
 
+    try:
+        got = flags({"etc/muster/master.conf": "port=1\n".encode("utf-16") + b"\x00\xdc" + "acls=x\n".encode("utf-16-le")}, "master", warning="iconv")
+        raise AssertionError(f"a master starts with half of a damaged file: {got}")
+    except subprocess.CalledProcessError as refusal:
+        assert "master.conf: cannot be read to its end" in refusal.stderr and refusal.stdout == "", refusal.stderr
+
     wrong = subprocess.run(["bash", START], capture_output=True, text=True, check=False)
     assert wrong.returncode == 2 and "usage" in wrong.stderr
 
