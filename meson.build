@@ -21,7 +21,7 @@ else
     warnings += ['-Wcomma', '-Wconditional-uninitialized', '-Wmissing-variable-declarations']
 endif
 add_project_arguments(cc.get_supported_arguments(warnings), language: 'c')
-add_project_arguments('-D_GNU_SOURCE', language: 'c')
+add_project_arguments('-D_GNU_SOURCE', '-DMUSTER_VERSION="@0@"'.format(meson.project_version()), language: 'c')
 if get_option('optimization') not in ['0', 'g'] and get_option('b_sanitize') == 'none'
     add_project_arguments(cc.get_supported_arguments('-D_FORTIFY_SOURCE=2', '-fstack-protector-strong', '-fstack-clash-protection'), language: 'c')
 endif
@@ -31,7 +31,8 @@ if get_option('fuzz')
     add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
     add_project_link_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
-plugin_link_args = ['-Wl,-z,now', '-Wl,-z,relro']
+# --exclude-libs hides the symbols of static libraries, so that a plugin exports only its descriptor.
+plugin_link_args = ['-Wl,-z,now', '-Wl,-z,relro', '-Wl,--exclude-libs,ALL']
 if not sanitizing
     plugin_link_args += '-Wl,-z,defs'
 endif
@@ -66,7 +67,8 @@ endif
 plugindir = get_option('prefix') / get_option('libdir') / 'muster' / 'plugins'
 libexecdir = get_option('prefix') / get_option('libexecdir') / 'muster'
 inc_public = include_directories('core/include')
-inc_core = include_directories('core')
+inc_lib = include_directories('lib')
+inc_core = [include_directories('core'), inc_lib]
 
 # If the web page is not built, the default of --api does not contain "ui".
 esbuild = find_program('esbuild', required: get_option('ui'))
@@ -80,8 +82,11 @@ has_ui = esbuild.found() and has_react and dep_wslay.found() and (
 # If the plugin for libmesos is not built, the default of --api does not contain "mesos_v0".
 has_v0 = 'all' in get_option('plugins') or 'api_mesos_v0' in get_option('plugins')
 
-subdir('core')
+subdir('lib')
+subdir('core/include')
+subdir('cli')
 subdir('plugins')
+subdir('core')
 
 # The executable looks for plugins in three places: in plugins/ beside itself (the build tree), in plugindir relative
 # to its own location (an installation that was moved), and in plugindir.
@@ -94,7 +99,7 @@ if get_option('static_plugins')
     muster_sources += configure_file(input: 'core/loader/static_plugins_linked.c.in', output: 'static_plugins_linked.c',
         configuration: {'DECLARATIONS': static_declarations, 'ENTRIES': static_entries, 'PROGRAM': '@PROGRAM@'})
 endif
-muster = executable('muster', muster_sources, include_directories: [inc_public, inc_core],
+muster = executable('muster', muster_sources, include_directories: [inc_public, inc_core, inc_cli],
     c_args: ['-DMUSTER_PLUGINDIR="@0@"'.format(plugindir),
              '-DMUSTER_PLUGINDIR_FROM_BINDIR="@0@"'.format(bindir_up + get_option('libdir') / 'muster' / 'plugins')],
     link_with: [mu_runtime, static_plugin_libs], dependencies: [dep_ltdl, dep_uv], install: true)

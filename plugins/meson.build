@@ -1,14 +1,12 @@
 # One shared module per plugin, named <kind>_<name>.so, all in one directory so that the executable in the build tree finds them.
 # Each folder adds: plugin_list += {'kind_name': {'sources': files(...), 'deps': [...]}}
-# A plugin links only libmuster and the libraries in its 'deps'.
+# A plugin links only libmuster and the libraries in its 'deps'. With 'locked': true, it links lib/base and lib/domain statically instead.
 plugin_list = {}
-inc_plugins = [inc_public, include_directories('.')] # "common/alloc.h"
-subdir('common')
-subdir('zk')
 subdir('election')
 subdir('registry')
 subdir('containerizer')
 subdir('api')
+subdir('framework')
 
 # -Dstatic_plugins=true links the plugins into the executable instead. Each gets an entry in the table of core/loader/static_plugins.h.
 # plugin_parts has a static library for each plugin, for tests that call the plugin's functions.
@@ -20,26 +18,28 @@ static_declarations = ''
 static_entries = ''
 foreach name, p : plugin_list
     plugin_args = ['-DMU_PLUGIN_VERSION="@0@"'.format(meson.project_version())]
+    is_locked = p.get('locked', false)
+    plugin_deps = [p['deps'], is_locked ? dep_locked : []]
     is_wanted = 'all' in get_option('plugins') or name in get_option('plugins')
     if get_option('static_plugins') or not is_wanted
         plugin_parts += {name: static_library('parts_' + name, p['sources'], include_directories: inc_plugins,
-            dependencies: p['deps'], c_args: plugin_args, build_by_default: false)}
+            dependencies: plugin_deps, c_args: plugin_args, build_by_default: false)}
     endif
     if not is_wanted
         continue
     endif
     if get_option('static_plugins')
         static_plugin_libs += static_library('static_' + name, p['sources'],
-            include_directories: inc_plugins, dependencies: p['deps'], gnu_symbol_visibility: 'hidden', pic: true,
+            include_directories: inc_plugins, dependencies: plugin_deps, gnu_symbol_visibility: 'hidden', pic: true,
             c_args: plugin_args + '-DMU_STATIC_PLUGINS')
         static_declarations += 'extern const struct mu_plugin @0@_LTX_mu_plugin;\n'.format(name)
         static_entries += '    {"@0@.so", NULL},\n    {"@0@_LTX_mu_plugin", (void *)(uintptr_t)&@0@_LTX_mu_plugin},\n'.format(name)
     else
         plugin_targets += {name: shared_module(name, p['sources'],
-            name_prefix: '', include_directories: inc_plugins, link_with: libmuster, link_args: plugin_link_args,
-            dependencies: p['deps'], gnu_symbol_visibility: 'hidden', c_args: plugin_args,
+            name_prefix: '', include_directories: inc_plugins, link_with: is_locked ? [] : libmuster, link_args: plugin_link_args,
+            dependencies: plugin_deps, gnu_symbol_visibility: 'hidden', c_args: plugin_args,
             install: p.get('install', true), install_dir: plugindir, install_rpath: '$ORIGIN/../..')}
         plugin_parts += {name: static_library('parts_' + name, objects: plugin_targets[name].extract_all_objects(recursive: false),
-            dependencies: p['deps'], build_by_default: false)}
+            dependencies: plugin_deps, build_by_default: false)}
     endif
 endforeach

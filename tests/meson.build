@@ -1,6 +1,6 @@
 # README.md lists the folders and the suites that their tests belong to.
 dep_cmocka = dependency('cmocka', required: get_option('tests'))
-test_inc = [inc_public, inc_core, include_directories('.')]
+test_inc = [inc_public, inc_core, include_directories('.'), include_directories('../plugins'), inc_cli, inc_apps, inc_mesos_v1, inc_mesos_v0]
 busy_args = ['-Wno-conversion', '-Wno-missing-prototypes', '-Wno-float-conversion']
 test_args = busy_args + ['-O0'] # most tests take longer to compile than to run
 test_source_root = meson.project_source_root()

@@ -10,9 +10,9 @@
 #include <jansson.h>
 
 #include "access/acl_actions.h"
-#include "access/json_place.h"
 #include "base/alloc.h"
 #include "base/nearest.h"
+#include "credentials/json_place.h"
 
 struct reader {
     const struct acl_review *review;

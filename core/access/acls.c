@@ -18,11 +18,11 @@
 #include <muster/text.h>
 
 #include "access/acl_actions.h"
-#include "access/json_place.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
 #include "codec/json_util.h"
+#include "credentials/json_place.h"
 
 enum set_type { SET_NAMES, SET_ANY, SET_NONE };
 

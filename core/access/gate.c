@@ -17,8 +17,6 @@
 #include <string.h>
 
 #include "access/acls.h"
-#include "access/credentials.h"
-#include "access/digest.h"
 #include "access/rate_limits.h"
 #include "access/sender.h"
 #include "access/throttle.h"
@@ -27,6 +25,8 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "credentials/credentials.h"
+#include "credentials/digest.h"
 
 /* A session lasts a long working day. After that, the user must sign in again. */
 #define SESSION_SECONDS (12 * 3600)

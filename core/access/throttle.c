@@ -4,9 +4,9 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "access/digest.h"
 #include "base/alloc.h"
 #include "base/hash.h"
+#include "credentials/digest.h"
 
 enum {
     SETS = 2048,

@@ -10,7 +10,7 @@
 #include <muster/buf.h>
 #include <muster/error.h>
 
-#include "access/digest.h"
+#include "credentials/digest.h"
 
 enum { TOKEN_TEXT_MAX = 4096 };
 

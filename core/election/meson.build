@@ -1,4 +1,14 @@
-election_sources += files(
-    'permits.c',
-    'silence.c',
+# The machine, which the simulator links without the driver.
+election_sources = files(
+    'machine/permits.c',
+    'machine/silence.c',
+)
+runtime_sources += files(
+    'driver/candidate.c',
+    'driver/leader_detector.c',
+    'driver/leader_watch.c',
+    'driver/member.c',
+    'driver/permit_client.c',
+    'driver/permit_server.c',
+    'driver/roster.c',
 )

@@ -232,7 +232,8 @@ struct http_taken {
 const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken)
 {
     *out_taken = NULL;
-    /* Channels of agents have a limit of their own (core/drivers/channel_table.h). */
+    /* Channels of agents have a limit of their own (core/master/driver/channel_table.h).
+     */
     if (http_share_is_exempt(c->x.request.path)) {
         return NULL;
     }

@@ -5,8 +5,8 @@
  * its own error message. The file is checked first: it exists, it is a shared object, its
  * libraries are present, its symbols can be resolved, and it has the symbol mu_plugin.
  * That symbol is the plugin's descriptor. The descriptor is then checked in this order:
- * magic number, ABI major, ABI minor, size, kind, name, version and summary, life-cycle
- * methods, size of the ops, methods of the ops, and flags.
+ * magic number, ABI major, ABI minor, size, build id, kind, name, version and summary,
+ * life-cycle methods, size of the ops, methods of the ops, and flags.
  *
  * The loader never unloads a plugin, because threads of the plugin may still execute its
  * code. Use the loader only on the main thread, because libltdl is not
@@ -54,6 +54,8 @@ void loader_scan(struct loader *l,
 void loader_describe(const struct loader *l, struct mu_buf *out);
 
 const char *loader_kind_name(uint32_t kind); /* "election"; NULL: no such kind */
+/* Whether the plugin uses <muster/locked/...>. */
+bool loader_is_locked(const struct mu_plugin *p);
 /* Check a descriptor in memory. The loader uses this, and tests call it directly. */
 MU_NODISCARD int loader_check(const struct mu_plugin *p,
                               uint32_t kind,

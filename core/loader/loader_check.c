@@ -13,6 +13,7 @@
 #include <muster/kind/containerizer.h>
 #include <muster/kind/election.h>
 #include <muster/kind/registry.h>
+#include <muster/locked/build_id.h>
 
 #include "base/alloc.h"
 #include "flags/flags.h"
@@ -74,6 +75,11 @@ const char *loader_kind_name(uint32_t kind)
     return kind >= MU_KIND_ELECTION && kind <= MU_KIND_API ? kinds[kind].name : NULL;
 }
 
+bool loader_is_locked(const struct mu_plugin *p)
+{
+    return MU_HAS(struct mu_plugin, p, build_id) && p->build_id != NULL;
+}
+
 static bool has_method(const void *table, size_t offset)
 {
     void (*method)(void);
@@ -111,6 +117,12 @@ static int check_head(const struct mu_plugin *p, struct mu_error *err)
                        "its descriptor has %u bytes, at least %zu are needed; begin it "
                        "with MU_PLUGIN_HEAD",
                        p->struct_size, END_OF(struct mu_plugin, destroy));
+    }
+    if (loader_is_locked(p) && strcmp(p->build_id, MU_BUILD_ID) != 0) {
+        return mu_fail(err, MU_E_PLUGIN,
+                       "it is locked to the build %.40s, this muster is the build %s; "
+                       "rebuild it with this muster's headers",
+                       p->build_id, MU_BUILD_ID);
     }
     return 0;
 }

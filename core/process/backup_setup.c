@@ -4,14 +4,14 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "drivers/backup/warden.h"
-#include "drivers/master_driver.h"
-#include "drivers/remote_master.h"
-#include "drivers/scheduler_driver.h"
 #include "journal/journal_read.h"
 #include "loader/loader.h"
+#include "master/backup/warden.h"
+#include "master/driver/master_driver.h"
 #include "process/core_calls.h"
 #include "process/roles.h"
+#include "remote/remote_master.h"
+#include "scheduler_driver.h"
 
 /* The registries whose place follows from the core's flags, and that flag. */
 static const struct {

@@ -3,21 +3,21 @@
 
 #include <string.h>
 
+#include "agent/driver/agent_driver.h"
+#include "agent/driver/disk/keeper.h"
 #include "base/alloc.h"
-#include "drivers/agent/agent_driver.h"
-#include "drivers/agent/disk/keeper.h"
-#include "drivers/backup/warden.h"
-#include "drivers/master_driver.h"
-#include "drivers/remote_master.h"
-#include "drivers/remote_views.h"
-#include "drivers/roster.h"
-#include "drivers/row_readers.h"
-#include "drivers/scheduler_driver.h"
+#include "election/driver/roster.h"
 #include "flags/flags.h"
+#include "master/backup/warden.h"
+#include "master/driver/master_driver.h"
+#include "master/driver/row_readers.h"
 #include "operator/agent/agent_api.h"
 #include "operator/master/master_api.h"
 #include "process/registry_view.h"
 #include "process/roles.h"
+#include "remote/remote_master.h"
+#include "remote_views.h"
+#include "scheduler_driver.h"
 
 static struct core_calls *of_core(const struct mu_core *c)
 {

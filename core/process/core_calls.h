@@ -6,7 +6,7 @@
 
 #include <muster/kind/api.h>
 
-#include "drivers/agent/exec_calls.h"
+#include "agent/driver/exec_calls.h"
 #include "files/files.h"
 
 struct runtime;

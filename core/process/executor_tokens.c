@@ -9,11 +9,11 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "access/digest.h"
 #include "access/gate.h"
 #include "access/token.h"
+#include "agent/driver/directories.h"
 #include "base/alloc.h"
-#include "drivers/agent/directories.h"
+#include "credentials/digest.h"
 #include "http/http_router.h"
 
 #define KEY_BYTES 32

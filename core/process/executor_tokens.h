@@ -4,7 +4,7 @@
 #ifndef MU_PROCESS_EXECUTOR_TOKENS_H
 #define MU_PROCESS_EXECUTOR_TOKENS_H
 
-#include "drivers/agent/executor_api.h"
+#include "executors/executor_api.h"
 
 struct access_gate;
 struct token_maker;

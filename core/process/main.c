@@ -1,6 +1,6 @@
 /* The entry point of muster. Commands for users, such as `muster app list`, are passed to
- * core/cli. The agent also starts this program as the fetcher of a task's files
- * (core/drivers/agent/fetch). For all other commands, this file prepares the process
+ * cli. The agent also starts this program as the fetcher of a task's files
+ * (core/agent/driver/fetch). For all other commands, this file prepares the process
  * (signals, limit of open files, crash report), turns the command line into options and
  * plugins (startup.c), and runs them (process.c). */
 #include <signal.h>
@@ -9,9 +9,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "agent/driver/fetch/fetcher.h"
 #include "base/alloc.h"
 #include "cli/cli.h"
-#include "drivers/agent/fetch/fetcher.h"
 #include "process/find_leader.h"
 #include "process/log_tool.h"
 #include "process/process.h"

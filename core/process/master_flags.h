@@ -3,7 +3,7 @@
 #ifndef MU_PROCESS_MASTER_FLAGS_H
 #define MU_PROCESS_MASTER_FLAGS_H
 
-#include "drivers/master_driver.h"
+#include "master/driver/master_driver.h"
 
 struct mu_flags;
 

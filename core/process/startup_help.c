@@ -254,9 +254,10 @@ static void put_found(void *arg, const struct loader_found *found)
         e->all_good = false;
         return;
     }
-    (void)mu_buf_printf(e->out, "%s_%s %s (ABI %u.%u): %s\n    %s\n",
+    (void)mu_buf_printf(e->out, "%s_%s %s (ABI %u.%u%s): %s\n    %s\n",
                         loader_kind_name(p->kind), p->name, p->version, p->abi_major,
-                        p->abi_minor, p->summary, found->file);
+                        p->abi_minor, loader_is_locked(p) ? ", locked" : "", p->summary,
+                        found->file);
 }
 
 static void put_version(struct mu_buf *out)

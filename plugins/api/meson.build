@@ -1,4 +1,5 @@
 subdir('mesos')
+subdir('mesos_v1')
 subdir('mesos_v0')
 subdir('marathon')
 subdir('muster')

@@ -56,7 +56,7 @@ def main():
     cxx = sys.argv[4] if len(sys.argv) > 4 else None
     strict = ["-Wall", "-Wextra", "-Wpedantic", "-Werror", "-fsyntax-only", f"-I{include}"]
     good = True
-    headers = sorted(str(p.relative_to(include)) for p in include.rglob("*.h"))
+    headers = sorted(str(p.relative_to(include)) for p in include.rglob("*.h") if p.parent.name != "locked")
     with tempfile.TemporaryDirectory() as tmp:
         sources = []
         for header in headers:

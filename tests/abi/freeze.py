@@ -28,7 +28,7 @@ def structs(node, out):
 
 def main():
     include = pathlib.Path(sys.argv[1])
-    headers = sorted(str(p.relative_to(include)) for p in include.rglob("*.h"))
+    headers = sorted(str(p.relative_to(include)) for p in include.rglob("*.h") if p.parent.name != "locked")
     includes = "".join(f"#include <{h}>\n" for h in headers)
     with tempfile.TemporaryDirectory() as tmp:
         source = pathlib.Path(tmp, "all.c")

@@ -21,8 +21,8 @@
 #include "base/parse.h"
 #include "base/vec.h"
 #include "domain/message.h"
-#include "master/master.h"
-#include "master/offers/allocator/allocator.h"
+#include "master/machine/master.h"
+#include "master/machine/offers/allocator/allocator.h"
 
 #define ROLES 100
 #define RESOURCES "cpus:16;mem:65536;disk:500000;ports:[31000-32000]"

@@ -23,11 +23,11 @@
 #include "base/check.h"
 #include "base/parse.h"
 #include "base/vec.h"
-#include "codec/master_json.h"
 #include "codec/message_json.h"
-#include "codec/scheduler_json.h"
-#include "master/master.h"
-#include "scheduler/tasks/task_info.h"
+#include "machine/tasks/task_info.h"
+#include "master/codec/master_json.h"
+#include "master/machine/master.h"
+#include "records/scheduler_json.h"
 
 #define APPS 1000
 #define FRAMEWORK_ID "11111111-1111-4111-8111-111111111111-0000"

@@ -7,10 +7,10 @@
 
 #include "access/acl_review.h"
 #include "access/acls.h"
-#include "access/credentials.h"
-#include "access/digest.h"
 #include "access/sender.h"
 #include "access/token.h"
+#include "credentials/credentials.h"
+#include "credentials/digest.h"
 
 static void try_credentials(const char *text)
 {

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../plugins/common/images/codec_credentials.h"
 #include "../../plugins/containerizer/docker/engine/codec_answers.h"
 #include "../../plugins/containerizer/docker/engine/codec_requests.h"
 #include "../../plugins/containerizer/docker/exec/codec_exec.h"
@@ -15,6 +14,7 @@
 #include "../../plugins/containerizer/docker/settings/params.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "common/images/codec_credentials.h"
 
 struct bytes {
     char *text;

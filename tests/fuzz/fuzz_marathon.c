@@ -15,11 +15,11 @@
 #include "base/check.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_group.h"
+#include "definitions/json/fault.h"
 #include "endpoints/selector.h"
 #include "requests/arguments.h"
 #include "rows/app_row.h"
 #include "rows/pod_row.h"
-#include "json/fault.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

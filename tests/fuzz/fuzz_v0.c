@@ -10,8 +10,8 @@
 #include "mesos/fields.h"
 #include "mesos/internal.pb-c.h"
 #include "mesos/wire.h"
-#include "v0/address.h"
-#include "v0/scheduler/calls.h"
+#include "scheduler/calls.h"
+#include "wire/address.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -20,7 +20,7 @@ CAN = 511  # all abilities
 
 
 class Master:
-    """Speaks the link between master and agent (core/domain/message.h), and acknowledges every update."""
+    """Speaks the link between master and agent (lib/domain/message.h), and acknowledges every update."""
 
     def __init__(self, port):
         self.port, self.stream, self.messages, self.agent = port, None, [], None

@@ -142,7 +142,7 @@ def plugins_that_were_compiled_for_the_old_version_work(abi="0.1"):
         for old in (pathlib.Path(OLD).parent / "plugins").glob("*.so"):
             (c.dir / "plugins").mkdir(exist_ok=True)
             shutil.copy(old, c.dir / "plugins")
-        (c.dir / "core").symlink_to(pathlib.Path(cluster.MUSTER).resolve().parent / "core")
+        (c.dir / "core").symlink_to(pathlib.Path(cluster.MUSTER).resolve().parent / "lib")
         plugins = f"--plugin_dir={c.dir}/plugins"
         c.master.run(cluster.MUSTER, plugins)
         c.agent.run(cluster.MUSTER, plugins)

@@ -1,4 +1,4 @@
-/* Compares the reader of core/codec/json_tree.h with jansson. Both must refuse a text, or
+/* Compares the reader of lib/codec/json_tree.h with jansson. Both must refuse a text, or
  * both must read the same values from it. */
 #ifndef TEST_JSON_READERS_H
 #define TEST_JSON_READERS_H

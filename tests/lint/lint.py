@@ -12,6 +12,7 @@ A comment `NOLINT(rule): reason` on a line, or on the line above, exempts that l
 of a function, this is the line where the function begins.
 """
 import pathlib
+import posixpath
 import re
 import shutil
 import subprocess
@@ -23,64 +24,104 @@ LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zoo
              "cmocka.h", "seccomp.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/")
 
-# For each folder: (folders of core that it may include besides <muster/...>, libraries).
+# For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/ or lib/ with its
+# subfolders, or a library's header. "locked" stands for <muster/locked/...>. The longest folder that matches a file counts.
+PURE = "base domain"
 ARROWS = {
-    "core/include/muster": ((), ()),
-    "core/base": (("base",), ()),
-    "core/domain": (("base", "domain"), ()),
-    "core/master": (("base", "domain", "master"), ()),
-    "core/election": (("base", "election"), ()),
-    "core/agent": (("base", "domain", "agent"), ()),
-    "core/scheduler": (("base", "domain", "scheduler"), ()),
-    # The records that the machines keep are encoded here, so codec sees their headers.
-    "core/codec": (("base", "domain", "codec", "master", "agent", "scheduler"), ("jansson.h",)),
-    "core/mesos": (("base", "domain", "codec", "mesos"), ("jansson.h", "protobuf-c/")),
-    "core/system": (("base", "system"), ("curl/",)),
-    "core/tls": (("base", "tls"), ("openssl/",)),
-    "core/access": (("base", "codec", "tls", "http", "access"), ("jansson.h",)),
-    "core/join": (("base", "system", "tls", "access", "join"), ("jansson.h",)),
-    "core/http": (("base", "system", "tls", "http"), ("uv.h", "curl/", "llhttp.h", "zlib.h")),
-    "core/journal": (("base", "system", "journal"), ("uv.h",)),
-    "core/host": (("base", "system", "tls", "http", "journal", "host"), ("uv.h",)),
-    "core/files": (("base", "files", "common"), ()),
-    "core/flags": (("base", "codec", "system", "flags"), ("uv.h", "jansson.h")),
-    "core/loader": (("base", "flags", "loader"), ("ltdl.h",)),
-    "core/link": (("base", "domain", "codec", "mesos", "link"), ("llhttp.h", "protobuf-c/")),
-    "core/v0": (("base", "domain", "codec", "mesos", "tls", "access", "http", "v0"), ("llhttp.h", "protobuf-c/")),
-    "core/backup": (("base", "backup"), ()),
-    "core/drivers": (("base", "domain", "codec", "mesos", "election", "master", "agent", "scheduler", "system", "http", "flags",
-                      "link", "v0", "backup", "drivers"), ("uv.h", "curl/")),
-    "core/operator": (("base", "domain", "codec", "mesos", "master", "agent", "files", "flags", "host", "link", "drivers", "operator",
-                       "common"), ("protobuf-c/",)),
-    "core/cli": (("base", "system", "join", "backup", "cli"), ("curl/", "jansson.h")),
-    "core/process": (("base", "domain", "system", "access", "tls", "join", "http", "journal", "host", "files", "flags", "loader", "v0", "drivers",
-                      "backup", "operator", "cli", "process"), ("uv.h",)),
+    "core/include/muster": "",
+    "core/include/muster/locked": f"locked {PURE}",
+
+    "lib/base": "",
+    "lib/domain": "base",
+    "lib/codec": f"{PURE} jansson.h",
+    "lib/mesos": f"{PURE} codec jansson.h protobuf-c/",
+    "lib/system": "base curl/",
+    "lib/tls": "base openssl/",
+    "lib/credentials": "base codec tls jansson.h",
+    "lib/join": "base system tls credentials jansson.h",
+    "lib/backup": "base",
+    "lib/store": f"{PURE} backup",
+
+    "lib/common": "",
+    "lib/definitions": "common",
+    "lib/zk": "common uv.h",
+
+    "core/election/machine": "base",
+    "core/election": f"{PURE} http",
+
+    "core/master/machine": PURE,
+    "core/master/codec": f"{PURE} codec master/machine jansson.h",
+    "core/master": f"{PURE} codec backup store election http link",
+
+    "core/agent/machine": PURE,
+    "core/agent/codec": f"{PURE} codec agent/machine jansson.h",
+    "core/agent": f"{PURE} codec system http flags link uv.h curl/",
+
+    "core/remote": f"{PURE} election agent link",
+    "core/link": f"{PURE} codec llhttp.h",
+    "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
+    "core/access": "base codec tls credentials join http jansson.h",
+    "core/journal": "base system uv.h",
+    "core/host": "base system tls http journal uv.h",
+    "core/files": "base common",
+    "core/flags": "base codec system uv.h jansson.h",
+    "core/loader": "locked base flags ltdl.h",
+    "core/process": f"{PURE} system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
+                    "agent/driver remote uv.h",
+
+    "cli": "base system join backup curl/ jansson.h",
+
+    # Plugins on the stable ABI use only libraries that hold none of the core's types. A plugin that is not named here may include `common`.
+    "plugins/election/zk": "common zk",
+    "plugins/registry/zk": "common zk",
+    "plugins/registry/replicated_log": "common zk uv.h",
+    "plugins/containerizer/mesos": "common uv.h seccomp.h",
+    "plugins/containerizer/docker": "common uv.h",
+    "plugins/containerizer/external": "common uv.h",
+    "plugins/api/marathon": "common definitions",
+    "plugins/api/muster": "common definitions",
+    "plugins/api/ui": "common wslay/ openssl/",
+
+    "plugins/framework/apps/machine": PURE,
+    "plugins/framework/apps": f"locked {PURE} codec store jansson.h",
+
+    "plugins/api/mesos_v1": f"locked {PURE} common codec mesos protobuf-c/",
+    "plugins/api/mesos_v0": f"locked {PURE} common codec mesos uv.h llhttp.h protobuf-c/",
 }
-# The shared folders in plugins/, which several plugins may include. Every plugin, and the ZooKeeper client, may include COMMON.
-COMMON = "plugins/common"
-SHARED = {folder: "plugins/zk" for folder in ("plugins/election/zk", "plugins/registry/zk", "plugins/registry/replicated_log")}
-SHARED["plugins/api/muster"] = "plugins/api/marathon"  # the form of app definitions
-# The libraries that each plugin may use, besides jansson in codec*.c. Plugins that watch sockets or processes need uv.h, because they use the core's libuv loop.
-PLUGIN_LIBRARIES = {
-    "plugins/api/ui": ("wslay/", "openssl/"),
-    "plugins/zk": ("uv.h",),
-    "plugins/containerizer/mesos": ("uv.h", "seccomp.h"),
-    "plugins/containerizer/docker": ("uv.h",),
-    "plugins/containerizer/external": ("uv.h",),
-    "plugins/registry/replicated_log": ("uv.h",),
-}
+# Includes that cross the boundaries above and are still to be cut: (the including path, the included path), as beginnings.
+UNCUT = [
+    ("core/", "plugins/framework/apps/"),
+
+    ("core/", "cli/"),
+
+    ("core/master/", "plugins/api/mesos_v"),
+    ("core/remote/", "lib/mesos/"),
+    ("plugins/api/mesos_v1/frameworks/", "core/"),
+    ("plugins/api/mesos_v1/operator/master/", "core/"),
+    ("plugins/api/mesos_v0/scheduler/", "core/"),
+
+    ("core/agent/", "plugins/api/mesos_v"),
+    ("plugins/api/mesos_v1/executors/", "core/"),
+    ("plugins/api/mesos_v1/operator/agent/", "core/"),
+    ("plugins/api/mesos_v0/executors/", "core/"),
+    ("plugins/api/mesos_v0/executors/", "plugins/api/mesos_v1/"),
+
+    ("core/process/", "plugins/api/mesos_v"),
+    ("plugins/api/mesos_v1/operator/common_calls", "core/"),
+    ("plugins/api/mesos_v0/wire/", "core/"),
+]
 
 BANNED = {  # function: (what to use instead, files where it is allowed)
     **{f: ("mu_buf or snprintf", ()) for f in
        ("strcpy", "strcat", "sprintf", "vsprintf", "strncpy", "stpcpy", "gets")},
-    **{f: ("core/base/parse.h", ("core/base/parse.c",)) for f in
+    **{f: ("lib/base/parse.h", ("lib/base/parse.c",)) for f in
        ("atoi", "atol", "atoll", "atof", "strtol", "strtoul", "strtoll", "strtoull")},
-    "strtod": ("core/base/parse.h", ("core/base/parse.c", "core/base/decimal.c")),
+    "strtod": ("lib/base/parse.h", ("lib/base/parse.c", "lib/base/decimal.c")),
     **{f: ("mu_time_format", ()) for f in
        ("localtime", "gmtime", "ctime", "asctime", "localtime_r", "ctime_r")},
     **{f: ("host->random or base/prng.h", ()) for f in ("rand", "random", "srand", "drand48")},
     **{f: ("a timer or an event", ()) for f in ("sleep", "usleep", "nanosleep", "uv_sleep")},
-    **{f: ("system/clock.h or host->now_ms", ("core/system/clock.c",)) for f in
+    **{f: ("system/clock.h or host->now_ms", ("lib/system/clock.c",)) for f in
        ("time", "clock_gettime", "gettimeofday", "uv_hrtime")},
     "strtok": ("strcspn", ()), "alloca": ("mu_xalloc", ()), "system": ("uv_spawn", ()),
     "strerror": ("mu_strerror", ()), "strerror_r": ("mu_strerror", ()),
@@ -102,7 +143,7 @@ TEXT_RULES = [
 ]
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
-MAX_FILE_LINES, MAX_FUNCTION_LINES = 800, 80
+MAX_FILE_LINES, MAX_FUNCTION_LINES = 1200, 80
 
 
 class Lint:
@@ -145,45 +186,47 @@ def is_let_off(lines, number, rule):
 
 
 def folder_of(path):
-    for folder in ARROWS:
-        if path.startswith(folder + "/"):
-            return folder
-    match = re.match(r"(plugins/zk|plugins/common|plugins/\w+/\w+)/", path)
-    return match.group(1) if match else None
+    """The longest folder of ARROWS that holds the file, or else the file's plugin. None for tests."""
+    named = [folder for folder in ARROWS if path.startswith(folder + "/")]
+    match = re.match(r"(plugins/\w+/\w+|core/\w+|lib/\w+)/", path)
+    return max(named, key=len) if named else match and match.group(1)
+
+
+def resolve(root, path, name):
+    """The file that `#include "name"` means, relative to the root. None if there is none."""
+    name = re.sub(r"^mesos/(\w+)\.pb-c\.h$", r"mesos/proto/\1.proto", name)  # generated from that file
+    plugin = "/".join(path.split("/")[:3])
+    for base in (posixpath.dirname(path), plugin, "core", "lib", ".", "plugins/framework/apps", "plugins/api/mesos_v1", "plugins/api/mesos_v0"):
+        target = posixpath.normpath(posixpath.join(base, name))
+        if (root / target).is_file():
+            return target
+    return None
 
 
 def include_error(root, path, folder, name, is_system):
-    is_library = name in LIBRARIES or name.startswith(LIBRARY_PREFIXES)
-    in_plugin = folder.startswith("plugins/")
+    allowed = ARROWS.get(folder, "common" if folder.startswith("plugins/") else "").split()
     if name.startswith("muster/"):
+        if name.startswith("muster/locked/") and "locked" not in allowed:
+            return f"{folder} may not use the locked interface"
         return None if is_system else "public headers are included with <>"
     if is_system:
         if folder == "core/include/muster" and name not in C_HEADERS:
             return f"public headers may include {', '.join(sorted(C_HEADERS))} only"
-        if not is_library:
+        is_library = name in LIBRARIES or name.startswith(LIBRARY_PREFIXES)
+        if not is_library or name in allowed or any(a.endswith("/") and name.startswith(a) for a in allowed):
             return None
-        allowed = PLUGIN_LIBRARIES.get(folder, ()) if in_plugin else ARROWS[folder][1]
-        if in_plugin and name == "jansson.h":
-            file_name = path.rsplit("/", 1)[1]
-            return None if file_name.startswith("codec") else "jansson is for codec*.c"
-        if name in allowed or any(a.endswith("/") and name.startswith(a) for a in allowed):
-            return None
+        if name == "jansson.h" and folder.startswith(("plugins/", "lib/common", "lib/definitions")) and not folder.endswith("/machine"):
+            return None if posixpath.basename(path).startswith("codec") else "jansson is for codec*.c"
         return f"{folder} may not use this library"
-    if in_plugin:
-        here = (root / path).parent
-        owned = root / folder
-        shared = [(root / "plugins", root / other) for other in (COMMON, SHARED.get(folder, folder))]
-        for base, owner in ((here, owned), (owned, owned), *shared):
-            target = (base / name).resolve()
-            if target.is_file() and target.is_relative_to(owner.resolve()):
-                return None
-        return "a plugin includes <muster/...>, its own folder and plugins/common only"
-    if "/" not in name:
-        return None if (root / path).parent.joinpath(name).is_file() else "no such header"
-    allowed = ARROWS[folder][0]
-    if name.split("/", 1)[0] not in allowed:
-        return f"{folder} may include {', '.join(allowed) or 'nothing of core'} only"
-    return None
+    target = resolve(root, path, name)
+    if target is None:
+        return "no such header"
+    places = [folder] + [f"{top}/{word}" for word in allowed for top in ("core", "lib")]
+    if any(target.startswith(place + "/") for place in places):
+        return None
+    if any(path.startswith(a) and target.startswith(b) for a, b in UNCUT):
+        return None
+    return f"{folder} may include {', '.join(allowed) or 'its own headers'} only"
 
 
 def check_includes(lint, path, lines):
@@ -265,7 +308,7 @@ NAMED = re.compile(r"`([\w.{},+/-]+/[\w.{},+*/-]*|[\w-]+\.(?:md|c|h|py|build))`"
 
 def check_named_files(lint, path, lines):
     """Check that each `path/like.this` or `file.c` in a document exists. A path may be relative
-    to the root, to the document's folder, to core or to core/include. A bare name may be anywhere."""
+    to the root, to the document's folder, to core, lib or core/include. A bare name may be anywhere."""
     here = (lint.root / path).parent
     for number, line in enumerate(lines, 1):
         for match in NAMED.finditer(line):
@@ -274,7 +317,7 @@ def check_named_files(lint, path, lines):
                 continue
             if name.endswith("/") or re.search(r"\.\w+$", name):
                 found = any((base / name).exists() for base in
-                            (lint.root, here, lint.root / "core", lint.root / "core/include"))
+                            (lint.root, here, lint.root / "core", lint.root / "lib", lint.root / "core/include"))
                 if not found and "/" not in name:
                     found = next(here.rglob(name), None) or name in lint.file_names
                 if not found and not is_let_off(lines, number, "named-file"):

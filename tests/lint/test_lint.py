@@ -14,42 +14,47 @@ LONG = "static void f(void)\n{\n" + "    g();\n" * 90 + "}\n"
 # rule: (file, content that breaks it, content that does not)
 CASES = {
     "include": [
-        ("core/domain/a.c", '#include "master/master.h"\n', '#include "base/vec.h"\n'),
-        ("core/master/a.c", "#include <uv.h>\n", "#include <string.h>\n"),
+        ("lib/domain/a.c", '#include "core/master/driver/d.h"\n', '#include "base/vec.h"\n'),
+        ("core/master/machine/a.c", '#include "master/driver/d.h"\n', '#include "base/vec.h"\n'),
+        ("core/http/a.c", '#include "../../plugins/api/y/b.h"\n', '#include "base/vec.h"\n'),
+        ("plugins/api/x/a.c", "#include <muster/locked/plugin.h>\n", "#include <muster/plugin.h>\n"),
+        ("plugins/api/mesos_v1/a.c", '#include "master/driver/d.h"\n', "#include <muster/locked/plugin.h>\n"),
+        ("core/master/machine/a.c", "#include <uv.h>\n", "#include <string.h>\n"),
         ("core/include/muster/a.h", "#ifndef A_H\n#define A_H\n#include <stdio.h>\n#endif\n",
          "#ifndef A_H\n#define A_H\n#include <stdint.h>\n#endif\n"),
         ("plugins/api/x/a.c", '#include "base/vec.h"\n', "#include <muster/buf.h>\n"),
-        ("plugins/api/x/a.c", '#include "y/b.h"\n', '#include "common/b.h"\n'),
+        ("plugins/api/x/a.c", '#include "../y/b.h"\n', '#include "common/b.h"\n'),
         ("plugins/api/x/a.c", "#include <jansson.h>\n",
          "#include <uv.h> /* NOLINT(include): the test */\n"),
     ],
     "banned": [
-        ("core/base/a.c", "int x = atoi(s);\n", "int x = p->random(s); /* atoi(s) */\n"),
-        ("core/base/a.c", "strcpy(a, b);\n", 'f("strcpy(a, b)");\n'),
+        ("lib/base/a.c", "int x = atoi(s);\n", "int x = p->random(s); /* atoi(s) */\n"),
+        ("lib/base/a.c", "strcpy(a, b);\n", 'f("strcpy(a, b)");\n'),
         ("tests/unit/a.c", "sleep(1);\n", "int x = atoi(s);\n"),
         ("core/process/a.c", "exit(1);\n", "on_exit_cb(1);\n"),
     ],
-    "own-header": [("core/base/vec.c", '#include <string.h>\n#include "base/vec.h"\n',
+    "own-header": [("lib/base/vec.c", '#include <string.h>\n#include "base/vec.h"\n',
                     '#include "base/vec.h"\n#include <string.h>\n')],
-    "file-size": [("core/base/a.c", "int x;\n" * 801, "int x;\n" * 700)],
-    "function-size": [("core/base/a.c", LONG, "/* NOLINT(function-size): a table */\n" + LONG)],
-    "unfinished": [("core/base/a.c", "/* TODO later */\n", "/* done */\n")],
+    "file-size": [("lib/base/a.c", "int x;\n" * 1201, "int x;\n" * 1100)],
+    "function-size": [("lib/base/a.c", LONG, "/* NOLINT(function-size): a table */\n" + LONG)],
+    "unfinished": [("lib/base/a.c", "/* TODO later */\n", "/* done */\n")],
     "machine-path": [("docs/a.md", "see /home/joe/x\n", "see /var/lib/x\n")],
-    "typedef-struct": [("core/base/a.c", "typedef struct x x;\n", "struct x;\n")],
+    "typedef-struct": [("lib/base/a.c", "typedef struct x x;\n", "struct x;\n")],
     "disabled-assert": [("tests/unit/a.c", "// assert_true(x);\n", "assert_true(x);\n")],
-    "disabled-code": [("core/base/a.c", "#if 0\n#endif\n", "#if X\n#endif\n")],
-    "guard": [("core/base/a.h", "int x;\n", "#ifndef A_H\n#define A_H\n#endif\n")],
-    "named-file": [("docs/a.md", "see `core/base/gone.c`\n", "see `core/base/vec.c`\n")],
+    "disabled-code": [("lib/base/a.c", "#if 0\n#endif\n", "#if X\n#endif\n")],
+    "guard": [("lib/base/a.h", "int x;\n", "#ifndef A_H\n#define A_H\n#endif\n")],
+    "named-file": [("docs/a.md", "see `lib/base/gone.c`\n", "see `lib/base/vec.c`\n")],
 }
 
 
 def complaints(lint, path, content):
     with tempfile.TemporaryDirectory() as tmp:
         root = pathlib.Path(tmp)
-        for name, text in (("core/base/vec.h", "#ifndef V_H\n#define V_H\n#endif\n"),
-                           ("core/base/vec.c", '#include "base/vec.h"\n'),
-                           ("plugins/common/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
+        for name, text in (("lib/base/vec.h", "#ifndef V_H\n#define V_H\n#endif\n"),
+                           ("lib/base/vec.c", '#include "base/vec.h"\n'),
+                           ("lib/common/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
                            ("plugins/api/y/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
+                           ("core/master/driver/d.h", "#ifndef D_H\n#define D_H\n#endif\n"),
                            (path, content)):
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)

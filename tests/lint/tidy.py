@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Run clang-tidy with the checks of .clang-tidy. Prints its findings; exit 1 if there are any, 77 if clang-tidy 14 is missing.
 
-Usage: tidy.py BUILD_DIR              all files of core/ and plugins/, as CI does
+Usage: tidy.py BUILD_DIR              all files of the product, as CI does
        tidy.py BUILD_DIR --changed    the files that differ from the last commit
        tidy.py BUILD_DIR FILE...      the named files
 
@@ -23,7 +23,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FOLDERS = (ROOT / "core", ROOT / "plugins")
+FOLDERS = tuple(ROOT / name for name in ("core", "plugins", "lib", "cli"))
 WITHOUT_ANALYSER = ["--checks=-clang-analyzer-*"]
 
 
@@ -89,7 +89,7 @@ def main(words):
         if old.stat().st_mtime < time.time() - 30 * 24 * 3600:
             old.unlink(missing_ok=True)
     for path in set(wanted) - set(files):
-        print(f"{path}: not checked, the build compiles no such file of core/ or plugins/")
+        print(f"{path}: not checked, the build compiles no such file of the product")
     with tempfile.TemporaryDirectory() as directory:
         (pathlib.Path(directory) / "compile_commands.json").write_text(json.dumps([known[path] for path in files]))
 

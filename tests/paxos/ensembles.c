@@ -7,9 +7,9 @@
  * the real code. */
 #include <inttypes.h>
 
-#include "drivers/epoch_repair.h"
 #include "election/zk/epochs.h"
 #include "replicated_log/paxos/rival.h"
+#include "store/epoch_repair.h"
 #include "world.h"
 
 /* In the last part of a run, the leader must not change any more. */

@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <string.h>
 
-#include "codec/agent_json.h"
+#include "agent/codec/agent_json.h"
 #include "codec/message_json.h"
 
 static void connect_later(struct sim *s, size_t i);

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "codec/scheduler_json.h"
 #include "domain/resource_forms.h"
-#include "scheduler/deployments/rolling.h"
+#include "machine/deployments/rolling.h"
+#include "records/scheduler_json.h"
 
 /* An agent refuses older leaders until the newest one has been silent for this long. */
 #define OLD_LEADER_MS 120000u

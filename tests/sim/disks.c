@@ -1,5 +1,5 @@
 /* The directories of persistent volumes on the agents. They behave as
- * core/drivers/agent/disk/volumes.h promises: if the agent repeats a DESTROY after a
+ * core/agent/driver/disk/volumes.h promises: if the agent repeats a DESTROY after a
  * crash, a new volume with the same id is not removed. */
 #include "sim.h"
 

@@ -7,9 +7,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "codec/master_json.h"
 #include "codec/message_json.h"
-#include "codec/scheduler_json.h"
+#include "master/codec/master_json.h"
+#include "records/scheduler_json.h"
 
 struct event *sim_master_later(struct sim *s,
                                size_t k,

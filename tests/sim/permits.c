@@ -1,5 +1,5 @@
-/* How a standby deposes a leader that is silent (core/election). The code for the leader
- * and for the standbys is the real code. This file simulates their messages and
+/* How a standby deposes a leader that is silent (core/election/machine). The code for the
+ * leader and for the standbys is the real code. This file simulates their messages and
  * ZooKeeper. The simulated ZooKeeper stores a mark (a number that the leader can raise)
  * with each znode. It deletes a znode only if the znode has the mark that the standby
  * expects. */

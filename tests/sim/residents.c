@@ -20,9 +20,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "codec/scheduler_json.h"
 #include "domain/reservation.h"
 #include "domain/resource_forms.h"
+#include "records/scheduler_json.h"
 
 bool sim_has_residents(const struct sim *s)
 {

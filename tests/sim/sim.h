@@ -39,14 +39,14 @@
 
 #include <stdio.h>
 
-#include "agent/agent.h"
+#include "agent/machine/agent.h"
 #include "base/heap.h"
 #include "base/omap.h"
 #include "base/prng.h"
 #include "base/vec.h"
-#include "election/silence.h"
-#include "master/master.h"
-#include "scheduler/scheduler.h"
+#include "election/machine/silence.h"
+#include "machine/scheduler.h"
+#include "master/machine/master.h"
 
 #define MASTERS_MAX 3
 #define AGENTS_MAX 4

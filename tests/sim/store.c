@@ -5,8 +5,8 @@
 
 #include <errno.h>
 
-#include "codec/master_json.h"
-#include "codec/scheduler_json.h"
+#include "master/codec/master_json.h"
+#include "records/scheduler_json.h"
 
 static void commit_free(struct commit *c)
 {

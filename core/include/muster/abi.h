@@ -20,7 +20,8 @@
  *   0.8  marks in elections (numbers that a standby must present to depose a silent
  *        leader); views that are read in parts; the number of tasks of agents and
  *        frameworks
- *   0.9  kept volumes, backups and recovery after disasters
+ *   0.9  kept volumes, backups and recovery after disasters; locked plugins, and the
+ *        kind framework
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H

@@ -23,6 +23,7 @@ enum mu_plugin_kind {
     MU_KIND_REGISTRY,
     MU_KIND_CONTAINERIZER,
     MU_KIND_API,
+    MU_KIND_FRAMEWORK, /* Since 0.9. Always locked: <muster/locked/framework.h> */
 };
 
 struct mu_plugin {
@@ -41,6 +42,8 @@ struct mu_plugin {
     int (*start)(void *instance, struct mu_error *err);
     void (*stop)(void *instance, mu_cb stopped_cb, void *arg);
     void (*destroy)(void *instance);
+    /* Since 0.9. NULL, except in locked plugins: see <muster/locked/plugin.h>. */
+    const char *build_id;
 };
 
 #ifdef MU_STATIC_PLUGINS /* libltdl looks for <module>_LTX_<symbol> first */

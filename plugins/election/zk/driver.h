@@ -1,5 +1,5 @@
 /* Connects the state machine of the election (machine.h) with the core and with a
- * ZooKeeper session (plugins/zk).
+ * ZooKeeper session (lib/zk).
  *
  * The driver queues each call from the core, and passes it to the machine in the next
  * iteration of the event loop. So the core never gets an event while it is calling this

@@ -165,8 +165,8 @@ static bool may_send(const struct mu_registry_store *s)
  *
  * A refusal makes the store BROKEN, but no operator has to repair it. The store answers
  * with MU_E_UNKNOWN_OUTCOME, so the master gives up its leadership and stands for
- * election again (core/drivers/candidate.c). The next leader calls recover(). The cost is
- * one failover, during which the tasks keep running. */
+ * election again (core/election/driver/candidate.c). The next leader calls recover(). The
+ * cost is one failover, during which the tasks keep running. */
 static void note_refusal(struct mu_registry_store *s, int rc)
 {
     if (rc != ZOK && rc != ZBADVERSION && !zkr_is_lost(rc) && s->broken == NULL) {

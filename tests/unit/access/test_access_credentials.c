@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "access/credentials.h"
-#include "access/digest.h"
+#include "credentials/credentials.h"
+#include "credentials/digest.h"
 
 static struct credentials *parse(const char *text)
 {

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "access/acls.h"
-#include "access/credentials.h"
 #include "access/gate.h"
 #include "access/rate_limits.h"
 #include "access/sender.h"
 #include "access/token.h"
+#include "credentials/credentials.h"
 
 static struct {
     uint64_t now_ms;

@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-#include "access/digest.h"
 #include "access/throttle.h"
+#include "credentials/digest.h"
 
 #define MINUTE 60000
 

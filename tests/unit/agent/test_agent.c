@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/recovery.h"
-#include "agent/retirement.h"
-#include "agent/task_list.h"
-#include "codec/agent_json.h"
+#include "agent/codec/agent_json.h"
+#include "agent/machine/recovery.h"
+#include "agent/machine/retirement.h"
+#include "agent/machine/task_list.h"
 #include "world.h"
 
 #define SMALL "cpus:0.5;mem:64"

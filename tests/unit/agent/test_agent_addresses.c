@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "codec/agent_json.h"
+#include "agent/codec/agent_json.h"
 #include "world.h"
 
 #define EXECUTOR "executor(1)@10.0.0.7:4711"

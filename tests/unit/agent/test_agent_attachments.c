@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "agent/attachments.h"
+#include "agent/machine/attachments.h"
 #include "world.h"
 
 #define MINUTE_MS 60000u

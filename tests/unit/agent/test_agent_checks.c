@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "codec/agent_json.h"
+#include "agent/codec/agent_json.h"
 #include "world.h"
 
 #define SMALL "cpus:0.5;mem:64"

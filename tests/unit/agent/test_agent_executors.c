@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/executors/executor_list.h"
+#include "agent/machine/executors/executor_list.h"
 #include "world.h"
 
 static struct world w;

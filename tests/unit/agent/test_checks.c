@@ -10,7 +10,7 @@
 
 #include <muster/time.h>
 
-#include "agent/checks.h"
+#include "agent/machine/checks.h"
 #include "base/alloc.h"
 
 static struct check_plan plan;

@@ -12,7 +12,7 @@
 
 #include <muster/time.h>
 
-#include "codec/agent_json.h"
+#include "agent/codec/agent_json.h"
 #include "domain/reservation.h"
 
 static void set(char *out, const char *text)
@@ -270,7 +270,7 @@ struct world_volume *world_volume(struct world *w, const char *role)
     return NULL;
 }
 
-/* Create or remove volumes in the same way as core/drivers/agent/disk/volumes.c. */
+/* Create or remove volumes in the same way as core/agent/driver/disk/volumes.c. */
 static void change_volumes(struct world *w, const struct mu_operation *o)
 {
     bool is_done = false;

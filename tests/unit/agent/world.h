@@ -5,7 +5,7 @@
 #ifndef TEST_AGENT_WORLD_H
 #define TEST_AGENT_WORLD_H
 
-#include "agent/agent.h"
+#include "agent/machine/agent.h"
 #include "base/vec.h"
 
 struct container {

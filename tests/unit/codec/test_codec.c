@@ -9,13 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/codec/agent_json.h"
 #include "base/alloc.h"
-#include "codec/agent_json.h"
-#include "codec/master_json.h"
 #include "codec/message_json.h"
 #include "codec/task_json.h"
 #include "lib/json_readers.h"
 #include "lib/stride.h"
+#include "master/codec/master_json.h"
 #include "samples.h"
 
 /* Every member of a check and of a result is filled. */

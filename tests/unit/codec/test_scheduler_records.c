@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "codec/app_json.h"
-#include "codec/scheduler_json.h"
+#include "records/app_json.h"
+#include "records/scheduler_json.h"
 #include "samples.h"
 
 /* The parts of an app that its record stores in `extra`: checks of each purpose and form,

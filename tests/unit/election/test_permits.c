@@ -1,6 +1,6 @@
 /* Permits: how long the leader may lead, and when a standby may depose it. The simulator
  * (tests/sim/permits.c) tests the leader and the standbys together while messages are
- * lost. core/election/permits.h explains the terms. */
+ * lost. core/election/machine/permits.h explains the terms. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include <muster/time.h>
 
-#include "election/silence.h"
+#include "election/machine/silence.h"
 
 #define START 100000u
 #define WAIT 3000u

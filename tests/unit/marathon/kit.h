@@ -14,7 +14,7 @@
 #include <muster/app.h>
 
 #include "definitions/codec_request.h"
-#include "json/problems.h"
+#include "definitions/json/problems.h"
 
 /* Read golden/<name>. Fails the test if it is not JSON. The caller releases the
  * result. */

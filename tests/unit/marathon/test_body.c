@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "json/fault.h"
-#include "json/number_texts.h"
-#include "json/words.h"
+#include "definitions/json/fault.h"
+#include "definitions/json/number_texts.h"
+#include "definitions/json/words.h"
 
 static void utf8_and_utf16_bodies_are_read_with_or_without_a_bom(void **state)
 {

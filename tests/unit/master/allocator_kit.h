@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "master/offers/allocator/allocator.h"
+#include "master/machine/offers/allocator/allocator.h"
 
 struct world_agent {
     struct alloc_agent alloc;

@@ -19,7 +19,7 @@
 #include <muster/time.h>
 
 #include "base/vec.h"
-#include "master/master.h"
+#include "master/machine/master.h"
 
 #define MASTER_ID "11111111-1111-4111-8111-111111111111"
 #define OLD_MASTER_ID "99999999-9999-4999-8999-999999999999"

@@ -18,7 +18,7 @@
 #include "base/parse.h"
 #include "base/prng.h"
 #include "base/vec.h"
-#include "master/offers/allocator/seats.h"
+#include "master/machine/offers/allocator/seats.h"
 
 #define SEEDS 60
 #define STEPS 300

@@ -1,9 +1,9 @@
 /* The election, the recovery of the registry, and the end of a leadership. */
 #include <errno.h>
 
-#include "master/agents/agents.h"
-#include "master/frameworks/frameworks.h"
-#include "master/leadership.h"
+#include "master/machine/agents/agents.h"
+#include "master/machine/frameworks/frameworks.h"
+#include "master/machine/leadership.h"
 #include "master_kit.h"
 
 #define A "99999999-9999-4999-8999-999999999999-S0"

@@ -1,7 +1,7 @@
 /* The metrics of single frameworks, of principals and of the ends of tasks. */
 #include <stdlib.h>
 
-#include "master/framework_metrics.h"
+#include "master/machine/framework_metrics.h"
 #include "master_kit.h"
 
 #define S0 MASTER_ID "-S0"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "master/offers/allocator/role_sums.h"
+#include "master/machine/offers/allocator/role_sums.h"
 
 static void begin(struct role_sums *s, struct world *w)
 {

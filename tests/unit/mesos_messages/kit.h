@@ -1,4 +1,4 @@
-/* What the tests of core/mesos share. */
+/* What the tests of lib/mesos share. */
 #ifndef MU_TEST_MESOS_KIT_H
 #define MU_TEST_MESOS_KIT_H
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "drivers/agent/probe/prober.h"
+#include "agent/driver/probe/prober.h"
 #include "lib/test_host.h"
 
 struct kit {

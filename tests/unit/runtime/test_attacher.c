@@ -16,8 +16,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/driver/attach/attacher.h"
 #include "base/alloc.h"
-#include "drivers/agent/attach/attacher.h"
 #include "lib/test_host.h"
 
 #define LONG_MS TEST_LIMIT_MS

@@ -15,9 +15,9 @@
 #include "base/alloc.h"
 #include "base/list.h"
 #include "base/vec.h"
-#include "drivers/backup/staging.h"
-#include "drivers/backup/warden.h"
-#include "drivers/registry_store.h"
+#include "master/backup/staging.h"
+#include "master/backup/warden.h"
+#include "store/registry_store.h"
 
 /* ---- a registry that answers from the loop ---- */
 

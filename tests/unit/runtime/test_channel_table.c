@@ -1,6 +1,6 @@
 /* The master's table of channels. A channel is a connection that an agent opens so that
- * the master can send requests to the agent (core/drivers/channels.h). The tests check
- * the limits, how a secret finds its channel, and when the master stops waiting. */
+ * the master can send requests to the agent (core/master/driver/channels.h). The tests
+ * check the limits, how a secret finds its channel, and when the master stops waiting. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "drivers/channel_table.h"
+#include "master/driver/channel_table.h"
 
 static const uint64_t numbers[2] = {0x1234, UINT64_MAX};
 

@@ -1,6 +1,6 @@
-/* Channels from end to end (see core/drivers/channels.h). The test acts as an API plugin
- * that connects to an agent. The master is real, and so are the agent's link, its dialer
- * and its HTTP server. */
+/* Channels from end to end (see core/master/driver/channels.h). The test acts as an API
+ * plugin that connects to an agent. The master is real, and so are the agent's link, its
+ * dialer and its HTTP server. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,14 +13,14 @@
 
 #include <muster/kind/api.h>
 
+#include "agent/driver/agent_driver.h"
+#include "agent/driver/channel_dialer.h"
 #include "base/alloc.h"
-#include "drivers/agent/agent_driver.h"
-#include "drivers/agent/channel_dialer.h"
-#include "drivers/channel_table.h"
 #include "host/host.h"
 #include "http/http_server.h"
 #include "lib/test_tls.h"
 #include "link/link_client.h"
+#include "master/driver/channel_table.h"
 #include "unit/runtime/reign_kit.h"
 
 static const char request[] =

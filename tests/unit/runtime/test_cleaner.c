@@ -16,10 +16,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/driver/directories.h"
+#include "agent/driver/disk/cleaner.h"
+#include "agent/driver/disk/remove_tree.h"
 #include "base/alloc.h"
-#include "drivers/agent/directories.h"
-#include "drivers/agent/disk/cleaner.h"
-#include "drivers/agent/disk/remove_tree.h"
 #include "lib/test_host.h"
 
 enum { WAIT_MS = TEST_LIMIT_MS };

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "drivers/leader_detector.h"
+#include "election/driver/leader_detector.h"
 
 struct world {
     struct mu_host host; /* must be the first member */

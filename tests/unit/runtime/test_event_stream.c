@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "link/event_stream.h"
+#include "frameworks/event_stream.h"
 #include "mesos/values.pb-c.h"
 
 #define MIB (1024u * 1024)

@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
+#include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
-#include "drivers/agent/exec_calls.h"
 
 /* A containerizer that runs one program and records the calls. */
 static struct {

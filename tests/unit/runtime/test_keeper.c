@@ -9,11 +9,11 @@
 #include <cmocka.h>
 #include <unistd.h>
 
+#include "agent/driver/directories.h"
+#include "agent/driver/disk/keeper.h"
+#include "agent/driver/disk/kept_store.h"
 #include "base/alloc.h"
 #include "codec/kept_json.h"
-#include "drivers/agent/directories.h"
-#include "drivers/agent/disk/keeper.h"
-#include "drivers/agent/disk/kept_store.h"
 #include "lib/test_host.h"
 
 #define HOUR INT64_C(3600000)

@@ -19,7 +19,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "drivers/leader_watch.h"
+#include "election/driver/leader_watch.h"
 #include "host/host.h"
 #include "lib/test_host.h"
 

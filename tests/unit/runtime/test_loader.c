@@ -56,6 +56,7 @@ static void each_broken_plugin_is_refused_with_its_reason(void **state)
         {"major", "built for plugin ABI major 1, this muster has 0"},
         {"minor", "built for plugin ABI 0."},
         {"size", "its descriptor has 80 bytes, at least 88 are needed"},
+        {"locked", "it is locked to the build 0123abcd, this muster is the build "},
         {"nokind", "its kind 99 does not exist"},
         {"kind", "its kind is registry, its file name says api"},
         {"name", "its name is 'other', its file name says 'name'"},

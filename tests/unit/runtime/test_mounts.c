@@ -13,13 +13,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/driver/directories.h"
+#include "agent/driver/launches.h"
+#include "agent/driver/mounts/paths.h"
+#include "agent/driver/mounts/plan.h"
+#include "agent/driver/mounts/stranded.h"
 #include "base/alloc.h"
 #include "base/check.h"
-#include "drivers/agent/directories.h"
-#include "drivers/agent/launches.h"
-#include "drivers/agent/mounts/paths.h"
-#include "drivers/agent/mounts/plan.h"
-#include "drivers/agent/mounts/stranded.h"
 #include "lib/test_host.h"
 
 #define RUNS "slaves/S/frameworks/F/executors/"

@@ -1,6 +1,6 @@
 /* Nested containers. The tests check which callers get an answer, and when, if the
  * program, its parent or the agent ends at the worst moment. */
-#include "drivers/agent/nested.h"
+#include "operator/agent/nested.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -1,6 +1,6 @@
 /* A standby asks the leader for permits, over real HTTP. A permit allows the standby to
- * depose the leader after a given time of silence (core/election/permits.h). The election
- * is a fake. In the second test, the leader is a fake too. */
+ * depose the leader after a given time of silence (core/election/machine/permits.h). The
+ * election is a fake. In the second test, the leader is a fake too. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,8 +13,8 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
-#include "drivers/permit_client.h"
-#include "drivers/permit_server.h"
+#include "election/driver/permit_client.h"
+#include "election/driver/permit_server.h"
 #include "lib/test_host.h"
 
 #define ZNODE "json.info_0000000007"

@@ -12,7 +12,7 @@
 
 #include <errno.h>
 
-#include "drivers/registry_store.h"
+#include "store/registry_store.h"
 
 struct world {
     struct mu_host host; /* must be the first member */

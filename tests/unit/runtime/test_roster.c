@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "drivers/roster.h"
+#include "election/driver/roster.h"
 
 struct world {
     struct mu_host host; /* must be the first member */

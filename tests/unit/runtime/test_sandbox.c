@@ -12,9 +12,9 @@
 
 #include <cmocka.h>
 
+#include "agent/driver/fetch/fetcher.h"
+#include "agent/driver/sandbox.h"
 #include "base/alloc.h"
-#include "drivers/agent/fetch/fetcher.h"
-#include "drivers/agent/sandbox.h"
 #include "http/http_server.h"
 #include "lib/test_host.h"
 

@@ -11,7 +11,7 @@
 
 #include "base/alloc.h"
 #include "lib/test_host.h"
-#include "link/scheduler_client.h"
+#include "remote/scheduler_client.h"
 
 struct fixture {
     struct test_host *th;

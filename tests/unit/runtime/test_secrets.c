@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
+#include "agent/driver/secrets.h"
 #include "base/alloc.h"
-#include "drivers/agent/secrets.h"
 
 static char base[64], dir[80];
 

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
+#include "agent/driver/task_defaults.h"
 #include "base/alloc.h"
-#include "drivers/agent/task_defaults.h"
 
 static void a_task_runs_as_its_own_user_else_as_its_frameworks(void **state)
 {

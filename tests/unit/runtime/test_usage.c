@@ -13,10 +13,10 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "agent/driver/usage_history.h"
+#include "agent/driver/usage_host.h"
+#include "agent/driver/usage_sampler.h"
 #include "base/vec.h"
-#include "drivers/agent/usage_history.h"
-#include "drivers/agent/usage_host.h"
-#include "drivers/agent/usage_sampler.h"
 #include "host/host.h"
 #include "lib/test_host.h"
 

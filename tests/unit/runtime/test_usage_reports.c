@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
+#include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
 #include "domain/message.h"
-#include "drivers/agent/agent_driver.h"
 #include "link/link_client.h"
 #include "reign_kit.h"
 

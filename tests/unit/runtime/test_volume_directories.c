@@ -12,10 +12,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/driver/directories.h"
+#include "agent/driver/disk/kept_store.h"
+#include "agent/driver/disk/volumes.h"
 #include "base/alloc.h"
-#include "drivers/agent/directories.h"
-#include "drivers/agent/disk/kept_store.h"
-#include "drivers/agent/disk/volumes.h"
 #include "lib/test_host.h"
 
 #define ROLE "eng/web"

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "scheduler/store/commits.h"
+#include "machine/store/commits.h"
 
 #define MANY (2 * SCHED_STORE_PART_MAX + 100)
 #define HOMES 30u

@@ -6,7 +6,7 @@
 
 #include <errno.h>
 
-#include "codec/scheduler_json.h"
+#include "records/scheduler_json.h"
 
 static struct mu_app *version(const char *id, uint32_t instances, const char *cmd)
 {

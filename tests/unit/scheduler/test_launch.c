@@ -2,7 +2,7 @@
  * reconciliation. */
 #include "world.h"
 
-#include "scheduler/states.h"
+#include "machine/states.h"
 
 #define WORLD(w)                                                                         \
     struct world w;                                                                      \

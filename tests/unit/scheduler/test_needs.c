@@ -5,7 +5,7 @@
 
 #include <muster/buf.h>
 
-#include "scheduler/matching/matcher.h"
+#include "machine/matching/matcher.h"
 
 #define ROUNDS 20000
 

@@ -2,8 +2,8 @@
  * an older copy, and those that it has ended itself. */
 #include "residents_kit.h"
 
-#include "scheduler/orphans/ended.h"
-#include "scheduler/orphans/wait.h"
+#include "machine/orphans/ended.h"
+#include "machine/orphans/wait.h"
 
 #define WORLD(w)                                                                         \
     struct world w;                                                                      \

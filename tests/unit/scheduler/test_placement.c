@@ -4,8 +4,8 @@
 
 #include "domain/message.h"
 #include "domain/pattern.h"
-#include "scheduler/matching/constraints.h"
-#include "scheduler/matching/matcher.h"
+#include "machine/matching/constraints.h"
+#include "machine/matching/matcher.h"
 
 #define RACKS 8
 

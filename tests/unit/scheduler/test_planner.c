@@ -2,10 +2,10 @@
  * vectors of Marathon. */
 #include "kit.h"
 
-#include "scheduler/deployments/changes.h"
-#include "scheduler/deployments/planner.h"
-#include "scheduler/deployments/rolling.h"
-#include "scheduler/deployments/selection.h"
+#include "machine/deployments/changes.h"
+#include "machine/deployments/planner.h"
+#include "machine/deployments/rolling.h"
+#include "machine/deployments/selection.h"
 
 struct world {
     struct mu_omap tree;

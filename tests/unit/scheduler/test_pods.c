@@ -1,8 +1,8 @@
 /* Pods: apps whose instances consist of several containers. */
 #include "world.h"
 
-#include "codec/scheduler_json.h"
-#include "scheduler/tasks/containers.h"
+#include "machine/tasks/containers.h"
+#include "records/scheduler_json.h"
 
 static struct mu_pod_container *
 add_container(struct mu_app *pod, const char *name, const char *command)

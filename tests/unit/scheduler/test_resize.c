@@ -1,5 +1,5 @@
 /* An app with persistent volumes changes its resources, its ports and the size of its
- * volumes (scheduler/homes/resize.h). */
+ * volumes (plugins/framework/apps/machine/homes/resize.h). */
 #include "residents_kit.h"
 
 #include "lib/stride.h"

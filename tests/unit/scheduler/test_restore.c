@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "codec/scheduler_json.h"
+#include "records/scheduler_json.h"
 
 static void delete_app(struct world *w)
 {

@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "codec/scheduler_json.h"
 #include "domain/message.h"
 #include "fake_master.h"
+#include "records/scheduler_json.h"
 
 static void pump(struct world *w);
 

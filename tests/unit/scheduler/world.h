@@ -14,7 +14,7 @@
 #include "base/omap.h"
 #include "base/prng.h"
 #include "base/vec.h"
-#include "scheduler/scheduler.h"
+#include "machine/scheduler.h"
 
 #define WORLD_AGENTS 3
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "v0/scheduler/dial_rules.h"
+#include "scheduler/dial_rules.h"
 
 static int
 admit(struct v0_dial_rules *r, const char *ip, const char *source, uint64_t now_ms)

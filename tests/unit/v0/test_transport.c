@@ -13,8 +13,8 @@
 #include "lib/test_host.h"
 #include "mesos/fields.h"
 #include "mesos/internal.pb-c.h"
-#include "v0/inbox.h"
-#include "v0/outbox.h"
+#include "wire/inbox.h"
+#include "wire/outbox.h"
 
 struct world {
     struct test_host *th;

@@ -550,7 +550,7 @@ void world_close(struct zk_world *w)
     tree_release(&w->tree);
 }
 
-/* ---- plugins/zk/session.h ---- */
+/* ---- lib/zk/session.h ---- */
 
 struct zks *zks_open(const struct mu_host *host,
                      const struct zks_url *url,

@@ -1,4 +1,4 @@
-/* A fake ZooKeeper that implements the functions of plugins/zk/session.h. The test
+/* A fake ZooKeeper that implements the functions of lib/zk/session.h. The test
  * controls the time and the faults: servers lag behind, connections break before or after
  * a request is carried out, requests arrive after the client has given them up, and
  * sessions end.

@@ -11,12 +11,12 @@
 #include "common/alloc.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_request.h"
+#include "definitions/json/problems.h"
 #include "endpoints/lookup.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "rows/app_row.h"
-#include "json/problems.h"
 
 /* Maximum number of apps in one request, and of changes of one app. Each change copies
  * the whole app. */

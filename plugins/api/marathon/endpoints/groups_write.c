@@ -15,13 +15,13 @@
 #include "definitions/app_id.h"
 #include "definitions/codec_group.h"
 #include "definitions/codec_request.h"
+#include "definitions/json/problems.h"
 #include "endpoints/lookup.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "rows/deployment_row.h"
-#include "json/problems.h"
 
 enum { STEPS_MAX = 256 * 1024 * 1024 };
 

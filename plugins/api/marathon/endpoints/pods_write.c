@@ -9,13 +9,13 @@
 
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
+#include "definitions/json/problems.h"
 #include "endpoints/lookup.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "rows/pod_row.h"
-#include "json/problems.h"
 
 /* IDS_MAX limits the instance ids in one kill request, because each instance of the pod
  * is compared with all of these ids. */

@@ -4,13 +4,13 @@
 
 #include <muster/json_writer.h>
 
+#include "definitions/json/members.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "rows/app_row.h"
 #include "rows/pod_row.h"
-#include "json/members.h"
 
 enum { BODY_MAX = 256 * 1024 * 1024, REASONS_MAX = 16 * 1024 };
 

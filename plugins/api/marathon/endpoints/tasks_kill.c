@@ -10,13 +10,13 @@
 
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
+#include "definitions/json/problems.h"
 #include "endpoints/lookup.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "rows/task_row.h"
-#include "json/problems.h"
 
 enum { IDS_MAX = 100000 };
 

@@ -7,6 +7,7 @@
 #include <muster/json_writer.h>
 
 #include "definitions/codec_request.h"
+#include "definitions/json/problems.h"
 #include "endpoints/app_view.h"
 #include "endpoints/apps_write.h"
 #include "endpoints/lookup.h"
@@ -16,7 +17,6 @@
 #include "requests/pages.h"
 #include "rows/app_row.h"
 #include "rows/task_row.h"
-#include "json/problems.h"
 
 /* ---- lists ---- */
 

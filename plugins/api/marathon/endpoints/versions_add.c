@@ -8,10 +8,10 @@
 #include <muster/time.h>
 
 #include "definitions/codec_request.h"
+#include "definitions/json/problems.h"
 #include "endpoints/lookup.h"
 #include "requests/answer.h"
 #include "requests/calls.h"
-#include "json/problems.h"
 
 /* Maximum number of versions in one request. Marathon keeps 50 versions of each app. */
 enum { VERSIONS_MAX = 1000 };

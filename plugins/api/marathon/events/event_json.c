@@ -2,10 +2,10 @@
 #include "events/event_json.h"
 
 #include "definitions/app_id.h"
+#include "definitions/json/members.h"
 #include "rows/app_row.h"
 #include "rows/deployment_row.h"
 #include "rows/task_row.h"
-#include "json/members.h"
 
 const char *mrt_event_name(uint32_t type)
 {

@@ -7,12 +7,12 @@
 
 #include "common/alloc.h"
 #include "common/hops.h"
+#include "definitions/json/members.h"
 #include "events/callbacks.h"
 #include "events/streams.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/calls.h"
-#include "json/members.h"
 
 enum { BODY_MAX = 16 * 1024 * 1024, URL_MAX = 2048 };
 

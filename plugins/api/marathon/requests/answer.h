@@ -6,8 +6,8 @@
 
 #include <muster/json_writer.h>
 
+#include "definitions/json/problems.h"
 #include "marathon.h"
-#include "json/problems.h"
 
 #define MRT_JSON "application/json"
 #define MRT_TEXT "text/plain;charset=utf-8"

@@ -10,6 +10,7 @@
 #include "common/alloc.h"
 #include "common/hops.h"
 #include "common/pieces.h"
+#include "definitions/json/problems.h"
 #include "marathon.h"
 #include "requests/arguments.h"
 #include "requests/data_loss.h"
@@ -17,7 +18,6 @@
 #include "requests/permission.h"
 #include "requests/standby.h"
 #include "requests/unfinished.h"
-#include "json/problems.h"
 
 static void unlink_call(struct mrt_call *c)
 {

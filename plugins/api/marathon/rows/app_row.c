@@ -2,7 +2,7 @@
 #include "rows/app_row.h"
 
 #include "definitions/codec_app.h"
-#include "json/members.h"
+#include "definitions/json/members.h"
 
 static void
 failure_write(struct mu_jw *w, const char *app_id, const struct mu_task_failure *f)

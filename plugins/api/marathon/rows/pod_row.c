@@ -8,7 +8,7 @@
 
 #include "definitions/codec_pod.h"
 #include "definitions/codec_pod_endpoints.h"
-#include "json/members.h"
+#include "definitions/json/members.h"
 
 void mrt_pod_write(struct mu_jw *w, const struct mu_app *pod)
 {

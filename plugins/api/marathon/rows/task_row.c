@@ -5,7 +5,7 @@
 
 #include "definitions/app_id.h"
 #include "definitions/codec_ports.h"
-#include "json/members.h"
+#include "definitions/json/members.h"
 
 void mrt_task_ports_write(struct mu_jw *w, const struct mu_app_task_row *t)
 {

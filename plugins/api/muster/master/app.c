@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/marathon/definitions/codec_app.h"
-#include "api/marathon/definitions/codec_pod.h"
+#include "definitions/codec_app.h"
+#include "definitions/codec_pod.h"
 #include "master/app_row.h"
 #include "master/apps.h"
 #include "master/cluster.h"

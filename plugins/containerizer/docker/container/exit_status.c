@@ -1,4 +1,5 @@
-/* See exit_status.h. core/agent/task_end.c chooses the task's state from the result. */
+/* See exit_status.h. core/agent/machine/task_end.c chooses the task's state from the
+ * result. */
 #include "exit_status.h"
 
 #include <stdio.h>

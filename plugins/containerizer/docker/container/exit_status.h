@@ -1,5 +1,6 @@
 /* Describes how a container ended, as a status and as text, in m->exit. The agent turns
- * the description into TASK_FAILED or TASK_FINISHED (core/agent/task_end.c). Pure. */
+ * the description into TASK_FAILED or TASK_FINISHED (core/agent/machine/task_end.c).
+ * Pure. */
 #ifndef DKR_CONTAINER_EXIT_STATUS_H
 #define DKR_CONTAINER_EXIT_STATUS_H
 

@@ -111,6 +111,9 @@ MU_PLUGIN_DEFINE(api_broken) = {
     .start = X_START,
     .stop = x_stop,
     .destroy = x_destroy,
+#ifdef X_BUILD_ID
+    .build_id = X_BUILD_ID,
+#endif
 };
 #else
 MU_API extern const char x_other[];

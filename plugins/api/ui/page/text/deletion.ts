@@ -1,4 +1,4 @@
-/* What a deletion affects besides tasks, in words. core/cli/commands/deletion.c tells the
+/* What a deletion affects besides tasks, in words. cli/commands/deletion.c tells the
  * same facts in a terminal. */
 import type { Definition, Volume } from "../data/types";
 import { count } from "./format";

@@ -1,0 +1,30 @@
+/* The JSON messages between the agent and its --volume_program, which attaches and
+ * detaches external volumes. An order is the agent's request, and an answer is the
+ * program's reply. See docs/volumes.md. */
+#ifndef MU_AGENT_CODEC_VOLUME_PROGRAM_JSON_H
+#define MU_AGENT_CODEC_VOLUME_PROGRAM_JSON_H
+
+#include <muster/task.h>
+
+#define VOLUME_ORDER_MAX (1u << 20)
+#define VOLUME_ANSWER_MAX (1u << 16)
+
+struct volume_order {
+    const struct mu_external_volume *volume;
+    const char *host, *path;
+    const char *user; /* the task's user; NULL: the agent's user */
+};
+/* Write the request as one line of JSON, for the program's stdin. */
+void volume_order_encode(struct mu_buf *out, const struct volume_order *o);
+
+/* All members are NULL if the program has succeeded. The caller frees the members. */
+struct volume_answer {
+    char *busy; /* the other host that uses the volume */
+    char *error;
+};
+MU_NODISCARD int volume_answer_decode(const void *data,
+                                      size_t len,
+                                      struct volume_answer *out,
+                                      struct mu_error *err);
+
+#endif

@@ -1,0 +1,65 @@
+/* A containerizer as the agent's driver uses it. */
+#ifndef MU_AGENT_DRIVER_AGENT_CONTAINERIZER_H
+#define MU_AGENT_DRIVER_AGENT_CONTAINERIZER_H
+
+#include <string.h>
+
+#include <muster/kind/containerizer.h>
+
+struct agent_containerizer {
+    const char *name; /* borrowed for the process's life */
+    const struct mu_containerizer_ops *ops;
+    void *instance;
+};
+
+/* Returns NULL if no containerizer in the list has this name. */
+static inline const struct agent_containerizer *agent_containerizer_find(
+    const struct agent_containerizer *list, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(list[i].name, name) == 0) {
+            return &list[i];
+        }
+    }
+    return NULL;
+}
+
+/* Choose the first containerizer that can run the container. Returns NULL if none can,
+ * and err contains the reason. */
+static inline const struct agent_containerizer *
+agent_containerizer_choose(const struct agent_containerizer *list,
+                           size_t count,
+                           const struct mu_container_spec *spec,
+                           struct mu_error *err)
+{
+    /* This error text remains in err if no containerizer runs this kind of container. */
+    (void)mu_fail(err, MU_E_UNSUPPORTED,
+                  "none of the agent's containerizers runs this kind of container");
+    for (size_t i = 0; i < count; i++) {
+        int can = list[i].ops->can_run(list[i].instance, spec, err);
+        /* The first match wins, because operators list their preferred containerizer
+         * first. */
+        if (can > 0) {
+            return &list[i];
+        }
+        if (can < 0) {
+            break; /* it supports this kind, but refuses this container: see err */
+        }
+    }
+    return NULL;
+}
+
+/* Ask the containerizer how far the launch of a container has got (see `progress` in
+ * <muster/kind/containerizer.h>). Returns false if it has nothing to report, if the
+ * plugin is older than ABI 0.3, or if c is NULL. */
+static inline bool agent_containerizer_look(const struct agent_containerizer *c,
+                                            const struct mu_container_id *id,
+                                            uint64_t *out_mark,
+                                            struct mu_buf *text)
+{
+    return c != NULL && MU_HAS(struct mu_containerizer_ops, c->ops, progress) &&
+           c->ops->progress != NULL &&
+           c->ops->progress(c->instance, id, out_mark, text) == 0;
+}
+
+#endif

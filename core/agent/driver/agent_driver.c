@@ -1,0 +1,766 @@
+/* See agent_driver.h.
+ *
+ * Most effects need an answer. The driver creates a `struct question` for each such
+ * effect. The callback turns the answer into an event for the machine, and frees the
+ * question.
+ *
+ * If a plugin refuses the call, or if the driver can answer by itself, answer_later()
+ * sends the event. So the machine always gets its answer, and always from the loop. */
+#include "agent/driver/agent_driver.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <muster/time.h>
+
+#include "agent/codec/agent_json.h"
+#include "agent/driver/agent_snapshot.h"
+#include "agent/driver/attach/attacher.h"
+#include "agent/driver/channel_dialer.h"
+#include "agent/driver/directories.h"
+#include "agent/driver/disk/cleaner.h"
+#include "agent/driver/disk/keeper.h"
+#include "agent/driver/disk/mesos_dir.h"
+#include "agent/driver/disk/volumes.h"
+#include "agent/driver/launches.h"
+#include "agent/driver/limits.h"
+#include "agent/driver/link_news.h"
+#include "agent/driver/preparations.h"
+#include "agent/driver/probe/prober.h"
+#include "agent/driver/recovery.h"
+#include "agent/driver/signals.h"
+#include "agent/driver/task_defaults.h"
+#include "agent/driver/usage_history.h"
+#include "agent/driver/usage_reporter.h"
+#include "agent/driver/usage_sampler.h"
+#include "agent/driver/with_master.h"
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/log_fields.h"
+#include "base/map.h"
+#include "base/vec.h"
+#include "executors/v0_agent.h"
+#include "link/fixed_masters.h"
+#include "link/link_client.h"
+#include "operator/agent/nested.h"
+
+#define PROGRESS_TEXT_MAX 4096u
+
+struct agent_driver {
+    struct agent_driver_config cfg;
+    const struct mu_host *host;
+    struct agent_containerizer *containerizers;
+    char *work_dir;
+    struct agent *machine;
+    struct mu_journal *journal;
+    struct link_client *link;
+    struct channel_dialer *channels;
+    struct executor_api *executors;
+    struct v0_agent *v0;
+    struct nested *nested;
+    struct cleaner *cleaner;
+    struct volumes *volumes;
+    struct keeper *keeper;
+    struct attacher *attacher;
+    struct prober *prober; /* NULL: not started */
+    struct preparations *preparations;
+    struct launches *launches;
+    struct mu_timer *deadline;
+    struct recovery *recovery;
+    struct usage_sampler *usage;
+    struct usage_reporter *usage_reporter;
+    struct fixed_masters *masters; /* NULL: the election names the master */
+    struct link_news news;
+    bool replaying, stepping, stopping;
+    int replay_status;
+    struct mu_error replay_error;
+    int waits; /* parts that have not stopped yet */
+    mu_cb stopped_cb;
+    void *stopped_arg;
+};
+
+/* A call to a plugin, a worker or the journal that has not answered yet. */
+struct question {
+    struct agent_driver *run;
+    uint64_t token;
+    struct mu_container_id id;
+    const struct agent_containerizer *by;
+    int status;
+    char *text;
+    uint32_t event; /* enum agent_event_type, for on_own_answer() */
+};
+
+static void apply(struct agent_driver *r, struct agent_effect *fx);
+static void arm(struct agent_driver *r);
+
+/* Give the machine one event and carry out its effects. Steps never nest, so a callback
+ * that runs during a step has to be deferred. */
+static void step(struct agent_driver *r, struct agent_event *ev)
+{
+    MU_PRE(!r->stepping);
+    if (r->stopping) {
+        return; /* the next start recovers the state */
+    }
+    r->stepping = true;
+    ev->now = (struct mu_now){r->host->now_ms(r->host), r->host->wall_ms(r->host)};
+    struct agent_effects fx = {0};
+    agent_step(r->machine, ev, &fx);
+    for (size_t i = 0; i < fx.count; i++) {
+        apply(r, &fx.v[i]);
+    }
+    agent_effects_release(&fx);
+    r->stepping = false;
+    arm(r);
+}
+
+static void on_deadline(void *arg)
+{
+    struct agent_driver *r = arg;
+    r->deadline = NULL;
+    struct agent_event ev = {.type = AGENT_EV_TICK};
+    step(r, &ev);
+}
+
+static void arm(struct agent_driver *r)
+{
+    r->host->timer_cancel(r->host, r->deadline);
+    r->deadline = NULL;
+    uint64_t at = agent_deadline_ms(r->machine);
+    uint64_t t = r->host->now_ms(r->host);
+    /* While the journal is replayed, the machine has only a part of its state. It must
+     * not act on that partial state, so start no timer. */
+    if (at != MU_NEVER_MS && !r->stopping && !r->replaying) {
+        r->deadline = r->host->timer_start(r->host, at > t ? at - t : 0, on_deadline, r);
+    }
+}
+
+/* ---- questions ---- */
+
+static struct question *ask(struct agent_driver *r,
+                            const struct mu_container_id *id,
+                            const struct agent_containerizer *by)
+{
+    struct question *q = MU_NEW(struct question);
+    q->run = r;
+    q->by = by;
+    if (id != NULL) {
+        q->id = *id;
+    }
+    return q;
+}
+
+static void answered(struct question *q)
+{
+    free(q->text);
+    free(q);
+}
+
+static void on_own_answer(void *arg)
+{
+    struct question *q = arg;
+    struct agent_event ev = {.type = q->event,
+                             .token = q->token,
+                             .container_id = &q->id,
+                             .status = q->status,
+                             .text = q->text};
+    step(q->run, &ev);
+    /* The event refers to q, so free it only after the step. */
+    answered(q);
+}
+
+/* Answer a question ourselves, in a later loop iteration, because steps must not nest. */
+static void answer_later(struct question *q, uint32_t event, int status, const char *text)
+{
+    q->event = event;
+    q->status = status;
+    q->text = mu_xstrdup(text);
+    (void)q->run->host->timer_start(q->run->host, 0, on_own_answer, q);
+}
+
+static const struct agent_containerizer *find_containerizer(const struct agent_driver *r,
+                                                            const char *name)
+{
+    return agent_containerizer_find(r->containerizers, r->cfg.containerizer_count, name);
+}
+
+/* ---- journal ---- */
+
+/* The journal has answered an append or a compaction. */
+static void on_written(void *arg, int status)
+{
+    struct question *q = arg;
+    q->status = status;
+    on_own_answer(q);
+}
+
+static void journal(struct agent_driver *r, const struct agent_effect *fx)
+{
+    struct mu_buf buf;
+    mu_buf_init(&buf, MU_JOURNAL_RECORD_MAX);
+    agent_record_encode(&buf, &fx->record);
+    struct question *q = ask(r, NULL, NULL);
+    q->token = fx->token;
+    q->event = AGENT_EV_JOURNALLED;
+    int rc = mu_buf_ok(&buf) ? r->host->journal_append(r->journal, mu_buf_str(&buf),
+                                                       buf.len, on_written, q)
+                             : -E2BIG;
+    if (rc < 0) {
+        /* The machine waits for an answer to every record, so report the error. */
+        r->host->log(r->host, MU_ERROR, "agent journal: record not written", "error=%s",
+                     mu_strerror(rc));
+        q->status = rc;
+        (void)r->host->timer_start(r->host, 0, on_own_answer, q);
+    }
+    mu_buf_release(&buf);
+}
+
+static void on_record(void *arg, const void *data, size_t len)
+{
+    struct agent_driver *r = arg;
+    /* An earlier record was unreadable, so the start fails. Ignore the rest. */
+    if (r->replay_status < 0) {
+        return;
+    }
+    struct agent_record rec;
+    r->replay_status = agent_record_decode(data, len, &rec, &r->replay_error);
+    if (r->replay_status == 0) {
+        struct agent_event ev = {.type = AGENT_EV_REPLAY, .record = &rec};
+        step(r, &ev);
+        cleaner_note(r->cleaner, &rec);
+        agent_record_release(&rec);
+    }
+}
+
+static void compact(struct agent_driver *r, const struct agent_effect *fx)
+{
+    struct question *q = ask(r, NULL, NULL);
+    q->token = fx->token;
+    q->event = AGENT_EV_COMPACTED;
+    int rc = agent_snapshot_write(r->machine, r->host, r->journal, on_written, q);
+    /* Report the error, because the machine needs an answer to plan its next attempt. */
+    if (rc < 0) {
+        answer_later(q, AGENT_EV_COMPACTED, rc, "");
+    }
+}
+
+/* ---- the disk ---- */
+
+static void on_cleaned(void *arg,
+                       const char *sandbox,
+                       int status,
+                       const char *text,
+                       const struct agent_room *room)
+{
+    struct agent_event ev = {.type = sandbox == NULL ? AGENT_EV_ROOM : AGENT_EV_REMOVED,
+                             .text = sandbox,
+                             .status = status,
+                             .why = text,
+                             .room = room};
+    step(arg, &ev);
+}
+
+/* ---- containers ---- */
+
+static void
+on_prepared(void *arg, const struct mu_container_id *id, int status, const char *text)
+{
+    struct agent_event ev = {
+        .type = AGENT_EV_PREPARED, .container_id = id, .status = status, .text = text};
+    step(arg, &ev);
+}
+
+/* Check the progress of a container's start. Ask the job that prepares the sandbox, or
+ * the containerizer if there is no such job. */
+static void look(struct agent_driver *r, const struct agent_effect *fx)
+{
+    const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
+    struct mu_buf text;
+    mu_buf_init(&text, PROGRESS_TEXT_MAX);
+    /* The machine only compares this number with the previous number. If both are equal,
+     * the start makes no progress. */
+    uint64_t mark = 0;
+    if (preparations_look(r->preparations, &fx->container_id, &mark, &text) ||
+        launches_look(r->launches, &fx->container_id, &text) ||
+        agent_containerizer_look(c, &fx->container_id, &mark, &text)) {
+        struct question *q = ask(r, &fx->container_id, NULL);
+        q->token = mark;
+        answer_later(q, AGENT_EV_SEEN, 0, mu_buf_str(&text));
+    }
+    mu_buf_release(&text);
+}
+
+static void choose(struct agent_driver *r, const struct agent_effect *fx)
+{
+    struct mu_error err;
+    const struct agent_containerizer *c = launches_choose(
+        r->launches, r->containerizers, r->cfg.containerizer_count, fx, &err);
+    answer_later(ask(r, &fx->container_id, c), AGENT_EV_CHOSEN,
+                 c != NULL ? 0 : MU_E_UNSUPPORTED, c != NULL ? c->name : err.text);
+}
+
+static void launch(struct agent_driver *r, struct agent_effect *fx)
+{
+    executor_api_add_token(r->executors, fx);
+    v0_agent_add_environment(r->v0, fx);
+    launches_begin(r->launches, find_containerizer(r, fx->containerizer), fx);
+}
+
+static void on_destroyed(void *arg, int status, const char *text)
+{
+    struct question *q = arg;
+    struct agent_event ev = {.type = AGENT_EV_DESTROYED,
+                             .container_id = &q->id,
+                             .status = status,
+                             .text = text};
+    step(q->run, &ev);
+    answered(q);
+}
+
+static void destroy(struct agent_driver *r, const struct agent_effect *fx)
+{
+    const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
+    struct question *q = ask(r, &fx->container_id, c);
+    launches_cancel(r->launches, &fx->container_id);
+    if (c == NULL) {
+        /* No containerizer was chosen, so no container exists. */
+        answer_later(q, AGENT_EV_DESTROYED, 0, "");
+    } else {
+        c->ops->destroy(c->instance, &fx->container_id, on_destroyed, q);
+    }
+}
+
+static void on_exited(void *arg,
+                      const struct mu_container_id *id,
+                      const struct mu_container_exit *how)
+{
+    struct agent_driver *r = arg;
+    nested_root_ended(r->nested, id->s);
+    struct agent_event ev = {.type = AGENT_EV_EXITED, .container_id = id, .exit = how};
+    if (!v0_agent_hold_exit(r->v0, id, how)) {
+        step(r, &ev);
+    }
+}
+
+static const struct mu_containerizer_events containerizer_events = {on_exited};
+
+static void
+on_probed(void *arg, const struct mu_probe *what, const struct mu_probe_outcome *outcome)
+{
+    struct agent_event ev = {.type = AGENT_EV_PROBED, .probe = what, .outcome = outcome};
+    step(arg, &ev);
+}
+
+/* ---- recovery ---- */
+
+/* An event of the recovery, of the API for executors, or about volumes. */
+static void on_event(void *arg, struct agent_event *ev)
+{
+    struct agent_driver *r = arg;
+    step(r, ev);
+    if (ev->type == AGENT_EV_VOLUMES) {
+        keeper_look_soon(r->keeper);
+    }
+    if (ev->type != AGENT_EV_RECOVERED || r->stopping) {
+        return;
+    }
+    if (ev->status < 0) {
+        r->cfg.failed(r->cfg.arg, ev->text);
+    } else {
+        /* From here on, the containerizers answer questions about the containers. */
+        usage_sampler_start(r->usage);
+    }
+}
+
+/* ---- effects ---- */
+
+static void apply(struct agent_driver *r, struct agent_effect *fx)
+{
+    switch ((enum agent_effect_type)fx->type) {
+    case AGENT_FX_JOURNAL:
+        journal(r, fx);
+        break;
+    case AGENT_FX_SEND:
+        /* The link client drops the message if this link has ended. */
+        link_client_send(r->link, fx->link, &fx->msg);
+        break;
+    case AGENT_FX_RECONNECT:
+        link_client_reconnect(r->link, fx->link);
+        break;
+    case AGENT_FX_RECOVER:
+        recovery_start(r->recovery);
+        break;
+    case AGENT_FX_CHOOSE:
+        choose(r, fx);
+        break;
+    case AGENT_FX_PREPARE:
+        preparations_begin(r->preparations, fx);
+        break;
+    case AGENT_FX_LAUNCH:
+        launch(r, fx);
+        break;
+    case AGENT_FX_SIGNAL:
+        signals_send(r->host, find_containerizer(r, fx->containerizer), fx);
+        break;
+    case AGENT_FX_DESTROY:
+        destroy(r, fx);
+        break;
+    case AGENT_FX_REMOVE_SANDBOX:
+        cleaner_remove(r->cleaner, fx->sandbox);
+        break;
+    case AGENT_FX_MEASURE:
+        cleaner_measure(r->cleaner);
+        break;
+    case AGENT_FX_LOG:
+        log_line_send(r->host, fx->level, fx->text);
+        break;
+    case AGENT_FX_COMPACT:
+        compact(r, fx);
+        break;
+    case AGENT_FX_PROBE:
+        prober_start(r->prober, &fx->probe, find_containerizer(r, fx->containerizer));
+        break;
+    case AGENT_FX_UNPROBE:
+        prober_cancel(r->prober, fx->token);
+        break;
+    case AGENT_FX_LOOK:
+        look(r, fx);
+        break;
+    case AGENT_FX_UNPREPARE:
+        preparations_cancel(r->preparations, &fx->container_id);
+        break;
+    case AGENT_FX_VOLUMES:
+        volumes_apply(r->volumes, &fx->record.operation);
+        break;
+    case AGENT_FX_VOLUMES_DONE:
+        volumes_forget(r->volumes, &fx->record.uuid);
+        break;
+    case AGENT_FX_ATTACH:
+    case AGENT_FX_DETACH:
+        attacher_order(r->attacher, fx);
+        break;
+    case AGENT_FX_TELL: /* only one of the two APIs has a connection to this executor */
+        executor_api_tell(r->executors, &fx->container_id, &fx->msg);
+        __attribute__((fallthrough));
+    case AGENT_FX_RECALL:
+    case AGENT_FX_DISMISS:
+    case AGENT_FX_FORWARD:
+        v0_agent_apply(r->v0, fx);
+        break;
+    case AGENT_FX_LIMIT:
+        limits_change(r->host, find_containerizer(r, fx->containerizer), fx);
+        break;
+    case AGENT_FX_SHUTDOWN:
+        r->cfg.shutdown(r->cfg.arg, fx->text);
+        break;
+    }
+}
+
+/* ---- the link ---- */
+
+static void on_up(void *arg, uint64_t link)
+{
+    struct agent_event ev = {.type = AGENT_EV_MASTER, .link = link};
+    step(arg, &ev);
+}
+
+static void on_link_turn(void *arg)
+{
+    on_up(arg, 0);
+}
+
+static void on_down(void *arg, uint64_t link, const char *why)
+{
+    struct agent_driver *r = arg;
+    /* If the agent has a list of masters, the next attempt may use another master. */
+    fixed_masters_link_down(r->masters);
+    link_news_down(&r->news, r->host, link, why, fixed_masters_are_several(r->masters));
+    if (r->stepping) { /* the current step has ended the link: report it later */
+        (void)r->host->timer_start(r->host, 0, on_link_turn, r);
+        return;
+    }
+    on_link_turn(r);
+}
+
+static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
+{
+    struct agent_driver *r = arg;
+    link_news_up(&r->news);
+    fixed_masters_link_works(r->masters);
+    if (msg->type == MU_MSG_RUN_TASK || msg->type == MU_MSG_RUN_GROUP) {
+        /* Only the agent knows its own flags, such as --switch_user. */
+        task_defaults_apply(&r->cfg, r->work_dir, msg);
+    }
+    if (msg->type == MU_MSG_APPLY && msg->operation_count > 0) {
+        volumes_expect(r->volumes, &msg->operations[0]);
+    }
+    /* The driver handles the next two types itself. The machine does not need them. */
+    if (msg->type == MU_MSG_OPEN_CHANNEL) {
+        channel_dialer_dial(r->channels, link_client_master(r->link), msg->text);
+        return;
+    }
+    if (msg->type == MU_MSG_WANT_USAGE) {
+        usage_reporter_want(r->usage_reporter, link, msg->heartbeat_ms);
+        return;
+    }
+    struct agent_event ev = {.type = AGENT_EV_MESSAGE, .link = link, .msg = msg};
+    step(r, &ev);
+    keeper_on_message(r->keeper, link, msg);
+}
+
+static const struct link_client_events link_events = {on_up, on_down, on_message};
+
+/* ---- life ---- */
+
+static int
+query_machine(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    const struct agent_driver *r = arg;
+    return agent_query(r->machine, type, key, cb, cb_arg);
+}
+
+static const struct agent_containerizer *find_root(void *arg, const char *id)
+{
+    const struct agent_driver *r = arg;
+    struct agent_container_view view;
+    return agent_container_get(r->machine, id, &view) && view.runs
+               ? find_containerizer(r, view.containerizer)
+               : NULL;
+}
+
+struct keeper *agent_driver_keeper(const struct agent_driver *r)
+{
+    return r->keeper;
+}
+
+struct nested *agent_driver_nested(const struct agent_driver *r)
+{
+    return r->nested;
+}
+
+const struct agent_containerizer *
+agent_driver_containerizers(const struct agent_driver *r, size_t *out_count)
+{
+    *out_count = r->cfg.containerizer_count;
+    return r->containerizers;
+}
+
+bool agent_driver_container(const struct agent_driver *r,
+                            const char *id,
+                            struct agent_container_view *out)
+{
+    return agent_container_get(r->machine, id, out);
+}
+
+struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
+{
+    struct agent_driver *r = MU_NEW(struct agent_driver);
+    r->cfg = *cfg;
+    r->host = cfg->host;
+    /* Copy the list, because the modules that are created below keep pointers to it. */
+    r->containerizers = mu_xmemdup(cfg->containerizers, cfg->containerizer_count *
+                                                            sizeof(*cfg->containerizers));
+    r->work_dir = mu_xstrdup(cfg->machine->work_dir);
+    r->machine = agent_create(cfg->machine);
+    r->preparations =
+        preparations_create(cfg->host, r->work_dir, cfg->fetch_stall_ms, on_prepared, r);
+    r->launches = launches_create(cfg->host, r->work_dir, cfg->secrets_dir, on_event, r);
+    r->cleaner = cleaner_create(cfg->host, r->work_dir, on_cleaned, r);
+    r->volumes = volumes_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
+                                directories_is_mount, on_event, r);
+    r->attacher = attacher_create(&(struct attacher_config){
+        .host = cfg->host,
+        .work_dir = r->work_dir,
+        .hostname = cfg->machine->info.hostname,
+        .program = cfg->volume_program,
+        .limit_ms = cfg->volume_limit_ms,
+        .answer = on_event,
+        .arg = r,
+    });
+    r->link = link_client_create(cfg->host, &link_events, r);
+    r->keeper = keeper_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
+                              r->machine, r->link);
+    r->channels = channel_dialer_create(cfg->host, cfg->http);
+    r->nested = nested_create(find_root, r);
+    const struct executor_api_config executors = {
+        .host = cfg->host,
+        .machine = r->machine,
+        .tokens = cfg->tokens,
+        .event = on_event,
+        .arg = r,
+    };
+    r->executors = executor_api_create(&executors);
+    r->v0 = v0_agent_create(&executors, &cfg->machine->info);
+    r->recovery = recovery_create(&(struct recovery_config){
+        .host = cfg->host,
+        .machine = r->machine,
+        .containerizers = r->containerizers,
+        .count = cfg->containerizer_count,
+        .secrets_dir = cfg->secrets_dir,
+        .event = on_event,
+        .arg = r,
+    });
+    r->usage = usage_sampler_create(&(struct usage_sampler_config){
+        .host = cfg->host,
+        .containerizers = r->containerizers,
+        .containerizer_count = cfg->containerizer_count,
+        .query = query_machine,
+        .arg = r,
+        .interval_ms = USAGE_INTERVAL_MS,
+    });
+    r->usage_reporter = usage_reporter_create(cfg->host, r->link, r->usage);
+    for (size_t i = 0; i < cfg->containerizer_count; i++) {
+        r->containerizers[i].ops->listen(r->containerizers[i].instance,
+                                         &containerizer_events, r);
+    }
+    return r;
+}
+
+int agent_driver_start(struct agent_driver *r, struct mu_error *err)
+{
+    mu_auto_free char *dir = mu_xasprintf("%s/meta", r->work_dir);
+    mu_auto_free char *path = mu_xasprintf("%s/agent.journal", dir);
+    int rc = directories_make(dir, 0755, err);
+    if (rc < 0) {
+        return rc;
+    }
+    mesos_dir_warn(r->host, r->work_dir);
+    const struct prober_config probes = {r->host, on_probed, r};
+    r->prober = prober_create(&probes);
+    rc = executor_api_start(r->executors, err);
+    rc = rc == 0 ? v0_agent_start(r->v0, err) : rc;
+    if (rc < 0) {
+        return rc;
+    }
+    r->replaying = true;
+    rc = r->host->journal_open(r->host, path, on_record, r, &r->journal, err);
+    r->replaying = false;
+    if (rc < 0) {
+        return rc;
+    }
+    /* Without the whole journal, the agent would not know all tasks that run on its host.
+     * So it does not start. */
+    if (r->replay_status < 0) {
+        return mu_fail(err, MU_E_CORRUPT, "journal '%s': %s; this version cannot read it",
+                       path, r->replay_error.text);
+    }
+    rc = agent_check_reservations(r->machine, err);
+    if (rc < 0) {
+        return mu_wrap(err, rc, "--resources");
+    }
+    cleaner_survey(r->cleaner);
+    keeper_start(r->keeper);
+    struct agent_event ev = {.type = AGENT_EV_REPLAYED};
+    step(r, &ev);
+    cleaner_sweep(r->cleaner);
+    return 0;
+}
+
+void agent_driver_set_master(struct agent_driver *r, const char *host_port)
+{
+    link_client_set_master(r->link, host_port);
+}
+
+void agent_driver_set_masters(struct agent_driver *r, const char *masters)
+{
+    r->masters = fixed_masters_create(r->host, r->link, masters);
+}
+
+void agent_driver_retire(struct agent_driver *r)
+{
+    struct agent_event ev = {.type = AGENT_EV_RETIRE};
+    step(r, &ev);
+}
+
+static void on_part_stopped(void *arg)
+{
+    struct agent_driver *r = arg;
+    r->waits--;
+    if (r->waits == 0) {
+        r->stopped_cb(r->stopped_arg);
+    }
+}
+
+void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
+{
+    /* From here on, step() ignores all events, so nothing new begins. */
+    r->stopping = true;
+    r->stopped_cb = cb;
+    r->stopped_arg = arg;
+    r->host->timer_cancel(r->host, r->deadline);
+    r->deadline = NULL;
+    /* The removal of a large sandbox would delay the stop. The next start continues the
+     * removal. */
+    cleaner_cancel(r->cleaner);
+    launches_cancel(r->launches, NULL);
+    volumes_cancel(r->volumes);
+    keeper_stop(r->keeper);
+    usage_sampler_stop(r->usage);
+    usage_reporter_stop(r->usage_reporter);
+    fixed_masters_destroy(r->masters);
+    r->masters = NULL;
+    /* The journal and the prober exist only if the start got that far. */
+    r->waits = 2 + (r->journal != NULL) + (r->prober != NULL);
+    channel_dialer_stop(r->channels);
+    executor_api_stop(r->executors);
+    v0_agent_stop(r->v0);
+    link_client_stop(r->link, on_part_stopped, r);
+    attacher_stop(r->attacher, on_part_stopped, r);
+    if (r->prober != NULL) {
+        prober_stop(r->prober, on_part_stopped, r);
+    }
+    if (r->journal != NULL) {
+        /* Records that are not written yet still reach the disk. */
+        r->host->journal_close(r->journal, on_part_stopped, r);
+        r->journal = NULL;
+    }
+}
+
+void agent_driver_destroy(struct agent_driver *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    agent_destroy(r->machine);
+    link_client_destroy(r->link);
+    channel_dialer_destroy(r->channels);
+    nested_destroy(r->nested);
+    executor_api_destroy(r->executors);
+    v0_agent_destroy(r->v0);
+    prober_destroy(r->prober);
+    cleaner_destroy(r->cleaner);
+    volumes_destroy(r->volumes);
+    keeper_destroy(r->keeper);
+    attacher_destroy(r->attacher);
+    preparations_destroy(r->preparations);
+    launches_destroy(r->launches);
+    recovery_destroy(r->recovery);
+    usage_reporter_destroy(r->usage_reporter);
+    usage_sampler_destroy(r->usage);
+    link_news_up(&r->news);
+    fixed_masters_destroy(r->masters);
+    free(r->containerizers);
+    free(r->work_dir);
+    free(r);
+}
+
+int agent_driver_query(
+    struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    if (type == MU_Q_LOCAL_AGENT) {
+        return with_master_query(r->machine, link_client_master(r->link), cb, arg);
+    }
+    return type == MU_Q_LOCAL_USAGE ? usage_sampler_query(r->usage, key, cb, arg)
+                                    : agent_query(r->machine, type, key, cb, arg);
+}
+
+void agent_driver_metrics(struct agent_driver *r,
+                          void (*cb)(void *arg, const char *name, double value),
+                          void *arg)
+{
+    agent_metrics(r->machine, cb, arg);
+    keeper_metrics(r->keeper, cb, arg);
+    cb(arg, "slave/probes_waiting",
+       r->prober == NULL ? 0 : (double)prober_waiting(r->prober));
+}

@@ -1,0 +1,84 @@
+/* Connects the agent's state machine (core/agent/machine) to the outside world. The
+ * driver keeps the journal at <work_dir>/meta/agent.journal, prepares sandboxes, runs
+ * checks, and holds the link to the master. A new task goes to the first containerizer
+ * that can run it. Use this module only on the event loop's thread. */
+#ifndef MU_AGENT_DRIVER_AGENT_DRIVER_H
+#define MU_AGENT_DRIVER_AGENT_DRIVER_H
+
+#include <muster/kind/api.h>
+
+#include "agent/driver/agent_containerizer.h"
+#include "agent/machine/agent.h"
+#include "executors/executor_api.h"
+
+/* The abilities of this driver. The agent reports them to the master. An agent with a
+ * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume_program has
+ * MU_CAN_ATTACH. An agent with the API plugin mesos_v0 also has MU_CAN_V0, which makes
+ * the driver speak the v0 protocol. An agent with a volume_retention_ms has MU_CAN_KEEP.
+ */
+#define AGENT_ABILITIES                                                                  \
+    ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
+                MU_CAN_USAGE | MU_CAN_EXECUTE | MU_CAN_GROUP | MU_CAN_RESERVE |          \
+                MU_CAN_DRAIN | MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE))
+
+struct agent_driver;
+struct http_server;
+struct keeper;
+struct nested;
+
+struct agent_driver_config {
+    const struct mu_host *host;
+    struct http_server *http; /* serves the channels to the master */
+    const struct agent_containerizer *containerizers; /* copied; the first has priority */
+    size_t containerizer_count;
+    const char *secrets_dir;    /* NULL: none; borrowed for the process's life */
+    const char *volume_program; /* attach/attacher.h; NULL: none; borrowed */
+    uint64_t volume_limit_ms;
+    uint64_t volume_retention_ms; /* domain/kept.h; 0: keep nothing */
+    bool keep_user;               /* ignore the user that a task names */
+    /* How long a Docker task may take to stop if it sets no time of its own. */
+    uint64_t docker_grace_ms;
+    uint64_t fetch_stall_ms;                       /* sandbox.h */
+    struct executor_tokens tokens;                 /* executor_api.h */
+    const struct agent_config *machine;            /* its work_dir is absolute */
+    void (*shutdown)(void *arg, const char *text); /* AGENT_FX_SHUTDOWN */
+    void (*failed)(void *arg, const char *text);
+    void *arg;
+};
+
+struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg);
+/* Open and replay the journal, then let the containerizers find the containers that still
+ * run. Errors: the work_dir cannot be used, another process uses it, or the journal is
+ * damaged. */
+int agent_driver_start(struct agent_driver *r, struct mu_error *err);
+struct keeper *agent_driver_keeper(const struct agent_driver *r); /* disk/keeper.h */
+/* Name the leading master. host_port is NULL if none is known. */
+void agent_driver_set_master(struct agent_driver *r, const char *host_port);
+/* Use a fixed list of masters, "host:port,host:port,...". Call this only once, and do not
+ * also call agent_driver_set_master(). See link/fixed_masters.h. */
+void agent_driver_set_masters(struct agent_driver *r, const char *masters);
+/* Take this agent out of the cluster. It stops its tasks, then cfg->shutdown is
+ * called. */
+void agent_driver_retire(struct agent_driver *r);
+/* Stop this driver. The containers keep running, so that the next start can take them
+ * over. */
+void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg);
+/* Call this after the containerizers and the host have stopped. Until then, their answers
+ * may still arrive. */
+void agent_driver_destroy(struct agent_driver *r);
+/* In the order of --containerizers. */
+const struct agent_containerizer *
+agent_driver_containerizers(const struct agent_driver *r, size_t *out_count);
+/* The containers inside the containers of tasks. */
+struct nested *agent_driver_nested(const struct agent_driver *r);
+/* See agent_container_get(). */
+bool agent_driver_container(const struct agent_driver *r,
+                            const char *id,
+                            struct agent_container_view *out);
+int agent_driver_query(
+    struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);
+void agent_driver_metrics(struct agent_driver *r,
+                          void (*cb)(void *arg, const char *name, double value),
+                          void *arg);
+
+#endif

@@ -1,0 +1,162 @@
+/* See mount_points.h. */
+#include "agent/driver/attach/mount_points.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+#include "agent/driver/directories.h"
+#include "base/alloc.h"
+
+/* ---- names ---- */
+
+/* Append a name. Write all characters except letters, digits, '-' and '_' as %XX, so that
+ * the result is a valid file name. Dots stay only if may_have_dots is set. The provider's
+ * dots are escaped, so the first dot separates the provider from the volume's name. */
+static void put_name(struct mu_buf *out, const char *name, bool may_have_dots)
+{
+    for (const char *p = name != NULL ? name : ""; *p != '\0'; p++) {
+        bool is_plain = (*p >= 'a' && *p <= 'z') || (*p >= 'A' && *p <= 'Z') ||
+                        (*p >= '0' && *p <= '9') || *p == '-' || *p == '_' ||
+                        (*p == '.' && may_have_dots);
+        if (is_plain) {
+            (void)mu_buf_append(out, p, 1);
+        } else {
+            (void)mu_buf_printf(out, "%%%02X", (unsigned)(unsigned char)*p);
+        }
+    }
+}
+
+static char *base_of(const char *work_dir)
+{
+    return mu_xasprintf("%s/attached", work_dir);
+}
+
+char *mount_point_of(const char *work_dir, const struct mu_external_volume *v)
+{
+    struct mu_buf name;
+    mu_buf_init(&name, SIZE_MAX);
+    put_name(&name, v->provider, false);
+    (void)mu_buf_puts(&name, ".");
+    put_name(&name, v->name, true);
+    char *path = mu_xasprintf("%s/attached/%s", work_dir, mu_buf_str(&name));
+    mu_buf_release(&name);
+    return path;
+}
+
+void mount_points_add(const char *work_dir,
+                      const struct mu_external_volumes *from,
+                      struct mu_volumes *out)
+{
+    for (size_t i = 0; i < from->count; i++) {
+        const struct mu_external_volume *v = &from->v[i];
+        mu_auto_free char *path = mount_point_of(work_dir, v);
+        (void)mu_volumes_add(out, v->container_path, path, v->read_only);
+    }
+}
+
+/* ---- directories ---- */
+
+int mount_point_make(const char *work_dir, const char *path, struct mu_error *err)
+{
+    mu_auto_free char *base = base_of(work_dir);
+    /* Only root may look inside, because tasks of other users can see this path. */
+    int rc = directories_make(base, 0700, err);
+    if (rc < 0) {
+        return rc;
+    }
+    /* Make base a shared mount (see mount_points.h). Ignore errors. If the agent lacks
+     * the permission to mount, its containers get no copies of the host's mounts, so no
+     * shared mount is needed. */
+    if (directories_is_mount(base) || mount(base, base, "none", MS_BIND, NULL) == 0) {
+        (void)mount("none", base, "none", MS_SHARED, NULL);
+    }
+    return directories_make(path, 0700, err);
+}
+
+static bool is_empty(const char *path)
+{
+    DIR *dir = opendir(path);
+    const struct dirent *e = NULL;
+    bool empty = dir != NULL;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads dir */
+    while (empty && (e = readdir(dir)) != NULL) {
+        empty = strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0;
+    }
+    if (dir != NULL) {
+        (void)closedir(dir); /* nothing was written */
+    }
+    return empty;
+}
+
+void mount_point_remove(const char *work_dir, const char *path)
+{
+    mu_auto_free char *base = base_of(work_dir);
+    (void)rmdir(path); /* refuses a directory that has data, or a mount */
+    if (is_empty(base) && directories_is_mount(base)) {
+        (void)umount2(base, UMOUNT_NOFOLLOW);
+        (void)rmdir(base);
+    }
+}
+
+/* ---- mounts ---- */
+
+/* Escape a path as /proc/self/mountinfo does. The kernel writes spaces, tabs, newlines
+ * and backslashes as \OOO, in octal digits. */
+static char *escape(const char *path)
+{
+    struct mu_buf out;
+    mu_buf_init(&out, SIZE_MAX);
+    for (const char *p = path; *p != '\0'; p++) {
+        if (strchr(" \t\n\\", *p) != NULL) {
+            (void)mu_buf_printf(&out, "\\%03o", (unsigned)(unsigned char)*p);
+        } else {
+            (void)mu_buf_append(&out, p, 1);
+        }
+    }
+    return mu_buf_take(&out);
+}
+
+/* Return the field with this number, counted from 0. */
+static const char *field_of(const char *line, int number)
+{
+    while (number > 0 && line != NULL) {
+        line = strchr(line, ' ');
+        line = line != NULL ? line + 1 : NULL;
+        number--;
+    }
+    return line;
+}
+
+int mount_point_is_used(const char *path, bool *out, struct mu_error *err)
+{
+    /* The kernel lists a mount under its path without symbolic links. Resolve only the
+     * parent directory, which is on the agent's own disk. An access to the volume itself
+     * could hang. */
+    const char *name = strrchr(path, '/');
+    mu_auto_free char *above = mu_xstrndup(path, (size_t)(name - path));
+    mu_auto_free char *real = realpath(above, NULL);
+    FILE *f = fopen("/proc/self/mountinfo", "re");
+    if (f == NULL) {
+        return mu_fail(err, -errno, "read the list of mounts: %s", mu_strerror(-errno));
+    }
+    mu_auto_free char *whole = mu_xasprintf("%s%s", real != NULL ? real : above, name);
+    mu_auto_free char *wanted = escape(whole);
+    size_t len = strlen(wanted);
+    char *line = NULL;
+    size_t size = 0;
+    bool found = false;
+    while (!found && getline(&line, &size, f) >= 0) {
+        const char *field = field_of(line, 4);
+        found = field != NULL && strncmp(field, wanted, len) == 0 && field[len] == ' ';
+    }
+    free(line);
+    (void)fclose(f); /* nothing was written */
+    *out = found;
+    return 0;
+}

@@ -1,0 +1,219 @@
+/* See program_run.h. */
+#include "agent/driver/attach/program_run.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <uv.h>
+
+#include "base/alloc.h"
+
+#define HANDLES 3
+#define PIECE 4096u
+
+struct program_run {
+    const struct mu_host *host;
+    char *name; /* for error texts: the program and its argument */
+    program_cb cb;
+    mu_cb left;
+    void *arg;
+    uv_process_t process;
+    uv_pipe_t in, out;
+    uv_write_t write;
+    struct mu_buf input, answer;
+    struct mu_timer *limit;
+    int open_handles;
+    bool is_running, is_late;
+    struct program_result result;
+};
+
+/* ---- the end ---- */
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct program_run *r = handle->data;
+    if (--r->open_handles > 0) {
+        return;
+    }
+    if (r->left != NULL) {
+        r->left(r->arg);
+    } else {
+        r->result.answer = (struct mu_slice){mu_buf_str(&r->answer), r->answer.len};
+        r->cb(r->arg, &r->result);
+    }
+    mu_buf_release(&r->input);
+    mu_buf_release(&r->answer);
+    free(r->name);
+    free(r);
+}
+
+static void close_all(struct program_run *r)
+{
+    uv_handle_t *const handles[HANDLES] = {(uv_handle_t *)&r->process,
+                                           (uv_handle_t *)&r->in, (uv_handle_t *)&r->out};
+    r->host->timer_cancel(r->host, r->limit);
+    r->limit = NULL;
+    for (int i = 0; i < HANDLES; i++) {
+        if (!uv_is_closing(handles[i])) {
+            uv_close(handles[i], on_closed);
+        }
+    }
+}
+
+/* Read the bytes that are in the pipe. Do not wait for end of file, because other
+ * processes may keep the pipe open. */
+static void read_rest(struct program_run *r)
+{
+    int fd;
+    ssize_t n = 1;
+    while (n > 0 && uv_fileno((uv_handle_t *)&r->out, &fd) == 0) {
+        char piece[PIECE];
+        n = read(fd, piece, sizeof(piece)); /* the pipe never blocks */
+        if (n > 0) {
+            (void)mu_buf_append(&r->answer, piece, (size_t)n);
+        }
+    }
+}
+
+static void on_exit_status(uv_process_t *process, int64_t status, int signal_number)
+{
+    struct program_run *r = process->data;
+    struct mu_error *err = &r->result.err;
+    r->is_running = false;
+    read_rest(r);
+    if (r->is_late) {
+        r->result.status =
+            mu_fail(err, -ETIMEDOUT, "'%s' timed out and was killed", r->name);
+    } else if (signal_number != 0) {
+        r->result.status = mu_fail(err, -ECANCELED, "'%s' was ended by signal %d",
+                                   r->name, signal_number);
+    } else if (status != 0) {
+        r->result.status =
+            mu_fail(err, -EIO, "'%s' ended with status %d", r->name, (int)status);
+    } else if (!mu_buf_ok(&r->answer)) {
+        r->result.status =
+            mu_fail(err, -E2BIG, "'%s' printed too much output: the limit is %zu bytes",
+                    r->name, r->answer.max);
+    }
+    close_all(r);
+}
+
+static void on_limit(void *arg)
+{
+    struct program_run *r = arg;
+    r->limit = NULL;
+    if (r->is_running) {
+        r->is_late = true;
+        (void)kill(-r->process.pid, SIGKILL); /* on_exit_status() follows */
+    }
+}
+
+void program_run_leave(struct program_run *r, mu_cb left, void *arg)
+{
+    r->left = left;
+    r->arg = arg;
+    close_all(r);
+}
+
+/* ---- input and output ---- */
+
+static void on_written(uv_write_t *write, int status)
+{
+    struct program_run *r = write->data;
+    (void)status; /* the program need not read its input */
+    if (!uv_is_closing((uv_handle_t *)&r->in)) {
+        uv_close((uv_handle_t *)&r->in, on_closed);
+    }
+}
+
+static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
+{
+    struct program_run *r = handle->data;
+    (void)suggested;
+    char *room = mu_buf_reserve(&r->answer, PIECE);
+    /* If the buffer is full, on_read() gets UV_ENOBUFS, and the answer is marked as too
+     * long. */
+    *out = uv_buf_init(room, room != NULL ? PIECE : 0);
+}
+
+static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
+{
+    struct program_run *r = stream->data;
+    (void)buf;
+    if (n > 0) {
+        r->answer.len += (size_t)n;
+        r->answer.data[r->answer.len] = '\0';
+    } else if (n < 0) {
+        (void)uv_read_stop(stream);
+    }
+}
+
+/* ---- the start ---- */
+
+/* Start the program with only PATH and HOME in its environment. The agent's other
+ * variables may contain secrets, and the program does not need them. */
+static int spawn(struct program_run *r, const struct program_order *o)
+{
+    /* NOLINTBEGIN(concurrency-mt-unsafe): no thread changes the environment */
+    const char *path = getenv("PATH"), *home = getenv("HOME");
+    /* NOLINTEND(concurrency-mt-unsafe) */
+    mu_auto_free char *program = mu_xstrdup(o->program);
+    mu_auto_free char *verb = mu_xstrdup(o->verb);
+    mu_auto_free char *path_entry = mu_xasprintf("PATH=%s", path != NULL ? path : "");
+    mu_auto_free char *home_entry = mu_xasprintf("HOME=%s", home != NULL ? home : "/");
+    char *argv[] = {program, verb, NULL};
+    char *env[] = {path_entry, home_entry, NULL};
+    uv_stdio_container_t stdio[3] = {
+        {.flags = UV_CREATE_PIPE | UV_READABLE_PIPE,
+         .data.stream = (uv_stream_t *)&r->in},
+        {.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
+         .data.stream = (uv_stream_t *)&r->out},
+        {.flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO},
+    };
+    const uv_process_options_t options = {.exit_cb = on_exit_status,
+                                          .file = program,
+                                          .args = argv,
+                                          .env = env,
+                                          .cwd = "/",
+                                          .flags = UV_PROCESS_DETACHED,
+                                          .stdio_count = 3,
+                                          .stdio = stdio};
+    return uv_spawn(r->host->loop(r->host), &r->process, &options);
+}
+
+struct program_run *program_run_begin(const struct mu_host *host,
+                                      const struct program_order *order,
+                                      program_cb cb,
+                                      void *arg)
+{
+    struct program_run *r = MU_NEW(struct program_run);
+    r->host = host;
+    r->name = mu_xasprintf("%s %s", order->program, order->verb);
+    r->cb = cb;
+    r->arg = arg;
+    r->input = *order->input;
+    *order->input = (struct mu_buf){0};
+    r->open_handles = HANDLES;
+    mu_buf_init(&r->answer, order->answer_max);
+    (void)uv_pipe_init(host->loop(host), &r->in, 0);  /* always 0 */
+    (void)uv_pipe_init(host->loop(host), &r->out, 0); /* always 0 */
+    r->process.data = r->in.data = r->out.data = r->write.data = r;
+    int rc = spawn(r, order);
+    if (rc < 0) {
+        r->result.status =
+            mu_fail(&r->result.err, -ENOEXEC, "start '%s': %s", r->name, uv_strerror(rc));
+        close_all(r); /* cb follows in a later loop iteration */
+        return r;
+    }
+    r->is_running = true;
+    order->started(arg, r->process.pid);
+    r->limit = host->timer_start(host, order->limit_ms, on_limit, r);
+    uv_buf_t data = uv_buf_init(r->input.data, (unsigned)r->input.len);
+    if (uv_write(&r->write, (uv_stream_t *)&r->in, &data, 1, on_written) < 0) {
+        uv_close((uv_handle_t *)&r->in, on_closed);
+    }
+    (void)uv_read_start((uv_stream_t *)&r->out, on_alloc, on_read);
+    return r;
+}

@@ -1,0 +1,15 @@
+/* Downloads a file into the sandbox. */
+#ifndef MU_AGENT_DRIVER_FETCH_DOWNLOAD_H
+#define MU_AGENT_DRIVER_FETCH_DOWNLOAD_H
+
+#include "agent/driver/fetch/board.h"
+
+/* Blocks until the download is over. It fails if no byte arrives for b->stall_ms. There
+ * is no time limit for the whole download, because a large file on a slow line takes
+ * long, and a second attempt would take as long. */
+MU_NODISCARD int download_file(struct fetch_board *b,
+                               const char *url,
+                               const char *name,
+                               struct mu_error *err);
+
+#endif

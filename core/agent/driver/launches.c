@@ -1,0 +1,201 @@
+/* See launches.h. */
+#include "agent/driver/launches.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "agent/driver/mounts/paths.h"
+#include "agent/driver/mounts/plan.h"
+#include "agent/driver/secrets.h"
+#include "base/alloc.h"
+#include "base/map.h"
+#include "domain/task.h"
+
+struct launches {
+    const struct mu_host *host;
+    const char *work_dir, *secrets_dir;
+    launches_cb cb;
+    void *arg;
+    struct mu_map resolving; /* container id -> struct launch */
+};
+
+struct launch {
+    struct launches *of;
+    const struct agent_containerizer *by;
+    struct mu_container_id id;
+    const struct mu_task_info *task;
+    struct mu_task_info *copy; /* the same as `task`, if it has volumes */
+    char *sandbox;
+    struct mu_pairs env;
+    int status;
+    struct mu_error err;
+};
+
+static struct mu_container_spec spec_of(const struct launches *l,
+                                        const struct mu_container_id *id,
+                                        const struct mu_task_info *task,
+                                        const char *sandbox,
+                                        const struct mu_pairs *env)
+{
+    /* Several agents can share a Docker engine. Each agent recognises its own containers
+     * by agent_label. */
+    return (struct mu_container_spec){
+        .struct_size = sizeof(struct mu_container_spec),
+        .id = *id,
+        .task = task,
+        .sandbox = sandbox,
+        .env = env,
+        .agent_label = l->work_dir,
+    };
+}
+
+const struct agent_containerizer *launches_choose(const struct launches *l,
+                                                  const struct agent_containerizer *all,
+                                                  size_t count,
+                                                  const struct agent_effect *fx,
+                                                  struct mu_error *err)
+{
+    /* The containerizers judge the volumes in the form in which they will get them. */
+    struct mu_task_info *copy = NULL;
+    struct mount_plan plan = {0};
+    int rc = 0;
+    if (fx->task->container.volumes.count > 0) {
+        copy = task_info_copy(fx->task);
+        rc = mount_plan_make(fx->task, fx->sandbox, &plan, err);
+        mount_plan_list(&plan, &copy->container.volumes);
+    }
+    const struct mu_container_spec spec = spec_of(
+        l, &fx->container_id, copy != NULL ? copy : fx->task, fx->sandbox, &fx->env);
+    const struct agent_containerizer *c =
+        rc == 0 ? agent_containerizer_choose(all, count, &spec, err) : NULL;
+    mount_plan_release(&plan);
+    mu_task_info_unref(copy);
+    return c;
+}
+
+static void on_launched(void *arg,
+                        int status,
+                        const char *text,
+                        const struct mu_container_status *container)
+{
+    struct launch *one = arg;
+    struct agent_event ev = {.type = AGENT_EV_LAUNCHED,
+                             .container_id = &one->id,
+                             .status = status,
+                             .text = text,
+                             .container = container};
+    one->of->cb(one->of->arg, &ev);
+    mu_task_info_unref(one->task);
+    mu_pairs_release(&one->env);
+    free(one->sandbox);
+    free(one);
+}
+
+static void on_failed(void *arg)
+{
+    struct launch *one = arg;
+    on_launched(one, one->status, one->err.text, NULL);
+}
+
+static void hand_over(struct launch *one)
+{
+    const struct launches *l = one->of;
+    const struct mu_container_spec spec =
+        spec_of(l, &one->id, one->task, one->sandbox, &one->env);
+    if (one->status == 0) {
+        /* The journal must not contain secrets, so read them at each launch. */
+        one->status =
+            secrets_add(l->secrets_dir, &one->task->secret_env, &one->env, &one->err);
+    }
+    if (one->status == 0) {
+        one->status =
+            one->by->ops->launch(one->by->instance, &spec, on_launched, one, &one->err);
+    }
+    /* The plugin calls on_launched() only if it has accepted the call. */
+    if (one->status < 0) {
+        (void)l->host->timer_start(l->host, 0, on_failed, one);
+    }
+}
+
+static void work_resolve(void *arg)
+{
+    struct launch *one = arg;
+    one->status = mount_paths_resolve(one->copy, one->sandbox, &one->err);
+}
+
+static void on_resolved(void *arg)
+{
+    struct launch *one = arg;
+    if (mu_map_remove(&one->of->resolving, one->id.s) == NULL) {
+        on_launched(one, -ECANCELED, "the launch was cancelled", NULL);
+    } else {
+        hand_over(one);
+    }
+}
+
+void launches_begin(struct launches *l,
+                    const struct agent_containerizer *by,
+                    const struct agent_effect *fx)
+{
+    struct launch *one = MU_NEW(struct launch);
+    *one = (struct launch){
+        .of = l, .by = by, .id = fx->container_id, .sandbox = mu_xstrdup(fx->sandbox)};
+    mu_pairs_copy(&one->env, &fx->env);
+    one->copy = fx->task->container.volumes.count > 0 ? task_info_copy(fx->task) : NULL;
+    one->task = one->copy != NULL ? one->copy : mu_task_info_ref(fx->task);
+    if (by == NULL) {
+        one->status = mu_fail(&one->err, MU_E_UNSUPPORTED,
+                              "its containerizer is not among --containerizers");
+    } else if (one->copy != NULL) {
+        int rc = l->host->work(l->host, work_resolve, on_resolved, one);
+        if (rc == 0) {
+            (void)mu_map_put(&l->resolving, one->id.s, one);
+            return;
+        }
+        one->status = mu_fail(&one->err, rc, "volumes: no worker: %s", mu_strerror(rc));
+    }
+    hand_over(one);
+}
+
+void launches_cancel(struct launches *l, const struct mu_container_id *id)
+{
+    if (id != NULL) {
+        (void)mu_map_remove(&l->resolving, id->s);
+    } else {
+        mu_map_release(&l->resolving);
+    }
+}
+
+bool launches_look(const struct launches *l,
+                   const struct mu_container_id *id,
+                   struct mu_buf *text)
+{
+    bool is_resolving = mu_map_get(&l->resolving, id->s) != NULL;
+    if (is_resolving) {
+        (void)mu_buf_puts(text, "opening the directories of its volumes");
+    }
+    return is_resolving;
+}
+
+struct launches *launches_create(const struct mu_host *host,
+                                 const char *work_dir,
+                                 const char *secrets_dir,
+                                 launches_cb cb,
+                                 void *arg)
+{
+    struct launches *l = MU_NEW(struct launches);
+    *l = (struct launches){.host = host,
+                           .work_dir = work_dir,
+                           .secrets_dir = secrets_dir,
+                           .cb = cb,
+                           .arg = arg};
+    return l;
+}
+
+void launches_destroy(struct launches *l)
+{
+    if (l != NULL) {
+        mu_map_release(&l->resolving);
+        free(l);
+    }
+}

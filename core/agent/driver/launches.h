@@ -1,0 +1,45 @@
+/* Gives containers to their containerizers. If a task has volumes, a worker thread first
+ * resolves them (mounts/paths.h), because their storage may be slow. The containerizer
+ * gets a copy of the task with the resolved volumes. The journal and the master keep the
+ * task as it was defined. Use this module only on the event loop's thread. */
+#ifndef MU_AGENT_DRIVER_LAUNCHES_H
+#define MU_AGENT_DRIVER_LAUNCHES_H
+
+#include <muster/host.h>
+
+#include "agent/driver/agent_containerizer.h"
+#include "agent/machine/agent.h"
+
+struct launches;
+
+/* ev is AGENT_EV_LAUNCHED. */
+typedef void (*launches_cb)(void *arg, struct agent_event *ev);
+
+/* The two paths are borrowed. */
+struct launches *launches_create(const struct mu_host *host,
+                                 const char *work_dir,
+                                 const char *secrets_dir,
+                                 launches_cb cb,
+                                 void *arg);
+/* Call this after the host has stopped. l may be NULL. */
+void launches_destroy(struct launches *l);
+/* For AGENT_FX_CHOOSE: see agent_containerizer_choose(). */
+const struct agent_containerizer *launches_choose(const struct launches *l,
+                                                  const struct agent_containerizer *all,
+                                                  size_t count,
+                                                  const struct agent_effect *fx,
+                                                  struct mu_error *err);
+/* Carry out AGENT_FX_LAUNCH. `by` is NULL if the containerizer is not loaded. cb follows
+ * once, from the loop. */
+void launches_begin(struct launches *l,
+                    const struct agent_containerizer *by,
+                    const struct agent_effect *fx);
+/* Make sure that a launch does not reach its containerizer if it has not yet. Call this
+ * before the container is destroyed. id NULL: all launches. */
+void launches_cancel(struct launches *l, const struct mu_container_id *id);
+/* Returns whether the container's volumes are being resolved, and if so, says it. */
+bool launches_look(const struct launches *l,
+                   const struct mu_container_id *id,
+                   struct mu_buf *text);
+
+#endif

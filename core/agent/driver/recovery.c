@@ -1,0 +1,162 @@
+/* See recovery.h.
+ *
+ * Each containerizer gets the containers that it has started. A container may have no
+ * containerizer, because the agent stopped before choosing one. on_unstarted() answers
+ * for such containers, as if it were one more containerizer. */
+#include "agent/driver/recovery.h"
+
+#include <stdlib.h>
+
+#include "agent/driver/takeover.h"
+#include "base/alloc.h"
+
+/* The question to one containerizer. */
+struct part {
+    struct recovery *recovery;
+    const struct agent_containerizer *by;
+};
+
+struct recovery {
+    struct recovery_config cfg;
+    struct part *parts; /* one for each containerizer */
+    size_t waiting;     /* how many parts have not answered */
+    int status;         /* the first error; 0: none */
+    char *text;
+};
+
+struct known_list {
+    const struct agent_containerizer *of; /* NULL: containers without a containerizer */
+    struct recovery *recovery;
+    struct takeover taken;
+};
+
+static void fail(struct recovery *r, int status, char *text)
+{
+    /* Keep only the first error, because the agent reports a single reason when it exits.
+     * Later errors often follow from the first error. */
+    if (r->status == 0) {
+        r->status = status;
+        r->text = text;
+    } else {
+        free(text);
+    }
+}
+
+static void on_known(void *arg, const char *name, const struct mu_container_known *k)
+{
+    struct known_list *list = arg;
+    struct recovery *r = list->recovery;
+    const struct agent_containerizer *c =
+        agent_containerizer_find(r->cfg.containerizers, r->cfg.count, name);
+    /* This function sees all containers once for each containerizer. To report a missing
+     * containerizer only once, check for it only in the pass of on_unstarted(). */
+    if (name[0] != '\0' && c == NULL && list->of == NULL) {
+        /* No containerizer could watch or stop this container, so the agent refuses to
+         * start. */
+        fail(r, MU_E_UNSUPPORTED,
+             mu_xasprintf("container %s was started by containerizer '%s', which "
+                          "--containerizers leaves out",
+                          k->spec.id.s, name));
+    } else if (c == list->of) {
+        takeover_add(&list->taken, r->cfg.host, r->cfg.secrets_dir, k);
+    }
+}
+
+static void on_container(void *arg,
+                         const struct mu_container_id *id,
+                         bool running,
+                         const struct mu_container_status *container,
+                         const struct mu_container_exit *how)
+{
+    const struct part *part = arg;
+    struct recovery *r = part->recovery;
+    struct agent_event ev = {.type = AGENT_EV_CONTAINER,
+                             .container_id = id,
+                             .running = running,
+                             .container = container,
+                             .exit = how};
+    r->cfg.event(r->cfg.arg, &ev);
+}
+
+static void answered(struct recovery *r)
+{
+    r->waiting--;
+    if (r->waiting == 0) {
+        struct agent_event ev = {
+            .type = AGENT_EV_RECOVERED, .status = r->status, .text = r->text};
+        r->cfg.event(r->cfg.arg, &ev);
+    }
+}
+
+static void on_recovered(void *arg, int status, const char *text)
+{
+    const struct part *part = arg;
+    if (status < 0) {
+        fail(part->recovery, status,
+             mu_xasprintf("containerizer %s: %s", part->by->name, text));
+    }
+    /* Wait for the other containerizers even after an error, because their callbacks need
+     * this struct. */
+    answered(part->recovery);
+}
+
+/* If no containerizer was chosen for a container, it was never started: report that it
+ * does not run. */
+static void on_unstarted(void *arg)
+{
+    struct recovery *r = arg;
+    struct known_list list = {.of = NULL, .recovery = r};
+    (void)agent_known(r->cfg.machine, on_known, &list);
+    struct part none = {.recovery = r};
+    for (size_t i = 0; i < list.taken.count; i++) {
+        /* Copy the id. on_container() runs a step of the agent's state machine, and that
+         * step may free the data that the list borrows from the machine. */
+        struct mu_container_id id = list.taken.v[i].spec.id;
+        on_container(&none, &id, false, NULL, NULL);
+    }
+    takeover_release(&list.taken);
+    answered(r);
+}
+
+void recovery_start(struct recovery *r)
+{
+    /* One more for on_unstarted(). */
+    r->waiting = r->cfg.count + 1;
+    for (size_t i = 0; i < r->cfg.count; i++) {
+        struct part *part = &r->parts[i];
+        struct known_list list = {.of = part->by, .recovery = r};
+        (void)agent_known(r->cfg.machine, on_known, &list);
+        struct mu_error err;
+        int rc =
+            part->by->ops->recover(part->by->instance, list.taken.v, list.taken.count,
+                                   on_container, on_recovered, part, &err);
+        takeover_release(&list.taken);
+        if (rc < 0) {
+            fail(r, rc, mu_xasprintf("containerizer %s: %s", part->by->name, err.text));
+            r->waiting--; /* it stays above 0, because on_unstarted() follows */
+        }
+    }
+    /* No event may be sent inside this call, because the agent's machine is in a step. */
+    (void)r->cfg.host->timer_start(r->cfg.host, 0, on_unstarted, r);
+}
+
+struct recovery *recovery_create(const struct recovery_config *cfg)
+{
+    struct recovery *r = MU_NEW(struct recovery);
+    r->cfg = *cfg;
+    r->parts = mu_xcalloc(cfg->count, sizeof(*r->parts));
+    for (size_t i = 0; i < cfg->count; i++) {
+        r->parts[i] = (struct part){r, &cfg->containerizers[i]};
+    }
+    return r;
+}
+
+void recovery_destroy(struct recovery *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    free(r->parts);
+    free(r->text);
+    free(r);
+}

@@ -1,0 +1,362 @@
+/* See usage_sampler.h.
+ *
+ * Time is divided into rounds. Each round takes the list of running tasks from the
+ * agent's state machine and asks the containerizer of each task once for the task's
+ * usage. */
+#include "agent/driver/usage_sampler.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/driver/usage_history.h"
+#include "agent/driver/usage_host.h"
+#include "base/alloc.h"
+#include "base/map.h"
+#include "base/vec.h"
+
+enum {
+    OPEN_MAX = 4,
+    /* A round is divided into this many time slots. The tasks of one slot are measured
+     * together, so that the agent wakes up at most 30 times in a round. */
+    SLOTS = 30,
+    /* The host's first sample needs two readings. The first round begins early, so that
+     * users need not wait a whole interval for that sample. */
+    FIRST_ROUND_MS = 1000,
+};
+
+struct tracked {
+    struct mu_container_id id;
+    const struct agent_containerizer *by;
+    struct usage_history history;
+    uint64_t round; /* the last round in which the task was running */
+    bool is_asked;
+};
+
+struct usage_sampler {
+    struct usage_sampler_config cfg;
+    struct usage_history of_host;
+    bool is_host_asked;
+    struct mu_map tracked;         /* container id -> struct tracked */
+    MU_VEC(struct tracked *) list; /* the tasks of this round */
+    size_t next;                   /* index in list of the next task to ask about */
+    size_t open;                   /* questions of this round without an answer */
+    uint64_t round;                /* changes when open questions are given up */
+    /* round_ms is the start of the round. At patience_ms, the open questions are given
+     * up. */
+    uint64_t round_ms, patience_ms;
+    struct mu_timer *timer;
+    bool has_begun; /* the first round has listed its tasks */
+    bool is_stopped;
+};
+
+/* A question to a containerizer. The task may have ended before the answer arrives. */
+struct question {
+    struct usage_sampler *sampler;
+    struct mu_container_id id;
+    uint64_t round;
+};
+
+static void go_on(struct usage_sampler *s);
+
+static struct mu_now now_of(const struct usage_sampler *s)
+{
+    const struct mu_host *host = s->cfg.host;
+    return (struct mu_now){host->now_ms(host), host->wall_ms(host)};
+}
+
+/* ---- the host ---- */
+
+struct host_reading {
+    struct usage_sampler *sampler;
+    struct mu_container_usage usage;
+    int status;
+};
+
+static void read_host(void *arg)
+{
+    struct host_reading *r = arg;
+    r->status = usage_host_read(&r->usage);
+}
+
+static void on_host_read(void *arg)
+{
+    struct host_reading *r = arg;
+    struct usage_sampler *s = r->sampler;
+    struct mu_now now = now_of(s);
+    s->is_host_asked = false;
+    if (r->status == 0) {
+        usage_history_add(&s->of_host, &now, &r->usage);
+    }
+    free(r);
+}
+
+static void ask_host(struct usage_sampler *s)
+{
+    /* The workers may be busy with large downloads or removals. One pending reading in
+     * their queue is enough. */
+    if (s->is_host_asked) {
+        return;
+    }
+    /* Reading /proc/stat is slow on a host with many CPUs, so a worker reads the file. */
+    struct host_reading *r = MU_NEW(struct host_reading);
+    r->sampler = s;
+    s->is_host_asked = s->cfg.host->work(s->cfg.host, read_host, on_host_read, r) == 0;
+    if (!s->is_host_asked) {
+        free(r);
+    }
+}
+
+/* ---- the tasks ---- */
+
+static void on_usage(void *arg, int status, const struct mu_container_usage *usage)
+{
+    struct question *q = arg;
+    struct usage_sampler *s = q->sampler;
+    struct tracked *t = mu_map_get(&s->tracked, q->id.s);
+    if (t != NULL) {
+        t->is_asked = false;
+    }
+    /* Ignore errors. An error normally means that the container has ended, and the
+     * machine is notified of that soon. */
+    if (t != NULL && status == 0) {
+        struct mu_now now = now_of(s);
+        usage_history_add(&t->history, &now, usage);
+    }
+    /* on_timer() gives up the questions of a round that takes too long. They do not count
+     * in `open` any more. */
+    bool is_awaited = q->round == s->round;
+    free(q);
+    if (is_awaited && !s->is_stopped) {
+        s->open--;
+        go_on(s);
+    }
+}
+
+static void ask(struct usage_sampler *s, struct tracked *t)
+{
+    /* The task's containerizer has not yet answered the question of an earlier round. */
+    if (t->is_asked) {
+        return;
+    }
+    struct question *q = MU_NEW(struct question);
+    *q = (struct question){s, t->id, s->round};
+    struct mu_error err;
+    t->is_asked = t->by->ops->usage(t->by->instance, &t->id, on_usage, q, &err) == 0;
+    if (t->is_asked) {
+        s->open++;
+    } else {
+        free(q);
+    }
+}
+
+/* The time since a new task began to run, for its first sample. The result is only an
+ * estimate, because the start is recorded only as a wall-clock time, and that clock can
+ * jump. */
+static int64_t age_ms(const struct mu_local_task_row *row, int64_t wall_ms)
+{
+    for (size_t i = 0; i < row->status_count; i++) {
+        if (row->statuses[i].state == MU_TASK_RUNNING) {
+            int64_t age = wall_ms - row->statuses[i].wall_ms;
+            /* Use at least 1 s. With a very short age, the CPU time that the task needed
+             * to start would look like a huge load. */
+            return age > 1000 ? age : 1000;
+        }
+    }
+    return 1000;
+}
+
+static bool is_running(const struct mu_local_task_row *row)
+{
+    return !row->completed &&
+           (row->state == MU_TASK_RUNNING || row->state == MU_TASK_KILLING);
+}
+
+static void on_task(void *arg, const void *data)
+{
+    struct usage_sampler *s = arg;
+    const struct mu_local_task_row *row = data;
+    const struct agent_containerizer *by = agent_containerizer_find(
+        s->cfg.containerizers, s->cfg.containerizer_count, row->containerizer);
+    if (!is_running(row) || by == NULL) {
+        return;
+    }
+    struct tracked *t = mu_map_get(&s->tracked, row->container->s);
+    if (t == NULL) {
+        struct mu_now now = now_of(s);
+        t = MU_NEW(struct tracked);
+        t->id = *row->container;
+        t->by = by;
+        /* The start time is known only for tasks that appear after the first round. Tasks
+         * of the first round may have run for days before this agent started, and their
+         * lists of statuses do not go back that far. */
+        if (s->has_begun) {
+            usage_history_begin(&t->history,
+                                (int64_t)now.mono_ms - age_ms(row, now.wall_ms));
+        }
+        (void)mu_map_put(&s->tracked, t->id.s, t);
+    }
+    t->round = s->round;
+    MU_VEC_PUSH(&s->list, t);
+}
+
+static void forget(struct usage_sampler *s, struct tracked *t)
+{
+    (void)mu_map_remove(&s->tracked, t->id.s);
+    usage_history_release(&t->history);
+    free(t);
+}
+
+/* ---- rounds ---- */
+
+static void begin_round(struct usage_sampler *s)
+{
+    s->round_ms = s->cfg.host->now_ms(s->cfg.host);
+    s->next = 0;
+    MU_VEC_CLEAR(&s->list);
+    ask_host(s);
+    (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_TASKS, NULL, on_task, s);
+    mu_map_foreach_safe (e, &s->tracked) {
+        struct tracked *t = e->value;
+        /* on_task() has marked all tasks that still run. */
+        if (t->round != s->round) {
+            forget(s, t);
+        }
+    }
+    s->has_begun = true;
+}
+
+static uint64_t due_ms(const struct usage_sampler *s, size_t i)
+{
+    /* The first division rounds down, so the tasks of a slot get the same time. */
+    return s->round_ms + i * SLOTS / s->list.count * s->cfg.interval_ms / SLOTS;
+}
+
+static void on_timer(void *arg)
+{
+    struct usage_sampler *s = arg;
+    s->timer = NULL;
+    uint64_t now_ms = s->cfg.host->now_ms(s->cfg.host);
+    if (now_ms >= s->patience_ms) {
+        /* Give up the questions that are still open, so that new ones can be asked. */
+        s->round++;
+        s->open = 0;
+        s->patience_ms = now_ms + s->cfg.interval_ms;
+        if (s->next == s->list.count) {
+            begin_round(s);
+        }
+    }
+    go_on(s);
+}
+
+/* Ask about all tasks that are due, and set the timer for the next ones. */
+static void go_on(struct usage_sampler *s)
+{
+    const struct mu_host *host = s->cfg.host;
+    uint64_t now_ms = host->now_ms(host);
+    while (s->next < s->list.count && s->open < OPEN_MAX &&
+           due_ms(s, s->next) <= now_ms) {
+        s->next++;
+        ask(s, s->list.v[s->next - 1]);
+    }
+    /* If no further question is allowed, the next answer calls this function again. */
+    bool must_wait = s->next == s->list.count || s->open == OPEN_MAX;
+    uint64_t at_ms = must_wait ? s->patience_ms : due_ms(s, s->next);
+    host->timer_cancel(host, s->timer);
+    s->timer = host->timer_start(host, at_ms > now_ms ? at_ms - now_ms : 0, on_timer, s);
+}
+
+/* ---- life ---- */
+
+struct usage_sampler *usage_sampler_create(const struct usage_sampler_config *cfg)
+{
+    struct usage_sampler *s = MU_NEW(struct usage_sampler);
+    s->cfg = *cfg;
+    return s;
+}
+
+void usage_sampler_start(struct usage_sampler *s)
+{
+    const struct mu_host *host = s->cfg.host;
+    ask_host(s);
+    s->timer = host->timer_start(host, FIRST_ROUND_MS, on_timer, s);
+}
+
+void usage_sampler_stop(struct usage_sampler *s)
+{
+    s->is_stopped = true;
+    s->cfg.host->timer_cancel(s->cfg.host, s->timer);
+    s->timer = NULL;
+}
+
+void usage_sampler_destroy(struct usage_sampler *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    mu_map_foreach_safe (e, &s->tracked) {
+        forget(s, e->value);
+    }
+    mu_map_release(&s->tracked);
+    MU_VEC_RELEASE(&s->list);
+    usage_history_release(&s->of_host);
+    free(s);
+}
+
+/* ---- answers ---- */
+
+struct rows {
+    const struct usage_sampler *sampler;
+    struct mu_agent_id agent_id;
+    mu_row_cb cb;
+    void *arg;
+    int count;
+};
+
+static void
+put_row(struct rows *rows, const struct usage_history *h, struct mu_usage_row *row)
+{
+    row->agent_id = rows->agent_id.s;
+    row->samples = h->samples;
+    row->sample_count = h->count;
+    rows->cb(rows->arg, row);
+    rows->count++;
+}
+
+static void put_task(void *arg, const void *data)
+{
+    struct rows *rows = arg;
+    const struct mu_local_task_row *task = data;
+    const struct tracked *t =
+        is_running(task) ? mu_map_get(&rows->sampler->tracked, task->container->s) : NULL;
+    /* Skip a new task that no round has seen yet. */
+    if (t != NULL) {
+        struct mu_usage_row row = {
+            .task_id = task->info->id.s,
+            .framework_id = task->info->framework_id.s,
+            .latest = t->history.count > 0 ? &t->history.latest : NULL,
+        };
+        put_row(rows, &t->history, &row);
+    }
+}
+
+static void copy_agent_id(void *arg, const void *data)
+{
+    struct mu_agent_id *id = arg;
+    /* The id is empty until the agent has registered for the first time. */
+    (void)snprintf(id->s, sizeof(id->s), "%s", ((const struct mu_agent_row *)data)->id);
+}
+
+int usage_sampler_query(const struct usage_sampler *s,
+                        const char *task_id,
+                        mu_row_cb cb,
+                        void *arg)
+{
+    struct rows rows = {.sampler = s, .cb = cb, .arg = arg};
+    (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_AGENT, NULL, copy_agent_id, &rows.agent_id);
+    if (task_id == NULL) {
+        struct mu_usage_row row = {0};
+        put_row(&rows, &s->of_host, &row);
+    }
+    (void)s->cfg.query(s->cfg.arg, MU_Q_LOCAL_TASKS, task_id, put_task, &rows);
+    return rows.count;
+}

@@ -1,0 +1,38 @@
+/* See offers.h. */
+#include "agent/machine/offers.h"
+
+#include "agent/machine/effects.h"
+
+#define SETTLE_MS 3000u /* longer than most failures of the journal */
+
+const char *agent_unwell(const struct agent *a)
+{
+    if (a->journal.has_failed) {
+        return a->journal.text;
+    }
+    return a->disk.is_full ? a->disk.text : NULL;
+}
+
+bool agent_offers_settle(struct agent *a)
+{
+    const char *why = agent_unwell(a);
+    /* A retiring agent has registered without resources already. */
+    if ((why != NULL) == a->is_withdrawn || a->retirement != RETIREMENT_NONE) {
+        a->withdraw_at_ms = MU_NEVER_MS;
+        return false;
+    }
+    if (a->withdraw_at_ms == MU_NEVER_MS) {
+        a->withdraw_at_ms = a->now.mono_ms + SETTLE_MS;
+    }
+    if (a->now.mono_ms < a->withdraw_at_ms) {
+        return false;
+    }
+    a->withdraw_at_ms = MU_NEVER_MS;
+    a->is_withdrawn = why != NULL;
+    if (a->is_withdrawn) {
+        agent_log(a, MU_INFO, "the agent stops offering its resources: reason=%s", why);
+    } else {
+        agent_log(a, MU_INFO, "the agent offers its resources again");
+    }
+    return true;
+}

@@ -1,1 +1,0 @@
-runtime_sources += files('backup_file.c')

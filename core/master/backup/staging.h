@@ -1,0 +1,57 @@
+/* The writes of a restore. The functions do no I/O.
+ *
+ * A restore changes two stores, and is larger than one commit. So the leader first copies
+ * the file into the registry ("staging"), with one commit for each of these keys:
+ *
+ *   store apps:    !restore/0000, !restore/0001, ...   the file, in pieces
+ *   store master:  !restore                            "look at the store apps first"
+ *   store apps:    !restore                            the number of pieces
+ *
+ * The last commit decides. Before it, the keys are garbage, which the next leader
+ * deletes. After it, each new leader carries the restore out before it uses a store:
+ * first in `master`, then in `apps`. The last commit in each store deletes its '!' keys.
+ * So a leader may die at any point, and the next one goes on. */
+#ifndef MU_MASTER_BACKUP_STAGING_H
+#define MU_MASTER_BACKUP_STAGING_H
+
+#include "backup/backup_file.h"
+#include "base/vec.h"
+
+/* A ZooKeeper server keeps its last 500 requests in memory, so they must be small. */
+#define STAGING_PIECE_BYTES ((size_t)64 * 1024)
+
+/* One commit of the staging. `op` points into this struct and into the file. */
+struct staging_write {
+    enum backup_store store;
+    struct mu_registry_op op;
+    bool is_last;
+    char text[32];
+};
+
+/* Get the write with this number, beginning with 0. */
+void staging_write_get(const char *file,
+                       size_t len,
+                       bool has_master,
+                       size_t number,
+                       struct staging_write *out);
+/* Append the staged file to out. `apps` has all entries of that store. Return false if
+ * the staging was not completed. */
+bool staging_read(struct backup_entries apps, struct mu_buf *out);
+
+/* The way from the entries that a store has to those that it shall have. */
+struct staging_change {
+    struct backup_entries own; /* begins with the '!' keys */
+    struct backup_entries have, want;
+    MU_VEC(struct mu_registry_op) batch;
+};
+
+/* If want is NULL, only the '!' keys are deleted. The bytes of both lists are
+ * borrowed. */
+void staging_change_init(struct staging_change *c,
+                         struct backup_entries have,
+                         const struct backup_entries *want);
+/* Put the next commit into c->batch. Return false if the change is complete. */
+bool staging_change_next(struct staging_change *c);
+void staging_change_release(struct staging_change *c);
+
+#endif

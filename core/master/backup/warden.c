@@ -1,0 +1,561 @@
+/* See warden.h.
+ *
+ * The callbacks of the stores only note what has happened. step() runs in the next loop
+ * iteration, when no machine is in a step, and begins the next read or write. */
+#include "master/backup/warden.h"
+
+#include <errno.h>
+
+#include "base/alloc.h"
+#include "base/sm.h"
+#include "master/backup/staging.h"
+#include "store/registry_store.h"
+
+enum phase {
+    IDLE,
+    SAVING,    /* the stores are read for a backup */
+    COMPARING, /* the stores are read, because a restore must not replace any state */
+    STAGING,
+    DECIDING, /* the last write of the staging is under way */
+    CHANGING, /* a store gets the entries of a staged file, or loses its garbage */
+    FAILED,   /* the process ends */
+    PHASES
+};
+
+#define TO MU_SM_TO
+static const struct mu_sm_state phases[PHASES] = {
+    [IDLE] = {"idle", MU_SM_INITIAL,
+              TO(SAVING) | TO(COMPARING) | TO(STAGING) | TO(CHANGING) | TO(FAILED)},
+    [SAVING] = {"saving", 0, TO(IDLE)},
+    [COMPARING] = {"comparing", 0, TO(STAGING) | TO(IDLE)},
+    [STAGING] = {"staging", 0, TO(DECIDING) | TO(IDLE)},
+    [DECIDING] = {"deciding", 0, TO(IDLE)},
+    [CHANGING] = {"changing", 0, TO(IDLE)},
+    [FAILED] = {"failed", MU_SM_FINAL, 0},
+};
+static const struct mu_sm phase_sm = {"warden", phases, PHASES};
+
+struct side {
+    struct warden *warden;
+    struct registry_store *store; /* NULL: this process has no such store */
+    enum registry_store_state state;
+    bool is_busy;          /* a read or write has not been answered */
+    bool is_searched;      /* in this leadership */
+    char *found;           /* the result of that search */
+    struct mu_buf entries; /* of a read, or of a store that is STAGED */
+};
+
+struct warden {
+    struct warden_config cfg;
+    const struct mu_host *host;
+    struct side sides[BACKUP_STORES];
+    enum phase phase;
+    struct mu_timer *turn;
+    struct side *searched;  /* NULL: no search is running */
+    bool waits_for_restore; /* an empty store is held back */
+    /* The first error in this phase. After MU_E_NOT_LEADER, no answer follows. */
+    struct mu_error error;
+    int status;
+    /* The request in SAVING, COMPARING, STAGING and DECIDING. */
+    mu_backup_cb cb;
+    void *cb_arg;
+    int64_t began_ms;
+    struct mu_slice file;
+    size_t writes;
+    /* CHANGING */
+    struct side *changed;
+    struct mu_buf staged;
+    struct staging_change change;
+    bool is_restore;
+};
+
+static void on_turn(void *arg);
+
+static void step_later(struct warden *k)
+{
+    if (k->turn == NULL) {
+        k->turn = k->host->timer_start(k->host, 0, on_turn, k);
+    }
+}
+
+static void move(struct warden *k, enum phase phase)
+{
+    k->phase = mu_sm_move(&phase_sm, k->phase, phase);
+    k->status = 0;
+}
+
+static enum backup_store store_of(const struct side *s)
+{
+    return s == &s->warden->sides[BACKUP_MASTER] ? BACKUP_MASTER : BACKUP_APPS;
+}
+
+static bool has_state(const struct warden *k, enum registry_store_state state)
+{
+    return k->sides[BACKUP_MASTER].state == state || k->sides[BACKUP_APPS].state == state;
+}
+
+static struct backup_entries entries_of(const struct side *s)
+{
+    return (struct backup_entries){mu_buf_str(&s->entries), s->entries.len};
+}
+
+static void forget(struct mu_buf *b)
+{
+    mu_buf_release(b);
+    /* A store with a staged file holds the file, and entries of the same size. */
+    mu_buf_init(b, 3 * (size_t)MU_BACKUP_MAX);
+}
+
+static void write_to(struct side *s, const struct mu_registry_op *ops, size_t count)
+{
+    s->is_busy = true;
+    registry_store_write(s->store, ops, count);
+}
+
+/* ---- events of the stores ---- */
+
+static void note_error(struct warden *k, int status, const char *text)
+{
+    if (status < 0 && k->status == 0 && k->phase != IDLE) {
+        k->status =
+            mu_fail(&k->error, status, "%s", text != NULL ? text : mu_strerror(status));
+    }
+}
+
+static void on_entry(void *arg, const char *key, const void *value, size_t len)
+{
+    struct side *s = arg;
+    /* A read leaves out the garbage of a staging that has failed. */
+    if (s->state == REGISTRY_STORE_CLOSED || key[0] != BACKUP_OWN_KEY) {
+        backup_entries_append(&s->entries, key, value, len);
+    }
+}
+
+static void on_state(void *arg, enum registry_store_state state)
+{
+    struct side *s = arg;
+    struct warden *k = s->warden;
+    s->state = state;
+    if (state == REGISTRY_STORE_CLOSED) {
+        note_error(k, MU_E_NOT_LEADER, "the leadership has ended");
+        s->is_busy = false;
+        s->is_searched = false;
+        k->waits_for_restore = false;
+        forget(&s->entries);
+    }
+    step_later(k);
+}
+
+static void on_done(void *arg, int status, const char *text)
+{
+    struct side *s = arg;
+    s->is_busy = false;
+    note_error(s->warden, status, text);
+    step_later(s->warden);
+}
+
+static const struct registry_store_warden store_events = {on_entry, on_state, on_done};
+
+/* ---- requests ---- */
+
+static void answer(struct warden *k, int status, const char *text, struct mu_buf *file)
+{
+    for (size_t i = 0; i < BACKUP_STORES; i++) {
+        if (k->sides[i].state != REGISTRY_STORE_STAGED) {
+            forget(&k->sides[i].entries);
+        }
+    }
+    move(k, IDLE);
+    k->cb(k->cb_arg, status, text, file);
+}
+
+static int
+accept_request(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *err)
+{
+    if (k->phase != IDLE && k->phase != CHANGING && k->phase != FAILED) {
+        return mu_fail(err, MU_E_UNAVAILABLE, "another backup or restore is running");
+    }
+    if (k->phase != IDLE || has_state(k, REGISTRY_STORE_CLOSED) ||
+        has_state(k, REGISTRY_STORE_STAGED)) {
+        return mu_fail(err, MU_E_UNAVAILABLE, "the registry is not loaded yet");
+    }
+    if (has_state(k, REGISTRY_STORE_EMPTY) && !k->waits_for_restore) {
+        return mu_fail(err, MU_E_UNAVAILABLE, "the registry is not checked yet");
+    }
+    k->cb = cb;
+    k->cb_arg = arg;
+    k->began_ms = k->host->wall_ms(k->host);
+    return 0;
+}
+
+/* Both stores hold their commits back from the same moment on. So the entries are those
+ * that a leader would have found if this one had died in that moment. */
+static void read_stores(struct warden *k)
+{
+    for (size_t i = 0; i < BACKUP_STORES; i++) {
+        if (k->sides[i].store != NULL) {
+            k->sides[i].is_busy = true;
+            registry_store_read(k->sides[i].store);
+        }
+    }
+}
+
+static struct backup_file what_was_read(const struct warden *k)
+{
+    return (struct backup_file){
+        .saved_ms = k->began_ms,
+        .has_master = k->sides[BACKUP_MASTER].store != NULL,
+        .stores = {entries_of(&k->sides[BACKUP_MASTER]),
+                   entries_of(&k->sides[BACKUP_APPS])},
+    };
+}
+
+int warden_save(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *err)
+{
+    /* An empty file would replace the backup that the cluster is waiting for. */
+    if (k->waits_for_restore) {
+        return mu_fail(err, MU_E_CONFLICT,
+                       "the registry is empty, and waits for 'muster backup restore'");
+    }
+    int rc = accept_request(k, cb, arg, err);
+    if (rc == 0) {
+        move(k, SAVING);
+        read_stores(k);
+    }
+    return rc;
+}
+
+static void finish_save(struct warden *k)
+{
+    const struct backup_file content = what_was_read(k);
+    struct mu_buf file;
+    mu_buf_init(&file, MU_BACKUP_MAX);
+    backup_file_encode(&content, &file);
+    if (mu_buf_ok(&file)) {
+        k->host->log(k->host, MU_INFO, "backup saved", "bytes=%zu", file.len);
+        answer(k, 0, NULL, &file);
+    } else {
+        answer(k, -E2BIG, "the state is larger than the limit of 512 MiB", NULL);
+    }
+    mu_buf_release(&file);
+}
+
+int warden_restore(struct warden *k,
+                   struct mu_slice file,
+                   bool may_replace,
+                   mu_backup_cb cb,
+                   void *arg,
+                   struct mu_error *err)
+{
+    struct backup_file content;
+    if (file.len > MU_BACKUP_MAX) {
+        return mu_fail(err, -E2BIG, "it is larger than the limit of 512 MiB");
+    }
+    int rc = backup_file_decode(file.data, file.len, &content, err);
+    if (rc < 0) {
+        return rc;
+    }
+    if (content.has_master && k->sides[BACKUP_MASTER].store == NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "it holds the state of masters, and 'muster scheduler' has only "
+                       "apps. Use 'muster export' and 'muster import'");
+    }
+    rc = accept_request(k, cb, arg, err);
+    if (rc < 0) {
+        return rc;
+    }
+    k->file = file;
+    k->writes = 0;
+    move(k, may_replace ? STAGING : COMPARING);
+    if (may_replace) {
+        step_later(k);
+    } else {
+        read_stores(k);
+    }
+    return 0;
+}
+
+static void stage_more(struct warden *k)
+{
+    struct staging_write w;
+    staging_write_get(k->file.data, k->file.len, k->sides[BACKUP_MASTER].store != NULL,
+                      k->writes++, &w);
+    if (w.is_last) {
+        move(k, DECIDING);
+    }
+    write_to(&k->sides[w.store], &w.op, 1);
+}
+
+static void finish_comparison(struct warden *k)
+{
+    const struct backup_file content = what_was_read(k);
+    if (backup_file_count(&content).settings > 0) {
+        answer(k, MU_E_EXISTS, "the cluster has apps or settings", NULL);
+    } else {
+        move(k, STAGING);
+        stage_more(k);
+    }
+}
+
+static void finish_restore(struct warden *k)
+{
+    int status = k->status;
+    const struct mu_error error = k->error;
+    k->host->log(k->host, MU_WARN, "ending the leadership to restore a backup",
+                 "bytes=%zu outcome=%s", k->file.len,
+                 status == 0 ? "stored" : error.text);
+    /* A write that has failed may have been stored all the same. Then this leader must
+     * not go on either, because the next one would undo its changes. */
+    k->cfg.abdicate(k->cfg.arg);
+    answer(k, status == 0 ? 0 : MU_E_UNKNOWN_OUTCOME, error.text, NULL);
+}
+
+/* ---- the beginning of a leadership ---- */
+
+static void fail(struct warden *k, const char *text)
+{
+    move(k, FAILED);
+    k->cfg.failed(k->cfg.arg, text);
+}
+
+static void change_more(struct warden *k)
+{
+    if (k->status == 0 && staging_change_next(&k->change)) {
+        write_to(k->changed, k->change.batch.v, k->change.batch.count);
+        return;
+    }
+    int status = k->status;
+    const struct mu_error error = k->error;
+    staging_change_release(&k->change);
+    forget(&k->staged);
+    move(k, IDLE);
+    if (status == 0) {
+        k->host->log(k->host, MU_INFO,
+                     k->is_restore ? "backup restored"
+                                   : "deleted the remains of an abandoned restore",
+                     "store=%s", backup_store_name(store_of(k->changed)));
+        registry_store_reload(k->changed->store, k->is_restore);
+    } else if (status != MU_E_NOT_LEADER) {
+        registry_store_release(k->changed->store, status, error.text);
+    }
+    step_later(k);
+}
+
+static void begin_change(struct warden *k, struct side *s)
+{
+    const struct side *apps = &k->sides[BACKUP_APPS];
+    struct backup_file file = {0};
+    struct mu_error err = {.text = "the registry is too large"};
+    bool is_decided = apps->state == REGISTRY_STORE_STAGED &&
+                      staging_read(entries_of(apps), &k->staged);
+    if (!mu_buf_ok(&s->entries) ||
+        (is_decided &&
+         backup_file_decode(mu_buf_str(&k->staged), k->staged.len, &file, &err) < 0)) {
+        mu_auto_free char *text = mu_xasprintf(
+            "the restore of a backup has begun, and cannot be finished: %s", err.text);
+        fail(k, text);
+        return;
+    }
+    k->is_restore = is_decided && (s == apps || file.has_master);
+    k->changed = s;
+    staging_change_init(&k->change, entries_of(s),
+                        k->is_restore ? &file.stores[store_of(s)] : NULL);
+    move(k, CHANGING);
+    change_more(k);
+}
+
+void warden_searched(struct warden *k, const char *found)
+{
+    struct side *s = k->searched;
+    k->searched = NULL;
+    s->is_searched = true;
+    free(s->found);
+    s->found = found != NULL ? mu_xstrdup(found) : NULL;
+    step_later(k);
+}
+
+static bool needs_search(const struct warden *k, enum backup_store store)
+{
+    /* The store of a master without agents and settings stays empty. If the apps are in
+     * the same registry, this cluster has worked with that registry. */
+    bool is_in_use = store == BACKUP_MASTER && k->cfg.has_one_plugin &&
+                     k->sides[BACKUP_APPS].state == REGISTRY_STORE_OPEN;
+    return k->sides[store].state == REGISTRY_STORE_EMPTY && !k->cfg.is_exempt[store] &&
+           k->cfg.policy != WARDEN_START && !is_in_use;
+}
+
+static void wait_for_restore(struct warden *k)
+{
+    k->waits_for_restore = true;
+    k->host->log(k->host, MU_WARN,
+                 "the registry is empty: waiting for 'muster backup restore FILE', "
+                 "because of --empty_registry=restore",
+                 NULL);
+}
+
+static void refuse_to_start(struct warden *k, const struct side *s)
+{
+    mu_auto_free char *text = mu_xasprintf(
+        "this process would start with an empty registry, but %s. To keep that state, go "
+        "back to that registry and run 'muster backup save FILE'. Then start with the "
+        "new "
+        "registry and --empty_registry=restore, and run 'muster backup restore FILE'. To "
+        "start without that state, add --empty_registry=start",
+        s->found);
+    fail(k, text);
+}
+
+/* Return true if the owners may have their empty stores. The answer is the same for both
+ * stores, because an owner soon writes to its store, which then looks used. */
+static bool may_start_empty(struct warden *k)
+{
+    bool is_patient = k->cfg.policy == WARDEN_RESTORE;
+    if (!is_patient && !needs_search(k, BACKUP_MASTER) && !needs_search(k, BACKUP_APPS)) {
+        return true;
+    }
+    if (has_state(k, REGISTRY_STORE_CLOSED) || k->searched != NULL) {
+        return false;
+    }
+    if (is_patient && k->sides[BACKUP_APPS].state == REGISTRY_STORE_EMPTY) {
+        wait_for_restore(k);
+        return false;
+    }
+    static const enum backup_store order[] = {BACKUP_APPS, BACKUP_MASTER};
+    for (size_t i = 0; i < MU_COUNT_OF(order); i++) {
+        struct side *s = &k->sides[order[i]];
+        if (!needs_search(k, order[i]) || (s->is_searched && s->found == NULL)) {
+            continue;
+        }
+        if (!s->is_searched) {
+            k->searched = s;
+            k->cfg.search(k->cfg.arg, order[i]);
+        } else if (is_patient) {
+            wait_for_restore(k);
+        } else {
+            refuse_to_start(k, s);
+        }
+        return false;
+    }
+    return true;
+}
+
+/* A store without '!' keys and with other keys goes to its owner without the warden. */
+static void settle_stores(struct warden *k)
+{
+    struct side *master = &k->sides[BACKUP_MASTER];
+    if (has_state(k, REGISTRY_STORE_STAGED)) {
+        if (!has_state(k, REGISTRY_STORE_CLOSED)) {
+            begin_change(k, master->state == REGISTRY_STORE_STAGED
+                                ? master
+                                : &k->sides[BACKUP_APPS]);
+        }
+    } else if (has_state(k, REGISTRY_STORE_EMPTY) && !k->waits_for_restore &&
+               may_start_empty(k)) {
+        for (size_t i = 0; i < BACKUP_STORES; i++) {
+            /* The first owner may end the leadership, which closes the other store. */
+            if (k->sides[i].state == REGISTRY_STORE_EMPTY) {
+                registry_store_release(k->sides[i].store, 0, NULL);
+            }
+        }
+    }
+}
+
+/* ---- steps ---- */
+
+static void step(struct warden *k)
+{
+    if (k->sides[BACKUP_MASTER].is_busy || k->sides[BACKUP_APPS].is_busy) {
+        return;
+    }
+    if (k->status < 0 &&
+        (k->phase == SAVING || k->phase == COMPARING || k->phase == STAGING)) {
+        const struct mu_error error = k->error;
+        answer(k, MU_E_UNAVAILABLE, error.text, NULL);
+        step_later(k); /* the next leadership may have begun */
+        return;
+    }
+    switch (k->phase) {
+    case IDLE:
+        settle_stores(k);
+        break;
+    case SAVING:
+        finish_save(k);
+        break;
+    case COMPARING:
+        finish_comparison(k);
+        break;
+    case STAGING:
+        stage_more(k);
+        break;
+    case DECIDING:
+        finish_restore(k);
+        step_later(k);
+        break;
+    case CHANGING:
+        change_more(k);
+        break;
+    case FAILED:
+    case PHASES:
+        break;
+    }
+}
+
+static void on_turn(void *arg)
+{
+    struct warden *k = arg;
+    k->turn = NULL;
+    step(k);
+}
+
+void warden_explain(const struct warden *k, struct mu_buf *out)
+{
+    if (k == NULL || out->len > 0) {
+        return;
+    }
+    if (has_state(k, REGISTRY_STORE_STAGED)) {
+        (void)mu_buf_puts(out, "a backup is being restored");
+    } else if (k->waits_for_restore) {
+        (void)mu_buf_puts(out, "the registry is empty, and waits for 'muster backup "
+                               "restore FILE' (--empty_registry=restore)");
+    } else if (k->searched != NULL) {
+        (void)mu_buf_puts(out, "the registry is empty, and it is not known yet whether "
+                               "another registry has state (see --empty_registry)");
+    }
+}
+
+/* ---- life ---- */
+
+struct warden *warden_create(const struct warden_config *cfg)
+{
+    struct warden *k = MU_NEW(struct warden);
+    k->cfg = *cfg;
+    k->host = cfg->host;
+    forget(&k->staged);
+    for (size_t i = 0; i < BACKUP_STORES; i++) {
+        struct side *s = &k->sides[i];
+        s->warden = k;
+        s->store = cfg->stores[i];
+        /* Nothing waits for a store that does not exist. */
+        s->state = s->store != NULL ? REGISTRY_STORE_CLOSED : REGISTRY_STORE_OPEN;
+        forget(&s->entries);
+        if (s->store != NULL) {
+            registry_store_set_warden(s->store, &store_events, s);
+        }
+    }
+    return k;
+}
+
+void warden_destroy(struct warden *k)
+{
+    if (k == NULL) {
+        return;
+    }
+    k->host->timer_cancel(k->host, k->turn);
+    for (size_t i = 0; i < BACKUP_STORES; i++) {
+        mu_buf_release(&k->sides[i].entries);
+        free(k->sides[i].found);
+    }
+    staging_change_release(&k->change);
+    mu_buf_release(&k->staged);
+    free(k);
+}

@@ -1,0 +1,68 @@
+/* The warden works on the registry as a whole. It has three jobs:
+ *
+ * - Save: it reads both stores as they are at one moment (backup/backup_file.h).
+ * - Restore: it stages a file, and ends the leadership. At the beginning of each
+ *   leadership, it carries out a staged restore before the owners of the stores see any
+ *   entry (staging.h).
+ * - It keeps an empty store from its owner if the state of the cluster is elsewhere.
+ *
+ * The warden uses only recover() and commit() of the registry, so it works with every
+ * registry plugin. Use it only on the event loop's thread. */
+#ifndef MU_MASTER_BACKUP_WARDEN_H
+#define MU_MASTER_BACKUP_WARDEN_H
+
+#include <muster/kind/api.h>
+
+#include "backup/backup_file.h"
+
+struct warden;
+struct registry_store;
+
+/* What happens if a store is empty: the values of --empty_registry. */
+enum warden_policy {
+    WARDEN_CHECK,   /* use it, unless another registry has state */
+    WARDEN_RESTORE, /* wait for a restore */
+    WARDEN_START,   /* use it */
+};
+
+struct warden_config {
+    const struct mu_host *host;
+    /* The store of the master is NULL in `muster scheduler`. */
+    struct registry_store *stores[BACKUP_STORES];
+    /* Other registries do not matter for such a store, and search() is not called. */
+    bool is_exempt[BACKUP_STORES];
+    bool has_one_plugin; /* both stores are in the same registry */
+    enum warden_policy policy;
+    /* Find out whether another registry has state for this store. The answer is one call
+     * of warden_searched(), at once or later. One search runs at a time. */
+    void (*search)(void *arg, enum backup_store store);
+    /* End the leadership at once. Never called inside a step of a machine. */
+    void (*abdicate)(void *arg);
+    void (*failed)(void *arg, const char *text); /* this process must end */
+    void *arg;
+};
+
+/* Call this before the first recovery of a store. */
+struct warden *warden_create(const struct warden_config *cfg);
+/* Call this after the stores have stopped. k may be NULL. */
+void warden_destroy(struct warden *k);
+
+/* `found` is NULL if no other registry has state. Otherwise it is a phrase that says
+ * where the state is. */
+void warden_searched(struct warden *k, const char *found);
+
+/* See backup_save() and backup_restore() in <muster/kind/api.h>. */
+MU_NODISCARD int
+warden_save(struct warden *k, mu_backup_cb cb, void *arg, struct mu_error *err);
+MU_NODISCARD int warden_restore(struct warden *k,
+                                struct mu_slice file,
+                                bool may_replace,
+                                mu_backup_cb cb,
+                                void *arg,
+                                struct mu_error *err);
+
+/* If the warden holds a store back, append the reason as a phrase. Does nothing if `out`
+ * is not empty. k may be NULL. */
+void warden_explain(const struct warden *k, struct mu_buf *out);
+
+#endif

@@ -1,0 +1,246 @@
+/* See channels.h.
+ *
+ * The caller of channels_connect() gets a stream that waits for its connection. When the
+ * agent has connected, byte_stream_join() gives the connection to the stream.
+ */
+#include "master/driver/channels.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "http/byte_stream.h"
+#include "http/http_server.h"
+#include "link/link_server.h"
+#include "master/driver/channel_table.h"
+#include "master/machine/master.h"
+
+/* Channels may use one eighth of the HTTP server's connections. The links of the agents
+ * and the clients need the rest. */
+#define CONNECTIONS_SHARE 8u
+
+struct user_channel {
+    struct channel entry;
+    struct channels *owner;
+    struct mu_stream *stream; /* valid until on_closed() */
+};
+
+struct channels {
+    struct channels_config cfg;
+    const struct mu_host *host;
+    struct channel_table table;
+    struct mu_timer *timer; /* for the awaited channels */
+};
+
+static struct user_channel *user_of(struct channel *entry)
+{
+    return mu_container_of(entry, struct user_channel, entry);
+}
+
+/* ---- time ---- */
+
+static void fail(struct channel *entry, int status, const char *why)
+{
+    channel_end(entry);
+    /* on_closed() removes the entry when the connection is closed. */
+    byte_stream_fail(user_of(entry)->stream, status, why);
+}
+
+static void arm(struct channels *c);
+
+static void on_timer(void *arg)
+{
+    struct channels *c = arg;
+    c->timer = NULL;
+    struct channel *late;
+    while ((late = channel_table_overdue(&c->table, c->host->now_ms(c->host))) != NULL) {
+        fail(late, -ETIMEDOUT, "the agent has not connected to this master within 5 s");
+    }
+    arm(c);
+}
+
+static void arm(struct channels *c)
+{
+    c->host->timer_cancel(c->host, c->timer);
+    c->timer = NULL;
+    uint64_t at = channel_table_deadline_ms(&c->table);
+    uint64_t now = c->host->now_ms(c->host);
+    if (at != MU_NEVER_MS) {
+        c->timer = c->host->timer_start(c->host, at > now ? at - now : 0, on_timer, c);
+    }
+}
+
+/* ---- the user ---- */
+
+/* The user has closed the stream while it waited for the agent. */
+static void on_given_up(void *arg)
+{
+    struct user_channel *u = arg;
+    /* The agent may still connect. It then gets a 404. */
+    channel_end(&u->entry);
+}
+
+static void on_closed(void *arg)
+{
+    struct user_channel *u = arg;
+    channel_table_remove(&u->owner->table, &u->entry);
+    free(u);
+}
+
+int channels_connect(struct channels *c,
+                     const char *agent_id,
+                     const struct mu_stream_events *events,
+                     void *arg,
+                     struct mu_stream **out,
+                     struct mu_error *err)
+{
+    uint32_t abilities = 0;
+    uint64_t link = master_agent_link(c->cfg.machine, agent_id, &abilities);
+    if (link == 0) {
+        return mu_fail(err, MU_E_NOT_FOUND,
+                       "agent '%.64s' is not connected to this master", agent_id);
+    }
+    /* An older agent would close its link when it reads OPEN_CHANNEL. */
+    if ((abilities & MU_CAN_CHANNEL) == 0) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "agent %s has an older version, which masters cannot connect to: "
+                       "upgrade it",
+                       agent_id);
+    }
+    struct user_channel *u = MU_NEW(struct user_channel);
+    u->owner = c;
+    const uint64_t random[2] = {c->host->random(c->host), c->host->random(c->host)};
+    int rc = channel_table_add(&c->table, &u->entry, agent_id, link, random,
+                               c->host->now_ms(c->host), err);
+    if (rc < 0) {
+        free(u);
+        return rc;
+    }
+    /* The table limits the time, so the stream itself waits without a limit. */
+    u->stream = byte_stream_wait(http_server_streams(c->cfg.http), MU_NEVER_MS, events,
+                                 arg, on_given_up, u);
+    byte_stream_on_end(u->stream, on_closed, u);
+    struct mu_msg msg;
+    mu_msg_init(&msg, MU_MSG_OPEN_CHANNEL);
+    mu_msg_set_text(&msg, u->entry.secret);
+    link_server_send(c->cfg.links, link, &msg);
+    mu_msg_release(&msg);
+    arm(c);
+    *out = u->stream;
+    return 0;
+}
+
+void channels_end(struct channels *c, uint64_t link, const char *why)
+{
+    struct channel *entry;
+    while ((entry = channel_table_of_link(&c->table, link)) != NULL) {
+        fail(entry, -ECONNRESET, why);
+    }
+    arm(c);
+}
+
+/* ---- the agent ---- */
+
+static void
+refuse(struct channels *c, struct mu_http_exchange *x, int status, const char *text)
+{
+    static const struct mu_http_header headers[] = {
+        {"Content-Type", "text/plain; charset=utf-8"}};
+    c->host->http_reply(x, status, headers, 1, text, strlen(text));
+}
+
+static void on_agent_data(void *arg, const char *data, size_t len)
+{
+    (void)arg, (void)data, (void)len;
+}
+
+static void on_agent_closed(void *arg, int status, const char *why)
+{
+    (void)arg, (void)status, (void)why;
+}
+
+/* http_take() needs callbacks. They never run, because on_agent() immediately moves the
+ * agent's connection to the user's stream. */
+static const struct mu_stream_events agent_events = {
+    .struct_size = sizeof(agent_events),
+    .data = on_agent_data,
+    .closed = on_agent_closed,
+};
+
+static void
+on_agent(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    static const char switching[] = "HTTP/1.1 101 Switching Protocols\r\n"
+                                    "Connection: Upgrade\r\n"
+                                    "Upgrade: muster-channel\r\n\r\n";
+    struct channels *c = arg;
+    char secret[CHANNEL_SECRET_TEXT];
+    const char *protocol = mu_http_header_get(req->headers, req->header_count, "Upgrade");
+    if (protocol == NULL || strcasecmp(protocol, "muster-channel") != 0) {
+        refuse(c, x, 400, "only agents use this path, with Upgrade: muster-channel");
+        return;
+    }
+    int len = mu_http_query_get(req->query, "id", 0, secret, sizeof(secret));
+    struct channel *entry = len < 0 ? NULL : channel_table_claim(&c->table, secret);
+    if (entry == NULL) {
+        refuse(c, x, 404, "this master is not expecting this connection");
+        return;
+    }
+    /* byte_stream_join() moves the connection with all bytes that are still unsent,
+     * including the bytes of this answer. */
+    struct mu_stream *ready = c->host->http_take(x, &agent_events, NULL);
+    (void)c->host->stream_write(ready, switching, sizeof(switching) - 1);
+    /* If the agent has already disconnected, the user's stream ends and reports the
+     * error. */
+    (void)byte_stream_join(user_of(entry)->stream, ready);
+}
+
+/* ---- life ---- */
+
+struct channels *channels_create(const struct channels_config *cfg)
+{
+    struct channels *c = MU_NEW(struct channels);
+    c->cfg = *cfg;
+    c->host = cfg->host;
+    /* The server allows fewer connections if this process may open only a few files. */
+    struct http_server_stats stats;
+    http_server_stats(cfg->http, &stats);
+    channel_table_init(&c->table, stats.connections_max / CONNECTIONS_SHARE);
+    return c;
+}
+
+int channels_start(struct channels *c, struct mu_error *err)
+{
+    const struct mu_http_route route = {
+        .struct_size = sizeof(route),
+        .action = MU_ACTION_REGISTER_AGENTS,
+        .listener = "master",
+        .method = "GET",
+        .pattern = "/api/v1/agent-channel",
+        .handler = on_agent,
+        .arg = c,
+    };
+    return c->host->http_serve(c->host, &route, err);
+}
+
+size_t channels_count(const struct channels *c)
+{
+    return c->table.count;
+}
+
+void channels_destroy(struct channels *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    struct mu_list *node;
+    while ((node = mu_list_first(&c->table.channels)) != NULL) {
+        struct user_channel *u = user_of(mu_list_entry(node, struct channel, node));
+        byte_stream_on_end(u->stream, NULL, NULL);
+        on_closed(u);
+    }
+    free(c);
+}

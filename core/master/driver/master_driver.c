@@ -1,0 +1,783 @@
+/* See master_driver.h.
+ *
+ * The app scheduler in this process is a framework. `scheduler_link` is the number of its
+ * link while this process leads, and 0 otherwise. Its messages wait in a queue, so that
+ * no step runs inside another.
+ *
+ * candidate.h describes how a leadership begins and ends. Here a leadership can also end
+ * because the machine gives up. The machine does so when it cannot use the registry, for
+ * example because the registry is fenced (another master has taken it over). */
+#include "master/driver/master_driver.h"
+
+#include <muster/time.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/log_fields.h"
+#include "base/vec.h"
+#include "election/driver/candidate.h"
+#include "frameworks/framework_server.h"
+#include "link/link_server.h"
+#include "master/codec/master_json.h"
+#include "master/driver/channels.h"
+#include "master/driver/usage_reports.h"
+#include "master/driver/volume_views.h"
+#include "scheduler/server.h"
+#include "store/registry_store.h"
+
+/* Most steps have few effects. The array of effects is kept for the next step if its
+ * capacity is at most this number. */
+#define EFFECTS_KEPT 16u
+
+/* A message from the scheduler, and the link on which it was sent. */
+struct sent {
+    uint64_t link;
+    struct mu_msg msg;
+};
+
+struct master_driver {
+    struct master_driver_config cfg;
+    const struct mu_host *host;
+    struct candidate *candidate;
+    struct master *machine;
+    struct master_effects effects; /* empty between two steps */
+    struct registry_store *store;
+    struct link_server *links;
+    struct framework_server *frameworks;
+    struct v0_server *v0;
+    struct v0_links *v0_links; /* the links of the server `v0` */
+    struct channels *channels;
+    struct usage_reports *usage;
+    struct volume_views volumes;
+    struct pending_orders orders;
+    void (*on_news)(void *arg, const struct master_news *news); /* NULL: no listener */
+    void *news_arg;
+    uint64_t scheduler_link;
+    MU_VEC(struct sent) inbox; /* from the scheduler */
+    struct mu_timer *turn, *deadline;
+    char *self_lost; /* why the machine has stepped down in this step; NULL: it has not */
+    bool stepping;
+    /* The driver logs this step's event itself, so the machine's log lines become debug
+     * lines. */
+    bool is_event_logged;
+    int waits; /* parts of the stop that have not ended */
+    mu_cb stopped_cb;
+    void *stopped_arg;
+};
+
+static void arm(struct master_driver *r);
+static void gave_up(struct master_driver *r);
+
+bool master_driver_may_act(const struct master_driver *r)
+{
+    return candidate_may_act(r->candidate);
+}
+
+void master_driver_check_lease(struct master_driver *r)
+{
+    candidate_check_lease(r->candidate);
+}
+
+/* ---- steps ---- */
+
+static void apply(struct master_driver *r, struct master_effect *fx)
+{
+    switch ((enum master_effect_type)fx->type) {
+    case MASTER_FX_SEND:
+        if (fx->link == r->scheduler_link && fx->link != 0) {
+            r->cfg.to_scheduler(r->cfg.arg, &fx->msg);
+        } else if (!framework_server_send(r->frameworks, fx->link, &fx->msg) &&
+                   !v0_links_send(r->v0_links, fx->link, &fx->msg)) {
+            link_server_send(r->links, fx->link, &fx->msg);
+        }
+        break;
+    case MASTER_FX_CLOSE:
+        if (fx->link == r->scheduler_link && fx->link != 0) {
+            /* The scheduler lives in this process, so it can subscribe again at once. The
+             * new link number makes on_turn() drop the messages that the scheduler sent
+             * on the old link. */
+            r->scheduler_link = link_server_new_number(r->links);
+            r->cfg.scheduler_closed(r->cfg.arg);
+        } else {
+            channels_end(r->channels, fx->link, "the master has closed the agent's link");
+            framework_server_close(r->frameworks, fx->link);
+            v0_links_close(r->v0_links, fx->link);
+            link_server_close(r->links, fx->link);
+        }
+        break;
+    case MASTER_FX_RECOVER:
+        registry_store_recover(r->store, fx->epoch);
+        break;
+    case MASTER_FX_COMMIT: {
+        struct mu_buf key, value;
+        mu_buf_init(&key, 256);
+        mu_buf_init(&value, REGISTRY_STORE_ROOM);
+        master_record_key(&fx->record, &key);
+        master_record_encode(&value, &fx->record);
+        const struct mu_registry_op op = {
+            .key = mu_buf_str(&key),
+            .value = fx->record.remove ? NULL : mu_buf_str(&value),
+            .value_len = value.len,
+        };
+        registry_store_commit(r->store, &op, 1, fx->token);
+        mu_buf_release(&key);
+        mu_buf_release(&value);
+        break;
+    }
+    case MASTER_FX_ANSWER:
+        pending_orders_answer(&r->orders, fx->token, fx->status, fx->text);
+        break;
+    case MASTER_FX_NEWS:
+        if (r->on_news != NULL) {
+            r->on_news(r->news_arg, fx->news);
+        }
+        break;
+    case MASTER_FX_ABDICATE:
+        free(r->self_lost); /* step() handles it after the effects */
+        r->self_lost = mu_xstrdup(fx->text);
+        break;
+    case MASTER_FX_LOG:
+        log_line_send(r->host, r->is_event_logged ? MU_DEBUG : fx->level, fx->text);
+        break;
+    }
+}
+
+/* Pass an event to the machine and apply the effects. If the lease has expired in the
+ * meantime, another master may lead. Then drop all effects except log lines, and step
+ * down. */
+static void step(struct master_driver *r, struct master_event *ev)
+{
+    MU_PRE(!r->stepping);
+    r->stepping = true;
+    ev->now = (struct mu_now){r->host->now_ms(r->host), r->host->wall_ms(r->host)};
+    struct master_effects *fx = &r->effects;
+    master_step(r->machine, ev, fx);
+    bool is_over = candidate_leads(r->candidate) && fx->count > 0 &&
+                   !candidate_may_act(r->candidate);
+    for (size_t i = 0; i < fx->count; i++) {
+        if (!is_over || fx->v[i].type == MASTER_FX_LOG) {
+            apply(r, &fx->v[i]);
+        }
+    }
+    master_effects_clear(fx);
+    if (fx->cap > EFFECTS_KEPT) {
+        master_effects_release(fx);
+    }
+    r->stepping = false;
+    arm(r);
+    if (is_over) {
+        candidate_check_lease(r->candidate);
+    } else if (r->self_lost != NULL) {
+        gave_up(r);
+    }
+}
+
+/* A step for an event that this driver has already logged, with more details. */
+static void step_already_logged(struct master_driver *r, struct master_event *ev)
+{
+    r->is_event_logged = true;
+    step(r, ev);
+    r->is_event_logged = false;
+}
+
+static void on_deadline(void *arg)
+{
+    struct master_driver *r = arg;
+    r->deadline = NULL;
+    struct master_event ev = {.type = MASTER_EV_TICK};
+    step(r, &ev);
+}
+
+static void arm(struct master_driver *r)
+{
+    r->host->timer_cancel(r->host, r->deadline);
+    r->deadline = NULL;
+    uint64_t at = master_deadline_ms(r->machine);
+    uint64_t t = r->host->now_ms(r->host);
+    if (at != MU_NEVER_MS && !candidate_is_stopping(r->candidate)) {
+        r->deadline = r->host->timer_start(r->host, at > t ? at - t : 0, on_deadline, r);
+    }
+}
+
+/* ---- the scheduler in this process ---- */
+
+/* Messages on a link that has been closed in the meantime are dropped. */
+static void on_turn(void *arg)
+{
+    struct master_driver *r = arg;
+    r->turn = NULL;
+    /* A step can queue new messages, so take the list out of r first. */
+    struct sent *batch = r->inbox.v;
+    size_t count = r->inbox.count;
+    r->inbox.v = NULL;
+    r->inbox.count = r->inbox.cap = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (batch[i].link != 0 && batch[i].link == r->scheduler_link) {
+            struct master_event ev = {.type = MASTER_EV_MESSAGE,
+                                      .link = r->scheduler_link,
+                                      .msg = &batch[i].msg,
+                                      .is_own = true};
+            step(r, &ev);
+        }
+        mu_msg_release(&batch[i].msg);
+    }
+    free(batch);
+}
+
+void master_driver_from_scheduler(struct master_driver *r, const struct mu_msg *msg)
+{
+    if (r->scheduler_link == 0) {
+        return;
+    }
+    MU_VEC_PUSH_ZERO(&r->inbox);
+    struct sent *s = &r->inbox.v[r->inbox.count - 1];
+    s->link = r->scheduler_link;
+    mu_msg_copy(&s->msg, msg);
+    if (r->turn == NULL) {
+        r->turn = r->host->timer_start(r->host, 0, on_turn, r);
+    }
+}
+
+/* ---- agent links ---- */
+
+static void
+ask_again(const struct master_driver *r, struct mu_http_exchange *x, const char *text)
+{
+    static const struct mu_http_header headers[] = {
+        {"Retry-After", "1"}, {"Content-Type", "text/plain; charset=utf-8"}};
+    r->host->http_reply(x, 503, headers, 2, text, strlen(text));
+}
+
+static void tell_recovering(void *arg, const void *row)
+{
+    const struct mu_master_row *m = row;
+    if (!m->recovered) {
+        mu_buf_printf(arg, "this master is elected, and waits for %s",
+                      m->waiting_for != NULL ? m->waiting_for : "the registry");
+    }
+}
+
+/* Append why the registry is not loaded yet. Append nothing if it is loaded. The machine
+ * accepts agents and frameworks only after the registry is loaded. */
+static void explain_recovery(const struct master_driver *r, struct mu_buf *out)
+{
+    (void)master_query(r->machine, MU_Q_MASTER, NULL, tell_recovering, out);
+}
+
+/* Redirect the client to the same path on the leader. Status 307 makes the client repeat
+ * the same POST at the leader (RFC 9110, section 15.4.8). */
+static void redirect(const struct master_driver *r,
+                     struct mu_http_exchange *x,
+                     const struct mu_http_request *req,
+                     const char *scheme)
+{
+    const struct mu_member *leader = candidate_leader(r->candidate);
+    struct mu_buf location;
+    mu_buf_init(&location, 32 * 1024);
+    /* The host name is an IP address with --no-hostname_lookup. */
+    bool is_ip6 = strchr(leader->hostname, ':') != NULL;
+    mu_buf_printf(&location, is_ip6 ? "%s//[%s]:%u%s" : "%s//%s:%u%s", scheme,
+                  leader->hostname, leader->port, req->path);
+    if (req->query[0] != '\0') {
+        mu_buf_printf(&location, "?%s", req->query);
+    }
+    const struct mu_http_header headers[] = {{"Location", mu_buf_str(&location)}};
+    r->host->http_reply(x, 307, headers, 1, NULL, 0);
+    mu_buf_release(&location);
+}
+
+/* Return true if this master accepts agents and frameworks. Otherwise answer the request
+ * and return false. A standby redirects to the leader. If no leader is known, the client
+ * has to try again. `unready` is the text of the answer while the registry is not loaded.
+ * If it is NULL, the answer explains what the master waits for. */
+static bool may_enter(const struct master_driver *r,
+                      struct mu_http_exchange *x,
+                      const struct mu_http_request *req,
+                      const char *scheme,
+                      const char *unready)
+{
+    if (!candidate_leads(r->candidate)) {
+        if (candidate_leader(r->candidate) == NULL) {
+            ask_again(r, x, "No leader elected");
+        } else {
+            redirect(r, x, req, scheme);
+        }
+        return false;
+    }
+    struct mu_buf why;
+    mu_buf_init(&why, 4096);
+    explain_recovery(r, &why);
+    bool may = why.len == 0;
+    if (!may) {
+        ask_again(r, x, unready != NULL ? unready : mu_buf_str(&why));
+    }
+    mu_buf_release(&why);
+    return may;
+}
+
+static bool gate(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    return may_enter(arg, x, req, "http:", NULL);
+}
+
+static void on_link_message(void *arg, uint64_t link, const struct mu_msg *msg)
+{
+    struct master_driver *r = arg;
+    /* No decision of the machine depends on measured usage, so these reports bypass
+     * it. */
+    if (msg->type == MU_MSG_USAGE) {
+        usage_reports_take(r->usage, link, msg);
+        return;
+    }
+    if (msg->type == MU_MSG_KEPT_VOLUMES) {
+        volume_views_take(&r->volumes, r->machine, link, msg);
+        return;
+    }
+    struct master_event ev = {.type = MASTER_EV_MESSAGE, .link = link, .msg = msg};
+    step(r, &ev);
+}
+
+static void on_link_closed(void *arg, uint64_t link)
+{
+    struct master_driver *r = arg;
+    if (candidate_is_stopping(r->candidate)) {
+        return;
+    }
+    channels_end(r->channels, link, "the agent has disconnected from this master");
+    struct master_event ev = {.type = MASTER_EV_LINK_CLOSED, .link = link};
+    step(r, &ev);
+}
+
+/* ---- frameworks ---- */
+
+/* As in Mesos, the URL of the redirect has no scheme, so a client keeps the scheme that
+ * it used (http or https). */
+bool master_driver_gate(const struct master_driver *r,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req)
+{
+    return may_enter(r, x, req, "", "Master has not finished recovery");
+}
+
+static bool
+gate_frameworks(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    return master_driver_gate(arg, x, req);
+}
+
+static bool
+find_framework(void *arg, const char *framework_id, struct framework_contact *out)
+{
+    const struct master_driver *r = arg;
+    return master_framework_contact(r->machine, framework_id, &out->link,
+                                    &out->principal);
+}
+
+static int check_update(void *arg, const struct mu_msg *msg, struct mu_error *err)
+{
+    const struct master_driver *r = arg;
+    return master_framework_check(r->machine, msg, err);
+}
+
+static const struct framework_server_events framework_events = {
+    gate_frameworks, find_framework, check_update, on_link_message, on_link_closed};
+
+static const struct link_server_events link_events = {gate, on_link_message,
+                                                      on_link_closed};
+
+/* ---- schedulers that use Mesos' driver library ---- */
+
+static bool is_open(void *arg)
+{
+    const struct master_driver *r = arg;
+    return candidate_leads(r->candidate) && master_is_open(r->machine);
+}
+
+static uint64_t new_link(void *arg)
+{
+    const struct master_driver *r = arg;
+    return link_server_new_number(r->links);
+}
+
+static uint64_t link_of(void *arg, const char *framework_id)
+{
+    struct framework_contact contact = {0};
+    return find_framework(arg, framework_id, &contact) ? contact.link : 0;
+}
+
+static const struct v0_master_calls v0_calls = {
+    is_open, new_link, link_of, check_update, on_link_message, on_link_closed};
+
+/* ---- the registry ---- */
+
+static void on_entry(void *arg, const char *key, const void *value, size_t len)
+{
+    struct master_driver *r = arg;
+    struct master_record rec;
+    struct mu_error err;
+    if (master_record_decode(key, value, len, &rec, &err) < 0) {
+        r->host->log(r->host, MU_ERROR, "master: registry entry left out",
+                     "key=%s error=%s", key, err.text);
+        return;
+    }
+    struct master_event ev = {.type = MASTER_EV_ENTRY, .record = &rec};
+    step(r, &ev);
+    master_record_release(&rec);
+}
+
+static void on_recovered(void *arg, int status, const char *text)
+{
+    struct master_driver *r = arg;
+    struct master_event ev = {.type = MASTER_EV_RECOVERED,
+                              .status = status,
+                              .text = text,
+                              .is_restored = registry_store_is_restored(r->store)};
+    step(r, &ev);
+    /* After MU_E_FENCED, the machine gives up the leadership by itself. If this master is
+     * elected again, it has a higher epoch. */
+    if (status == MU_E_FENCED) {
+        r->host->log(r->host, MU_WARN,
+                     "the registry has a higher epoch: standing for election again",
+                     "error=%s", text);
+    } else if (status < 0 && !registry_store_is_away(status)) {
+        r->cfg.failed(r->cfg.arg, text);
+    } else if (candidate_leads(r->candidate)) {
+        r->cfg.open(r->cfg.arg);
+        v0_links_resume(r->v0_links);
+    }
+}
+
+static void on_committed(void *arg, uint64_t token, int status, const char *text)
+{
+    struct master_driver *r = arg;
+    struct master_event ev = {
+        .type = MASTER_EV_COMMITTED, .token = token, .status = status, .text = text};
+    step(r, &ev);
+}
+
+static void on_fenced(void *arg)
+{
+    struct master_driver *r = arg;
+    candidate_abdicate(r->candidate, MU_WARN,
+                       "the registry accepts no more changes from this master");
+}
+
+static const struct registry_store_events store_events = {on_entry, on_recovered,
+                                                          on_committed, on_fenced};
+
+/* ---- who leads ---- */
+
+/* If another master leads, forget the schedulers that use Mesos' driver library (v0). The
+ * election can report the new leader before or after the end of our leadership. Compare
+ * addresses and not ids, because the election can still show the previous process of this
+ * master. */
+static void forget_drivers_of_others(const struct master_driver *r)
+{
+    const struct mu_member *leader = candidate_leader(r->candidate);
+    const struct mu_member *self = r->cfg.self;
+    if (leader != NULL && (leader->port != self->port || leader->ip == NULL ||
+                           strcmp(leader->ip, self->ip) != 0)) {
+        v0_links_forget(r->v0_links);
+    }
+}
+
+static void on_leader(void *arg, const struct mu_member *leader)
+{
+    struct master_driver *r = arg;
+    struct master_event ev = {.type = MASTER_EV_LEADER, .leader = leader};
+    step_already_logged(r, &ev);
+    forget_drivers_of_others(r);
+    r->cfg.leader(r->cfg.arg, leader);
+}
+
+static void on_elected(void *arg, uint64_t epoch)
+{
+    struct master_driver *r = arg;
+    r->scheduler_link = link_server_new_number(r->links);
+    struct master_event ev = {.type = MASTER_EV_ELECTED, .epoch = epoch};
+    step_already_logged(r, &ev);
+    /* The step can end the leadership again, for example because the lease has
+     * expired. */
+    if (candidate_leads(r->candidate)) {
+        r->cfg.leading(r->cfg.arg, epoch);
+    }
+}
+
+/* First stop serving: drop the scheduler's state and close the links. Then tell the
+ * machine to stand by. */
+static void on_standing_by(void *arg, const char *why)
+{
+    struct master_driver *r = arg;
+    r->scheduler_link = 0;
+    r->cfg.standing_by(r->cfg.arg);
+    channels_end(r->channels, 0, "this master does not lead any more");
+    usage_reports_clear(r->usage);
+    volume_views_release(&r->volumes);
+    framework_server_close_all(r->frameworks);
+    v0_links_stand_by(r->v0_links);
+    forget_drivers_of_others(r);
+    link_server_close_all(r->links);
+    registry_store_drop(r->store);
+    pending_orders_fail(&r->orders, "this master does not lead any more");
+    if (r->on_news != NULL) {
+        r->on_news(r->news_arg, NULL);
+    }
+    struct master_event ev = {.type = MASTER_EV_LOST, .text = why};
+    step_already_logged(r, &ev);
+}
+
+void master_driver_abdicate(struct master_driver *r)
+{
+    if (candidate_leads(r->candidate)) {
+        candidate_abdicate(r->candidate, MU_INFO, "asked to give up leadership");
+    }
+}
+
+/* The machine has ended the leadership by itself. Withdraw, so that another master can
+ * lead at once. This master may still have the problem that made it give up. */
+static void gave_up(struct master_driver *r)
+{
+    mu_auto_free char *why = mu_steal(&r->self_lost);
+    candidate_abdicate(r->candidate, MU_WARN, why);
+}
+
+static void on_failed(void *arg, const char *text)
+{
+    struct master_driver *r = arg;
+    r->cfg.failed(r->cfg.arg, text);
+}
+
+/* ---- permissions ---- */
+
+/* The callback may() of struct master_config. It decides by the rules of --acls. */
+static bool may(void *arg, const char *principal, uint32_t action, const char *object)
+{
+    const struct master_driver *r = arg;
+    /* Without --authenticate_http_frameworks, a framework chooses its principal itself.
+     * The HTTP server's access control uses internal principals that may do everything.
+     * Their names contain a colon, which no user's name can contain. So treat a principal
+     * with a colon as anonymous, or a framework could claim these rights. */
+    bool is_name = principal != NULL && strchr(principal, ':') == NULL;
+    return r->host->may(r->host, is_name ? principal : NULL, (enum mu_action)action,
+                        object);
+}
+
+/* ---- life ---- */
+
+struct master_driver *master_driver_create(const struct master_driver_config *cfg)
+{
+    struct master_driver *r = MU_NEW(struct master_driver);
+    r->cfg = *cfg;
+    r->host = cfg->host;
+    struct master_config machine = *cfg->machine;
+    machine.may = may;
+    machine.may_arg = r;
+    r->machine = master_create(&machine);
+    r->store = registry_store_create(cfg->host, cfg->registry, cfg->registry_instance,
+                                     "master", &store_events, r);
+    registry_store_set_election(r->store, cfg->election, cfg->election_instance);
+    r->links = link_server_create(cfg->host, &link_events, r);
+    r->frameworks =
+        framework_server_create(cfg->host, r->links, cfg->self, &framework_events, r);
+    r->v0 = v0_server_create(cfg->host, cfg->self, cfg->v0, &v0_calls, r);
+    r->v0_links = v0_server_links(r->v0);
+    const struct channels_config channels = {cfg->host, cfg->http, r->machine, r->links};
+    r->channels = channels_create(&channels);
+    const struct usage_reports_config usage = {cfg->host, r->machine, r->links};
+    r->usage = usage_reports_create(&usage);
+    const struct candidate_config candidate = {.host = cfg->host,
+                                               .ops = cfg->election,
+                                               .instance = cfg->election_instance,
+                                               .self = cfg->self,
+                                               .listener = "master",
+                                               .elected = on_elected,
+                                               .standing_by = on_standing_by,
+                                               .leader = on_leader,
+                                               .failed = on_failed,
+                                               .arg = r};
+    r->candidate = candidate_create(&candidate);
+    return r;
+}
+
+int master_driver_start(struct master_driver *r, struct mu_error *err)
+{
+    int rc = link_server_start(r->links, err);
+    if (rc == 0) {
+        rc = framework_server_start(r->frameworks, err);
+    }
+    if (rc == 0) {
+        rc = v0_server_start(r->v0, err);
+    }
+    if (rc == 0) {
+        rc = channels_start(r->channels, err);
+    }
+    if (rc == 0) {
+        rc = candidate_start(r->candidate, err);
+    }
+    arm(r);
+    return rc;
+}
+
+void master_driver_resign(struct master_driver *r)
+{
+    candidate_resign(r->candidate);
+    r->host->timer_cancel(r->host, r->deadline);
+    r->host->timer_cancel(r->host, r->turn);
+    r->deadline = r->turn = NULL;
+}
+
+static void stopped_one(struct master_driver *r)
+{
+    r->waits--;
+    if (r->waits == 0) {
+        r->stopped_cb(r->stopped_arg);
+    }
+}
+
+static void on_part_stopped(void *arg)
+{
+    stopped_one(arg);
+}
+
+void master_driver_stop(struct master_driver *r, mu_cb cb, void *arg)
+{
+    master_driver_resign(r);
+    r->stopped_cb = cb;
+    r->stopped_arg = arg;
+    r->waits = 3;
+    v0_links_stop(r->v0_links, on_part_stopped, r);
+    candidate_stop(r->candidate, on_part_stopped, r);
+    registry_store_stop(r->store, on_part_stopped, r);
+}
+
+void master_driver_destroy(struct master_driver *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < r->inbox.count; i++) {
+        mu_msg_release(&r->inbox.v[i].msg);
+    }
+    free(r->inbox.v);
+    master_effects_release(&r->effects);
+    master_destroy(r->machine);
+    registry_store_destroy(r->store);
+    channels_destroy(r->channels);
+    usage_reports_destroy(r->usage);
+    volume_views_release(&r->volumes);
+    framework_server_destroy(r->frameworks);
+    v0_server_destroy(r->v0);
+    link_server_destroy(r->links);
+    candidate_destroy(r->candidate);
+    pending_orders_release(&r->orders);
+    free(r->self_lost);
+    free(r);
+}
+
+void master_driver_order(struct master_driver *r,
+                         const struct mu_order *order,
+                         order_answer_cb cb,
+                         void *arg)
+{
+    struct master_event ev = {.type = MASTER_EV_ORDER,
+                              .token = pending_orders_add(&r->orders, cb, arg),
+                              .order = order};
+    step(r, &ev);
+}
+
+int master_driver_agent_connect(struct master_driver *r,
+                                const char *agent_id,
+                                const struct mu_stream_events *events,
+                                void *arg,
+                                struct mu_stream **out,
+                                struct mu_error *err)
+{
+    if (!master_driver_may_act(r)) {
+        return mu_fail(err, MU_E_NOT_LEADER, "this master does not lead");
+    }
+    return channels_connect(r->channels, agent_id, events, arg, out, err);
+}
+
+int master_driver_query(
+    struct master_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    if (type == MU_Q_USAGE) {
+        return master_driver_may_act(r) ? usage_reports_query(r->usage, key, cb, arg)
+                                        : MU_E_NOT_LEADER;
+    }
+    if (type == MU_Q_VOLUMES || type == MU_Q_RETENTION) {
+        return volume_views_query(&r->volumes, r->machine, type, key, cb, arg);
+    }
+    return master_query(r->machine, type, key, cb, arg);
+}
+
+struct registry_store *master_driver_store(const struct master_driver *r)
+{
+    return r->store;
+}
+
+const struct master *master_driver_machine(const struct master_driver *r)
+{
+    return r->machine;
+}
+
+void master_driver_listen(struct master_driver *r,
+                          void (*on_news)(void *arg, const struct master_news *news),
+                          void *arg)
+{
+    r->on_news = on_news;
+    r->news_arg = arg;
+    master_listen(r->machine, on_news != NULL);
+}
+
+const struct mu_resources *master_driver_offer_resources(const struct master_driver *r,
+                                                         const char *id)
+{
+    return master_offer_resources(r->machine, id);
+}
+
+void master_driver_operations(const struct master_driver *r,
+                              master_operation_cb cb,
+                              void *arg)
+{
+    master_operations_each(r->machine, cb, arg);
+}
+
+void master_driver_inverse_statuses(const struct master_driver *r,
+                                    master_inverse_status_cb cb,
+                                    void *arg)
+{
+    master_inverse_statuses(r->machine, cb, arg);
+}
+
+const struct master_settings *master_driver_settings(const struct master_driver *r)
+{
+    return master_get_settings(r->machine);
+}
+
+void master_driver_metrics(struct master_driver *r,
+                           void (*cb)(void *arg, const char *name, double value),
+                           void *arg)
+{
+    master_metrics(r->machine, cb, arg);
+    cb(arg, "master/agent_channels", (double)channels_count(r->channels));
+    candidate_metrics(r->candidate, cb, arg);
+}
+
+void master_driver_unwell(const struct master_driver *r, struct mu_buf *out)
+{
+    bool leads = candidate_leads(r->candidate);
+    if (candidate_is_stopping(r->candidate)) {
+        mu_buf_puts(out, "this master is stopping");
+    } else if (leads && !candidate_may_act(r->candidate)) {
+        mu_buf_puts(out, "its leadership lease has expired");
+    } else if (leads) {
+        (void)master_query(r->machine, MU_Q_MASTER, NULL, tell_recovering, out);
+        registry_store_tell_refusal(r->store, out);
+    }
+    /* A full disk comes first, because it may be the reason why no master leads. */
+    registry_store_tell_space(r->store, out);
+    if (out->len == 0 && !leads && candidate_leader(r->candidate) == NULL) {
+        mu_buf_puts(out, "no leading master is known");
+    }
+}

@@ -1,0 +1,162 @@
+/* See reports.h. */
+#include "master/machine/agents/reports.h"
+
+#include <string.h>
+
+#include "domain/resource_forms.h"
+#include "master/machine/agents/agents.h"
+#include "master/machine/effects.h"
+#include "master/machine/frameworks/former.h"
+#include "master/machine/tasks/descriptions.h"
+#include "master/machine/tasks/history.h"
+
+/* Returns 0 if the app scheduler is not connected. */
+static uint64_t own_link(const struct master *m)
+{
+    return m->leadership->own != NULL ? m->leadership->own->peer.link : 0;
+}
+
+static bool is_live_and_own(const struct master *m, const struct master_task *t)
+{
+    return master_scheduler_of(t->framework) == m->leadership->own &&
+           t->framework->state != FRAMEWORK_TERMINATING && !t->is_unreachable &&
+           !mu_task_state_is_terminal(t->state);
+}
+
+/* Does a label of one of a's reservations name f? */
+static bool has_reserved(const struct master_framework *f, const struct master_agent *a)
+{
+    for (size_t i = 0; i < a->info.resources.count; i++) {
+        if (strstr(a->info.resources.v[i].role, f->info.id.s) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+begin_report(const struct master *m, const struct master_agent *a, struct mu_msg *out)
+{
+    mu_msg_init(out, MU_MSG_AGENT_REPORT);
+    mu_msg_set_agent(out, &a->info);
+    if (!resources_have_details(&a->info.resources)) {
+        return;
+    }
+    mu_map_foreach (e, &m->leadership->frameworks) {
+        const struct master_framework *f = e->value;
+        if (f != m->leadership->own && !master_is_of_built_in(&f->info) &&
+            has_reserved(f, a)) {
+            mu_msg_add_framework(out, &f->info);
+        }
+    }
+}
+
+/* An agent that returns without reservations matters too, because the scheduler may
+ * believe that it has some (plugins/framework/apps/machine/homes/missing.h). */
+static bool may_concern_homes(const struct master_agent *a)
+{
+    return a->reregistered_ms != 0 || resources_have_details(&a->info.resources);
+}
+
+/* Is an agent that the registry did not list a sign that state was lost? A private
+ * registry lacks all agents after each failover. */
+static bool misses_agents(const struct master *m)
+{
+    return !m->cfg.registry_is_private || m->leadership->own->is_new;
+}
+
+static void report(struct master *m, const struct master_agent *a, bool is_unlisted)
+{
+    if (own_link(m) != 0) {
+        struct mu_msg msg;
+        begin_report(m, a, &msg);
+        msg.is_unlisted = is_unlisted;
+        master_send(m, own_link(m), &msg);
+    }
+}
+
+void master_report_agent(struct master *m, struct master_agent *a, bool is_unlisted)
+{
+    /* The updates that follow a re-registration name the agent's tasks. */
+    bool is_sign = is_unlisted && own_link(m) != 0 && misses_agents(m);
+    if (is_sign || may_concern_homes(a)) {
+        report(m, a, is_sign);
+    }
+}
+
+void master_report_release(struct master *m, struct master_agent *a)
+{
+    report(m, a, false);
+}
+
+/* The scheduler has missed the updates that followed the agent's re-registration, so this
+ * report names the tasks too. */
+static void report_late(struct master *m, const struct master_agent *a)
+{
+    struct mu_msg msg;
+    begin_report(m, a, &msg);
+    msg.is_unlisted = a->came_from == AGENT_READMITTING && misses_agents(m);
+    mu_list_foreach (node, &a->tasks) {
+        const struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+        if (is_live_and_own(m, t)) {
+            mu_strings_add(&msg.task_ids, t->id);
+        }
+    }
+    bool has_news = msg.is_unlisted || msg.task_ids.count > 0 || may_concern_homes(a);
+    master_send(m, has_news ? own_link(m) : 0, &msg);
+}
+
+void master_report_on_connect(struct master *m, const struct master_framework *f)
+{
+    /* The volumes of an app scheduler in another process look like those of ours. Until
+     * that scheduler subscribes, ours may take them for its own. */
+    bool is_other_apps = (f->info.capabilities & MU_CAP_MUSTER) != 0;
+    if (own_link(m) == 0 || (!f->is_own && !is_other_apps)) {
+        return;
+    }
+    mu_map_foreach (e, &m->leadership->agents) {
+        const struct master_agent *a = e->value;
+        if (master_agent_is_registered(a) && f->is_own) {
+            report_late(m, a);
+        } else if (master_agent_is_registered(a) && has_reserved(f, a)) {
+            report(m, a, false);
+        }
+    }
+}
+
+static void add_description(const struct master_task *t, struct mu_msg *out)
+{
+    struct mu_task_record r = {
+        .info = master_task_describe(t), .state = t->state, .results = t->results};
+    if (t->note_count > 0) {
+        master_note_expand(r.info, &t->notes[t->note_count - 1], &r.status);
+    }
+    mu_msg_add_record(out, &r);
+    mu_task_info_unref(r.info);
+}
+
+void master_on_describe(struct master *m,
+                        const struct master_framework *f,
+                        const struct mu_msg *msg)
+{
+    if (f != m->leadership->own) {
+        master_count(m, COUNT_DROPPED_MESSAGES);
+        return;
+    }
+    const struct master_agent *a = master_agent_find(m, &msg->agent_id);
+    struct mu_msg answer;
+    mu_msg_init(&answer, MU_MSG_DESCRIPTIONS);
+    answer.agent_id = msg->agent_id;
+    /* The scheduler waits for the answer, so answer even if the agent is unknown. */
+    if (a != NULL) {
+        mu_msg_set_agent(&answer, &a->info);
+        mu_list_foreach (node, &a->tasks) {
+            const struct master_task *t =
+                mu_list_entry(node, struct master_task, on_agent);
+            if (is_live_and_own(m, t)) {
+                add_description(t, &answer);
+            }
+        }
+    }
+    master_send(m, f->peer.link, &answer);
+}

@@ -1,0 +1,29 @@
+/* Tells the app scheduler of this process what the agents hold, so that it finds the
+ * tasks and volumes that its registry lacks (plugins/framework/apps/machine/orphans).
+ *
+ * AGENT_REPORT is small, and arrives before the first offer of its agent. The scheduler
+ * sends DESCRIBE only for an agent with a task that it does not know. The members:
+ *
+ * - AGENT_REPORT: agent, is_unlisted, frameworks (the other frameworks that the labels of
+ *   its reservations name), task_ids (the scheduler's live tasks, unless UPDATE has named
+ *   them).
+ * - DESCRIBE: agent_id.
+ * - DESCRIPTIONS, the answer: agent_id, agent (NULL if it is unknown), records (the
+ *   scheduler's live tasks on the agent). */
+#ifndef MU_MASTER_MACHINE_AGENTS_REPORTS_H
+#define MU_MASTER_MACHINE_AGENTS_REPORTS_H
+
+#include "master/machine/structs.h"
+
+/* Agent a has registered, or its resources have changed. is_unlisted: the agent has
+ * brought an id that the registry did not list. */
+void master_report_agent(struct master *m, struct master_agent *a, bool is_unlisted);
+/* Some of a's reservations have been released. */
+void master_report_release(struct master *m, struct master_agent *a);
+/* f has subscribed. */
+void master_report_on_connect(struct master *m, const struct master_framework *f);
+void master_on_describe(struct master *m,
+                        const struct master_framework *f,
+                        const struct mu_msg *msg);
+
+#endif

@@ -1,0 +1,25 @@
+/* Agents that do not answer pings, or do not come back in time.
+ *
+ * A connected agent gets a ping every agent_ping_timeout. If it misses too many, the
+ * master disconnects it. An agent whose link has closed gets the same total time to come
+ * back: agent_ping_timeout * max_agent_ping_timeouts. After a failover of the master, all
+ * agents are away. They get a longer time to come back, agent_reregister_timeout. An
+ * agent that is too late is marked unreachable. */
+#ifndef MU_MASTER_MACHINE_AGENTS_TIMEOUTS_H
+#define MU_MASTER_MACHINE_AGENTS_TIMEOUTS_H
+
+#include "master/machine/structs.h"
+
+/* Agent a is connected. Send the first ping after agent_ping_timeout. */
+void master_agent_start_pings(struct master *m, struct master_agent *a);
+/* A message has arrived from agent a. */
+void master_agent_note_life(struct master *m, struct master_agent *a);
+/* TIMER_PING, which was due at due_ms. */
+void master_agent_on_ping_timer(struct master *m,
+                                struct master_agent *a,
+                                uint64_t due_ms);
+/* TIMER_AGENT_GRACE: the agent did not come back in time. Also called for each agent that
+ * is still missing at agent_reregister_timeout after a failover. */
+void master_agent_expire(struct master *m, struct master_agent *a);
+
+#endif

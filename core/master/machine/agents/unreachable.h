@@ -1,0 +1,20 @@
+/* Marks an agent as unreachable if it does not answer pings or does not come back in
+ * time.
+ *
+ * The registry stores this first. Then the master reports the tasks to their frameworks
+ * as unreachable. The master sends nothing to the agent. The agent's tasks keep running,
+ * and the master takes them back when the agent returns. */
+#ifndef MU_MASTER_MACHINE_AGENTS_UNREACHABLE_H
+#define MU_MASTER_MACHINE_AGENTS_UNREACHABLE_H
+
+#include "master/machine/structs.h"
+
+/* Mark agent a as unreachable as soon as the rate limit allows it. a->cause must be
+ * set. */
+void master_agent_give_up(struct master *m, struct master_agent *a);
+/* TIMER_UNREACHABLE_TURN: mark the agents whose turn has come. */
+void master_unreachable_run(struct master *m);
+/* The registry has stored that agent a is unreachable. */
+void master_on_unreachable_committed(struct master *m, struct master_agent *a);
+
+#endif

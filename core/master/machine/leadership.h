@@ -1,0 +1,26 @@
+/* The start and the end of a leadership, which is the period in which this master is the
+ * leader.
+ *
+ * The master starts in STANDBY. When it is elected, it reads the registry (RECOVERING),
+ * and then leads (LEADING). struct leadership exists only while the master is RECOVERING
+ * or LEADING. */
+#ifndef MU_MASTER_MACHINE_LEADERSHIP_H
+#define MU_MASTER_MACHINE_LEADERSHIP_H
+
+#include "base/sm.h"
+#include "master/machine/structs.h"
+
+extern const struct mu_sm master_mode_sm;
+
+/* This master has won the election. epoch is the number of this leadership. */
+void master_on_elected(struct master *m, uint64_t epoch);
+/* Close all links, free the leadership and go back to STANDBY. */
+void master_leadership_end(struct master *m, const char *why);
+/* Step down, although the election still says that this master leads. */
+void master_abdicate(struct master *m, const char *why);
+/* Load one record that the registry has delivered during the recovery. */
+void master_on_entry(struct master *m, const struct master_record *r);
+/* The recovery has ended. A negative status says that it failed. */
+void master_on_recovered(struct master *m, const struct master_event *ev);
+
+#endif

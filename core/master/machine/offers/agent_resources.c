@@ -1,0 +1,197 @@
+/* See agent_resources.h. */
+#include "master/machine/offers/agent_resources.h"
+
+#include "base/check.h"
+#include "domain/resource_forms.h"
+#include "master/machine/offers/allocator/allocator.h"
+#include "master/machine/offers/allocator/quantities.h"
+#include "master/machine/offers/offers.h"
+#include "master/machine/structs.h"
+#include "master/machine/tasks/descriptions.h"
+
+const struct mu_resources *master_agent_free_resources(struct master_agent *a)
+{
+    if (!a->free_stale) {
+        return &a->free;
+    }
+    a->free_stale = false;
+    mu_resources_copy(&a->free, &a->info.resources);
+    /* If the tasks use more than the agent has, there is nothing to offer. */
+    if (a->is_irregular || mu_resources_subtract(&a->free, &a->used, NULL) < 0 ||
+        mu_resources_subtract(&a->free, &a->offered, NULL) < 0) {
+        mu_resources_release(&a->free);
+    }
+    return &a->free;
+}
+
+typedef int (*arithmetic_cb)(struct mu_resources *dst,
+                             const struct mu_resources *r,
+                             struct mu_error *err);
+
+/* Use `count` to add the resources of each task and executor of agent a to dst, or to
+ * subtract them from dst. Returns false if a call of `count` has failed. */
+static bool
+count_all(const struct master_agent *a, arithmetic_cb count, struct mu_resources *dst)
+{
+    bool ok = true;
+    mu_list_foreach (node, &a->tasks) {
+        const struct master_task *t = mu_list_entry(node, struct master_task, on_agent);
+        if (t->is_booked) {
+            const struct mu_task_info *info = master_task_describe(t);
+            ok = count(dst, &info->resources, NULL) == 0 && ok;
+            mu_task_info_unref(info);
+        }
+    }
+    mu_list_foreach (node, &a->executors) {
+        const struct master_executor *e =
+            mu_list_entry(node, struct master_executor, on_agent);
+        ok = count(dst, &e->info->resources, NULL) == 0 && ok;
+    }
+    return ok;
+}
+
+void master_agent_recount(struct master_agent *a)
+{
+    struct mu_resources left = {0};
+    mu_resources_copy(&left, &a->info.resources);
+    a->is_irregular = !count_all(a, mu_resources_subtract, &left);
+    /* If the tasks fit on the agent, `used` is the total minus `left`. That saves a
+     * second pass over the tasks. */
+    mu_resources_copy(&a->used, &a->info.resources);
+    if (a->is_irregular || mu_resources_subtract(&a->used, &left, NULL) < 0) {
+        mu_resources_release(&a->used);
+        /* This fails if resources with the same name have different types. In that case
+         * the agent is irregular (see agent_resources.h). */
+        (void)count_all(a, mu_resources_add, &a->used);
+    }
+    mu_resources_release(&left);
+    mu_list_remove(&a->miscounted);
+    a->free_stale = true;
+}
+
+void master_agents_recount(struct master *m)
+{
+    struct mu_list *node;
+    while ((node = mu_list_first(&m->leadership->miscounted)) != NULL) {
+        master_agent_recount(mu_list_entry(node, struct master_agent, miscounted));
+    }
+}
+
+/* Resources of a task or an executor. */
+struct booking {
+    struct master_agent *a;
+    struct master_framework *f;
+    const struct mu_resources *r;
+    /* The framework and the role that the resources are charged to. If the framework
+     * leaves the role, the charge stays until the task or executor ends. */
+    struct alloc_seat *seat;
+};
+
+/* Book (sign 1) or release (sign -1) the resources. The caller must first update
+ * master_task.is_booked or the agent's list of executors, because master_agent_recount()
+ * reads them. */
+static void book(struct master *m, const struct booking *b, int sign)
+{
+    struct master_agent *a = b->a;
+    const struct mu_resources *r = b->r;
+    bool fits = sign < 0 || a->is_taking_tasks ||
+                mu_resources_contains(master_agent_free_resources(a), r);
+    if (!fits && !mu_list_empty(&a->offers)) {
+        master_agent_rescind_offers(m, a); /* a task uses resources that are offered */
+        fits = mu_resources_contains(master_agent_free_resources(a), r);
+    }
+    /* Many tasks start on an agent one after another. So update `free` here, instead of
+     * computing it from scratch for each task. */
+    bool keeps_free = sign > 0 && fits && !a->is_taking_tasks && !a->is_irregular &&
+                      mu_resources_subtract(&a->free, r, NULL) == 0;
+    /* If the resources of tasks overlap, adding and subtracting does not give the right
+     * sum, so count again. */
+    if (!a->is_taking_tasks && a->is_irregular && sign < 0) {
+        /* All tasks of the agent may end in this step, so recount only once, at the end
+         * of the step. Until then, nothing is free. */
+        mu_list_remove(&a->miscounted);
+        mu_list_append(&m->leadership->miscounted, &a->miscounted);
+    } else if (!a->is_taking_tasks && (a->is_irregular || !fits)) {
+        master_agent_recount(a);
+    } else if (!a->is_taking_tasks) {
+        int status = sign > 0 ? mu_resources_add(&a->used, r, NULL)
+                              : mu_resources_subtract(&a->used, r, NULL);
+        MU_ASSERT(status == 0); /* no resources overlap on a regular agent */
+    }
+    a->free_stale = !keeps_free;
+    quantities_add(&b->f->used, &m->leadership->names, r, sign);
+    allocator_charge(&m->leadership->allocator, b->seat, r, sign);
+    if (a->in_allocator) {
+        allocator_touch(&m->leadership->allocator, &a->alloc);
+    }
+}
+
+void master_agent_book(struct master *m, struct master_task *t, int sign)
+{
+    /* While the master adds the tasks that an agent has reported, only the scalars are
+     * needed. The shared description (t->model) has the same scalars, so the full
+     * description need not be built. */
+    const struct mu_task_info *info = t->agent->is_taking_tasks
+                                          ? mu_task_info_ref(t->model->info)
+                                          : master_task_describe(t);
+    t->is_booked = sign > 0;
+    if (sign > 0) {
+        t->seat =
+            allocator_seat(&m->leadership->allocator, &t->framework->alloc, info->role);
+    }
+    const struct booking b = {t->agent, t->framework, &info->resources, t->seat};
+    book(m, &b, sign);
+    mu_task_info_unref(info);
+    t->seat = sign > 0 ? t->seat : NULL;
+}
+
+void master_agent_book_executor(struct master *m,
+                                struct master_executor *e,
+                                const char *role,
+                                int sign)
+{
+    if (sign > 0) {
+        e->seat = allocator_seat(&m->leadership->allocator, &e->framework->alloc, role);
+    }
+    const struct booking b = {e->agent, e->framework, &e->info->resources, e->seat};
+    book(m, &b, sign);
+}
+
+void master_agent_set_resources(struct master *m,
+                                struct master_agent *a,
+                                const struct mu_resources *total)
+{
+    mu_resources_copy(&a->info.resources, total);
+    a->free_stale = true;
+    if (a->in_allocator) {
+        allocator_set_reservations(&m->leadership->allocator, &a->alloc, total);
+    }
+}
+
+bool master_same_base(const struct mu_resources *a, const struct mu_resources *b)
+{
+    if (mu_resources_equal(a, b)) {
+        return true;
+    }
+    /* Most agents have no reservations, and need no copies here. */
+    if (!resources_have_details(a) && !resources_have_details(b)) {
+        return false;
+    }
+    struct mu_resources x = {0}, y = {0};
+    resources_base(&x, a);
+    resources_base(&y, b);
+    bool same = mu_resources_equal(&x, &y);
+    mu_resources_release(&x);
+    mu_resources_release(&y);
+    return same;
+}
+
+void master_agent_take_reservations(struct master *m,
+                                    struct master_agent *a,
+                                    const struct mu_resources *reported)
+{
+    if (!mu_resources_equal(&a->info.resources, reported) &&
+        master_same_base(&a->info.resources, reported)) {
+        master_agent_set_resources(m, a, reported);
+    }
+}

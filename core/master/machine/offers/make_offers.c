@@ -1,0 +1,116 @@
+/* See make_offers.h. */
+#include "master/machine/offers/make_offers.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/vec.h"
+#include "master/machine/effects.h"
+#include "master/machine/executors/executors.h"
+#include "master/machine/frameworks/frameworks.h"
+#include "master/machine/offers/agent_resources.h"
+#include "master/machine/offers/allocator/allocator.h"
+#include "master/machine/offers/offers.h"
+#include "master/machine/structs.h"
+
+static const struct mu_resources *free_of(void *arg, struct alloc_agent *alloc)
+{
+    (void)arg;
+    return master_agent_free_resources(
+        mu_container_of(alloc, struct master_agent, alloc));
+}
+
+/* As in Mesos, agents with GPUs are kept for frameworks that know about GPUs. These are
+ * the frameworks with the capability GPU_RESOURCES, and the app scheduler of this
+ * process. A framework can also exclude agents with offer constraints. */
+static bool
+suits(void *arg, const struct alloc_seat *seat, const struct alloc_agent *alloc)
+{
+    (void)arg;
+    const struct master_agent *a = mu_container_of(alloc, struct master_agent, alloc);
+    const struct master_framework *f =
+        mu_container_of(allocator_seat_framework(seat), struct master_framework, alloc);
+    if (!f->is_own && (f->info.capabilities & MU_CAP_GPU_RESOURCES) == 0 &&
+        mu_resources_scalar(&a->info.resources, "gpus") > 0) {
+        return false;
+    }
+    const struct offer_host host = {.attributes = &a->info.attributes,
+                                    .hostname = a->info.hostname};
+    return offer_constraints_allow(f->constraints, allocator_seat_role(seat), &host);
+}
+
+static void send_batch(struct master *m, struct master_framework *f)
+{
+    if (f->batch.offer_count > 0) {
+        master_send(m, f->peer.link, &f->batch);
+        master_offers_pace(m, f);
+    }
+}
+
+/* Only frameworks that can have several roles need to know the role of an offer. */
+static char *role_to_tell(const struct master_offer *o)
+{
+    bool has_many = (o->framework->info.capabilities & MU_CAP_MULTI_ROLE) != 0;
+    return has_many ? mu_xstrdup(allocator_seat_role(o->seat)) : NULL;
+}
+
+static void add_to_batch(struct master *m, const struct master_offer *o)
+{
+    struct master_framework *f = o->framework;
+    /* Remember f, so that the last offers are sent at the end of the run. */
+    if (f->batch.offer_count == 0) {
+        mu_msg_init(&f->batch, MU_MSG_OFFERS);
+        MU_VEC_PUSH(&m->leadership->batches, f);
+    }
+    const struct mu_agent_info *info = &o->agent->info;
+    struct mu_offer offer = {.id = o->id,
+                             .framework_id = f->info.id,
+                             .agent_id = info->id,
+                             .hostname = info->hostname,
+                             .ip = info->ip,
+                             .version = info->version,
+                             .port = info->port,
+                             .abilities = info->abilities,
+                             .resources = o->resources,
+                             .attributes = info->attributes,
+                             .unavailable = o->agent->unavailable};
+    master_executor_ids(o->agent, f, &offer.executors);
+    mu_msg_add_offer(&f->batch, &offer);
+    f->batch.offers[f->batch.offer_count - 1].role = role_to_tell(o);
+    mu_strings_release(&offer.executors);
+    if (f->batch.offer_count >= master_offers_per_message(m, f)) {
+        send_batch(m, f);
+    }
+}
+
+static void give(void *arg,
+                 struct alloc_seat *to,
+                 struct alloc_agent *alloc,
+                 const struct mu_resources *r)
+{
+    struct master *m = arg;
+    struct master_agent *a = mu_container_of(alloc, struct master_agent, alloc);
+    const struct master_offer *o = master_offer_create(m, to, a, r);
+    master_count(m, COUNT_OFFERS_SENT);
+    o->framework->counts->offers_sent++;
+    add_to_batch(m, o);
+}
+
+static const struct allocator_calls calls = {free_of, suits, give};
+
+bool master_others_want(struct master *m, const struct master_offer *o)
+{
+    return allocator_others_want(&m->leadership->allocator, &o->framework->alloc,
+                                 &o->agent->alloc, &o->resources, &calls, m);
+}
+
+void master_make_offers(struct master *m)
+{
+    struct leadership *l = m->leadership;
+    allocator_run(&l->allocator, m->now.mono_ms, &calls, m);
+    /* Each framework gets its offers in few messages, because after a failover thousands
+     * of agents become free at once. */
+    for (size_t i = 0; i < l->batches.count; i++) {
+        send_batch(m, l->batches.v[i]);
+    }
+    MU_VEC_CLEAR(&l->batches);
+}

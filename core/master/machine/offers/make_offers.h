@@ -1,0 +1,13 @@
+/* Offers the free resources of agents to frameworks. The allocator decides which
+ * framework gets an offer (allocator.h). */
+#ifndef MU_MASTER_MACHINE_OFFERS_MAKE_OFFERS_H
+#define MU_MASTER_MACHINE_OFFERS_MAKE_OFFERS_H
+
+#include "master/machine/structs.h"
+
+/* Run the allocator and send its offers to the frameworks. */
+void master_make_offers(struct master *m);
+/* Return whether another framework would get the resources of o if they were free. */
+bool master_others_want(struct master *m, const struct master_offer *o);
+
+#endif

@@ -1,0 +1,24 @@
+/* Checks whether a framework or an operator is authorized for an action. The rules are in
+ * core/access, and the driver connects them through struct master_config. */
+#ifndef MU_MASTER_MACHINE_PERMISSION_H
+#define MU_MASTER_MACHINE_PERMISSION_H
+
+#include <muster/access.h>
+
+#include "master/machine/structs.h"
+
+/* Returns whether the framework may perform the action on the object. <muster/access.h>
+ * defines the object of each action. For example, the object of MU_ACTION_RUN_TASKS is
+ * the task's user. */
+bool master_may(const struct master *m,
+                const struct master_framework *f,
+                enum mu_action action,
+                const char *object);
+/* Like master_may(), for the principal of an operator or of a framework that is not
+ * subscribed yet. */
+bool master_may_as(const struct master *m,
+                   const char *principal,
+                   enum mu_action action,
+                   const char *object);
+
+#endif

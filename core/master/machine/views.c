@@ -1,0 +1,395 @@
+/* Answers queries of the API plugins with rows. A row is valid only during the callback.
+ *
+ * The key of a query is an agent id for agents, and a role name for roles. For
+ * frameworks, tasks, offers and executors, the key is a framework id. A NULL key selects
+ * all rows. Agents that have not come back since the failover have registered_ms 0, and
+ * their row says what the master waits for. Unreachable agents have no row and are only
+ * counted. */
+#include "domain/resource_forms.h"
+#include "master/machine/agents/drain_text.h"
+#include "master/machine/agents/failover_progress.h"
+#include "master/machine/frameworks/frameworks.h"
+#include "master/machine/frameworks/roles.h"
+#include "master/machine/master.h"
+#include "master/machine/offers/allocator/allocator.h"
+#include "master/machine/offers/allocator/quantities.h"
+#include "master/machine/registry_writes.h"
+#include "master/machine/role_rows.h"
+#include "master/machine/structs.h"
+#include "master/machine/task_rows.h"
+
+#define WAITING_MAX 8192u /* bytes of a text that says what something waits for */
+
+/* Write a human-readable text about what the master waits for. An empty text means that
+ * it waits for nothing. */
+static void waiting_text(const struct master *m, struct mu_buf *out)
+{
+    char missing[128];
+    if (m->mode == MASTER_STANDBY) {
+        mu_buf_puts(out, m->has_leader ? "stands by: another master leads"
+                                       : "stands by: an election");
+    } else if (m->mode == MASTER_RECOVERING) {
+        mu_buf_puts(out, "the registry to be recovered");
+        master_registry_explain(m, out);
+    } else if (master_registry_is_slow(m)) {
+        mu_buf_puts(out, "the registry, which does not answer");
+        master_registry_explain(m, out);
+    } else {
+        master_failover_text(m, missing, sizeof(missing));
+        mu_buf_puts(out, missing);
+    }
+}
+
+static int query_master(const struct master *m, mu_row_cb cb, void *arg)
+{
+    struct mu_buf waiting;
+    mu_buf_init(&waiting, WAITING_MAX);
+    waiting_text(m, &waiting);
+    struct mu_master_row row = {
+        .id = m->cfg.id.s,
+        .hostname = m->cfg.hostname,
+        .ip = m->cfg.ip,
+        .version = m->cfg.version,
+        .port = m->cfg.port,
+        .start_ms = m->start_ms,
+        .elected_ms = m->mode == MASTER_LEADING ? m->elected_ms : 0,
+        .leading = m->leadership != NULL,
+        .recovered = m->mode == MASTER_LEADING,
+        .leader = m->has_leader ? &m->leader : NULL,
+        .waiting_for = waiting.len > 0 ? mu_buf_str(&waiting) : NULL,
+    };
+    if (m->leadership != NULL) {
+        const uint32_t *in = m->leadership->agents_in;
+        row.agents_active = in[AGENT_ACTIVE];
+        /* An agent that is being marked unreachable or gone, or is being removed, keeps
+         * its tasks until the registry has answered. So count it as inactive. */
+        row.agents_inactive = in[AGENT_DISCONNECTED] + in[AGENT_MARKING] +
+                              in[AGENT_REMOVING] + in[AGENT_MARKING_GONE];
+        row.agents_unreachable = in[AGENT_UNREACHABLE];
+    }
+    cb(arg, &row);
+    mu_buf_release(&waiting);
+    return 1;
+}
+
+/* Return a human-readable text about what the agent waits for, or NULL if it waits for
+ * nothing. scratch is an empty buffer for the text. */
+static const char *agent_waits_for(const struct master_agent *a, struct mu_buf *scratch)
+{
+    if (mu_list_linked(&a->queued)) {
+        return "its turn to be marked unreachable, unless it comes back "
+               "(--agent_removal_rate_limit)";
+    }
+    switch ((enum master_agent_state)a->state) {
+    case AGENT_RECOVERED:
+        return "the agent to re-register after the failover";
+    case AGENT_READMITTING:
+        return "the registry to admit it again";
+    case AGENT_DISCONNECTED:
+        return "the agent to reconnect";
+    case AGENT_MARKING:
+        return "the registry to mark it unreachable";
+    case AGENT_REMOVING:
+        return "the registry to remove it";
+    case AGENT_MARKING_GONE:
+        return "the registry to mark it gone";
+    case AGENT_ACTIVE:
+        master_drain_explain(a, scratch);
+        return scratch->len > 0 ? mu_buf_str(scratch) : a->trouble;
+    case AGENT_UNREACHABLE:
+        return "the agent to come back";
+    case AGENT_ADMITTING:
+    case AGENT_GONE:
+    case AGENT_STATES:
+        break;
+    }
+    return NULL;
+}
+
+static bool is_listed(const struct master_agent *a)
+{
+    return a->state != AGENT_ADMITTING && a->state != AGENT_UNREACHABLE &&
+           a->state != AGENT_GONE;
+}
+
+static bool is_unreachable(const struct master_agent *a)
+{
+    return a->state == AGENT_UNREACHABLE;
+}
+
+static void agent_row(const struct master_agent *a, mu_row_cb cb, void *arg)
+{
+    struct mu_resources total = {0}, used = {0}, offered = {0};
+    struct mu_buf waiting;
+    mu_buf_init(&waiting, WAITING_MAX);
+    const struct mu_agent_row row = {
+        .id = a->info.id.s,
+        .hostname = a->info.hostname,
+        .ip = a->info.ip,
+        .version = a->info.version,
+        .port = a->info.port,
+        .active = a->state == AGENT_ACTIVE && !a->drain.deactivated,
+        .connected = a->state == AGENT_ACTIVE,
+        .registered_ms = a->registered_ms,
+        .reregistered_ms = a->reregistered_ms,
+        .total = resources_shown(&a->info.resources, &total),
+        .used = resources_shown(&a->used, &used),
+        .offered = resources_shown(&a->offered, &offered),
+        .total_detailed = &a->info.resources,
+        .used_detailed = &a->used,
+        .offered_detailed = &a->offered,
+        .attributes = &a->info.attributes,
+        .waiting_for = agent_waits_for(a, &waiting),
+        .deactivated = a->drain.deactivated,
+        .drain = a->drain.state,
+        .drain_has_grace = a->drain.has_grace,
+        .drain_marks_gone = a->drain.mark_gone,
+        .drain_grace_ms = a->drain.grace_ms,
+        .drain_began_ms = a->drain.began_ms,
+        .task_count = a->task_count,
+        .drain_deadline_ms = a->drain.state == MU_DRAINING ? a->drain.deadline_ms : 0,
+        .unreachable_ms = is_unreachable(a) ? a->since_ms : 0,
+    };
+    cb(arg, &row);
+    mu_buf_release(&waiting);
+    mu_resources_release(&total);
+    mu_resources_release(&used);
+    mu_resources_release(&offered);
+}
+
+uint64_t
+master_agent_link(const struct master *m, const char *agent_id, uint32_t *out_abilities)
+{
+    const struct master_agent *a =
+        m->leadership == NULL ? NULL : mu_map_get(&m->leadership->agents, agent_id);
+    /* In other states, the agent does not know yet that it is registered. */
+    if (a == NULL || a->state != AGENT_ACTIVE) {
+        return 0;
+    }
+    *out_abilities = a->info.abilities;
+    return a->peer.link;
+}
+
+bool master_is_open(const struct master *m)
+{
+    return m->mode == MASTER_LEADING;
+}
+
+bool master_framework_contact(const struct master *m,
+                              const char *framework_id,
+                              uint64_t *out_link,
+                              const char **out_principal)
+{
+    const struct master_framework *f =
+        m->leadership == NULL ? NULL
+                              : mu_map_get(&m->leadership->frameworks, framework_id);
+    /* A framework that is being removed does not exist for its scheduler. */
+    if (f == NULL || f->state == FRAMEWORK_TERMINATING) {
+        return false;
+    }
+    *out_link = f->peer.link;
+    *out_principal = f->info.principal;
+    return true;
+}
+
+static int query_agents(const struct master *m,
+                        bool (*is_wanted)(const struct master_agent *),
+                        const char *key,
+                        mu_row_cb cb,
+                        void *arg)
+{
+    int count = 0;
+    if (key != NULL) {
+        const struct master_agent *a = mu_map_get(&m->leadership->agents, key);
+        if (a != NULL && is_wanted(a)) {
+            agent_row(a, cb, arg);
+            count = 1;
+        }
+        return count;
+    }
+    mu_map_foreach (e, &m->leadership->agents) {
+        if (is_wanted(e->value)) {
+            agent_row(e->value, cb, arg);
+            count++;
+        }
+    }
+    return count;
+}
+
+/* A query, for the functions that produce its rows. */
+struct sink {
+    const struct master *m;
+    mu_row_cb cb;
+    void *arg;
+};
+
+/* Call each() for the framework with the id key, or for all frameworks if key is NULL:
+ * first the live frameworks, then the completed frameworks. */
+static int each_framework(const struct sink *s,
+                          const char *key,
+                          int (*each)(const struct sink *s,
+                                      const struct master_framework *f))
+{
+    const struct leadership *l = s->m->leadership;
+    if (key != NULL) {
+        const struct master_framework *f = mu_map_get(&l->frameworks, key);
+        f = f != NULL ? f : mu_map_get(&l->completed, key);
+        return f != NULL ? each(s, f) : 0;
+    }
+    int count = 0;
+    mu_map_foreach (e, &l->frameworks) {
+        count += each(s, e->value);
+    }
+    mu_map_foreach (e, &l->completed) {
+        count += each(s, e->value);
+    }
+    return count;
+}
+
+#define CAPABILITIES 8
+
+/* Write the names that Mesos gives to the capabilities of f. Returns their number. */
+static size_t capabilities_of(const struct mu_framework_info *f,
+                              const char *out[CAPABILITIES])
+{
+    static const struct {
+        uint32_t bit;
+        const char *name;
+    } all[CAPABILITIES] = {
+        {MU_CAP_REVOCABLE_RESOURCES, "REVOCABLE_RESOURCES"},
+        {MU_CAP_TASK_KILLING_STATE, "TASK_KILLING_STATE"},
+        {MU_CAP_GPU_RESOURCES, "GPU_RESOURCES"},
+        {MU_CAP_SHARED_RESOURCES, "SHARED_RESOURCES"},
+        {MU_CAP_PARTITION_AWARE, "PARTITION_AWARE"},
+        {MU_CAP_MULTI_ROLE, "MULTI_ROLE"},
+        {MU_CAP_RESERVATION_REFINEMENT, "RESERVATION_REFINEMENT"},
+        {MU_CAP_REGION_AWARE, "REGION_AWARE"},
+    };
+    size_t count = 0;
+    for (size_t i = 0; i < CAPABILITIES; i++) {
+        if ((f->capabilities & all[i].bit) != 0) {
+            out[count++] = all[i].name;
+        }
+    }
+    return count;
+}
+
+static int framework_row(const struct sink *s, const struct master_framework *f)
+{
+    const char *capabilities[CAPABILITIES];
+    const struct master_roles roles = master_framework_roles(&f->info);
+    /* The master keeps only the sums of a framework's scalars, without roles and
+     * ports. */
+    struct mu_resources used = {0};
+    struct mu_resources offered = {0};
+    quantities_to_resources(&f->used, &s->m->leadership->names, &used);
+    quantities_to_resources(&f->offered, &s->m->leadership->names, &offered);
+    const struct mu_framework_row row = {
+        .id = f->info.id.s,
+        .name = f->info.name,
+        .user = f->info.user,
+        .role = master_framework_role(&f->info),
+        .hostname = f->info.hostname,
+        .principal = f->info.principal,
+        .webui_url = f->info.webui_url,
+        .active = f->state == FRAMEWORK_CONNECTED && f->alloc.is_active,
+        .connected = f->state == FRAMEWORK_CONNECTED,
+        /* For clients, a framework is completed as soon as it is removed. */
+        .completed = f->state >= FRAMEWORK_TERMINATING,
+        .recovered = f->state == FRAMEWORK_RECOVERED,
+        .registered_ms = f->registered_ms,
+        .reregistered_ms = f->reregistered_ms,
+        .unregistered_ms = f->unregistered_ms,
+        .failover_timeout_ms = f->info.failover_timeout_ms,
+        .used = &used,
+        .offered = &offered,
+        .roles = roles.v,
+        .role_count = roles.count,
+        .has_many_roles = (f->info.capabilities & MU_CAP_MULTI_ROLE) != 0,
+        .checkpoint = f->info.checkpoint,
+        .capabilities = capabilities,
+        .capability_count = capabilities_of(&f->info, capabilities),
+        .labels = &f->info.labels,
+        .task_count = f->tasks.count,
+        .is_former = f->heir != NULL,
+    };
+    s->cb(s->arg, &row);
+    mu_resources_release(&used);
+    mu_resources_release(&offered);
+    return 1;
+}
+
+static int task_rows(const struct sink *s, const struct master_framework *f)
+{
+    return master_task_rows(f, s->cb, s->arg);
+}
+
+const struct mu_resources *master_offer_resources(const struct master *m, const char *id)
+{
+    const struct master_offer *o =
+        m->leadership != NULL ? mu_map_get(&m->leadership->offers, id) : NULL;
+    return o != NULL ? &o->resources : NULL;
+}
+
+static int offer_rows(const struct sink *s, const struct master_framework *f)
+{
+    struct mu_resources shown = {0};
+    int count = 0;
+    mu_list_foreach (node, &f->offers) {
+        const struct master_offer *o =
+            mu_list_entry(node, struct master_offer, of_framework);
+        const struct mu_offer_row row = {.id = o->id.s,
+                                         .agent_id = o->agent->info.id.s,
+                                         .framework_id = f->info.id.s,
+                                         .resources =
+                                             resources_shown(&o->resources, &shown),
+                                         .role = allocator_seat_role(o->seat)};
+        s->cb(s->arg, &row);
+        count++;
+    }
+    mu_resources_release(&shown);
+    return count;
+}
+
+static int executor_rows(const struct sink *s, const struct master_framework *f)
+{
+    int count = 0;
+    mu_list_foreach (node, &f->executors) {
+        const struct master_executor *e =
+            mu_list_entry(node, struct master_executor, of_framework);
+        const struct mu_executor_row row = {.info = e->info,
+                                            .agent_id = e->agent->info.id.s,
+                                            .role = allocator_seat_role(e->seat)};
+        s->cb(s->arg, &row);
+        count++;
+    }
+    return count;
+}
+
+int master_query(
+    const struct master *m, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    const struct sink s = {m, cb, arg};
+    /* Only the leading master knows agents, frameworks and tasks. */
+    bool leading = m->mode == MASTER_LEADING;
+    switch (type) {
+    case MU_Q_MASTER:
+        return query_master(m, cb, arg);
+    case MU_Q_AGENTS:
+        return leading ? query_agents(m, is_listed, key, cb, arg) : 0;
+    case MU_Q_UNREACHABLE_AGENTS:
+        return leading ? query_agents(m, is_unreachable, key, cb, arg) : 0;
+    case MU_Q_FRAMEWORKS:
+        return leading ? each_framework(&s, key, framework_row) : 0;
+    case MU_Q_TASKS:
+        return leading ? each_framework(&s, key, task_rows) : 0;
+    case MU_Q_OFFERS:
+        return leading ? each_framework(&s, key, offer_rows) : 0;
+    case MU_Q_EXECUTORS:
+        return leading ? each_framework(&s, key, executor_rows) : 0;
+    case MU_Q_ROLES:
+        return leading ? master_role_rows(m->leadership, key, cb, arg) : 0;
+    default:
+        return MU_E_INVALID;
+    }
+}

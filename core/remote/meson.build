@@ -1,0 +1,5 @@
+runtime_sources += files(
+    'remote_checks.c',
+    'remote_master.c',
+    'scheduler_client.c',
+)

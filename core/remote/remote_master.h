@@ -1,0 +1,59 @@
+/* Takes the place of master_driver.h in a process that runs only the app scheduler
+ * (`muster scheduler`). Such processes elect a leader among themselves. The leader
+ * connects to the leading master of Muster or Mesos, like any other framework.
+ *
+ * The messages of the app scheduler go to that master, except for SET_CHECKS, because no
+ * call of Mesos' API can carry it. remote_checks.h runs the checks instead. Use this
+ * module only on the event loop's thread. */
+#ifndef MU_REMOTE_REMOTE_MASTER_H
+#define MU_REMOTE_REMOTE_MASTER_H
+
+#include <muster/kind/api.h>
+#include <muster/kind/election.h>
+
+#include "domain/message.h"
+
+struct remote_master;
+
+struct remote_master_config {
+    const struct mu_host *host;
+    /* The election among the app schedulers. */
+    const struct mu_election_ops *election;
+    void *election_instance;
+    const struct mu_member *self; /* copied */
+    /* The election of the masters, and its URL. If master_election is NULL, `masters`
+     * contains the addresses of the masters: "host:port,host:port,...". */
+    const struct mu_election_ops *master_election;
+    void *master_election_instance;
+    const char *master_url, *masters; /* borrowed */
+    void (*leading)(void *arg, uint64_t epoch);
+    /* This process does not lead any more. Drop all state of the leadership at once. */
+    void (*standing_by)(void *arg);
+    void (*connected)(void *arg, bool is_connected); /* to a master */
+    void (*to_scheduler)(void *arg, const struct mu_msg *msg);
+    void (*failed)(void *arg, const char *text);
+    void *arg;
+};
+
+/* Call this before the election plugins start. */
+struct remote_master *remote_master_create(const struct remote_master_config *cfg);
+/* Call this after the plugins have started. */
+MU_NODISCARD int remote_master_start(struct remote_master *r, struct mu_error *err);
+
+/* The following functions behave like the functions of the same name in
+ * master_driver.h. */
+void remote_master_check_lease(struct remote_master *r);
+bool remote_master_may_act(const struct remote_master *r);
+void remote_master_abdicate(struct remote_master *r);
+void remote_master_from_scheduler(struct remote_master *r, const struct mu_msg *msg);
+void remote_master_resign(struct remote_master *r);
+void remote_master_stop(struct remote_master *r, mu_cb cb, void *arg);
+void remote_master_destroy(struct remote_master *r);
+/* Answers MU_Q_MASTER, with the leader of the app schedulers. Returns 1. */
+int remote_master_query(const struct remote_master *r, mu_row_cb cb, void *arg);
+void remote_master_metrics(const struct remote_master *r,
+                           void (*cb)(void *arg, const char *name, double value),
+                           void *arg);
+void remote_master_unwell(const struct remote_master *r, struct mu_buf *out);
+
+#endif

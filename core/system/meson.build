@@ -1,9 +1,0 @@
-runtime_sources += files(
-    'clock.c',
-    'clock_watch.c',
-    'crash.c',
-    'curl_library.c',
-    'file.c',
-    'log_sinks.c',
-    'tcp_peer.c',
-)

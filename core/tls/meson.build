@@ -1,7 +1,0 @@
-runtime_sources += files(
-    'openssl_library.c',
-    'tls_context.c',
-    'tls_identity.c',
-    'tls_session.c',
-    'tls_words.c',
-)

@@ -1,0 +1,200 @@
+/* See backup_file.h. */
+#include "backup/backup_file.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/hash.h"
+
+#define TITLE "Muster backup "
+#define FIRST_LINE TITLE "1\n"
+#define FIRST_LINE_BYTES (sizeof(FIRST_LINE) - 1)
+#define HEAD_BYTES (FIRST_LINE_BYTES + 3 * sizeof(uint64_t))
+#define CHECKSUM_BYTES sizeof(uint32_t)
+#define NO_STORE UINT64_MAX
+
+const char *backup_store_name(enum backup_store store)
+{
+    return store == BACKUP_MASTER ? "master" : "apps";
+}
+
+static void put_number(struct mu_buf *out, uint64_t value, size_t bytes)
+{
+    uint8_t raw[sizeof(value)];
+    for (size_t i = 0; i < bytes; i++) {
+        raw[i] = (uint8_t)(value >> (8 * i));
+    }
+    (void)mu_buf_append(out, raw, bytes);
+}
+
+static uint64_t get_number(const char *at, size_t bytes)
+{
+    uint64_t value = 0;
+    for (size_t i = 0; i < bytes; i++) {
+        value |= (uint64_t)(uint8_t)at[i] << (8 * i);
+    }
+    return value;
+}
+
+/* ---- entries ---- */
+
+void backup_entries_append(struct mu_buf *out,
+                           const char *key,
+                           const void *value,
+                           size_t len)
+{
+    (void)mu_buf_append(out, key, strlen(key) + 1);
+    put_number(out, len, sizeof(uint32_t));
+    if (len > 0) {
+        (void)mu_buf_append(out, value, len);
+    }
+}
+
+bool backup_entries_take(struct backup_entries *list, struct mu_registry_op *out)
+{
+    const char *key_end = list->len > 0 ? memchr(list->data, '\0', list->len) : NULL;
+    if (key_end == NULL) {
+        return false;
+    }
+    size_t head = (size_t)(key_end - list->data) + 1 + sizeof(uint32_t);
+    if (head > list->len) {
+        return false;
+    }
+    uint64_t len = get_number(key_end + 1, sizeof(uint32_t));
+    if (len > list->len - head) {
+        return false;
+    }
+    *out = (struct mu_registry_op){list->data, list->data + head, (size_t)len};
+    list->data += head + len;
+    list->len -= head + (size_t)len;
+    return true;
+}
+
+/* True if every registry accepts these entries. */
+static bool are_valid(struct backup_entries list)
+{
+    const char *last = "";
+    struct mu_registry_op e;
+    while (backup_entries_take(&list, &e)) {
+        if ((uint8_t)e.key[0] <= BACKUP_OWN_KEY || strcmp(last, e.key) >= 0 ||
+            strlen(e.key) > MU_REGISTRY_KEY_MAX || e.value_len > MU_REGISTRY_VALUE_MAX) {
+            return false;
+        }
+        last = e.key;
+    }
+    return list.len == 0;
+}
+
+/* ---- the file ---- */
+
+void backup_file_encode(const struct backup_file *file, struct mu_buf *out)
+{
+    const struct backup_entries *stores = file->stores;
+    (void)mu_buf_reserve(out, HEAD_BYTES + stores[BACKUP_MASTER].len +
+                                  stores[BACKUP_APPS].len + CHECKSUM_BYTES);
+    (void)mu_buf_puts(out, FIRST_LINE);
+    put_number(out, (uint64_t)file->saved_ms, sizeof(uint64_t));
+    put_number(out, file->has_master ? stores[BACKUP_MASTER].len : NO_STORE,
+               sizeof(uint64_t));
+    put_number(out, stores[BACKUP_APPS].len, sizeof(uint64_t));
+    for (size_t i = 0; i < BACKUP_STORES; i++) {
+        if (stores[i].len > 0) {
+            (void)mu_buf_append(out, stores[i].data, stores[i].len);
+        }
+    }
+    put_number(out, mu_crc32c(0, mu_buf_str(out), out->len), CHECKSUM_BYTES);
+}
+
+static int check_first_line(const char *data, size_t len, struct mu_error *err)
+{
+    size_t title_len = strlen(TITLE);
+    if (len == 0) {
+        return mu_fail(err, MU_E_CORRUPT, "it is empty");
+    }
+    if (memcmp(data, FIRST_LINE, len < FIRST_LINE_BYTES ? len : FIRST_LINE_BYTES) == 0) {
+        return 0;
+    }
+    if (len > title_len && memcmp(data, TITLE, title_len) == 0 &&
+        data[title_len] >= '1' && data[title_len] <= '9') {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "it has a newer format, so it needs a newer version of Muster");
+    }
+    return mu_fail(err, MU_E_INVALID, "it is not a file of 'muster backup save'");
+}
+
+int backup_file_decode(const void *data,
+                       size_t len,
+                       struct backup_file *out,
+                       struct mu_error *err)
+{
+    const char *bytes = data;
+    int rc = check_first_line(bytes, len, err);
+    if (rc < 0) {
+        return rc;
+    }
+    if (len < HEAD_BYTES + CHECKSUM_BYTES) {
+        return mu_fail(err, MU_E_CORRUPT, "it is cut off after %zu bytes", len);
+    }
+    const char *numbers = bytes + FIRST_LINE_BYTES;
+    uint64_t master_len = get_number(numbers + sizeof(uint64_t), sizeof(uint64_t));
+    uint64_t apps_len = get_number(numbers + 2 * sizeof(uint64_t), sizeof(uint64_t));
+    bool has_master = master_len != NO_STORE;
+    master_len = has_master ? master_len : 0;
+    /* With these limits, the sum below cannot overflow. */
+    if (master_len > UINT32_MAX || apps_len > UINT32_MAX) {
+        return mu_fail(err, MU_E_CORRUPT, "it is damaged: its header is wrong");
+    }
+    uint64_t size = HEAD_BYTES + master_len + apps_len + CHECKSUM_BYTES;
+    if (len != size) {
+        return mu_fail(err, MU_E_CORRUPT,
+                       "it is %s: it has %zu bytes instead of %" PRIu64,
+                       len < size ? "cut off" : "damaged", len, size);
+    }
+    size_t covered = len - CHECKSUM_BYTES;
+    if (mu_crc32c(0, bytes, covered) != get_number(bytes + covered, CHECKSUM_BYTES)) {
+        return mu_fail(err, MU_E_CORRUPT, "it is damaged: its checksum is wrong");
+    }
+    const struct backup_file file = {
+        .saved_ms = (int64_t)get_number(numbers, sizeof(uint64_t)),
+        .has_master = has_master,
+        .stores = {{bytes + HEAD_BYTES, (size_t)master_len},
+                   {bytes + HEAD_BYTES + master_len, (size_t)apps_len}},
+    };
+    if (!are_valid(file.stores[BACKUP_MASTER]) || !are_valid(file.stores[BACKUP_APPS])) {
+        return mu_fail(err, MU_E_CORRUPT, "it is damaged: it has an invalid entry");
+    }
+    *out = file;
+    return 0;
+}
+
+/* ---- what the keys mean; lib/codec writes them ---- */
+
+static bool begins_with(const char *key, const char *prefix)
+{
+    return strncmp(key, prefix, strlen(prefix)) == 0;
+}
+
+bool backup_is_setting(enum backup_store store, const char *key)
+{
+    if (store == BACKUP_MASTER) {
+        return key[0] != BACKUP_OWN_KEY && !begins_with(key, "agents/");
+    }
+    return begins_with(key, "apps/") || begins_with(key, "groups/") ||
+           begins_with(key, "callbacks/");
+}
+
+struct backup_counts backup_file_count(const struct backup_file *file)
+{
+    struct backup_counts counts = {0};
+    for (enum backup_store store = 0; store < BACKUP_STORES; store++) {
+        struct backup_entries list = file->stores[store];
+        struct mu_registry_op e;
+        while (backup_entries_take(&list, &e)) {
+            counts.apps += begins_with(e.key, "apps/");
+            counts.tasks += begins_with(e.key, "tasks/");
+            counts.agents += begins_with(e.key, "agents/");
+            counts.settings += backup_is_setting(store, e.key);
+        }
+    }
+    return counts;
+}

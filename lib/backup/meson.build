@@ -1,0 +1,3 @@
+backup_sources = files(
+    'backup_file.c',
+)

@@ -1,0 +1,5 @@
+credentials_sources = files(
+    'credentials.c',
+    'digest.c',
+    'json_place.c',
+)

@@ -1,0 +1,409 @@
+/* See definitions/codec_group.h. Nested ids are relative to the group around them. The
+ * dependencies of a group are added to every app in it, because each of these apps has to
+ * wait for those dependencies. */
+#include "definitions/codec_group.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/alloc.h"
+#include "definitions/app_id.h"
+#include "definitions/codec_app.h"
+#include "definitions/codec_body.h"
+#include "definitions/codec_definition.h"
+#include "definitions/codec_dependencies.h"
+#include "definitions/json/codec_unknown.h"
+#include "definitions/json/codec_value.h"
+#include "definitions/json/problems.h"
+
+/* What a group counts towards the request's limit of bytes, in addition to its id. */
+enum { GROUP_BYTES = 400 };
+
+struct reader {
+    struct mrt_group *out;
+    const char *role;
+};
+
+static struct mrt_group_node *add_node(struct mrt_group *g, const char *path)
+{
+    g->nodes = plug_grow(g->nodes, g->node_count, &g->node_cap, sizeof(*g->nodes));
+    struct mrt_group_node *n = &g->nodes[g->node_count++];
+    *n = (struct mrt_group_node){.position = g->node_count};
+    mu_text_set(&n->path, path);
+    return n;
+}
+
+static void add_app(struct mrt_group *g, struct mu_app *app)
+{
+    g->apps = plug_grow(g->apps, g->app_count, &g->app_cap, sizeof(void *));
+    g->apps[g->app_count++] = app;
+}
+
+/* key: "apps" or "pods" */
+static void read_apps(const struct reader *r,
+                      const struct mrt_at *at,
+                      const json_t *list,
+                      const char *key,
+                      const char *path,
+                      const struct mu_strings *dependencies)
+{
+    bool are_pods = strcmp(key, "pods") == 0;
+    /* Marathon's rule: an app inside a group must have a full definition. So the stored
+     * definition is not used as a base. */
+    const struct mrt_app_source source = {.group = path, .scheduler_role = r->role};
+    size_t i;
+    json_t *e;
+    json_array_foreach (list, i, e) {
+        char here[MRT_PATH_MAX];
+        mrt_path_index(at, key, i, here);
+        const struct mrt_at in = {at->problems, here};
+        struct mu_app *app = mrt_definition_decode(&in, e, &source, are_pods);
+        /* After a problem, the other apps are read only to report their problems too. */
+        for (size_t k = 0; k < dependencies->count && !mrt_problems_any(at->problems);
+             k++) {
+            (void)mrt_dependencies_add(at->problems, dependencies->v[k],
+                                       &app->dependencies);
+        }
+        if (mrt_problems_any(at->problems)) {
+            mu_app_unref(app);
+        } else {
+            add_app(r->out, app);
+        }
+        if (!mrt_problems_spend(at->problems, 0)) {
+            break;
+        }
+    }
+}
+
+static void read_node(const struct reader *r,
+                      const struct mrt_at *at,
+                      const json_t *body,
+                      const char *path,
+                      struct mu_strings *dependencies);
+
+static void read_groups(const struct reader *r,
+                        const struct mrt_at *at,
+                        const json_t *list,
+                        const char *path,
+                        struct mu_strings *dependencies)
+{
+    size_t i;
+    json_t *e;
+    json_array_foreach (list, i, e) {
+        char here[MRT_PATH_MAX], path_of_id[MRT_PATH_MAX], id[MU_APP_ID_MAX];
+        mrt_path_index(at, "groups", i, here);
+        const struct mrt_at in = {at->problems, here};
+        const char *text = json_string_value(json_object_get(e, "id"));
+        mrt_path(&in, "id", path_of_id);
+        if (text == NULL) {
+            mrt_problem_add(at->problems, MRT_SHAPE, path_of_id, "error.path.missing");
+        } else if (mrt_app_id_normalise(text, path, id, sizeof(id)) < 0) {
+            mrt_refuse(&in, "id", "must not be longer than 511 characters");
+        } else if (!mrt_is_below(id, path)) {
+            /* An absolute id or ".." can name a group outside this group. The apps of
+             * that group would be outside the tree that the request replaces. */
+            mrt_problem_add(at->problems, MRT_MODEL, path_of_id,
+                            "Identifier is not child of '%s'.", path);
+        } else if (mrt_problems_spend(at->problems, GROUP_BYTES + 2 * strlen(id))) {
+            read_node(r, &in, e, id, dependencies);
+        } else {
+            break;
+        }
+    }
+}
+
+/* Read the group at path, and the groups in it. The recursion ends because path grows
+ * with each level, and the length of an id is limited. */
+static void read_node(const struct reader *r,
+                      const struct mrt_at *at,
+                      const json_t *body,
+                      const char *path,
+                      struct mu_strings *dependencies)
+{
+    const struct mrt_subject subject = {.kind = "groups",
+                                        .id = path,
+                                        .first_look_up = at->problems->look_up_count,
+                                        .is_flat = true};
+    const json_t *apps = mrt_read_array(at, body, "apps");
+    const json_t *pods = mrt_read_array(at, body, "pods");
+    const json_t *groups = mrt_read_array(at, body, "groups");
+    bool enforce_role = false;
+    if (strcmp(path, "/") != 0) {
+        char here[MRT_PATH_MAX];
+        mrt_path(at, "id", here);
+        mrt_app_id_check(path, here, at->problems);
+    }
+    struct mrt_group_node *n = add_node(r->out, path);
+    /* An empty list deletes all apps of the group, and an absent list keeps them. The
+     * list `groups` works in the same way. So remember which of the two lists the body
+     * has. */
+    n->has_apps = apps != NULL;
+    n->has_groups = groups != NULL;
+    if (mrt_read_bool(at, body, "enforceRole", &enforce_role) && enforce_role) {
+        mrt_refuse(at, "enforceRole", "enforceRole is not supported by this version");
+    }
+    /* The apps of this group wait for the dependencies of all groups around them. */
+    size_t outer_count = dependencies->count;
+    mrt_dependencies_read(at, body, path, dependencies);
+    MRT_ALLOW(at, body, "id", "version");
+    mrt_unknown_find(at->problems, body, &subject);
+    read_apps(r, at, apps, "apps", path, dependencies);
+    read_apps(r, at, pods, "pods", path, dependencies);
+    read_groups(r, at, groups, path, dependencies);
+    while (dependencies->count > outer_count) {
+        free(dependencies->v[--dependencies->count]);
+    }
+}
+
+/* Add a problem and return false if the body has members other than key and `id`. */
+static bool stands_alone(const struct mrt_at *at, const json_t *body, const char *key)
+{
+    const char *k;
+    json_t *v;
+    json_object_foreach ((json_t *)(uintptr_t)body, k, v) {
+        /* The body may repeat the id of the group that it changes. */
+        if (!json_is_null(v) && strcmp(k, key) != 0 && strcmp(k, "id") != 0) {
+            mrt_refuse(at, key, "not allowed in conjunction with other properties.");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Read {"scaleBy": f} or {"version": T}. Return false if the body is neither. */
+static bool
+read_special(const struct mrt_at *at, const json_t *body, struct mrt_group *out)
+{
+    if (mrt_read_double(at, body, "scaleBy", &out->factor)) {
+        /* Marathon's rule: a body that scales a group or rolls it back must not change
+         * anything else. */
+        out->scale_by = stands_alone(at, body, "scaleBy");
+        if (!(out->factor >= 0.0 && out->factor <= MRT_INSTANCES_MAX)) {
+            mrt_refuse(at, "scaleBy", "must be a factor between 0 and 1000000");
+        }
+        return true;
+    }
+    /* A group that a client received from GET contains its version. When the client sends
+     * the group back, this version is not a request for a rollback. */
+    bool structural = mrt_get(at, body, "apps") != NULL ||
+                      mrt_get(at, body, "groups") != NULL ||
+                      mrt_get(at, body, "pods") != NULL;
+    if (mrt_get(at, body, "version") != NULL && !structural) {
+        out->roll_back = mrt_read_text(at, body, "version", &out->version) &&
+                         stands_alone(at, body, "version");
+        return true;
+    }
+    return false;
+}
+
+/* Find the group that the request means: the group in the URL, or a group below it. With
+ * PUT /v2/groups the body names the group, as in Marathon. */
+static bool decode_path(const struct mrt_at *at,
+                        const json_t *body,
+                        const struct mrt_group_source *source,
+                        char *out)
+{
+    const json_t *v = mrt_get(at, body, "id");
+    const char *text = json_string_value(v);
+    char parent[MU_APP_ID_MAX + 4];
+    /* A new group is named relative to the group in the URL. */
+    bool is_below = source->create || strcmp(source->path, "/") == 0;
+    if (v != NULL && text == NULL) {
+        mrt_problem_add(at->problems, MRT_SHAPE, "/id", "error.expected.jsstring");
+        return false;
+    }
+    /* Without an id, POST /v2/groups would create the root, which always exists. */
+    if (text == NULL && source->create && strcmp(source->path, "/") == 0) {
+        mrt_problem_add(at->problems, MRT_SHAPE, "/id", "error.path.missing");
+        return false;
+    }
+    /* The body of PUT /v2/groups/a/b may repeat the id as "b". Such an id is relative to
+     * the parent of the group in the URL. */
+    (void)snprintf(parent, sizeof(parent), is_below ? "%s" : "%s/..", source->path);
+    text = text == NULL ? source->path : text;
+    if (mrt_app_id_normalise(text, parent, out, MU_APP_ID_MAX) < 0) {
+        mrt_refuse(at, "id", "must not be longer than 511 characters");
+        return false;
+    }
+    if (!is_below && strcmp(out, source->path) != 0) {
+        /* Some clients repeat the id of the URL without the slash at the front. */
+        if (mrt_app_id_normalise(text, NULL, out, MU_APP_ID_MAX) < 0 ||
+            strcmp(out, source->path) != 0) {
+            mrt_problem_add(at->problems, MRT_MODEL, "/id",
+                            "The id '%s' of the group is not '%s', which the URL names",
+                            out, source->path);
+            return false;
+        }
+    }
+    return true;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    const struct mu_app *const *x = a, *const *y = b;
+    return strcmp((*x)->id, (*y)->id);
+}
+
+static int compare_nodes(const void *a, const void *b)
+{
+    const struct mrt_group_node *x = a, *y = b;
+    int order = strcmp(x->path, y->path);
+    return order != 0 ? order : (x->position > y->position) - (x->position < y->position);
+}
+
+/* Sort the groups and the apps for the searches below, and report apps that are given
+ * twice. */
+static void sort_all(struct mrt_group *g, struct mrt_problems *problems)
+{
+    if (g->node_count > 0) {
+        qsort(g->nodes, g->node_count, sizeof(*g->nodes), compare_nodes);
+    }
+    if (g->app_count > 0) {
+        qsort(g->apps, g->app_count, sizeof(void *), compare_ids);
+    }
+    for (size_t i = 1; i < g->app_count; i++) {
+        if (compare_ids(&g->apps[i - 1], &g->apps[i]) == 0) {
+            mrt_problem_add(problems, MRT_MODEL, "/apps",
+                            "An app with the id [%s] is given twice.", g->apps[i]->id);
+        }
+    }
+}
+
+bool mrt_group_decode(const struct mrt_body *b,
+                      const struct mrt_group_source *source,
+                      struct mrt_group *out,
+                      struct mrt_problems *problems)
+{
+    const struct mrt_at at = {problems, ""};
+    const struct reader r = {out, source->scheduler_role};
+    struct mu_strings dependencies = {0};
+    char own[MU_APP_ID_MAX];
+    *out = (struct mrt_group){0};
+    if (!json_is_object(b->root)) {
+        mrt_problem_add(problems, MRT_SHAPE, "/", "error.expected.jsobject");
+    } else if (decode_path(&at, b->root, source, own)) {
+        mu_text_set(&out->path, own);
+        if (!read_special(&at, b->root, out)) {
+            read_node(&r, &at, b->root, own, &dependencies);
+        }
+    }
+    mu_strings_release(&dependencies);
+    /* Sort only if there are no problems. If the id of an app could not be read, it is
+     * NULL, and compare_ids() would crash. */
+    if (!mrt_problems_any(problems)) {
+        sort_all(out, problems);
+    }
+    return !mrt_problems_any(problems);
+}
+
+/* Find the group whose path is the first len bytes of `path`. If the body names a group
+ * twice, the first of them counts. */
+static const struct mrt_group_node *
+find_node(const struct mrt_group *g, const char *path, size_t len)
+{
+    size_t low = 0, high = g->node_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strncmp(g->nodes[middle].path, path, len) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    const struct mrt_group_node *n = low < g->node_count ? &g->nodes[low] : NULL;
+    return n != NULL && strncmp(n->path, path, len) == 0 && n->path[len] == '\0' ? n
+                                                                                 : NULL;
+}
+
+bool mrt_group_has_apps(const struct mrt_group *g, const char *path)
+{
+    char prefix[MU_APP_ID_MAX + 1];
+    (void)snprintf(prefix, sizeof(prefix), "%s/", path);
+    size_t low = 0, high = g->app_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strcmp(g->apps[middle]->id, prefix) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < g->app_count && mrt_is_below(g->apps[low]->id, path);
+}
+
+static int compare_id_to_app(const void *id, const void *app)
+{
+    const struct mu_app *const *a = app;
+    return strcmp(id, (*a)->id);
+}
+
+static bool is_given(const struct mrt_group *g, const char *app_id)
+{
+    return g->app_count > 0 && bsearch(app_id, g->apps, g->app_count, sizeof(void *),
+                                       compare_id_to_app) != NULL;
+}
+
+/* Everything that is missing from a list in the body is deleted. For an app that the body
+ * does not name, there are two cases. If the body names the app's own group, the app is
+ * deleted when that group has a list `apps`. Otherwise, find the app's closest ancestor
+ * among the groups that the body names. The app is deleted when this ancestor has a list
+ * `groups`. */
+bool mrt_group_drops(const struct mrt_group *g, const char *app_id)
+{
+    size_t len = strcmp(g->path, "/") == 0 ? 0 : strlen(g->path);
+    if (strncmp(app_id, g->path, len) != 0 || app_id[len] != '/' || is_given(g, app_id)) {
+        return false;
+    }
+    const struct mrt_group_node *n = find_node(g, g->path, strlen(g->path));
+    while (n != NULL) {
+        const char *next = strchr(app_id + len + 1, '/');
+        if (next == NULL) {
+            return n->has_apps;
+        }
+        size_t inner = (size_t)(next - app_id);
+        const struct mrt_group_node *named = find_node(g, app_id, inner);
+        if (named == NULL) {
+            return n->has_groups;
+        }
+        n = named;
+        len = inner;
+    }
+    return false;
+}
+
+/* A group that the body names is never deleted. For any other group, find its closest
+ * ancestor among the groups that the body names. The group is deleted if this ancestor
+ * has a list `groups`. */
+bool mrt_group_drops_group(const struct mrt_group *g, const char *group_id)
+{
+    size_t len = strcmp(g->path, "/") == 0 ? 0 : strlen(g->path);
+    const struct mrt_group_node *n = find_node(g, g->path, strlen(g->path));
+    if (strncmp(group_id, g->path, len) != 0 || group_id[len] != '/') {
+        return false;
+    }
+    while (n != NULL && group_id[len] == '/') {
+        len += 1 + strcspn(group_id + len + 1, "/");
+        const struct mrt_group_node *named = find_node(g, group_id, len);
+        if (named == NULL) {
+            return n->has_groups;
+        }
+        n = named;
+    }
+    return false;
+}
+
+void mrt_group_release(struct mrt_group *g)
+{
+    for (size_t i = 0; i < g->node_count; i++) {
+        free(g->nodes[i].path);
+    }
+    for (size_t i = 0; i < g->app_count; i++) {
+        mu_app_unref(g->apps[i]);
+    }
+    free(g->nodes);
+    free(g->apps);
+    free(g->path);
+    free(g->version);
+    *g = (struct mrt_group){0};
+}

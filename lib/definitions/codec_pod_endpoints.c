@@ -1,0 +1,300 @@
+/* See codec_pod_endpoints.h. */
+#include "definitions/codec_pod_endpoints.h"
+
+#include <string.h>
+
+#include <muster/json_writer.h>
+
+#include "definitions/codec_checks.h"
+#include "definitions/json/codec_value.h"
+#include "definitions/json/members.h"
+#include "definitions/json/problems.h"
+
+/* There is a limit because each endpoint is compared with all other endpoints of the
+ * pod. */
+enum { ENDPOINTS_MAX = 256 };
+
+/* ---- endpoints ---- */
+
+/* Read the list `protocol` and convert it to the string that struct mu_port_definition
+ * uses: "tcp", "udp" or "udp,tcp". */
+static void read_protocols(const struct mrt_at *in, const json_t *e, char **slot)
+{
+    struct mu_strings names = {0};
+    bool tcp = false, udp = false;
+    (void)mrt_read_words(in, e, "protocol", &names);
+    for (size_t i = 0; i < names.count; i++) {
+        bool is_tcp = strcmp(names.v[i], "tcp") == 0;
+        bool is_udp = strcmp(names.v[i], "udp") == 0;
+        if (!is_tcp && !is_udp) {
+            mrt_refuse(in, "protocol", "must contain only \"tcp\" and \"udp\"");
+        }
+        tcp |= is_tcp;
+        udp |= is_udp;
+    }
+    mu_text_set(slot, tcp && udp ? "udp,tcp" : udp ? "udp" : "tcp");
+    mu_strings_release(&names);
+}
+
+size_t mrt_endpoint_count(const struct mu_app *pod)
+{
+    return pod->port_count + pod->mapping_count;
+}
+
+struct mrt_endpoint mrt_endpoint_at(const struct mu_app *pod, size_t i)
+{
+    /* Only one of the two lists has elements. */
+    if (i < pod->port_count) {
+        const struct mu_port_definition *p = &pod->ports[i];
+        return (struct mrt_endpoint){.name = p->name,
+                                     .protocol = p->protocol,
+                                     .labels = &p->labels,
+                                     .has_host_port = true,
+                                     .host_port = p->port};
+    }
+    const struct mu_app_port_mapping *m = &pod->mappings[i - pod->port_count];
+    return (struct mrt_endpoint){.name = m->name,
+                                 .protocol = m->protocol,
+                                 .labels = &m->labels,
+                                 .has_host_port = m->has_host_port,
+                                 .host_port = m->host_port,
+                                 .mapping = m};
+}
+
+/* Add a problem if the endpoint that was just added has the same name or the same host
+ * port as an earlier endpoint of the pod. */
+static void check_unique(const struct mrt_at *in, const struct mu_app *pod)
+{
+    size_t last = mrt_endpoint_count(pod) - 1;
+    struct mrt_endpoint p = mrt_endpoint_at(pod, last);
+    for (size_t i = 0; i < last; i++) {
+        struct mrt_endpoint q = mrt_endpoint_at(pod, i);
+        if (p.name != NULL && q.name != NULL && strcmp(p.name, q.name) == 0) {
+            mrt_refuse(in, "name", "Endpoint names must be unique");
+        }
+        if (p.host_port != 0 && p.host_port == q.host_port) {
+            mrt_refuse(in, "hostPort", "another endpoint of the pod has the same port");
+        }
+    }
+}
+
+static bool
+read_port(const struct mrt_at *in, const json_t *e, const char *key, uint16_t *out)
+{
+    int64_t n;
+    bool is_given = mrt_read_int(in, e, key, 0, UINT16_MAX, &n);
+    *out = is_given ? (uint16_t)n : 0;
+    return is_given;
+}
+
+static void
+decode_host_endpoint(const struct mrt_at *in, const json_t *e, struct mu_app *pod)
+{
+    struct mu_port_definition *p = mu_app_add_port(pod);
+    (void)mrt_read_name(in, e, "name", &p->name);
+    /* Port 0 means any free port. Marathon's clients leave out `hostPort` in that
+     * case. */
+    (void)read_port(in, e, "hostPort", &p->port);
+    read_protocols(in, e, &p->protocol);
+    (void)mrt_read_pairs(in, e, "labels", &p->labels);
+    if (mrt_get(in, e, "containerPort") != NULL) {
+        mrt_refuse(in, "containerPort",
+                   "is not allowed when using host-mode networking; the container must "
+                   "listen on the port of the host");
+    }
+    if (json_array_size(mrt_get(in, e, "networkNames")) > 0) {
+        mrt_refuse(in, "networkNames", "is not allowed when using host-mode networking");
+    }
+}
+
+static void
+decode_mapped_endpoint(const struct mrt_at *in, const json_t *e, struct mu_app *pod)
+{
+    struct mu_app_port_mapping *m = mu_app_add_mapping(pod);
+    (void)mrt_read_name(in, e, "name", &m->name);
+    bool is_given = read_port(in, e, "containerPort", &m->container_port);
+    m->has_host_port = read_port(in, e, "hostPort", &m->host_port);
+    if (!is_given) {
+        mrt_refuse(in, "containerPort",
+                   "is required when using container-mode networking");
+    } else if (m->container_port == 0 && !m->has_host_port) {
+        mrt_refuse(in, "containerPort", "must not be 0 without a hostPort");
+    }
+    read_protocols(in, e, &m->protocol);
+    (void)mrt_read_pairs(in, e, "labels", &m->labels);
+    (void)mrt_read_words(in, e, "networkNames", &m->network_names);
+    for (size_t i = 0; i < m->network_names.count; i++) {
+        if (pod->network_names.count == 0 ||
+            strcmp(m->network_names.v[i], pod->network_names.v[0]) != 0) {
+            mrt_refuse(in, "networkNames",
+                       "must contain only names of the pod's networks");
+        }
+    }
+}
+
+void mrt_endpoints_decode(const struct mrt_at *at,
+                          const json_t *container,
+                          struct mu_app *pod,
+                          struct mu_pod_container *out)
+{
+    const json_t *list = mrt_read_array(at, container, "endpoints");
+    size_t i;
+    json_t *e;
+    if (json_array_size(list) + mrt_endpoint_count(pod) > ENDPOINTS_MAX) {
+        mrt_refuse(at, "endpoints",
+                   "the pod has too many endpoints, expected 256 or less");
+        return;
+    }
+    json_array_foreach (list, i, e) {
+        char path[MRT_PATH_MAX];
+        mrt_path_index(at, "endpoints", i, path);
+        const struct mrt_at in = {at->problems, path};
+        if (pod->network_mode == MU_APP_NET_HOST) {
+            decode_host_endpoint(&in, e, pod);
+        } else {
+            decode_mapped_endpoint(&in, e, pod);
+        }
+        check_unique(&in, pod);
+        out->endpoint_count++;
+    }
+    /* In the host's network, a hostPort other than 0 asks for exactly that port of the
+     * host. An app expresses this with require_ports, so set that member for the pod
+     * too. */
+    pod->require_ports = pod->network_mode == MU_APP_NET_HOST;
+}
+
+static void protocols_write(struct mu_jw *w, const char *protocol)
+{
+    mu_jw_key(w, "protocol");
+    mu_jw_array_begin(w);
+    if (strstr(protocol, "tcp") != NULL) {
+        mu_jw_string(w, "tcp");
+    }
+    if (strstr(protocol, "udp") != NULL) {
+        mu_jw_string(w, "udp");
+    }
+    mu_jw_array_end(w);
+}
+
+void mrt_endpoints_write(struct mu_jw *w,
+                         const struct mu_pod_container *c,
+                         const struct mu_app *pod,
+                         size_t first)
+{
+    mu_jw_key(w, "endpoints");
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < c->endpoint_count; i++) {
+        mu_jw_object_begin(w);
+        struct mrt_endpoint p = mrt_endpoint_at(pod, first + i);
+        mu_jw_kv_string(w, "name", p.name);
+        if (p.mapping != NULL) {
+            mu_jw_kv_int(w, "containerPort", p.mapping->container_port);
+        }
+        if (p.has_host_port) {
+            mu_jw_kv_int(w, "hostPort", p.host_port);
+        }
+        protocols_write(w, p.protocol);
+        mrt_pairs_write(w, "labels", p.labels);
+        if (p.mapping != NULL && p.mapping->network_names.count > 0) {
+            mrt_strings_write(w, "networkNames", &p.mapping->network_names);
+        }
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+/* ---- the check ---- */
+
+/* Replace the endpoint's name in the check with the endpoint's index in its container. */
+static void resolve_endpoint(const struct mrt_at *in,
+                             const struct mu_app *pod,
+                             size_t first,
+                             struct mu_check *c)
+{
+    const char *kind = c->protocol == MU_CHECK_TCP ? "tcp/endpoint" : "http/endpoint";
+    if (c->protocol == MU_CHECK_COMMAND) {
+        return;
+    }
+    /* The endpoints of this container begin at `first` and reach to the end of the pod's
+     * list, because later containers have not been read yet. */
+    size_t i = first;
+    size_t count = mrt_endpoint_count(pod);
+    for (; i < count; i++) {
+        const char *name = mrt_endpoint_at(pod, i).name;
+        if (c->port_name != NULL && name != NULL && strcmp(name, c->port_name) == 0) {
+            break;
+        }
+    }
+    if (i == count) {
+        mrt_refuse(in, kind, "must be the name of an endpoint of this container");
+    }
+    c->has_port = false;
+    c->port_index = (uint32_t)(i - first);
+    mu_text_set(&c->port_name, NULL);
+}
+
+void mrt_container_check_decode(const struct mrt_at *at,
+                                const json_t *container,
+                                const struct mu_app *pod,
+                                size_t first,
+                                struct mu_pod_container *out)
+{
+    json_t *o = mrt_read_object(at, container, "healthCheck");
+    char path[MRT_PATH_MAX];
+    mrt_path(at, "healthCheck", path);
+    const struct mrt_at in = {at->problems, path};
+    if (o != NULL) {
+        struct mu_check *c = mu_checks_add(&out->checks);
+        mrt_pod_check_decode(&in, o, c);
+        resolve_endpoint(&in, pod, first, c);
+    }
+}
+
+static void command_write(struct mu_jw *w, const char *command)
+{
+    mu_jw_key(w, "exec");
+    mu_jw_object_begin(w);
+    mu_jw_key(w, "command");
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "shell", command);
+    mu_jw_object_end(w);
+    mu_jw_object_end(w);
+}
+
+static void address_write(struct mu_jw *w, const struct mu_check *c, const char *endpoint)
+{
+    mu_jw_key(w, c->protocol == MU_CHECK_TCP ? "tcp" : "http");
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "endpoint", endpoint);
+    if (c->protocol != MU_CHECK_TCP) {
+        if (c->path != NULL) {
+            mu_jw_kv_string(w, "path", c->path);
+        }
+        mu_jw_kv_string(w, "scheme", c->protocol == MU_CHECK_HTTPS ? "HTTPS" : "HTTP");
+    }
+    mu_jw_object_end(w);
+}
+
+void mrt_container_check_write(struct mu_jw *w,
+                               const struct mu_pod_container *container,
+                               const struct mu_app *pod,
+                               size_t first)
+{
+    if (container->checks.count == 0) {
+        return;
+    }
+    const struct mu_check *c = &container->checks.v[0];
+    mu_jw_key(w, "healthCheck");
+    mu_jw_object_begin(w);
+    if (c->protocol == MU_CHECK_COMMAND) {
+        command_write(w, c->command);
+    } else {
+        address_write(w, c, mrt_endpoint_at(pod, first + c->port_index).name);
+    }
+    mu_jw_kv_int(w, "gracePeriodSeconds", (int64_t)(c->grace_ms / 1000));
+    mu_jw_kv_int(w, "intervalSeconds", (int64_t)(c->interval_ms / 1000));
+    mu_jw_kv_int(w, "maxConsecutiveFailures", c->max_failures);
+    mu_jw_kv_int(w, "timeoutSeconds", (int64_t)(c->timeout_ms / 1000));
+    mu_jw_kv_int(w, "delaySeconds", (int64_t)(c->delay_ms / 1000));
+    mu_jw_object_end(w);
+}

@@ -1,0 +1,31 @@
+/* See members.h. */
+#include "definitions/json/members.h"
+
+#include <muster/time.h>
+
+void mrt_strings_write(struct mu_jw *w, const char *key, const struct mu_strings *s)
+{
+    mu_jw_key(w, key);
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < s->count; i++) {
+        mu_jw_string(w, s->v[i]);
+    }
+    mu_jw_array_end(w);
+}
+
+void mrt_pairs_write(struct mu_jw *w, const char *key, const struct mu_pairs *p)
+{
+    mu_jw_key(w, key);
+    mu_jw_object_begin(w);
+    for (size_t i = 0; i < p->count; i++) {
+        mu_jw_kv_string(w, p->v[i].key, p->v[i].value);
+    }
+    mu_jw_object_end(w);
+}
+
+void mrt_time_write(struct mu_jw *w, const char *key, int64_t wall_ms)
+{
+    char text[MU_TIME_TEXT];
+    mu_time_format(wall_ms, text);
+    mu_jw_kv_string(w, key, text);
+}

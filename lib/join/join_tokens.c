@@ -1,0 +1,128 @@
+/* See join_tokens.h. */
+#include "join/join_tokens.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/parse.h"
+#include "credentials/digest.h"
+#include "system/file.h"
+
+/* The lengths of a token's parts, in hexadecimal digits. The secret has 160 random
+ * bits. */
+enum { ID_LEN = 12, SECRET_LEN = 40, FINGERPRINT_LEN = 64, FILE_MAX = 1024 };
+
+static const char digits[] = "0123456789abcdef";
+
+static int make_digits(char *out, size_t len, struct mu_error *err)
+{
+    unsigned char bytes[SECRET_LEN];
+    if (getrandom(bytes, len, 0) != (ssize_t)len) {
+        return mu_fail(err, -errno, "no random numbers");
+    }
+    for (size_t i = 0; i < len; i++) {
+        out[i] = digits[bytes[i] % 16];
+    }
+    out[len] = '\0';
+    return 0;
+}
+
+static void digest_text(const char *secret, char out[2 * DIGEST_SIZE + 1])
+{
+    struct digest d;
+    digest_of(secret, SECRET_LEN, &d);
+    for (size_t i = 0; i < DIGEST_SIZE; i++) {
+        (void)snprintf(out + i * 2, 3, "%02x", d.bytes[i]);
+    }
+}
+
+int join_token_make(const char *dir,
+                    const struct join_invitation *invitation,
+                    const char *fingerprint,
+                    int64_t now,
+                    char out[JOIN_TOKEN_TEXT_SIZE],
+                    struct mu_error *err)
+{
+    char id[ID_LEN + 1], secret[SECRET_LEN + 1], hidden[2 * DIGEST_SIZE + 1];
+    int status = digest_start(err);
+    status = status < 0 ? status : make_digits(id, ID_LEN, err);
+    status = status < 0 ? status : make_digits(secret, SECRET_LEN, err);
+    if (status < 0) {
+        return status;
+    }
+    digest_text(secret, hidden);
+    mu_auto_free char *path = mu_xasprintf("%s/%s", dir, id);
+    mu_auto_free char *text =
+        mu_xasprintf("%s %" PRId64 " %s %s\n", hidden, now + JOIN_TOKEN_VALID_S,
+                     invitation->is_master ? "master" : "agent", invitation->host);
+    status = file_write_text(path, text, 0600, err);
+    if (status == 0) {
+        (void)snprintf(out, JOIN_TOKEN_TEXT_SIZE, "%s.%s.%s", id, secret, fingerprint);
+    }
+    return status;
+}
+
+static bool has_digits(const char *text, size_t len, char end)
+{
+    return strspn(text, digits) == len && text[len] == end;
+}
+
+const char *join_token_fingerprint(const char *text)
+{
+    const char *secret = text + ID_LEN + 1;
+    if (!has_digits(text, ID_LEN, '.') || !has_digits(secret, SECRET_LEN, '.')) {
+        return NULL;
+    }
+    const char *fingerprint = secret + SECRET_LEN + 1;
+    return has_digits(fingerprint, FINGERPRINT_LEN, '\0') ? fingerprint : NULL;
+}
+
+int join_token_take(const char *dir,
+                    const char *text,
+                    int64_t now,
+                    struct join_invitation *out,
+                    struct mu_error *err)
+{
+    static const char refusal[] = "the token is not valid: a token works once, within a "
+                                  "day, and only with the master that issued it";
+    if (join_token_fingerprint(text) == NULL) {
+        return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
+    }
+    int status = digest_start(err);
+    if (status < 0) {
+        return status;
+    }
+    char hidden[2 * DIGEST_SIZE + 1];
+    digest_text(text + ID_LEN + 1, hidden);
+    mu_auto_free char *path = mu_xasprintf("%s/%.*s", dir, (int)ID_LEN, text);
+    char *record = NULL;
+    if (file_read_text(path, FILE_MAX, &record, NULL) < 0) {
+        return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
+    }
+    /* The record is "DIGEST EXPIRY ROLE HOST". Only digests are compared, so the duration
+     * of the comparison reveals nothing about the secret. */
+    char *rest = record;
+    const char *digest = strsep(&rest, " ");
+    const char *expiry_text = strsep(&rest, " ");
+    const char *role = strsep(&rest, " ");
+    uint64_t expiry = 0;
+    bool is_right = rest != NULL && strcmp(digest, hidden) == 0 &&
+                    mu_parse_u64(expiry_text, &expiry, NULL) == 0;
+    /* Of several requests at a time, only one can delete the file. */
+    if (!is_right || unlink(path) < 0 || expiry <= (uint64_t)now) {
+        free(record);
+        return mu_fail(err, MU_E_NOT_FOUND, "%s", refusal);
+    }
+    *out = (struct join_invitation){
+        .host = mu_xstrdup(rest),
+        .is_master = strcmp(role, "master") == 0,
+    };
+    free(record);
+    return 0;
+}

@@ -1,0 +1,74 @@
+/* The folder with the keys, certificates and credentials that make a host a member of a
+ * secure cluster. `muster init` creates the folder on the first host. `muster agent join`
+ * and `muster master join` create it on the other hosts.
+ *
+ *   host.pem, host.key   the certificate and the private key of this host
+ *   ca.pem               the certificate of the cluster's authority
+ *   member.json          the credential with which this host signs in to other hosts
+ *
+ * Masters also have:
+ *
+ *   credentials.json     the principals that may sign in, with their secrets
+ *   acls.json            what each principal may do (agents have their own version)
+ *   ca.key               the private key of the authority
+ *   agent.json           the name that new agents get, with its password from
+ * credentials.json tokens/              invitations, see join_tokens.h
+ *
+ * Only the owner can read the files with secrets. The calls block. */
+#ifndef MU_JOIN_SECURE_DIR_H
+#define MU_JOIN_SECURE_DIR_H
+
+#include <muster/error.h>
+
+struct json_t;
+
+/* Check that dir may be set up. Returns -EEXIST if it belongs to a secure cluster
+ * already. */
+MU_NODISCARD int secure_dir_check(const char *dir, struct mu_error *err);
+/* Create the folder of the first master. names are the names and addresses of this host.
+ * The caller frees *out_password, which belongs to the principal "admin". */
+MU_NODISCARD int secure_dir_create(const char *dir,
+                                   const char *const *names,
+                                   size_t name_count,
+                                   char **out_password,
+                                   struct mu_error *err);
+/* Read one file. The caller frees *out. */
+MU_NODISCARD int
+secure_dir_read(const char *dir, const char *name, char **out, struct mu_error *err);
+/* Sign a certificate for another host, see authority_issue(). */
+MU_NODISCARD int secure_dir_sign(const char *dir,
+                                 const char *public_key,
+                                 const char *const *names,
+                                 size_t name_count,
+                                 char **out_cert,
+                                 struct mu_error *err);
+/* Return the files that another host gets, as an object {NAME: TEXT}. */
+MU_NODISCARD int secure_dir_export(const char *dir,
+                                   bool is_master,
+                                   struct json_t **out_files,
+                                   struct mu_error *err);
+/* Create the folder of a host that joins. `files` comes from secure_dir_export(). File
+ * names that this version does not know are ignored. */
+MU_NODISCARD int secure_dir_import(const char *dir,
+                                   const char *key,
+                                   const char *cert,
+                                   const struct json_t *files,
+                                   struct mu_error *err);
+
+/* Write client.json into config_dir. The file tells the root user's `muster` commands how
+ * to reach the master on this host (cli/connection/profile.h). */
+MU_NODISCARD int secure_dir_write_profile(const char *dir,
+                                          const char *config_dir,
+                                          const char *password,
+                                          struct mu_error *err);
+
+/* Add the flags that refer to the folder's files to agent.conf in config_dir, and to
+ * master.conf if is_master is true. The services of the installed package read these
+ * files. `master` is the value for the agent's --master, or NULL. */
+MU_NODISCARD int secure_dir_configure(const char *dir,
+                                      const char *config_dir,
+                                      bool is_master,
+                                      const char *master,
+                                      struct mu_error *err);
+
+#endif

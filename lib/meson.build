@@ -1,0 +1,28 @@
+# docs/architecture.md shows which folder may include which. Each folder's meson.build names its sources.
+inc_plugins = [inc_public, inc_lib]
+lib_kwargs = {'include_directories': inc_plugins, 'pic': true, 'gnu_symbol_visibility': 'hidden'}
+foreach folder : ['base', 'domain', 'system', 'tls', 'codec', 'credentials', 'join', 'backup', 'store']
+    subdir(folder)
+endforeach
+
+# The folders base and domain need only the C library. The programs, the locked plugins and the tests link them statically. The other
+# plugins link the same code as libmuster.so, which exports only the symbols that are marked MU_API.
+mu_base = static_library('mu_base', base_sources, domain_sources, kwargs: lib_kwargs, dependencies: dep_m)
+libmuster = shared_library('muster', link_whole: mu_base, dependencies: dep_m,
+    version: meson.project_version(), soversion: '0', install: true)
+
+# system/curl_library.c and tls/openssl_library.c load libcurl and OpenSSL at run time, so the build needs only their headers.
+loaded_deps = [dep_curl.partial_dependency(compile_args: true, includes: true), dep_ssl.partial_dependency(compile_args: true, includes: true)]
+mu_codec = static_library('mu_codec', codec_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: dep_jansson)
+mu_system = static_library('mu_system', system_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: [loaded_deps, dep_dl, dep_threads])
+mu_tls = static_library('mu_tls', tls_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: [loaded_deps, dep_dl, dep_threads])
+mu_credentials = static_library('mu_credentials', credentials_sources, kwargs: lib_kwargs, link_with: [mu_codec, mu_tls],
+    dependencies: [loaded_deps, dep_jansson])
+mu_join = static_library('mu_join', join_sources, kwargs: lib_kwargs, link_with: [mu_credentials, mu_system], dependencies: [loaded_deps, dep_jansson])
+mu_backup = static_library('mu_backup', backup_sources, kwargs: lib_kwargs, link_with: mu_base)
+mu_store = static_library('mu_store', store_sources, kwargs: lib_kwargs, link_with: mu_backup)
+
+subdir('mesos')
+subdir('common')
+subdir('definitions')
+subdir('zk')

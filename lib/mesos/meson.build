@@ -1,0 +1,68 @@
+mesos_sources = files(
+    'agent.c',
+    'constraints.c',
+    'container_read.c',
+    'executor/call.c',
+    'executor/event.c',
+    'executor/v0_read.c',
+    'executor/v0_write.c',
+    'fields.c',
+    'framework.c',
+    'http/request.c',
+    'ids.c',
+    'json_read.c',
+    'json_text.c',
+    'json_write.c',
+    'labels.c',
+    'muster_members.c',
+    'offer_read.c',
+    'offer_write.c',
+    'operator/agent_write.c',
+    'operator/call_check.c',
+    'operator/framework_write.c',
+    'operator/operation_write.c',
+    'operator/order_read.c',
+    'operator/quota_read.c',
+    'operator/resources_shown.c',
+    'operator/settings_write.c',
+    'operator/task_row_write.c',
+    'resources/resource_check.c',
+    'resources/resource_role.c',
+    'resources/resource_text.c',
+    'resources.c',
+    'scheduler/call.c',
+    'scheduler/event.c',
+    'scheduler/master_info.c',
+    'scheduler_client_calls.c',
+    'scheduler_client_events.c',
+    'status.c',
+    'task_read.c',
+    'task_write.c',
+    'times.c',
+    'values.c',
+    'resources/volume_resize.c',
+    'wire.c',
+)
+# protoc-c generates a header and a source from each .proto file. Their users include "mesos/<name>.pb-c.h" and need dep_mesos.
+mesos_imports = files('proto/allocator.proto', 'proto/cluster.proto', 'proto/containers.proto', 'proto/duration.proto',
+    'proto/maintenance.proto', 'proto/offers.proto', 'proto/operator.proto', 'proto/quota.proto', 'proto/resources.proto',
+    'proto/scheduler.proto', 'proto/tasks.proto', 'proto/values.proto')
+mesos_generated = []
+mesos_headers = []
+foreach name : ['agent', 'allocator', 'cluster', 'containers', 'driver_call', 'duration', 'executor', 'internal', 'maintenance', 'master',
+                'offers', 'operator', 'quota', 'resources', 'scheduler', 'tasks', 'values']
+    made = custom_target(name + '_proto', input: 'proto' / name + '.proto', output: [name + '.pb-c.c', name + '.pb-c.h'],
+        command: [protoc_c, '--proto_path=' + meson.current_source_dir() / 'proto', '--c_out=' + meson.current_build_dir(), '@PLAINNAME@'],
+        depend_files: mesos_imports)
+    mesos_generated += made
+    mesos_headers += made[1]
+endforeach
+# protobuf-c adds a value to each enum, which every switch would have to name. The first option removes this value: gcc and clang
+# make enums as large as an int anyway. The second option turns off warnings about fields that Mesos has deprecated,
+# because we still have to read them.
+mesos_types_args = ['-DPROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(name)=', '-DPROTOBUF_C__NO_DEPRECATED']
+mu_mesos_types = static_library('mu_mesos_types', mesos_generated, pic: true, gnu_symbol_visibility: 'hidden',
+    c_args: ['-w', mesos_types_args], dependencies: dep_protobuf_c)
+dep_mesos = declare_dependency(sources: mesos_headers, compile_args: mesos_types_args, dependencies: dep_protobuf_c)
+mu_mesos = static_library('mu_mesos', mesos_sources, kwargs: lib_kwargs, link_with: [mu_mesos_types, mu_codec, mu_base],
+    dependencies: [dep_mesos, dep_jansson])

@@ -1,0 +1,4 @@
+store_sources = files(
+    'epoch_repair.c',
+    'registry_store.c',
+)

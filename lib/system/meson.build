@@ -1,0 +1,9 @@
+system_sources = files(
+    'clock.c',
+    'clock_watch.c',
+    'crash.c',
+    'curl_library.c',
+    'file.c',
+    'log_sinks.c',
+    'tcp_peer.c',
+)

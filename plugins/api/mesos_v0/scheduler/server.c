@@ -1,0 +1,235 @@
+/* See server.h. */
+#include "scheduler/server.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "access/gate.h"
+#include "base/alloc.h"
+#include "mesos/fields.h"
+#include "scheduler/dial_rules.h"
+#include "scheduler/sign_in.h"
+#include "wire/outbox.h"
+
+enum {
+    /* A call can wait for the link of its driver. At this interval, the server checks
+     * whether the link has begun. */
+    EXPECT_MS = 20,
+    /* The size limit for messages of unknown senders. Such senders only need SUBSCRIBE,
+     * which fits into this limit. Decoding a hostile message can take a hundred times its
+     * size in memory. */
+    STRANGER_MAX_BYTES = 512 * 1024,
+};
+
+struct v0_server {
+    const struct mu_host *host;
+    struct v0_settings settings;
+    const struct v0_master_calls *master;
+    void *arg;
+    struct v0_dial_rules rules;
+    struct v0_outbox *outbox;
+    struct v0_inbox *inbox;
+    struct v0_sign_in *sign_in;
+    struct v0_links *links;
+};
+
+/* True if m uses the address of a driver that has signed in, but may be from another
+ * program. */
+static bool is_suspect(const struct v0_server *s,
+                       const struct v0_message *m,
+                       const struct v0_contact *c)
+{
+    return s->settings.must_sign_in && c->principal != NULL &&
+           (strcmp(c->source, m->source) != 0 || v0_inbox_has_rival(s->inbox, m));
+}
+
+/* Drivers never repeat a call, so the server delays calls instead of dropping them. A
+ * call waits if its driver's link is about to begin, or if the call exceeds the rate
+ * limit. */
+static uint64_t on_wait(void *arg, const struct v0_message *m)
+{
+    const struct v0_server *s = arg;
+    struct v0_contact c = v0_links_contact(s->links, &m->sender);
+    bool is_trusted =
+        !is_suspect(s, m, &c) && (!s->settings.must_sign_in || c.principal != NULL);
+    if (is_trusted && c.is_expected) {
+        return EXPECT_MS;
+    }
+    if (!is_trusted || !c.is_linked || s->settings.gate == NULL) {
+        return 0;
+    }
+    return access_gate_take_rate(s->settings.gate,
+                                 s->settings.must_sign_in ? c.principal : NULL, m->peer);
+}
+
+/* The principal of a SUBSCRIBE. A link keeps the principal with which it began. */
+static const char *principal_of(const struct v0_server *s,
+                                const struct v0_message *m,
+                                const struct v0_contact *c)
+{
+    const char *passed = c->is_linked ? NULL : v0_sign_in_principal(s->sign_in, m);
+    return passed != NULL && !access_gate_is_revoked(s->settings.gate, passed)
+               ? passed
+               : c->principal;
+}
+
+static void on_credentials_changed(void *arg)
+{
+    const struct v0_server *s = arg;
+    v0_links_revoke(s->links, s->settings.gate);
+}
+
+/* `status` is the result of v0_call_read() for this call. */
+static int subscribe(struct v0_server *s,
+                     const struct v0_message *m,
+                     const char *principal,
+                     struct v0_call *call,
+                     int status,
+                     struct mu_error *err)
+{
+    if (principal == NULL && s->settings.must_sign_in) {
+        /* Use only the endpoint, because this text is also logged, and the log must not
+         * show the names of drivers (see v0_inbox_drop()). */
+        status = mu_fail(err, -EACCES, "Framework at %s is not authenticated",
+                         m->sender.endpoint);
+    }
+    if (status < 0) {
+        const struct mu_error refusal = *err;
+        int refused = v0_links_refuse(s->links, m, refusal.text, err);
+        return refused < 0 ? refused : status;
+    }
+    status = v0_links_subscribe(s->links, m, principal, call, err);
+    if (status == 0) {
+        v0_sign_in_use_pass(s->sign_in, m);
+    }
+    return status;
+}
+
+static int take(struct v0_server *s,
+                const struct v0_message *m,
+                const ProtobufCMessage *body,
+                const char *principal,
+                struct mu_error *err)
+{
+    struct v0_call call;
+    int status = v0_call_read(body, principal, &call, err);
+    if (call.msg.type == MU_MSG_SUBSCRIBE) {
+        status = subscribe(s, m, principal, &call, status, err);
+    } else if (status == 0) {
+        status = v0_links_call(s->links, m, &call, err);
+    }
+    mu_msg_release(&call.msg);
+    return status;
+}
+
+/* Return the reason to refuse the message without decoding it, or NULL. */
+static const char *find_fault(const struct v0_server *s,
+                              const struct v0_message *m,
+                              const struct v0_contact *c)
+{
+    if (!s->master->is_open(s->arg)) {
+        return "this master does not lead, or has not loaded the registry yet: a driver "
+               "finds the leader if it is given zk://...";
+    }
+    if (is_suspect(s, m, c)) {
+        return "the driver with this address has signed in on another connection";
+    }
+    return !c->is_linked && m->body_len > STRANGER_MAX_BYTES
+               ? "a driver that is not registered may send at most 512 kB"
+               : NULL;
+}
+
+static bool on_message(void *arg, const struct v0_message *m)
+{
+    struct v0_server *s = arg;
+    struct v0_contact c = v0_links_contact(s->links, &m->sender);
+    const char *fault = find_fault(s, m, &c);
+    if (fault != NULL) {
+        v0_inbox_drop(s->inbox, m, fault);
+        return false;
+    }
+    ProtobufCMessage *body = v0_inbox_decode(s->inbox, m);
+    if (body == NULL) {
+        return false;
+    }
+    struct mu_error err;
+    int status = take(s, m, body, principal_of(s, m, &c), &err);
+    mesos_message_destroy(body);
+    if (status < 0) {
+        v0_inbox_drop(s->inbox, m, err.text);
+    }
+    return status == 0;
+}
+
+struct v0_server *v0_server_create(const struct mu_host *host,
+                                   const struct mu_member *self,
+                                   const struct v0_settings *settings,
+                                   const struct v0_master_calls *master,
+                                   void *arg)
+{
+    struct v0_server *s = MU_NEW(struct v0_server);
+    *s = (struct v0_server){.host = host,
+                            .settings = *settings,
+                            .master = master,
+                            .arg = arg,
+                            .rules = {.wants_own_ip = settings->wants_own_ip},
+                            .outbox = v0_outbox_create(host)};
+    s->inbox = v0_inbox_create(&(struct v0_inbox_config){.host = host,
+                                                         .listener = "master",
+                                                         .name = V0_MASTER_NAME,
+                                                         .ip = self->ip,
+                                                         .port = self->port,
+                                                         .types = v0_call_types,
+                                                         .type_count = V0_CALL_TYPE_COUNT,
+                                                         .wait_ms = on_wait,
+                                                         .message = on_message,
+                                                         .arg = s});
+    s->sign_in = v0_sign_in_create(
+        &(struct v0_sign_in_config){.host = host,
+                                    .gate = settings->gate,
+                                    .must_sign_in = settings->must_sign_in,
+                                    .outbox = s->outbox,
+                                    .rules = &s->rules,
+                                    .self = self});
+    s->links = v0_links_create(
+        &(struct v0_links_config){.host = host,
+                                  .self = self,
+                                  .must_sign_in = settings->must_sign_in,
+                                  .reregister_ms = settings->reregister_ms,
+                                  .outbox = s->outbox,
+                                  .rules = &s->rules,
+                                  .master = master,
+                                  .arg = arg});
+    return s;
+}
+
+int v0_server_start(struct v0_server *s, struct mu_error *err)
+{
+    if (!s->settings.is_on) {
+        return 0;
+    }
+    v0_links_start(s->links);
+    access_gate_watch(s->settings.gate, on_credentials_changed, s);
+    int status = v0_inbox_start(s->inbox, err);
+    return status < 0 ? status : v0_sign_in_start(s->sign_in, err);
+}
+
+void v0_server_destroy(struct v0_server *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    access_gate_watch(s->settings.gate, NULL, NULL);
+    v0_links_destroy(s->links);
+    v0_sign_in_destroy(s->sign_in);
+    v0_inbox_destroy(s->inbox);
+    v0_outbox_destroy(s->outbox);
+    v0_dial_rules_release(&s->rules);
+    free(s);
+}
+
+struct v0_links *v0_server_links(const struct v0_server *s)
+{
+    return s->links;
+}

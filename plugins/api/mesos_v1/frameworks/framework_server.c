@@ -1,0 +1,301 @@
+/* See framework_server.h. A link ends when the master calls framework_server_close(), or
+ * when the scheduler disconnects (on_gone). */
+#include "frameworks/framework_server.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/map.h"
+#include "frameworks/event_stream.h"
+#include "frameworks/framework_request.h"
+#include "link/link_server.h"
+#include "mesos/scheduler/call.h"
+#include "mesos/scheduler/event.h"
+
+#define TYPE(name) MESOS__V1__SCHEDULER__CALL__TYPE__##name
+
+struct framework_link {
+    struct framework_server *server;
+    struct event_stream *stream;
+    uint64_t number;
+    struct mu_uuid id;     /* the value of Mesos-Stream-Id */
+    uint32_t capabilities; /* of the framework: they decide the form of events */
+};
+
+struct framework_server {
+    const struct mu_host *host;
+    struct link_server *links;
+    const struct mu_member *self;
+    const struct framework_server_events *events;
+    void *arg;
+    struct mu_map by_number; /* struct framework_link */
+};
+
+/* A link number as a string, because the keys of a mu_map are strings. */
+struct key {
+    char s[24];
+};
+
+static struct key key_of(uint64_t number)
+{
+    struct key k;
+    (void)snprintf(k.s, sizeof(k.s), "%" PRIu64, number);
+    return k;
+}
+
+static struct framework_link *find_link(const struct framework_server *s, uint64_t number)
+{
+    return mu_map_get(&s->by_number, key_of(number).s);
+}
+
+static void free_link(struct framework_link *l)
+{
+    (void)mu_map_remove(&l->server->by_number, key_of(l->number).s);
+    free(l);
+}
+
+static void on_gone(void *arg)
+{
+    struct framework_link *l = arg;
+    struct framework_server *s = l->server;
+    uint64_t number = l->number;
+    free_link(l);
+    s->events->closed(s->arg, number);
+}
+
+/* ---- answers ---- */
+
+static void refuse(const struct framework_server *s,
+                   struct mu_http_exchange *x,
+                   int status,
+                   const char *text)
+{
+    static const struct mu_http_header headers[] = {
+        {"Content-Type", "text/plain; charset=utf-8"}};
+    s->host->http_reply(x, status, headers, 1, text, strlen(text));
+}
+
+/* ---- calls ---- */
+
+static void subscribe(struct framework_server *s,
+                      struct mu_http_exchange *x,
+                      const struct framework_request *r,
+                      const struct mu_msg *msg)
+{
+    struct framework_link *l = MU_NEW(struct framework_link);
+    l->server = s;
+    l->number = link_server_new_number(s->links);
+    l->capabilities = msg->framework->capabilities;
+    mu_uuid_make(s->host->random(s->host), s->host->random(s->host), &l->id);
+    (void)mu_map_put(&s->by_number, key_of(l->number).s, l);
+    uint64_t number = l->number; /* the message can close the link and free l */
+    l->stream = event_stream_open(s->host, x, l->id.s, r->wants_protobuf, on_gone, l);
+    s->events->message(s->arg, number, msg);
+}
+
+/* Find the link of the framework that sends this call. NULL: the call was refused. */
+static struct framework_link *find_sender(const struct framework_server *s,
+                                          struct mu_http_exchange *x,
+                                          const struct mu_http_request *request,
+                                          const struct framework_request *r)
+{
+    const char *id = r->call->framework_id->value;
+    struct framework_contact contact = {0};
+    if (!s->events->find(s->arg, id, &contact)) {
+        refuse(s, x, 400, "Framework cannot be found");
+        return NULL;
+    }
+    if (request->principal != NULL && contact.principal != NULL &&
+        strcmp(request->principal, contact.principal) != 0) {
+        refuse(s, x, 400, "The authenticated principal is not that of the framework");
+        return NULL;
+    }
+    if (contact.link == 0) {
+        refuse(s, x, 403, "Framework is not subscribed");
+        return NULL;
+    }
+    struct framework_link *l = find_link(s, contact.link);
+    if (l == NULL) {
+        refuse(s, x, 403, "Framework is not connected via HTTP");
+        return NULL;
+    }
+    if (r->stream == NULL) {
+        refuse(s, x, 400,
+               "All non-subscribe calls should include the 'Mesos-Stream-Id' header");
+        return NULL;
+    }
+    if (strcmp(r->stream, l->id.s) != 0) {
+        mu_auto_free char *text =
+            mu_xasprintf("The stream ID '%.128s' included in this request didn't match "
+                         "the stream ID currently associated with framework ID %s",
+                         r->stream, id);
+        refuse(s, x, 400, text);
+        return NULL;
+    }
+    return l;
+}
+
+/* Answer an UPDATE_FRAMEWORK. Other calls get 202 before the master handles them, but the
+ * answer to this call says whether the master accepts the new FrameworkInfo. */
+static bool
+update(struct framework_server *s, struct mu_http_exchange *x, const struct mu_msg *msg)
+{
+    struct mu_error err;
+    int status = s->events->check_update(s->arg, msg, &err);
+    if (status < 0) {
+        refuse(s, x, status == -EACCES ? 403 : 400, err.text);
+        return false;
+    }
+    s->host->http_reply(x, 200, NULL, 0, NULL, 0);
+    return true;
+}
+
+static void pass_on(struct framework_server *s,
+                    struct mu_http_exchange *x,
+                    struct framework_link *l,
+                    const struct mu_msg *msg)
+{
+    uint64_t number = l->number; /* the message can close the link and free l */
+    if (msg->type == MU_MSG_UPDATE_FRAMEWORK) {
+        if (!update(s, x, msg)) {
+            return;
+        }
+        l->capabilities = msg->framework->capabilities;
+    } else {
+        s->host->http_reply(x, 202, NULL, 0, NULL, 0);
+    }
+    if (msg->type != MU_MSG_NONE) {
+        s->events->message(s->arg, number, msg);
+    }
+}
+
+static void
+on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *request)
+{
+    struct framework_server *s = arg;
+    struct framework_request r;
+    struct mesos_refusal refusal;
+    if (!s->events->gate(s->arg, x, request)) {
+        return;
+    }
+    if (!framework_request_read(request, &r, &refusal)) {
+        refuse(s, x, refusal.status, refusal.text.text);
+        return;
+    }
+    bool is_first = r.call->type == TYPE(SUBSCRIBE);
+    struct framework_link *l = is_first ? NULL : find_sender(s, x, request, &r);
+    if (l != NULL && r.call->type == TYPE(UNKNOWN)) {
+        refuse(s, x, 501, "Received a call of the type UNKNOWN");
+    } else if (l != NULL || is_first) {
+        struct mu_msg msg;
+        scheduler_call_read(r.call, request->principal, &msg);
+        if (is_first) {
+            subscribe(s, x, &r, &msg);
+        } else {
+            pass_on(s, x, l, &msg);
+        }
+        mu_msg_release(&msg);
+    }
+    framework_request_release(&r);
+}
+
+static void on_other_method(void *arg,
+                            struct mu_http_exchange *x,
+                            const struct mu_http_request *request)
+{
+    struct framework_server *s = arg;
+    static const struct mu_http_header headers[] = {
+        {"Allow", "POST"}, {"Content-Type", "text/plain; charset=utf-8"}};
+    if (s->events->gate(s->arg, x, request)) {
+        mu_auto_free char *text = mu_xasprintf(
+            "405 Method Not Allowed. Expecting one of { 'POST' }, but received '%s'.",
+            request->method);
+        s->host->http_reply(x, 405, headers, 2, text, strlen(text));
+    }
+}
+
+/* ---- for the master ---- */
+
+struct framework_server *
+framework_server_create(const struct mu_host *host,
+                        struct link_server *links,
+                        const struct mu_member *self,
+                        const struct framework_server_events *events,
+                        void *arg)
+{
+    struct framework_server *s = MU_NEW(struct framework_server);
+    *s = (struct framework_server){
+        .host = host, .links = links, .self = self, .events = events, .arg = arg};
+    mu_map_init(&s->by_number, host->random(host));
+    return s;
+}
+
+int framework_server_start(struct framework_server *s, struct mu_error *err)
+{
+    /* Mesos serves both paths. Its standby masters redirect to the second path. */
+    static const char *const paths[] = {"/api/v1/scheduler", "/master/api/v1/scheduler"};
+    static const char *const methods[] = {"POST", "GET", "PUT", "DELETE"};
+    int status = 0;
+    for (size_t i = 0; i < MU_COUNT_OF(paths) * MU_COUNT_OF(methods) && status == 0;
+         i++) {
+        const struct mu_http_route route = {
+            .struct_size = sizeof(route),
+            .action = MU_ACTION_REGISTER_FRAMEWORKS,
+            .listener = "master",
+            .method = methods[i / MU_COUNT_OF(paths)],
+            .pattern = paths[i % MU_COUNT_OF(paths)],
+            .handler = i < MU_COUNT_OF(paths) ? on_call : on_other_method,
+            .arg = s,
+        };
+        status = s->host->http_serve(s->host, &route, err);
+    }
+    return status;
+}
+
+static void on_event(void *arg, const Mesos__V1__Scheduler__Event *event)
+{
+    event_stream_send(arg, &event->base);
+}
+
+bool framework_server_send(struct framework_server *s,
+                           uint64_t link,
+                           const struct mu_msg *msg)
+{
+    const struct framework_link *l = find_link(s, link);
+    if (l != NULL) {
+        const struct scheduler_recipient recipient = {s->self, l->capabilities};
+        scheduler_events_each(msg, &recipient, on_event, l->stream);
+    }
+    return l != NULL;
+}
+
+void framework_server_close(struct framework_server *s, uint64_t link)
+{
+    struct framework_link *l = find_link(s, link);
+    if (l != NULL) {
+        event_stream_end(l->stream);
+        free_link(l);
+    }
+}
+
+void framework_server_close_all(struct framework_server *s)
+{
+    mu_map_foreach_safe (e, &s->by_number) {
+        struct framework_link *l = e->value;
+        event_stream_end(l->stream);
+        free_link(l);
+    }
+}
+
+void framework_server_destroy(struct framework_server *s)
+{
+    if (s != NULL) {
+        framework_server_close_all(s);
+        mu_map_release(&s->by_number);
+        free(s);
+    }
+}

@@ -1,0 +1,365 @@
+/* See reads.h. */
+#include "operator/master/reads.h"
+
+#include "base/alloc.h"
+#include "base/vec.h"
+#include "master/driver/master_driver.h"
+#include "master/driver/row_readers.h"
+#include "mesos/fields.h"
+#include "mesos/ids.h"
+#include "mesos/operator/agent_write.h"
+#include "mesos/operator/framework_write.h"
+#include "mesos/operator/operation_write.h"
+#include "mesos/operator/task_row_write.h"
+#include "mesos/resources.h"
+#include "mesos/scheduler/master_info.h"
+
+#define CREATE(name)                                                                     \
+    mesos_message_create(&mesos__v1__master__response__##name##__descriptor)
+
+typedef Mesos__V1__Master__Response__GetAgents get_agents;
+typedef Mesos__V1__Master__Response__GetFrameworks get_frameworks;
+typedef Mesos__V1__Master__Response__GetExecutors get_executors;
+typedef Mesos__V1__Master__Response__GetTasks get_tasks;
+typedef Mesos__V1__Master__Response__GetRoles get_roles;
+
+static int
+query(const struct mu_core *core, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    return master_driver_query(core->impl, type, key, cb, arg);
+}
+
+static struct mu_reader *
+read_begin(const struct mu_core *core, uint32_t type, const char *key)
+{
+    return type == MU_Q_TASKS && key != NULL ? row_reader_of_master(core->impl, key)
+                                             : row_reader_whole(core, type, key);
+}
+
+void master_viewer_init(struct master_viewer *v,
+                        struct master_driver *driver,
+                        const struct mu_host *host,
+                        const char *principal)
+{
+    const struct mu_http_request by = {.struct_size = sizeof(by), .principal = principal};
+    v->core = (struct mu_core){.struct_size = sizeof(v->core),
+                               .impl = driver,
+                               .query = query,
+                               .read_begin = read_begin,
+                               .read_next = row_reader_next,
+                               .read_end = row_reader_end};
+    plug_viewer_init(&v->see, host, &v->core, &by);
+}
+
+/* A growing list of messages. The enclosing message takes over its memory. */
+struct messages {
+    void **v;
+    size_t count, cap;
+};
+
+/* ---- agents ---- */
+
+struct agent_lists {
+    struct messages here, recovered;
+};
+
+static void add_agent(void *arg, const void *data)
+{
+    struct agent_lists *lists = arg;
+    const struct mu_agent_row *row = data;
+    /* Mesos has a separate list for agents that have not registered again since the
+     * master's failover. */
+    if (row->registered_ms == 0) {
+        MU_VEC_PUSH(&lists->recovered, (void *)mesos_agent_info_row_create(row));
+    } else {
+        MU_VEC_PUSH(&lists->here, (void *)mesos_agent_row_create(row));
+    }
+}
+
+static get_agents *create_agents(const struct plug_viewer *v)
+{
+    struct agent_lists lists = {0};
+    get_agents *m = CREATE(get_agents);
+    (void)plug_view(v, MU_Q_AGENTS, NULL, add_agent, &lists);
+    m->agents = (void *)lists.here.v;
+    m->n_agents = lists.here.count;
+    m->recovered_agents = (void *)lists.recovered.v;
+    m->n_recovered_agents = lists.recovered.count;
+    return m;
+}
+
+/* ---- frameworks ---- */
+
+struct framework_lists {
+    const struct plug_viewer *v;
+    struct messages live, completed;
+    struct messages offers; /* of the framework whose row is read */
+};
+
+static void take_hostname(void *arg, const void *row)
+{
+    mu_text_set(arg, ((const struct mu_agent_row *)row)->hostname);
+}
+
+static void add_offer(void *arg, const void *data)
+{
+    struct framework_lists *lists = arg;
+    const struct mu_offer_row *row = data;
+    mu_auto_free char *hostname = NULL;
+    (void)plug_view(lists->v, MU_Q_AGENTS, row->agent_id, take_hostname, &hostname);
+    struct mu_offer_row detailed = *row;
+    struct mu_resources visible;
+    plug_view_resources(
+        lists->v, master_driver_offer_resources(lists->v->core->impl, row->id), &visible);
+    detailed.resources = &visible;
+    MU_VEC_PUSH(&lists->offers, (void *)mesos_offer_row_create(&detailed, hostname));
+    free(visible.v);
+}
+
+static void add_framework(void *arg, const void *data)
+{
+    struct framework_lists *lists = arg;
+    const struct mu_framework_row *row = data;
+    Mesos__V1__Master__Response__GetFrameworks__Framework *m =
+        mesos_framework_row_create(row);
+    if (row->completed) {
+        MU_VEC_PUSH(&lists->completed, (void *)m);
+        return;
+    }
+    lists->offers = (struct messages){0};
+    (void)plug_view(lists->v, MU_Q_OFFERS, row->id, add_offer, lists);
+    m->offers = (void *)lists->offers.v;
+    m->n_offers = lists->offers.count;
+    MU_VEC_PUSH(&lists->live, (void *)m);
+}
+
+static get_frameworks *create_frameworks(const struct plug_viewer *v)
+{
+    struct framework_lists lists = {.v = v};
+    get_frameworks *m = CREATE(get_frameworks);
+    (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, add_framework, &lists);
+    m->frameworks = (void *)lists.live.v;
+    m->n_frameworks = lists.live.count;
+    m->completed_frameworks = (void *)lists.completed.v;
+    m->n_completed_frameworks = lists.completed.count;
+    return m;
+}
+
+/* ---- executors ---- */
+
+static void add_executor(void *arg, const void *data)
+{
+    const struct mu_executor_row *row = data;
+    Mesos__V1__Master__Response__GetExecutors__Executor *m =
+        CREATE(get_executors__executor);
+    m->executor_info = mesos_executor_row_create(row->info, row->role);
+    m->agent_id = mesos_agent_id_create(row->agent_id);
+    struct messages *list = arg;
+    MU_VEC_PUSH(list, (void *)m);
+}
+
+static get_executors *create_executors(const struct plug_viewer *v)
+{
+    struct messages list = {0};
+    get_executors *m = CREATE(get_executors);
+    (void)plug_view(v, MU_Q_EXECUTORS, NULL, add_executor, &list);
+    m->executors = (void *)list.v;
+    m->n_executors = list.count;
+    return m;
+}
+
+/* ---- tasks ---- */
+
+Mesos__V1__Task *master_task_message(const struct mu_task_row *row)
+{
+    return mesos_task_row_create(row->info, row->state, row->statuses, row->status_count);
+}
+
+static void push(size_t *count, Mesos__V1__Task ***v, Mesos__V1__Task *task)
+{
+    /* The memory doubles whenever the count reaches a power of two. */
+    if ((*count & (*count - 1)) == 0) {
+        *v = mu_xrealloc(*v, (*count > 0 ? *count * 2 : 1) * sizeof(Mesos__V1__Task *));
+    }
+    (*v)[(*count)++] = task;
+}
+
+void master_task_add(get_tasks *lists,
+                     const struct mu_task_row *row,
+                     Mesos__V1__Task *task)
+{
+    if (row->completed) {
+        push(&lists->n_completed_tasks, &lists->completed_tasks, task);
+    } else if (row->state == MU_TASK_UNREACHABLE) {
+        push(&lists->n_unreachable_tasks, &lists->unreachable_tasks, task);
+    } else {
+        push(&lists->n_tasks, &lists->tasks, task);
+    }
+}
+
+static void add_task(void *arg, const void *row)
+{
+    master_task_add(arg, row, master_task_message(row));
+}
+
+static get_tasks *create_tasks(const struct plug_viewer *v)
+{
+    get_tasks *m = CREATE(get_tasks);
+    (void)plug_view(v, MU_Q_TASKS, NULL, add_task, m);
+    return m;
+}
+
+Mesos__V1__Master__Response__GetState *master_state_create(const struct plug_viewer *v,
+                                                           bool with_tasks)
+{
+    Mesos__V1__Master__Response__GetState *m = CREATE(get_state);
+    m->get_tasks = with_tasks ? create_tasks(v) : CREATE(get_tasks);
+    m->get_executors = create_executors(v);
+    m->get_frameworks = create_frameworks(v);
+    m->get_agents = create_agents(v);
+    return m;
+}
+
+/* ---- operations ---- */
+
+struct operation_list {
+    const struct plug_viewer *v;
+    struct messages list;
+};
+
+static void on_visible(void *arg, const void *row)
+{
+    (void)arg; /* the caller needs only the number of rows */
+    (void)row;
+}
+
+static void add_operation(void *arg,
+                          const struct mu_framework_id *framework,
+                          uint32_t type,
+                          const struct mu_operation_status *s)
+{
+    struct operation_list *o = arg;
+    struct mu_resources visible;
+    plug_view_resources(o->v, &s->converted, &visible);
+    /* The id of an operation may name the same app as its resources do. */
+    if (visible.count == s->converted.count &&
+        plug_view(o->v, MU_Q_FRAMEWORKS, framework->s, on_visible, NULL) > 0) {
+        MU_VEC_PUSH(&o->list, (void *)mesos_operation_row_create(framework, type, s));
+    }
+    free(visible.v);
+}
+
+/* ---- roles ---- */
+
+static void add_role(void *arg, const void *data)
+{
+    static const struct mesos_resources_form form = {.has_reservations = true};
+    const struct mu_role_row *row = data;
+    Mesos__V1__Role *m = mesos_message_create(&mesos__v1__role__descriptor);
+    m->name = mu_xstrdup(row->name);
+    m->weight = (double)row->weight_milli / 1000.0;
+    m->frameworks = mu_xcalloc(row->framework_count, sizeof(*m->frameworks));
+    for (size_t i = 0; i < row->framework_count; i++) {
+        m->frameworks[m->n_frameworks++] = mesos_framework_id_create(row->frameworks[i]);
+    }
+    struct mu_resources sum = {0};
+    mu_resources_copy(&sum, row->allocated);
+    /* This fails only if the sum overflows. */
+    int status = mu_resources_add(&sum, row->offered, NULL);
+    mesos_resources_write(status == 0 ? &sum : row->allocated, &form, &m->n_resources,
+                          &m->resources);
+    mu_resources_release(&sum);
+    struct messages *list = arg;
+    MU_VEC_PUSH(list, (void *)m);
+}
+
+static get_roles *create_roles(const struct plug_viewer *v)
+{
+    struct messages list = {0};
+    get_roles *m = CREATE(get_roles);
+    (void)plug_view(v, MU_Q_ROLES, NULL, add_role, &list);
+    m->roles = (void *)list.v;
+    m->n_roles = list.count;
+    return m;
+}
+
+/* ---- the master ---- */
+
+static void fill_master(void *arg, const void *data)
+{
+    Mesos__V1__Master__Response__GetMaster *m = arg;
+    const struct mu_master_row *row = data;
+    const struct mu_member self = {.struct_size = sizeof(self),
+                                   .id = row->id,
+                                   .hostname = row->hostname,
+                                   .ip = row->ip,
+                                   .port = (uint16_t)row->port,
+                                   .version = row->version};
+    m->master_info = mesos_master_info_create(&self);
+    m->has_start_time = m->has_elected_time = 1;
+    m->start_time = (double)row->start_ms / 1000.0;
+    m->elected_time = (double)row->elected_ms / 1000.0;
+}
+
+/* ---- the calls ---- */
+
+void master_read_state(struct master_driver *driver, struct operator_call *c)
+{
+    struct master_viewer v;
+    master_viewer_init(&v, driver, c->host, c->principal);
+    operator_call_answer(c, master_state_create(&v.see, true));
+}
+
+void master_read_agents(struct master_driver *driver, struct operator_call *c)
+{
+    struct master_viewer v;
+    master_viewer_init(&v, driver, c->host, c->principal);
+    operator_call_answer(c, create_agents(&v.see));
+}
+
+void master_read_frameworks(struct master_driver *driver, struct operator_call *c)
+{
+    struct master_viewer v;
+    master_viewer_init(&v, driver, c->host, c->principal);
+    operator_call_answer(c, create_frameworks(&v.see));
+}
+
+void master_read_executors(struct master_driver *driver, struct operator_call *c)
+{
+    struct master_viewer v;
+    master_viewer_init(&v, driver, c->host, c->principal);
+    operator_call_answer(c, create_executors(&v.see));
+}
+
+void master_read_tasks(struct master_driver *driver, struct operator_call *c)
+{
+    struct master_viewer v;
+    master_viewer_init(&v, driver, c->host, c->principal);
+    operator_call_answer(c, create_tasks(&v.see));
+}
+
+void master_read_operations(struct master_driver *driver, struct operator_call *c)
+{
+    struct master_viewer v;
+    master_viewer_init(&v, driver, c->host, c->principal);
+    struct operation_list o = {.v = &v.see};
+    Mesos__V1__Master__Response__GetOperations *m = CREATE(get_operations);
+    master_driver_operations(driver, add_operation, &o);
+    m->operations = (void *)o.list.v;
+    m->n_operations = o.list.count;
+    operator_call_answer(c, m);
+}
+
+void master_read_roles(struct master_driver *driver, struct operator_call *c)
+{
+    struct master_viewer v;
+    master_viewer_init(&v, driver, c->host, c->principal);
+    operator_call_answer(c, create_roles(&v.see));
+}
+
+void master_read_master(struct master_driver *driver, struct operator_call *c)
+{
+    Mesos__V1__Master__Response__GetMaster *m = CREATE(get_master);
+    (void)master_driver_query(driver, MU_Q_MASTER, NULL, fill_master, m);
+    operator_call_answer(c, m);
+}

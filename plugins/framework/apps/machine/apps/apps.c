@@ -1,0 +1,162 @@
+/* See apps.h. */
+#include "machine/apps/apps.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/vec.h"
+#include "machine/deployments/deployments.h"
+#include "machine/health/announce.h"
+#include "machine/machine.h"
+#include "machine/store/records.h"
+#include "machine/tasks/tasks.h"
+#include "machine/timers.h"
+
+struct sched_app *app_get(const struct scheduler *s, const char *id)
+{
+    return mu_omap_get(&s->apps, id);
+}
+
+const struct mu_app *app_definition(const struct scheduler *s, const char *id)
+{
+    return mu_omap_get(&s->tree, id);
+}
+
+struct sched_app *app_make(struct scheduler *s, const char *id)
+{
+    struct sched_app *a = app_get(s, id);
+    if (a == NULL) {
+        a = MU_NEW(struct sched_app);
+        a->id = mu_xstrdup(id);
+        mu_list_init(&a->launch.link);
+        mu_list_init(&a->launch.in_need);
+        mu_list_init(&a->dirty);
+        a->launch.timer.kind = TIMER_APP;
+        a->walk_timer.kind = TIMER_WALK;
+        mu_list_init(&a->replacements.news);
+        mu_omap_put(&s->apps, id, a);
+    }
+    return a;
+}
+
+void app_mark_dirty(struct scheduler *s, struct sched_app *a)
+{
+    if (!mu_list_linked(&a->dirty)) {
+        mu_list_append(&s->dirty_apps, &a->dirty);
+    }
+}
+
+void app_versions_release(struct app_versions *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        mu_app_unref(v->v[i]);
+    }
+    MU_VEC_RELEASE(v);
+}
+
+void app_free(struct scheduler *s, struct sched_app *a)
+{
+    MU_PRE(a->tasks.count == 0 && a->launch.want == 0);
+    timer_set(s, &a->launch.timer, MU_NEVER_MS);
+    timer_set(s, &a->walk_timer, MU_NEVER_MS);
+    /* converge() in scheduler.c must not find the freed app in this list. */
+    mu_list_remove(&a->dirty);
+    mu_omap_remove(&s->apps, a->id);
+    app_versions_release(&a->versions);
+    mu_app_unref(a->def);
+    failure_release(a->failure);
+    delay_release(a->launch.loaded);
+    mu_omap_release(&a->tasks);
+    announce_release(a);
+    free(a->id);
+    free(a);
+}
+
+void app_free_if_idle(struct scheduler *s, struct sched_app *a)
+{
+    /* A deleted app stays until its tasks have ended and its deployment is over. */
+    if (a->def == NULL && a->tasks.count == 0 && a->deployment == NULL) {
+        app_free(s, a);
+    }
+}
+
+/* ---- versions ---- */
+
+static size_t version_place(const struct sched_app *a, int64_t version_ms)
+{
+    /* Search from the end, because a new version is nearly always the newest. */
+    size_t i = a->versions.count;
+    while (i > 0 && a->versions.v[i - 1]->version_ms >= version_ms) {
+        i--;
+    }
+    return i;
+}
+
+const struct mu_app *app_version(const struct sched_app *a, int64_t version_ms)
+{
+    size_t i = version_place(a, version_ms);
+    bool found = i < a->versions.count && a->versions.v[i]->version_ms == version_ms;
+    return found ? a->versions.v[i] : NULL;
+}
+
+void app_add_version(struct sched_app *a, const struct mu_app *def)
+{
+    size_t i = version_place(a, def->version_ms);
+    /* The registry stores the current version twice, as the app and as a version. So
+     * store/load.c adds this version twice. */
+    if (i < a->versions.count && a->versions.v[i]->version_ms == def->version_ms) {
+        mu_app_unref(a->versions.v[i]);
+        a->versions.v[i] = mu_app_ref(def);
+        return;
+    }
+    const struct mu_app *ref = mu_app_ref(def);
+    MU_VEC_INSERT(&a->versions, i, ref);
+}
+
+void app_drop_version(struct sched_app *a, int64_t version_ms)
+{
+    size_t i = version_place(a, version_ms);
+    if (i < a->versions.count && a->versions.v[i]->version_ms == version_ms) {
+        mu_app_unref(a->versions.v[i]);
+        MU_VEC_REMOVE(&a->versions, i);
+    }
+}
+
+/* Does the app, its deployment or one of its tasks refer to this version? */
+static bool is_in_use(const struct sched_app *a, const struct mu_app *version)
+{
+    const struct mu_app *from =
+        a->deployment != NULL ? a->deployment->changes[a->change].from : NULL;
+    /* A user may undo the deployment, which restores the version `from`. */
+    if (from != NULL && from->version_ms == version->version_ms) {
+        return true;
+    }
+    if (a->def != NULL && a->def->version_ms == version->version_ms) {
+        return true;
+    }
+    /* After a failover, the new leader needs the version to know what the task runs. */
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->version_ms == version->version_ms) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void app_prunable(const struct scheduler *s,
+                  const struct sched_app *a,
+                  struct app_versions *out)
+{
+    /* The new version is not in the list yet. */
+    size_t after = a->versions.count + 1;
+    size_t surplus = after > s->cfg.max_versions ? after - s->cfg.max_versions : 0;
+    size_t enough = out->count + surplus; /* out may have versions of other apps */
+    for (size_t i = 0; i < a->versions.count && out->count < enough; i++) {
+        if (!is_in_use(a, a->versions.v[i])) {
+            MU_VEC_PUSH(out, mu_app_ref(a->versions.v[i]));
+        }
+    }
+}

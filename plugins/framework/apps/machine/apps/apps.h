@@ -1,0 +1,68 @@
+/* The table of apps, and the versions of each app. */
+#ifndef MU_APPS_MACHINE_APPS_APPS_H
+#define MU_APPS_MACHINE_APPS_APPS_H
+
+#include "base/omap.h"
+#include "machine/health/announce.h"
+#include "machine/health/replacement_counts.h"
+#include "machine/launch/queue.h"
+#include "machine/moves/moves.h"
+#include "machine/tasks/tally.h"
+
+/* The maximum length of an app id, in bytes. A task id begins with the app id and may
+ * have at most 255 bytes. */
+#define APP_ID_MAX 218u
+
+struct app_versions { /* ascending by version_ms */
+    const struct mu_app **v;
+    size_t count, cap;
+};
+
+/* An app. It exists while it is defined, has tasks, or belongs to a deployment. */
+struct sched_app {
+    char *id;
+    const struct mu_app *def; /* the current definition; NULL: deleted */
+    struct app_versions versions;
+    struct scheduler_failure_record *failure;
+    struct mu_omap tasks; /* id -> struct sched_task */
+    struct tally tally;
+    struct replacements replacements;
+    struct moving moving;
+    struct {
+        struct checked_version *v;
+        size_t count, cap;
+    } checked;
+    struct deployment *deployment; /* the running deployment of this app; NULL: none */
+    size_t change;                 /* index of the app in deployment->changes */
+    /* The version of the running restart. The restart replaces every task whose version
+     * is older than this one. 0 if no restart is running. */
+    int64_t restart_ms;
+    struct launch_entry launch;
+    struct mu_list dirty; /* in scheduler.dirty_apps */
+    /* The monotonic time at which a restart last scanned all tasks to choose the tasks to
+     * kill. 0: never. */
+    uint64_t walked_ms;
+    struct sched_timer walk_timer;
+};
+
+struct sched_app *app_get(const struct scheduler *s, const char *id);
+/* The current definition. NULL: there is no such app. */
+const struct mu_app *app_definition(const struct scheduler *s, const char *id);
+struct sched_app *app_make(struct scheduler *s, const char *id);
+/* Have converge() in scheduler.c update the app before the step ends. */
+void app_mark_dirty(struct scheduler *s, struct sched_app *a);
+void app_free_if_idle(struct scheduler *s, struct sched_app *a);
+/* The app must have no tasks, and must want no instances. */
+void app_free(struct scheduler *s, struct sched_app *a);
+
+void app_add_version(struct sched_app *a, const struct mu_app *def);
+void app_drop_version(struct sched_app *a, int64_t version_ms);
+void app_versions_release(struct app_versions *v);
+const struct mu_app *app_version(const struct sched_app *a, int64_t version_ms);
+/* Append to out the versions that must be removed when a new version is added. These are
+ * the oldest versions that nothing refers to. out owns the appended references. */
+void app_prunable(const struct scheduler *s,
+                  const struct sched_app *a,
+                  struct app_versions *out);
+
+#endif

@@ -1,0 +1,42 @@
+/* See definition.h. */
+#include "machine/apps/definition.h"
+
+#include "machine/apps/apps.h"
+#include "machine/apps/service_ports.h"
+#include "machine/launch/queue.h"
+#include "machine/machine.h"
+#include "machine/store/records.h"
+#include "machine/tasks/tasks.h"
+
+void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *def)
+{
+    const struct mu_app *before = a->def;
+    if (before != NULL) {
+        service_ports_count(s, before, s->ports.uses, -1);
+        (void)mu_omap_remove(&s->tree, a->id);
+    }
+    a->def = def != NULL ? mu_app_ref(def) : NULL;
+    if (def != NULL) {
+        service_ports_count(s, def, s->ports.uses, 1);
+        mu_omap_put(&s->tree, a->id, mu_app_ref(def));
+        app_add_version(a, def);
+    } else {
+        /* The deployment that deletes the app keeps a reference to its last version. */
+        app_versions_release(&a->versions);
+        failure_release(a->failure);
+        a->failure = NULL;
+    }
+    /* Failures of the old configuration do not predict failures of the new one. So end
+     * the launch delay when the configuration changes. */
+    if (def == NULL || before == NULL || before->last_config_ms != def->last_config_ms ||
+        !mu_app_same_config(before, def)) {
+        queue_reset(s, a);
+    }
+    if (before != NULL) {
+        mu_app_unref(before); /* the reference that s->tree held */
+    }
+    mu_app_unref(before);
+    /* The definition has changed, so decide again which tasks are outdated. */
+    task_judge_all(s, a);
+    app_mark_dirty(s, a);
+}

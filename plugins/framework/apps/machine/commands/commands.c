@@ -1,0 +1,290 @@
+/* Handles the commands of users, one after the other. The scheduler checks a change and
+ * stores it. Only after the registry has stored the change does the scheduler apply it,
+ * send events and answer. The next command waits for that answer. So each command sees
+ * the result of all earlier ones, and a change that the registry refuses has no
+ * effect. */
+#include "machine/commands/commands.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/vec.h"
+#include "machine/apps/apps.h"
+#include "machine/commands/apply.h"
+#include "machine/commands/proposal.h"
+#include "machine/commands/proposal_records.h"
+#include "machine/commands/propose.h"
+#include "machine/commands/replies.h"
+#include "machine/emit.h"
+#include "machine/homes/homes.h"
+#include "machine/machine.h"
+#include "machine/orphans/delete.h"
+#include "machine/states.h"
+#include "machine/store/commits.h"
+#include "machine/store/records.h"
+
+#define COMMANDS_MAX 1000u /* maximum length of the queue */
+
+/* ---- creation and release ---- */
+
+void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_request *r)
+{
+    if (s->state != SCHED_READY) {
+        bool stopped = s->state == SCHED_STOPPED;
+        reply_error(s, token, stopped ? MU_E_NOT_LEADER : MU_E_UNAVAILABLE,
+                    stopped ? "this scheduler is not the leader"
+                            : "the scheduler is still loading its apps");
+        return;
+    }
+    if (s->commands.count >= COMMANDS_MAX) {
+        reply_error(s, token, MU_E_UNAVAILABLE,
+                    "too many changes are queued; try again later");
+        return;
+    }
+    /* The request is only valid during this call, and the command may have to wait. So
+     * copy it. */
+    struct queued_command *c = MU_NEW(struct queued_command);
+    c->token = token;
+    c->type = r->type;
+    for (size_t i = 0; i < r->app_count; i++) {
+        MU_VEC_PUSH(&c->apps, mu_app_ref(r->apps[i]));
+    }
+    for (size_t i = 0; i < r->id_count; i++) {
+        mu_strings_add(&c->ids, r->ids[i]);
+    }
+    for (size_t i = 0; i < r->group_count; i++) {
+        mu_strings_add(&c->groups, r->groups[i]);
+    }
+    for (size_t i = 0; i < r->gone_group_count; i++) {
+        mu_strings_add(&c->gone_groups, r->gone_groups[i]);
+    }
+    c->dry_run = r->dry_run;
+    c->force = r->force;
+    c->scale = r->scale;
+    c->wipe = MU_HAS(struct mu_command_request, r, wipe) && r->wipe;
+    c->create_only = r->create_only;
+    c->client_ip = mu_xstrdup(r->client_ip);
+    c->uri = mu_xstrdup(r->uri);
+    mu_list_append(&s->commands.waiting, &c->link);
+    s->commands.count++;
+}
+
+void commands_fail_all(struct scheduler *s, int status, const char *text)
+{
+    /* These commands have left the queue, because the registry is storing their
+     * changes. */
+    mu_list_foreach (n, &s->store.ops) {
+        const struct proposal *p = mu_list_entry(n, struct store_op, link)->proposal;
+        if (p != NULL) {
+            reply_error(s, p->command->token, status, text);
+        }
+    }
+    struct mu_list *n;
+    while ((n = mu_list_pop(&s->commands.waiting)) != NULL) {
+        struct queued_command *c = mu_list_entry(n, struct queued_command, link);
+        reply_error(s, c->token, status, text);
+        queued_command_free(c);
+    }
+    s->commands.count = 0;
+    s->commands.in_flight = false;
+}
+
+/* ---- making the change ---- */
+
+/* Set is_being_cancelled on the deployments that p cancels. is_storing is true when the
+ * commit of p begins, and false when the commit has failed. */
+static void mark_cancelled(struct scheduler *s, const struct proposal *p, bool is_storing)
+{
+    for (size_t i = 0; i < p->cancelled.count; i++) {
+        struct deployment *d = deployment_get(s, p->cancelled.v[i].s);
+        if (d != NULL && d->state == DEPLOYMENT_RUNNING) {
+            d->is_being_cancelled = is_storing;
+            deployment_mark_dirty(s, d);
+        }
+    }
+}
+
+/* A home is the reservation and the volumes that one instance has on one agent. Set
+ * is_being_given_up on the homes that p gives up. is_storing is true when the commit of p
+ * begins, and false when the registry has answered. */
+static void mark_given_up(struct scheduler *s, const struct proposal *p, bool is_storing)
+{
+    for (size_t i = 0; i < p->given_up.count; i++) {
+        struct sched_home *h = home_get(s, p->given_up.v[i]);
+        if (h != NULL) {
+            h->is_being_given_up = is_storing;
+        }
+    }
+}
+
+/* Count the tasks that the command names and kills. With scale=true, these tasks are the
+ * victims of the command's deployment. */
+static size_t count_kills(const struct proposal *p)
+{
+    bool scales = p->command->type == MU_CMD_TASKS_KILL && p->command->scale;
+    return scales ? p->deployment->victims.count : p->kills.count;
+}
+
+void proposal_committed(struct scheduler *s,
+                        struct proposal *p,
+                        int status,
+                        const char *text)
+{
+    s->commands.in_flight = false;
+    mark_given_up(s, p, false);
+    if (p->command->type == MU_CMD_ORPHANS_DELETE) {
+        orphans_end_deletion(s, &p->command->ids, status >= 0);
+    }
+    if (status >= 0) {
+        proposal_apply(s, p);
+    } else {
+        mark_cancelled(s, p, false);
+        /* The commit failed, so the homes are not given up after all. Ask for offers
+         * again, because the scheduler may have declined offers that contain these homes
+         * during the commit. */
+        s->demand.new_work = s->demand.new_work || p->given_up.count > 0;
+        /* A command is one commit, so that it is applied completely or not at all. */
+        bool has_too_many_kills = status == -E2BIG && count_kills(p) > 1;
+        mu_auto_free char *why =
+            mu_xasprintf("the registry could not store the change: %s%s", text,
+                         has_too_many_kills ? "; kill fewer tasks with one request" : "");
+        reply_error(s, p->command->token,
+                    status == -E2BIG ? MU_E_LIMIT : MU_E_UNAVAILABLE, why);
+        /* A change that is too big is the user's mistake, not the registry's. */
+        emit_log(s, status == -E2BIG ? MU_INFO : MU_ERROR,
+                 "the registry could not store a user's change: reason=%s", text);
+        if (p->changes_tree) {
+            reply_to_watches(s, why);
+        }
+    }
+    proposal_free(p);
+}
+
+/* ---- the queue ---- */
+
+static void
+commit_or_apply(struct scheduler *s, struct proposal *p, struct record_list *records)
+{
+    if (records->count > 0) {
+        s->commands.in_flight = true;
+        mark_cancelled(s, p, true);
+        mark_given_up(s, p, true);
+        store_commit_proposal(s, p, records);
+    } else {
+        /* There is nothing to store, so do not wait. */
+        proposal_apply(s, p);
+        proposal_free(p);
+    }
+}
+
+static void run_reset(struct scheduler *s, struct queued_command *c)
+{
+    const char *id = c->ids.count > 0 ? c->ids.v[0] : "";
+    struct sched_app *a = app_get(s, id);
+    if (a == NULL || a->launch.want == 0) {
+        mu_auto_free char *text =
+            mu_xasprintf("Application %s not found in tasks queue.", id);
+        reply_error(s, c->token, MU_E_NOT_FOUND, text);
+        queued_command_free(c);
+        return;
+    }
+    struct proposal *p = MU_NEW(struct proposal);
+    struct record_list records = {0};
+    p->command = c;
+    /* Remove the record of the launch delay, or the next leader would restore the
+     * delay. */
+    if (a->launch.is_recorded) {
+        record_delay_removal(&records, id);
+    }
+    commit_or_apply(s, p, &records);
+}
+
+static void run_orphan_deletion(struct scheduler *s, struct queued_command *c)
+{
+    struct proposal *p = MU_NEW(struct proposal);
+    struct record_list records = {0};
+    struct mu_error err;
+    p->command = c;
+    int rc = orphans_propose_deletion(s, &c->ids, &records, &err);
+    if (rc < 0) {
+        reply_error(s, c->token, rc, err.text);
+        proposal_free(p);
+    } else {
+        commit_or_apply(s, p, &records);
+    }
+}
+
+/* The command changes nothing, as far as this process knows. But another process may have
+ * become the leader and changed the apps. In that case the registry refuses every write
+ * from this process. So write the framework id again, as a test of leadership. */
+static void record_presence(const struct scheduler *s, struct record_list *out)
+{
+    record_framework(out, &s->framework_id);
+}
+
+static void run_change(struct scheduler *s, struct queued_command *c)
+{
+    struct proposal *p = MU_NEW(struct proposal);
+    struct outcome o = {0};
+    struct record_list records = {0};
+    p->command = c;
+    propose(s, p, &o);
+    /* A dry run changes nothing, so no event reports that it was refused. */
+    o.refuses_tree = o.refuses_tree && !c->dry_run;
+    if (o.status == 0 && c->dry_run && p->changes_tree) {
+        reply_steps(s, p);
+        proposal_free(p);
+    } else if (o.status != 0) {
+        reply_refused(s, c->token, &o);
+        proposal_free(p);
+    } else {
+        proposal_record(s, p, &records);
+        if (records.count == 0) {
+            record_presence(s, &records);
+        }
+        commit_or_apply(s, p, &records);
+    }
+    mu_strings_release(&o.conflicts);
+}
+
+void commands_run(struct scheduler *s)
+{
+    while (!s->commands.in_flight && !mu_list_empty(&s->commands.waiting)) {
+        struct mu_list *first = s->commands.waiting.next;
+        struct queued_command *c = mu_list_entry(first, struct queued_command, link);
+        mu_list_remove(first);
+        s->commands.count--;
+        switch (c->type) {
+        case MU_CMD_QUEUE_RESET:
+            run_reset(s, c);
+            break;
+        case MU_CMD_ORPHANS_DELETE:
+            run_orphan_deletion(s, c);
+            break;
+        case MU_CMD_ABDICATE:
+            /* Answer before giving up leadership, because the next leader cannot answer
+             * this command. */
+            (void)reply_begin(s, c->token, 0);
+            (void)emit(s, SCHED_FX_ABDICATE);
+            queued_command_free(c);
+            break;
+        case MU_CMD_APPS_PUT:
+        case MU_CMD_APP_DELETE:
+        case MU_CMD_APP_RESTART:
+        case MU_CMD_TASKS_KILL:
+        case MU_CMD_DEPLOYMENT_STOP:
+        case MU_CMD_CALLBACK_ADD:
+        case MU_CMD_CALLBACK_REMOVE:
+        case MU_CMD_APP_VERSIONS_ADD:
+        case MU_CMD_VOLUME_RESTORE:
+            run_change(s, c);
+            break;
+        default:
+            reply_error(s, c->token, MU_E_UNSUPPORTED, "unknown command");
+            queued_command_free(c);
+            break;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+/* A proposal is a user's command together with all changes that the command will make.
+ * propose.c fills the proposal, the registry stores the changes, and then apply.c applies
+ * them. */
+#ifndef MU_APPS_MACHINE_COMMANDS_PROPOSAL_H
+#define MU_APPS_MACHINE_COMMANDS_PROPOSAL_H
+
+#include "base/map.h"
+#include "base/omap.h"
+#include "machine/apps/apps.h"
+#include "machine/deployments/deployments.h"
+
+struct queued_command {  /* a copy of the request */
+    struct mu_list link; /* in commands.waiting */
+    uint64_t token;
+    uint32_t type;
+    struct {
+        const struct mu_app **v;
+        size_t count, cap;
+    } apps;
+    struct mu_strings ids, groups, gone_groups;
+    bool force, scale, create_only, dry_run, wipe;
+    char *client_ip, *uri;
+};
+
+/* Why a command is refused. status is 0 if the command is accepted. */
+struct outcome {
+    int status;
+    struct mu_error err;
+    const char *path;            /* the invalid member of the request */
+    struct mu_strings conflicts; /* ids of the deployments that lock the apps */
+    bool refuses_tree;           /* emit MU_EV_GROUP_CHANGE_FAILED */
+};
+
+struct mark_change {
+    uint32_t kind; /* enum mark_kind */
+    bool remove;
+    char *name;
+};
+
+/* Everything that a command changes. No change is applied before the registry has stored
+ * the whole proposal. */
+struct proposal {
+    struct queued_command *command;
+    bool changes_tree;             /* the command may change apps or groups */
+    struct deployment *deployment; /* the new one, with its changes; NULL: none */
+    struct mu_map given;           /* the ids of apps that have a change; no values */
+    struct mu_omap victims;        /* deployment->victims as a set, for lookups */
+    size_t change_cap;             /* capacity of deployment->changes */
+    /* The running deployment that already does what the command asks for; empty: none. */
+    struct mu_uuid under_way;
+    int64_t under_way_version_ms;
+    struct {
+        struct mu_uuid *v;
+        size_t count, cap;
+    } cancelled;                 /* running deployments that the change cancels */
+    struct app_versions results; /* the new definitions, in the order of the request */
+    struct app_versions pruned;  /* old versions to remove */
+    struct app_versions older;   /* old versions to add */
+    struct {
+        struct mu_task_id *v;
+        size_t count, cap;
+    } kills;                          /* tasks to kill without a deployment */
+    struct mu_strings given_up;       /* keys of the homes whose volumes are removed */
+    bool wipes;                       /* the data of these homes is not kept */
+    struct scheduler_record restored; /* the new home of a restore; zeroed: none */
+    struct {
+        struct mark_change *v;
+        size_t count, cap;
+    } marks;
+};
+
+void queued_command_free(struct queued_command *c);
+void proposal_free(struct proposal *p); /* accepts NULL */
+
+/* Add a change to the new deployment. `from` is NULL for a new app, and `to` is NULL for
+ * a deleted app. */
+void proposal_add_change(struct proposal *p,
+                         const char *id,
+                         const struct mu_app *from,
+                         const struct mu_app *to);
+/* Return true if the new deployment changes this app. */
+bool proposal_has_app(const struct proposal *p, const char *id);
+/* Deploy `app` without a new version, to replace the tasks that run another
+ * configuration. Such tasks are left over from a deployment that was stopped. */
+void proposal_deploy_again(struct proposal *p, const struct mu_app *app);
+/* Call this when the app already has the definition that the command asks for. If a
+ * deployment is still rolling out that definition, the client gets the id of that
+ * deployment. A new deployment would have no steps and would report success too early. */
+void proposal_note_under_way(struct scheduler *s, struct proposal *p, const char *app_id);
+/* Does a running deployment already do everything that the command asks for? */
+bool proposal_is_under_way(const struct proposal *p);
+
+#endif

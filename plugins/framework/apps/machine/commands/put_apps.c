@@ -1,0 +1,174 @@
+/* See put_apps.h. */
+#include "machine/commands/put_apps.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/vec.h"
+#include "domain/app/app.h"
+#include "domain/pattern.h"
+#include "machine/apps/apps.h"
+#include "machine/apps/service_ports.h"
+#include "machine/apps/wanted.h"
+#include "machine/commands/pod_check.h"
+#include "machine/commands/proposal.h"
+#include "machine/commands/resident_check.h"
+#include "machine/deployments/deployments.h"
+#include "machine/machine.h"
+
+/* Set the timestamps of `app`, which replaces `old` at the time `now`. `old` is NULL for
+ * a new app. */
+static void stamp(struct mu_app *app, const struct mu_app *old, int64_t now)
+{
+    app->version_ms = now;
+    app->last_scaling_ms = now;
+    app->last_config_ms = now;
+    /* Clients consider a task outdated if it is older than last_config_ms. So keep
+     * last_config_ms if the running tasks need not be replaced. */
+    if (old != NULL && app_same_task(old, app)) {
+        app->last_config_ms = old->last_config_ms;
+    }
+}
+
+/* Refuse invalid regular expressions. No agent or disk would match such an expression, so
+ * the app would wait for ever. */
+static int check_expressions(const struct mu_constraint *v,
+                             size_t count,
+                             const char *path,
+                             struct outcome *o)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct mu_error err;
+        if ((v[i].op != MU_OP_LIKE && v[i].op != MU_OP_UNLIKE) || v[i].value == NULL) {
+            continue;
+        }
+        struct pattern *p = pattern_create(v[i].value, &err);
+        pattern_destroy(p);
+        if (p == NULL) {
+            o->path = path;
+            return mu_fail(&o->err, MU_E_INVALID,
+                           "'%.64s' is not a valid regular expression: %s", v[i].value,
+                           err.text);
+        }
+    }
+    return 0;
+}
+
+static int check_constraints(const struct mu_app *app, struct outcome *o)
+{
+    int rc =
+        check_expressions(app->constraints, app->constraint_count, "/constraints", o);
+    for (size_t i = 0; i < app->disk_count && rc == 0; i++) {
+        rc = check_expressions(app->disks[i].constraints, app->disks[i].constraint_count,
+                               "/container/volumes", o);
+    }
+    return rc;
+}
+
+/* Persistent volumes need reserved resources, and nothing can be reserved for the role
+ * "*". If the master is a Muster master in this process, the configured role may still be
+ * "*": the scheduler then adds a second role for the volumes (link.c). A master in
+ * another process may be a Mesos master, so the configured role must not be "*" in that
+ * case. */
+static int
+check_role(const struct scheduler *s, const struct mu_app *app, struct outcome *o)
+{
+    bool has_role = !s->cfg.has_remote_master || strcmp(s->cfg.role, "*") != 0;
+    if (app->disk_count == 0 || has_role) {
+        return 0;
+    }
+    o->path = "/role";
+    return mu_fail(&o->err, MU_E_INVALID,
+                   "Resident apps cannot have the role *. Start the app scheduler with "
+                   "--mesos_role=NAME");
+}
+
+/* While an app is being deleted, a user can define it again and keep its data. The new
+ * definition is then checked like an update of the deleted definition. */
+static int check_volumes(const struct scheduler *s,
+                         const struct mu_app *old,
+                         const struct mu_app *given,
+                         struct outcome *o)
+{
+    const struct sched_app *a = app_get(s, given->id);
+    bool is_leaving = old == NULL && a != NULL && a->deployment != NULL;
+    if (!is_leaving) {
+        return resident_check(s, old, given, &o->path, &o->err);
+    }
+    int rc = resident_check(s, a->deployment->changes[a->change].from, given, &o->path,
+                            &o->err);
+    return rc == 0 ? 0
+                   : mu_wrap(&o->err, rc, "app '%s' is still being deleted", given->id);
+}
+
+static int put_app(struct scheduler *s,
+                   struct proposal *p,
+                   const struct mu_app *given,
+                   struct service_port_plan *ports,
+                   struct outcome *o)
+{
+    const struct mu_app *old = app_definition(s, given->id);
+    /* An app cannot become a pod, and a pod cannot become an app. Clients list apps and
+     * pods separately, so the service would seem to disappear. */
+    bool is_other_kind = old != NULL && (old->pod != NULL) != (given->pod != NULL);
+    if (old != NULL && (p->command->create_only || is_other_kind)) {
+        return mu_fail(&o->err, MU_E_EXISTS, "%s with id [%s] already exists.",
+                       old->pod != NULL ? "A pod" : "An app", given->id);
+    }
+    if (proposal_has_app(p, given->id)) {
+        o->path = "/id";
+        return mu_fail(&o->err, MU_E_INVALID, "app '%s' is given twice", given->id);
+    }
+    int rc = check_constraints(given, o);
+    rc = rc == 0 ? pod_check(given, &o->path, &o->err) : rc;
+    rc = rc == 0 ? check_role(s, given, o) : rc;
+    rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct mu_app *app = mu_app_clone(given);
+    app_pod_collect_checks(app);
+    /* Choose the service ports before the comparison. Otherwise an app that lets Muster
+     * choose its ports would look changed in every request. */
+    rc = service_ports_assign(s, app, old, ports, &o->err);
+    if (rc == 0 && put_apps_changes_nothing(old, app)) {
+        const struct sched_app *a = app_get(s, old->id);
+        MU_VEC_PUSH(&p->results, mu_app_ref(old));
+        /* A deployment that was stopped may have left tasks of another configuration.
+         * Replace them, although the definition stays the same. */
+        if (a->deployment == NULL && wanted_has_outdated_tasks(a, old)) {
+            proposal_deploy_again(p, old);
+        }
+        proposal_note_under_way(s, p, old->id);
+    } else if (rc == 0) {
+        stamp(app, old, p->deployment->version_ms);
+        proposal_add_change(p, app->id, old, app);
+        MU_VEC_PUSH(&p->results, mu_app_ref(app));
+    }
+    mu_app_unref(app);
+    return rc;
+}
+
+void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o)
+{
+    const struct queued_command *c = p->command;
+    /* The command may still be refused, so work on a copy. */
+    struct service_port_plan ports = {
+        .uses = mu_xmemdup(s->ports.uses, s->ports.range * sizeof(*ports.uses))};
+    int rc = 0;
+    for (size_t i = 0; i < c->apps.count && rc == 0; i++) {
+        rc = put_app(s, p, c->apps.v[i], &ports, o);
+    }
+    free(ports.uses);
+    if (rc != 0) {
+        o->refuses_tree = rc != MU_E_EXISTS;
+        o->status = rc;
+    }
+}
+
+bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app)
+{
+    return old != NULL && old->instances == app->instances &&
+           mu_app_same_config(old, app);
+}

@@ -1,0 +1,16 @@
+/* The command that creates and changes apps. */
+#ifndef MU_APPS_MACHINE_COMMANDS_PUT_APPS_H
+#define MU_APPS_MACHINE_COMMANDS_PUT_APPS_H
+
+#include <muster/app.h>
+
+struct outcome;
+struct proposal;
+struct scheduler;
+
+/* Add the given apps to p, or fill o with the reason why one of them is refused. */
+void put_apps(struct scheduler *s, struct proposal *p, struct outcome *o);
+/* Is app the same as old, except for its timestamps? old may be NULL. */
+bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app);
+
+#endif

@@ -1,0 +1,68 @@
+/* See replies.h. */
+#include "machine/commands/replies.h"
+
+#include "base/alloc.h"
+#include "machine/commands/proposal.h"
+#include "machine/deployments/deployments.h"
+#include "machine/deployments/planner.h"
+#include "machine/emit.h"
+#include "machine/machine.h"
+
+struct scheduler_reply *reply_begin(struct scheduler *s, uint64_t token, int status)
+{
+    struct scheduler_effect *fx = emit(s, SCHED_FX_REPLY);
+    fx->token = token;
+    fx->reply.status = status;
+    return &fx->reply;
+}
+
+void reply_error(struct scheduler *s, uint64_t token, int status, const char *text)
+{
+    reply_begin(s, token, status)->text = mu_xstrdup(text);
+}
+
+void reply_done(struct scheduler *s, const struct proposal *p)
+{
+    struct scheduler_reply *r = reply_begin(s, p->command->token, 0);
+    /* A running deployment already does what the client wants, so the reply names that
+     * deployment. */
+    if (proposal_is_under_way(p)) {
+        r->version_ms = p->under_way_version_ms;
+        r->deployment_id = p->under_way;
+    } else if (p->deployment != NULL) {
+        r->version_ms = p->deployment->version_ms;
+        r->deployment_id = p->deployment->id;
+    }
+    r->apps = mu_xcalloc(p->results.count, sizeof(*r->apps));
+    for (size_t i = 0; i < p->results.count; i++) {
+        r->apps[r->app_count++] = mu_app_ref(p->results.v[i]);
+    }
+}
+
+void reply_to_watches(struct scheduler *s, const char *why)
+{
+    struct mu_event *ev = emit_event(s, MU_EV_GROUP_CHANGE_FAILED);
+    ev->version_ms = s->last_version_ms;
+    ev->text = mu_arena_strdup(&s->arena, why);
+}
+
+void reply_refused(struct scheduler *s, uint64_t token, struct outcome *o)
+{
+    struct scheduler_reply *r = reply_begin(s, token, o->status);
+    r->text = mu_xstrdup(o->err.text);
+    /* Only the reply to an invalid request names a member of the request. */
+    r->path = o->status == MU_E_INVALID ? mu_xstrdup(o->path) : NULL;
+    r->conflicts = o->conflicts;
+    o->conflicts = (struct mu_strings){0};
+    if (o->refuses_tree) {
+        reply_to_watches(s, o->err.text);
+    }
+}
+
+void reply_steps(struct scheduler *s, struct proposal *p)
+{
+    const struct planner_plan *plan = &p->deployment->plan;
+    struct scheduler_reply *r = reply_begin(s, p->command->token, 0);
+    r->steps = emit_keep_steps(s, plan);
+    r->step_count = plan->step_count;
+}

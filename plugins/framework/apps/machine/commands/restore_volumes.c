@@ -1,0 +1,151 @@
+/* See restore_volumes.h. */
+#include "machine/commands/restore_volumes.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/vec.h"
+#include "domain/texts.h"
+#include "domain/uuid.h"
+#include "machine/emit.h"
+#include "machine/homes/settle.h"
+#include "machine/machine.h"
+#include "machine/store/commits.h"
+#include "machine/store/records.h"
+#include "machine/tasks/tasks.h"
+
+/* The positions in the command's ids. A volume's positions count from its first id. */
+enum { AT_APP, AT_AGENT, AT_HOST, AT_REPLACED, AT_VOLUMES };
+enum { VOLUME_PATH, VOLUME_ID, VOLUME_ROOT, VOLUME_IDS };
+
+static bool has_path(const struct mu_app *app, const char *path)
+{
+    bool has = false;
+    for (size_t i = 0; i < app->disk_count; i++) {
+        has = has || strcmp(app->disks[i].container_path, path) == 0;
+    }
+    return has;
+}
+
+/* Two homes cannot both get the data. */
+static int check_unclaimed(const struct scheduler *s,
+                           const struct scheduler_home_record *r,
+                           const char *id,
+                           struct mu_error *err)
+{
+    mu_omap_foreach (e, &s->homes.all) {
+        const struct sched_home *h = e->value;
+        bool is_rival =
+            h->state != HOME_GIVEN_UP && strcmp(h->agent_id.s, r->agent_id.s) == 0;
+        for (size_t i = 0; is_rival && i < h->restore.count; i++) {
+            if (strcmp(h->restore.v[i].value, id) == 0) {
+                return mu_fail(err, MU_E_CONFLICT,
+                               "The kept volume %s is already being restored for %s.", id,
+                               h->app_id);
+            }
+        }
+    }
+    return 0;
+}
+
+static int read_volumes(const struct scheduler *s,
+                        const struct mu_app *app,
+                        const struct mu_strings *ids,
+                        struct scheduler_home_record *r,
+                        struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = AT_VOLUMES; rc == 0 && i < ids->count; i += VOLUME_IDS) {
+        const char *path = ids->v[i + VOLUME_PATH], *root = ids->v[i + VOLUME_ROOT];
+        if (!has_path(app, path) || mu_pairs_get(&r->restore, path) != NULL) {
+            return mu_fail(err, MU_E_CONFLICT, "%s has no free persistent volume '%s'.",
+                           app->id, path);
+        }
+        rc = check_unclaimed(s, r, ids->v[i + VOLUME_ID], err);
+        mu_pairs_add(&r->restore, path, ids->v[i + VOLUME_ID]);
+        if (root[0] != '\0') {
+            mu_pairs_add(&r->restore_roots, path, root);
+        }
+    }
+    return rc;
+}
+
+static int replace(const struct scheduler *s,
+                   struct proposal *p,
+                   const struct mu_app *app,
+                   struct mu_error *err)
+{
+    const char *id = p->command->ids.v[AT_REPLACED], *dot = strrchr(id, '.');
+    uint32_t others = 0;
+    for (const struct sched_home *h = homes_first(s, app->id); h != NULL;
+         h = homes_next(s, h)) {
+        if (h->state == HOME_GIVEN_UP || dot == NULL || strcmp(h->id.s, dot + 1) != 0) {
+            others += h->is_wanted;
+            continue;
+        }
+        mu_strings_add(&p->given_up, h->key);
+        if (h->task != NULL && h->task->phase == TASK_LAUNCHED &&
+            h->task->kill != KILL_STORED) {
+            MU_VEC_PUSH(&p->kills, task_id_of(h->task));
+        }
+    }
+    /* The caller has chosen from a view, which an earlier command may have outdated. */
+    bool is_outdated = id[0] != '\0' ? p->given_up.count == 0
+                                     : app->instances > 0 && others >= app->instances;
+    return is_outdated
+               ? mu_fail(err, MU_E_CONFLICT,
+                         "The instances of %s have just changed. Try again.", app->id)
+               : 0;
+}
+
+void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
+{
+    const struct mu_strings *ids = &p->command->ids;
+    if (ids->count <= AT_VOLUMES || (ids->count - AT_VOLUMES) % VOLUME_IDS != 0) {
+        o->status = mu_fail(&o->err, MU_E_INVALID, "the command names no whole volume");
+        return;
+    }
+    const struct mu_app *app = app_definition(s, ids->v[AT_APP]);
+    if (app == NULL) {
+        o->status =
+            mu_fail(&o->err, MU_E_NOT_FOUND, "App '%s' does not exist", ids->v[AT_APP]);
+        return;
+    }
+    struct scheduler_home_record *r = MU_NEW(struct scheduler_home_record);
+    p->restored = (struct scheduler_record){.kind = SCHED_REC_HOME, .home = r};
+    mu_uuid_draw(&s->prng, &r->id);
+    r->app_id = mu_xstrdup(app->id);
+    r->host = mu_xstrdup(ids->v[AT_HOST]);
+    int rc = MU_ID_SET(&r->agent_id, "agent id", ids->v[AT_AGENT], &o->err);
+    rc = rc < 0 ? rc : read_volumes(s, app, ids, r, &o->err);
+    o->status = rc < 0 ? rc : replace(s, p, app, &o->err);
+}
+
+void restore_record(const struct scheduler *s,
+                    const struct proposal *p,
+                    struct record_list *out)
+{
+    const struct scheduler_home_record *r = p->restored.home;
+    /* The next leader must not find more homes than the app has instances. */
+    store_record_ended_homes(s, r->app_id, out);
+    /* This home borrows from r, and only serves to copy the record. */
+    const struct sched_home h = {.id = r->id,
+                                 .app_id = r->app_id,
+                                 .agent_id = r->agent_id,
+                                 .host = r->host,
+                                 .is_wanted = true,
+                                 .restore = r->restore,
+                                 .restore_roots = r->restore_roots};
+    record_home(out, &h);
+}
+
+void restore_apply(struct scheduler *s, const struct proposal *p)
+{
+    const struct scheduler_home_record *r = p->restored.home;
+    emit_log(s, MU_INFO, "a kept volume will be restored: app=%s host=%s volume=%s",
+             r->app_id, r->host, r->restore.v[0].value);
+    homes_load(s, r);
+    homes_set_timer(s);
+    app_mark_dirty(s, app_make(s, r->app_id));
+    s->demand.new_work = true;
+}

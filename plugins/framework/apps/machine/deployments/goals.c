@@ -1,0 +1,105 @@
+/* See goals.h. */
+#include "machine/deployments/goals.h"
+
+#include "base/omap.h"
+#include "machine/apps/apps.h"
+#include "machine/deployments/deployments.h"
+#include "machine/moves/plan.h"
+#include "machine/scheduler.h"
+#include "machine/tasks/tally.h"
+#include "machine/tasks/tasks.h"
+
+void goal_of(const struct sched_app *a, struct goal *out)
+{
+    *out = (struct goal){.mode = GOAL_KEEP, .def = a->def};
+    out->count = a->def != NULL ? a->def->instances : 0;
+    if (a->deployment == NULL) {
+        return;
+    }
+    const struct change_state *st = &a->deployment->states[a->change];
+    if (st->step == 0 || st->step < a->deployment->current) {
+        return;
+    }
+    if (st->step > a->deployment->current) {
+        /* The app already has its new definition. But until its step begins, it keeps
+         * running the old one. */
+        const struct mu_app *from = a->deployment->changes[a->change].from;
+        out->mode = GOAL_HOLD;
+        out->def = from;
+        out->count = from != NULL ? from->instances : 0;
+        return;
+    }
+    out->mode = st->kind == MU_ACTION_STOP      ? GOAL_STOP
+                : st->kind == MU_ACTION_RESTART ? GOAL_RESTART
+                                                : GOAL_SCALE;
+}
+
+/* Count the instances that were launched before the deployment and that either have never
+ * been up or are unreachable. A deployment cannot repair such instances, so it normally
+ * does not wait for them. The exception is a deployment that adds instances, which must
+ * wait until the full number runs. */
+static uint32_t count_earlier(const struct sched_app *a)
+{
+    uint32_t n = 0;
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        bool is_one = t->is_counted && (t->counted_class == CLASS_SETTLING ||
+                                        t->counted_class == CLASS_UNREACHABLE);
+        n += is_one && t->staged_ms < a->deployment->version_ms;
+    }
+    return n;
+}
+
+static bool scale_is_done(const struct sched_app *a, const struct goal *g)
+{
+    const struct scheduler_change *c = &a->deployment->changes[a->change];
+    struct moves_plan p;
+    moves_plan(&a->tally, g->def, g->count, &p);
+    if (tally_both(&a->tally, CLASS_KILLING) > 0 ||
+        tally_alive(&a->tally) > g->count + p.extra) {
+        return false;
+    }
+    /* An inactive instance is on an agent that has been unreachable for a long time. That
+     * agent may come back with the instance still running. So scaling to 0 is not
+     * finished until the scheduler has given up these instances too. */
+    if (g->count == 0) {
+        return tally_both(&a->tally, CLASS_INACTIVE) == 0;
+    }
+    /* Instances of two classes count as done although they are not up. A CLASS_SICK
+     * instance was healthy earlier, so scaling need not wait for it to recover. A
+     * CLASS_FRESH instance has just started and has no health checks. Unlike a restart,
+     * scaling does not replace working instances with fresh ones. So scaling need not
+     * wait to see whether a fresh instance keeps running. */
+    uint32_t counted = tally_both(&a->tally, CLASS_UP) +
+                       tally_both(&a->tally, CLASS_SICK) +
+                       tally_both(&a->tally, CLASS_FRESH);
+    bool asks_for_more = c->from == NULL || c->to->instances > c->from->instances;
+    return counted >= g->count ||
+           (!asks_for_more && counted + count_earlier(a) >= g->count);
+}
+
+static bool restart_is_done(const struct sched_app *a, const struct goal *g)
+{
+    bool old_left = tally_present(&a->tally, 1) > 0 || a->tally.n[1][CLASS_INACTIVE] > 0;
+    return !old_left && a->tally.n[0][CLASS_KILLING] == 0 &&
+           tally_alive(&a->tally) == g->count && a->tally.n[0][CLASS_UP] >= g->count;
+}
+
+bool goal_is_reached(const struct sched_app *a)
+{
+    struct goal g;
+    goal_of(a, &g);
+    switch (g.mode) {
+    case GOAL_KEEP:
+    case GOAL_HOLD:
+        /* The current step has no action for this app. */
+        return true;
+    case GOAL_SCALE:
+        return scale_is_done(a, &g);
+    case GOAL_RESTART:
+        return restart_is_done(a, &g);
+    case GOAL_STOP:
+        return a->tasks.count == 0;
+    }
+    return true;
+}

@@ -1,0 +1,37 @@
+/* Computes which goal an app has at this moment, and whether the app has reached it.
+ * Pure.
+ *
+ * A deployment acts on an app in one of its steps. The goal of the app depends on whether
+ * that step is still ahead, running or over. */
+#ifndef MU_APPS_MACHINE_DEPLOYMENTS_GOALS_H
+#define MU_APPS_MACHINE_DEPLOYMENTS_GOALS_H
+
+#include <muster/app.h>
+
+struct sched_app;
+
+enum goal_mode {
+    /* The app's step is over, or there is no deployment. The app stays as it is
+     * defined. */
+    GOAL_KEEP,
+    /* The app's step has not begun. Instances that end are replaced by instances of the
+     * old version. */
+    GOAL_HOLD,
+    /* The app's step is running. These three modes say what the deployment does with the
+     * app. */
+    GOAL_SCALE,
+    GOAL_RESTART,
+    GOAL_STOP
+};
+struct goal {
+    enum goal_mode mode;
+    const struct mu_app *def; /* the version to launch; NULL: launch nothing */
+    uint32_t count;           /* instances that the app should have */
+};
+
+void goal_of(const struct sched_app *a, struct goal *out);
+/* Return true if the current step of the app's deployment has nothing left to do for the
+ * app. */
+bool goal_is_reached(const struct sched_app *a);
+
+#endif

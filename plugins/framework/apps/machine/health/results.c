@@ -1,0 +1,207 @@
+/* See results.h. */
+#include "machine/health/results.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "machine/emit.h"
+#include "machine/emit_events.h"
+#include "machine/health/replacements.h"
+#include "machine/health/verdict.h"
+#include "machine/machine.h"
+#include "machine/matching/ports.h"
+#include "machine/states.h"
+#include "machine/tasks/env.h"
+#include "machine/tasks/task_info.h"
+#include "machine/tasks/tasks.h"
+
+/* Length limits for the strings in a check result. Agents limit these strings too. The
+ * scheduler does not rely on the agents, because it stores the strings in the task's
+ * record, and the registry refuses a record that is too large. */
+#define CAUSE_MAX 1024u
+#define TYPE_MAX 256u
+#define BODY_MAX 8192u
+
+static void cut(char *text, size_t max)
+{
+    size_t len = text != NULL ? strlen(text) : 0;
+    if (len <= max) {
+        return;
+    }
+    while (max > 0 && ((unsigned char)text[max] & 0xC0) == 0x80) {
+        /* Do not cut in the middle of a UTF-8 character. */
+        max--;
+    }
+    text[max] = '\0';
+}
+
+/* Results belong to the checks of the version that the task was launched from. */
+static bool fits(const struct sched_task *t, const struct mu_check_results *r)
+{
+    return r->count == t->def->checks.count && t->def->version_ms == t->version_ms;
+}
+
+/* ---- what has changed ---- */
+
+struct change {
+    const struct mu_check *check;
+    const struct mu_check_result *old, *now;
+};
+
+/* Marathon's rule for health_status_changed_event: a check without a result counts as not
+ * alive. So the first success of a check causes an event, but a failure before the first
+ * success does not. */
+static bool has_turned(const struct change *c)
+{
+    return c->check->purpose == MU_CHECK_HEALTH && c->old->is_good != c->now->is_good;
+}
+
+static bool has_failed_again(const struct change *c)
+{
+    bool is_news = c->now->failures > c->old->failures ||
+                   c->now->last_failure_ms != c->old->last_failure_ms;
+    return c->check->purpose == MU_CHECK_HEALTH && c->now->failures > 0 && is_news;
+}
+
+/* Does the change matter to verdict_of()? If only the failure count has changed, the
+ * record need not be written. */
+static bool is_worth_storing(const struct change *c)
+{
+    const struct mu_check_result *old = c->old, *now = c->now;
+    return c->check->purpose != MU_CHECK_GENERAL &&
+           (old->is_good != now->is_good || old->is_known != now->is_known ||
+            (old->first_success_ms == 0) != (now->first_success_ms == 0));
+}
+
+/* Emit events for the changes between old and t->results. Returns true if the task's
+ * record must be written. */
+static bool compare(struct scheduler *s,
+                    struct sched_task *t,
+                    const struct mu_check_results *old,
+                    bool is_first)
+{
+    static const struct mu_check_result none;
+    bool stores = false;
+    for (size_t i = 0; i < t->results.count; i++) {
+        const struct change c = {&t->def->checks.v[i],
+                                 i < old->count ? &old->v[i] : &none, &t->results.v[i]};
+        /* The first update after a failover repeats failures that the previous leader may
+         * have announced already. */
+        if (has_failed_again(&c) && !is_first) {
+            emit_task_news(s, MU_EV_HEALTH_FAILED, t)->check = i;
+            replacements_failed(s, t);
+        }
+        if (has_turned(&c)) {
+            emit_task_news(s, MU_EV_HEALTH_CHANGED, t)->check = i;
+        }
+        stores = stores || is_worth_storing(&c);
+    }
+    return stores;
+}
+
+/* With a remote master, the agent does not run the checks. The scheduler's own process
+ * runs them (core/remote/remote_checks.h). Keep the results that an earlier leader
+ * stored, so that the instance stays healthy until new results arrive. Add an empty
+ * result for each other check, so that deployments wait for that check. */
+static void await_own_checks(struct sched_task *t)
+{
+    while (t->results.count < t->def->checks.count) {
+        (void)mu_check_results_add(&t->results);
+    }
+    t->verdict = verdict_of(&t->def->checks, &t->results);
+    t->is_unchecked = true;
+}
+
+bool results_take(struct scheduler *s,
+                  struct sched_task *t,
+                  const struct mu_check_results *results,
+                  bool is_first)
+{
+    bool is_known = results != NULL && results->count > 0;
+    /* Ignore the results if the task does not run, or if they do not match the checks in
+     * t->def. */
+    if (t->state != MU_TASK_RUNNING || (is_known && !fits(t, results))) {
+        return false;
+    }
+    if (!is_known && s->cfg.has_remote_master && t->def->checks.count > 0 &&
+        t->def->version_ms == t->version_ms) {
+        await_own_checks(t);
+        return false;
+    }
+    struct mu_check_results old = t->results;
+    struct verdict before = t->verdict;
+    t->results = (struct mu_check_results){0};
+    if (is_known) {
+        mu_check_results_copy(&t->results, results);
+    } /* else: the agent does not run the checks */
+    for (size_t i = 0; i < t->results.count; i++) {
+        cut(t->results.v[i].cause, CAUSE_MAX);
+        cut(t->results.v[i].content_type, TYPE_MAX);
+        cut(t->results.v[i].body, BODY_MAX);
+    }
+    t->verdict = verdict_of(&t->def->checks, &t->results);
+    bool stores = compare(s, t, &old, is_first) || t->results.count != old.count;
+    if (t->verdict.health != before.health) {
+        (void)emit_task_news(s, MU_EV_INSTANCE_HEALTH_CHANGED, t);
+    }
+    t->is_unchecked = t->results.count == 0 && t->def->checks.count > 0;
+    mu_check_results_release(&old);
+    return stores;
+}
+
+void results_restore(struct sched_task *t)
+{
+    if (!fits(t, &t->results)) {
+        mu_check_results_release(&t->results);
+    }
+    t->verdict = verdict_of(&t->def->checks, &t->results);
+}
+
+/* ---- tasks without their checks ---- */
+
+/* The host ports of t, one for each port that its definition has. */
+static uint16_t *expand_ports(const struct sched_task *t, size_t count)
+{
+    uint16_t *out = mu_xcalloc(count, sizeof(*out));
+    size_t used = 0;
+    for (size_t i = 0; i < count && used < t->port_count; i++) {
+        bool has_one =
+            t->def->network_mode == MU_APP_NET_HOST || t->def->mappings[i].has_host_port;
+        out[i] = has_one ? t->ports[used++] : 0;
+    }
+    return out;
+}
+
+void results_ask(struct scheduler *s,
+                 struct sched_task *t,
+                 const struct mu_task_status *status)
+{
+    /* If the registry has lost the task's version, its checks are not known. */
+    bool is_same_version = t->def->version_ms == t->version_ms;
+    bool runs_without = t->is_unchecked && t->state == MU_TASK_RUNNING;
+    /* An agent that can run pods also runs their checks. */
+    bool is_pod = t->containers.count > 0;
+    if (!runs_without || is_pod || t->kill != KILL_NONE || !is_same_version ||
+        t->asked_in == s->subscriptions) {
+        return;
+    }
+    t->asked_in = s->subscriptions;
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_SET_CHECKS);
+    m.agent_id = t->agent->id;
+    m.task_id = task_id_of(t);
+    size_t port_count = ports_defined(t->def);
+    mu_auto_free uint16_t *host_ports = expand_ports(t, port_count);
+    const struct task_place place = {
+        .app = t->def, .host_ports = host_ports, .port_count = port_count};
+    task_checks_build(&place, &m.checks);
+    mu_check_results_copy(&m.results, &t->results);
+    mu_msg_add_status(&m, status);
+    m.statuses[0].wall_ms = t->started_ms;
+    /* Marathon's rule: if a task has its own IP address, the checks connect to that
+     * address. */
+    bool has_address = t->def->network_mode == MU_APP_NET_CONTAINER && task_ip(t) != NULL;
+    mu_msg_set_text(&m, has_address ? task_ip(t) : t->host->name);
+    emit_send(s, &m);
+}

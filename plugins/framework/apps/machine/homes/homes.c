@@ -1,0 +1,200 @@
+/* See homes.h. */
+#include "machine/homes/homes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/sm.h"
+#include "machine/machine.h"
+#include "machine/states.h"
+#include "machine/tasks/tasks.h"
+
+const char *homes_role(const struct scheduler *s)
+{
+    return strcmp(s->cfg.role, "*") == 0 ? "marathon" : s->cfg.role;
+}
+
+bool homes_fit_role(const struct scheduler *s, const struct mu_offer *o)
+{
+    /* An offer only names its role if the framework has several. */
+    return strcmp(o->role != NULL ? o->role : s->cfg.role, homes_role(s)) == 0;
+}
+
+/* A space can separate the two parts, because app ids never contain spaces. */
+static char *make_key(const char *app_id, const char *id)
+{
+    return mu_xasprintf("%s %s", app_id, id);
+}
+
+bool home_key_is_of(const char *key, const char *app_id)
+{
+    size_t len = strlen(app_id);
+    return strncmp(key, app_id, len) == 0 && key[len] == ' ';
+}
+
+struct sched_home *homes_first(const struct scheduler *s, const char *app_id)
+{
+    /* Most clusters have no resident apps. */
+    if (s->homes.all.count == 0) {
+        return NULL;
+    }
+    mu_auto_free char *prefix = make_key(app_id, "");
+    const struct mu_omap_entry *e = mu_omap_lower_bound(&s->homes.all, prefix);
+    struct sched_home *h = e != NULL ? e->value : NULL;
+    return h != NULL && strcmp(h->app_id, app_id) == 0 ? h : NULL;
+}
+
+struct sched_home *homes_next(const struct scheduler *s, const struct sched_home *h)
+{
+    const struct mu_omap_entry *e = mu_omap_lower_bound(&s->homes.all, h->key)->next;
+    struct sched_home *next = e != NULL ? e->value : NULL;
+    return next != NULL && strcmp(next->app_id, h->app_id) == 0 ? next : NULL;
+}
+
+struct sched_home *home_get(const struct scheduler *s, const char *key)
+{
+    return mu_omap_get(&s->homes.all, key);
+}
+
+struct sched_home *
+home_find(const struct scheduler *s, const char *app_id, const struct mu_uuid *id)
+{
+    mu_auto_free char *key = make_key(app_id, id->s);
+    return home_get(s, key);
+}
+
+struct sched_home *
+home_add(struct scheduler *s, const char *app_id, const struct mu_uuid *id)
+{
+    struct sched_home *h = MU_NEW(struct sched_home);
+    h->id = *id;
+    h->app_id = mu_xstrdup(app_id);
+    h->key = make_key(app_id, id->s);
+    h->is_wanted = true;
+    mu_omap_put(&s->homes.all, h->key, h);
+    return h;
+}
+
+void home_move(struct scheduler *s, struct sched_home *h, enum home_state to)
+{
+    h->state = mu_sm_move(&home_sm, h->state, to);
+    s->homes.given_up += to == HOME_GIVEN_UP;
+}
+
+bool home_may_have_data(const struct sched_home *h)
+{
+    return h->has_data || h->task != NULL || h->restore.count > 0;
+}
+
+bool home_is_worth_keeping(const struct sched_home *h)
+{
+    /* A restored record does not know of the tasks that ran after it was saved. */
+    return home_may_have_data(h) || h->is_loaded;
+}
+
+void home_free(struct scheduler *s, struct sched_home *h)
+{
+    s->homes.given_up -= h->state == HOME_GIVEN_UP;
+    if (h->task != NULL) {
+        h->task->home = NULL;
+    }
+    (void)mu_omap_remove(&s->homes.all, h->key);
+    (void)mu_omap_remove(&s->homes.resizing, h->key);
+    free(h->resize.why);
+    free(h->key);
+    free(h->app_id);
+    free(h->host);
+    free(h->ports);
+    mu_pairs_release(&h->attributes);
+    mu_pairs_release(&h->restore);
+    mu_pairs_release(&h->restore_roots);
+    mu_resources_release(&h->resources);
+    free(h);
+}
+
+void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
+{
+    if (home_find(s, r->app_id, &r->id) != NULL) {
+        return; /* the registry is damaged */
+    }
+    struct sched_home *h = home_add(s, r->app_id, &r->id);
+    h->agent_id = r->agent_id;
+    h->host = mu_xstrdup(r->host != NULL ? r->host : "");
+    mu_pairs_copy(&h->attributes, &r->attributes);
+    mu_resources_copy(&h->resources, &r->resources);
+    struct mu_resources bar = {0};
+    h->resize.bars_older =
+        mu_resources_add_scalar(&bar, HOME_BAR, "*", 1000, NULL) == 0 &&
+        mu_resources_subtract(&h->resources, &bar, NULL) == 0;
+    mu_resources_release(&bar);
+    h->port_count = r->port_count;
+    h->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
+    /* is_kept means that the home is kept without an instance. Check is_given_up too,
+     * because a wipe writes a record that sets only is_given_up. */
+    h->is_wanted = !r->is_kept && !r->is_given_up;
+    h->has_data = h->is_data_stored = r->has_data;
+    h->is_loaded = true;
+    h->may_clear = r->is_given_up;
+    h->keeps_data = r->keeps_data;
+    mu_pairs_copy(&h->restore, &r->restore);
+    mu_pairs_copy(&h->restore_roots, &r->restore_roots);
+    s->homes.may_restore = s->homes.may_restore || r->restore.count > 0;
+    h->state = r->is_given_up ? HOME_GIVEN_UP : r->has_data ? HOME_MADE : HOME_ASKED;
+    /* The app may be deleted already, but its volumes must still be destroyed. */
+    s->homes.need_role = true;
+    s->homes.given_up += r->is_given_up;
+    /* The time of the previous leader's request is unknown, so the timeouts start
+     * again. */
+    h->asked_ms = s->now.mono_ms;
+}
+
+void homes_load_tenant(struct scheduler *s, const struct scheduler_task_record *r)
+{
+    if (!MU_ID_EMPTY(r->home_id)) {
+        mu_auto_free char *key = make_key(r->app_id, r->home_id.s);
+        mu_pairs_add(&s->homes.tenants, r->id.s, key);
+    }
+}
+
+void homes_connect(struct scheduler *s)
+{
+    for (size_t i = 0; i < s->homes.tenants.count; i++) {
+        struct sched_task *t = mu_map_get(&s->tasks, s->homes.tenants.v[i].key);
+        struct sched_home *h = home_get(s, s->homes.tenants.v[i].value);
+        if (t == NULL || h == NULL) {
+            continue;
+        }
+        /* Two task records name the same home if the registry has stored the launch of a
+         * new task, but not yet the end of the home's previous task. The home belongs to
+         * the later task. */
+        if (h->task != NULL) {
+            if (h->task->staged_ms >= t->staged_ms) {
+                continue;
+            }
+            h->task->home = NULL;
+        }
+        t->home = h;
+        h->task = t;
+        h->last_staged_ms = t->staged_ms;
+        /* An earlier leader has launched the task, so an offer must have contained the
+         * home. */
+        if (h->state == HOME_ASKED) {
+            home_move(s, h, HOME_MADE);
+        }
+    }
+    mu_pairs_release(&s->homes.tenants);
+}
+
+void homes_clear(struct scheduler *s)
+{
+    mu_omap_foreach_safe (e, &s->homes.all) {
+        home_free(s, e->value);
+    }
+    mu_pairs_release(&s->homes.tenants);
+    mu_omap_release(&s->homes.resizing);
+    mu_omap_release(&s->homes.unreported);
+    s->homes.need_role = s->homes.has_role = false;
+    s->homes.polled_ms = 0;
+    timer_set(s, &s->homes.timer, MU_NEVER_MS);
+}

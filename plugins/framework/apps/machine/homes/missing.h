@@ -1,0 +1,23 @@
+/* Homes that the registry has and their agent has not. This happens when an older state
+ * is restored, and the volumes were deleted, wiped or replaced after it was saved.
+ *
+ * The first report of each agent (core/master/machine/agents/reports.h) shows which of
+ * the loaded homes are missing. Such a home is forgotten as soon as its app can do
+ * without it. Otherwise its instance waits for a person, who may want kept data back
+ * (restore.h) and not an empty volume. Forgetting destroys nothing: volumes that turn up
+ * later are orphans. */
+#ifndef MU_APPS_MACHINE_HOMES_MISSING_H
+#define MU_APPS_MACHINE_HOMES_MISSING_H
+
+#include "machine/homes/homes.h"
+
+/* Call this when all records are loaded. */
+void missing_begin(struct scheduler *s);
+/* `agent` has the total resources of an agent. */
+void missing_on_report(struct scheduler *s, const struct mu_agent_info *agent);
+/* Forget the missing homes that the app does not need for `count` instances. */
+void missing_settle(struct scheduler *s, const char *app_id, uint32_t count);
+/* Append what the instance of the missing home h waits for. */
+void missing_put_waiting(const struct sched_home *h, struct mu_buf *out);
+
+#endif

@@ -1,0 +1,91 @@
+/* When resources become free, the master offers them without being asked. But it offers
+ * declined resources again only after REVIVE, or when their filter expires. So the
+ * scheduler sends REVIVE when an app begins to want instances, and when an app's
+ * constraints may now allow an agent that was refused earlier. It sends SUPPRESS only
+ * while no app is ready to launch. Even then it needs one of two reasons: many offers
+ * have been declined, or no app will want instances soon.
+ *
+ * After REVIVE the master may offer all agents again. With thousands of agents this takes
+ * a noticeable time. So the pause before the next REVIVE grows with the number of
+ * declined offers, up to min_revive_interval_ms. */
+#include "machine/launch/demand.h"
+
+#include "machine/emit.h"
+#include "machine/homes/settle.h"
+#include "machine/launch/queue.h"
+#include "machine/machine.h"
+#include "machine/states.h"
+#include "machine/timers.h"
+
+/* This many declined offers delay the next REVIVE by 1 ms. */
+#define DECLINES_PER_MS 10u
+/* The scheduler does not send SUPPRESS if a launch delay ends within this time. */
+#define SOON_MS 5000u
+/* After this many declined offers, SUPPRESS saves more time than it costs. */
+#define MANY_DECLINES 32u
+
+static void say(struct scheduler *s, enum mu_msg_type type)
+{
+    struct mu_msg m;
+    mu_msg_init(&m, type);
+    emit_send(s, &m);
+}
+
+static void revive(struct scheduler *s)
+{
+    say(s, MU_MSG_REVIVE);
+    s->demand.suppressed = false;
+    s->demand.revives++;
+    s->demand.revived_ms = s->now.mono_ms;
+    s->demand.declines = 0;
+    s->demand.new_work = false;
+    timer_set(s, &s->demand.timer, MU_NEVER_MS);
+}
+
+/* Return true if the master should stop sending offers. This is called only when no app
+ * is ready to launch. */
+static bool wants_no_offers(const struct scheduler *s)
+{
+    /* Keep receiving offers while tasks must leave their agents. An offer from such an
+     * agent is the sign that the agent was reactivated (moves/leaving.c). */
+    if (s->leaving.tasks > 0) {
+        return false;
+    }
+    /* Without SUPPRESS, the master would go on to offer all remaining agents of a large
+     * cluster. */
+    if (s->demand.declines >= MANY_DECLINES) {
+        return true;
+    }
+    /* While apps may soon want instances, SUPPRESS would only delay them. */
+    uint64_t next = queue_next_deadline(s);
+    return s->launches.in_flight == 0 && s->running_deployments == 0 &&
+           (next == MU_NEVER_MS || next > later_ms(s->now.mono_ms, SOON_MS));
+}
+
+void demand_settle(struct scheduler *s)
+{
+    if (s->link != LINK_SUBSCRIBED || !s->framework_stored) {
+        return;
+    }
+    if (mu_list_empty(&s->queue.ready) && !homes_need_offers(s) &&
+        s->homes.resizing.count == 0) {
+        s->demand.new_work = false;
+        if (!s->demand.suppressed && wants_no_offers(s)) {
+            say(s, MU_MSG_SUPPRESS);
+            s->demand.suppressed = true;
+        }
+        return;
+    }
+    if (s->launches.paused_until_ms > s->now.mono_ms) {
+        return; /* demand.timer fires at the end of the pause */
+    }
+    uint64_t pause_ms = s->demand.declines / DECLINES_PER_MS;
+    pause_ms = pause_ms < s->cfg.min_revive_interval_ms ? pause_ms
+                                                        : s->cfg.min_revive_interval_ms;
+    uint64_t allowed = later_ms(s->demand.revived_ms, pause_ms);
+    if (s->demand.new_work && allowed <= s->now.mono_ms) {
+        revive(s);
+    } else if (s->demand.new_work) {
+        timer_set(s, &s->demand.timer, allowed);
+    }
+}

@@ -1,0 +1,458 @@
+/* All offers of a step are matched together, in several passes. In each pass an offer
+ * takes at most one instance of each waiting app, so that the instances spread over the
+ * agents. Apps that need the same resources wait in one list, called a need
+ * (matching/needs.h). If the first app of a need does not fit into an offer, no other app
+ * of that need fits. */
+#include "machine/launch/placement.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/vec.h"
+#include "domain/task_patch.h"
+#include "machine/apps/apps.h"
+#include "machine/apps/wanted.h"
+#include "machine/homes/homes.h"
+#include "machine/homes/resize.h"
+#include "machine/launch/launches.h"
+#include "machine/launch/offers.h"
+#include "machine/launch/queue.h"
+#include "machine/launch/residents.h"
+#include "machine/machine.h"
+#include "machine/matching/constraints.h"
+#include "machine/matching/matcher.h"
+#include "machine/matching/needs.h"
+#include "machine/matching/ports.h"
+#include "machine/moves/moves.h"
+#include "machine/orphans/wait.h"
+#include "machine/states.h"
+#include "machine/tasks/containers.h"
+#include "machine/tasks/env.h"
+#include "machine/tasks/pod_info.h"
+#include "machine/tasks/task_info.h"
+#include "machine/tasks/tasks.h"
+
+/* The result of comparing one offer with one need. */
+struct cell {
+    bool blocked;   /* do not try this offer again */
+    uint8_t reason; /* 0, or 1 + the match_reason of the last refusal */
+};
+
+struct candidate { /* apps with the same needs */
+    struct need *need;
+    struct {
+        struct constraint_place *v;
+        size_t count, cap;
+    } placed; /* where the app's instances are; only for an app with constraints */
+};
+
+/* An instance that was placed. */
+struct use {
+    struct launch_entry *entry;
+    size_t offer, candidate;
+};
+
+/* One run of placement_run(). */
+struct round {
+    struct scheduler *s;
+    struct {
+        struct candidate *v;
+        size_t count, cap;
+    } candidates;
+    struct cell *cells; /* offers x candidates */
+    struct {
+        struct use *v;
+        size_t count, cap;
+    } uses;
+};
+
+static struct launch_entry *next_in_line(const struct need *n)
+{
+    return mu_list_entry(mu_list_first(&n->apps), struct launch_entry, in_need);
+}
+
+/* An instance of a resident app stays in its home, even while it does not run. So the
+ * app's constraints are evaluated against its homes instead of its tasks. */
+static void find_homes(const struct scheduler *s, struct candidate *c, const char *app_id)
+{
+    MU_VEC_CLEAR(&c->placed);
+    for (const struct sched_home *h = homes_first(s, app_id); h != NULL;
+         h = homes_next(s, h)) {
+        if (h->is_wanted) {
+            struct constraint_place place = {h->host, &h->attributes};
+            MU_VEC_PUSH(&c->placed, place);
+        }
+    }
+}
+
+/* Collect the instances that the app's constraints are evaluated against. These instances
+ * run the current configuration, have not ended, are not inactive, and need not leave
+ * their agents. */
+static void find_placed(const struct scheduler *s, struct candidate *c)
+{
+    const struct launch_entry *entry = next_in_line(c->need);
+    const struct sched_app *a = mu_container_of(entry, const struct sched_app, launch);
+    if (entry->def->constraint_count == 0) {
+        return;
+    }
+    if (entry->def->disk_count > 0) {
+        find_homes(s, c, a->id);
+        return;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->phase == TASK_ENDED || t->inactive || t->is_leaving ||
+            wanted_version(t) < entry->def->last_config_ms) {
+            continue;
+        }
+        struct constraint_place place = {t->host->name, &t->host->attributes};
+        MU_VEC_PUSH(&c->placed, place);
+    }
+}
+
+static void round_begin(struct round *r, struct scheduler *s)
+{
+    *r = (struct round){.s = s};
+    mu_omap_foreach (e, &s->needs) {
+        struct candidate c = {.need = e->value};
+        /* A need is normally freed when its last app leaves. Hold the need, because the
+         * round still uses it after placing the last instance. */
+        needs_hold(c.need);
+        find_placed(s, &c);
+        MU_VEC_PUSH(&r->candidates, c);
+    }
+    /* Shuffle the needs, so that none of them always gets the offers first. */
+    for (size_t i = r->candidates.count; i > 1; i--) {
+        size_t k = (size_t)mu_prng_below(&s->prng, i);
+        struct candidate c = r->candidates.v[i - 1];
+        r->candidates.v[i - 1] = r->candidates.v[k];
+        r->candidates.v[k] = c;
+    }
+    r->cells = mu_xcalloc(s->offers.count * r->candidates.count, sizeof(*r->cells));
+}
+
+/* Choose the time in the id of the next task. This time never decreases, even if the
+ * clock is set back, so ids stay unique. `home` may be NULL. */
+static void advance_task_time(struct scheduler *s, const struct sched_home *home)
+{
+    int64_t ms = s->now.wall_ms;
+    /* The tasks of one home must have different times, because a new leader finds the
+     * latest of them by its time (homes_connect()). */
+    if (home != NULL && ms <= home->last_staged_ms) {
+        ms = home->last_staged_ms + 1;
+    }
+    if (ms > s->launches.last_task_ms) {
+        s->launches.last_task_ms = ms;
+        s->launches.task_seq = 0;
+    }
+}
+
+static void make_id(struct scheduler *s, const struct mu_app *app, struct mu_task_id *out)
+{
+    mu_auto_free char *path = app_id_safe_path(app->id);
+    struct mu_uuid uuid;
+    mu_uuid_make_time(s->launches.last_task_ms, s->launches.task_seq++,
+                      mu_prng_next(&s->prng), &uuid);
+    /* Truncate the app's part of the id, so that the uuid always fits. The id of a pod
+     * instance has Marathon's format, and must leave space to append the name of a
+     * container. */
+    if (app->pod != NULL) {
+        int max = APP_ID_MAX - (int)strlen("instance-.") - (int)CONTAINER_NAME_MAX;
+        (void)snprintf(out->s, sizeof(out->s), "%.*s.instance-%s", max, path, uuid.s);
+    } else {
+        (void)snprintf(out->s, sizeof(out->s), "%.*s.%s", (int)APP_ID_MAX, path, uuid.s);
+    }
+}
+
+static struct sched_task *make_task(struct scheduler *s,
+                                    struct sched_app *a,
+                                    const struct mu_app *def,
+                                    const struct sched_offer *o)
+{
+    struct mu_task_id id;
+    make_id(s, def, &id);
+    struct sched_task *t = task_add(s, a, id.s);
+    agents_add_task(s, t, &o->offer.agent_id, o->offer.hostname, o->offer.ip,
+                    &o->offer.attributes);
+    t->def = mu_app_ref(def);
+    t->version_ms = t->def->version_ms;
+    t->is_old = wanted_is_old(t);
+    /* This is the time in the task's id. */
+    t->staged_ms = s->launches.last_task_ms;
+    t->state = MU_TASK_STAGING;
+    t->phase = TASK_PREPARING;
+    t->is_of_this_leader = true;
+    if (t->def->pod != NULL) {
+        containers_create(&t->containers, t->def->pod, s->now.wall_ms);
+    }
+    return t;
+}
+
+static void keep_ports(struct sched_task *t, const struct ports_pick *p)
+{
+    t->ports = mu_xcalloc(p->count, sizeof(*t->ports));
+    for (size_t i = 0; i < p->count; i++) {
+        /* Keep only real host ports. expand_ports() in health/results.c restores the
+         * zeros for port definitions without a host port. */
+        if (p->host[i] != 0) {
+            t->ports[t->port_count++] = p->host[i];
+        }
+    }
+}
+
+/* Does the app have a GROUP_BY constraint? Such a constraint keeps the groups balanced.
+ * So when one group gets an instance, agents of other groups may become acceptable
+ * again. */
+static bool is_grouped(const struct mu_app *app)
+{
+    bool yes = false;
+    for (size_t i = 0; i < app->constraint_count; i++) {
+        yes = yes || app->constraints[i].op == MU_OP_GROUP_BY;
+    }
+    return yes;
+}
+
+/* A task description (mu_task_info) consists of dozens of small allocations. Thousands of
+ * launches may wait for the registry at once, and their descriptions would fragment the
+ * heap. So return a description that equals `info` but shares its memory with an earlier
+ * description of the app (e->model). The caller owns one reference to the result. */
+static const struct mu_task_info *share(struct launch_entry *e,
+                                        const struct mu_task_info *info)
+{
+    struct mu_buf patch;
+    mu_buf_init(&patch, TASK_PATCH_MAX);
+    const struct mu_task_info *out;
+    if (e->model != NULL && task_patch_make(e->model, info, &patch)) {
+        out = task_patch_apply(e->model, info->id.s, patch.data);
+    } else {
+        mu_task_info_unref(e->model);
+        e->model = mu_task_info_ref(info);
+        out = mu_task_info_ref(info);
+    }
+    mu_buf_release(&patch);
+    return out;
+}
+
+static struct mu_operation describe(struct launch_entry *e,
+                                    const struct task_place *place,
+                                    struct mu_resources *resources)
+{
+    struct mu_operation out = {.type = MU_OPERATION_LAUNCH};
+    if (place->app->pod != NULL) {
+        out.type = MU_OPERATION_LAUNCH_GROUP;
+        pod_info_build(place, resources, &out);
+    } else {
+        struct mu_task_info *info = task_info_build(place, resources);
+        const struct mu_task_info *shared = share(e, info);
+        mu_operation_add_task(&out, shared);
+        mu_task_info_unref(shared);
+        mu_task_info_unref(info);
+    }
+    return out;
+}
+
+static void place_instance(struct round *r,
+                           struct candidate *c,
+                           struct launch_entry *e,
+                           struct sched_offer *o,
+                           struct match_result *m,
+                           struct sched_home *home)
+{
+    struct scheduler *s = r->s;
+    struct sched_app *a = mu_container_of(e, struct sched_app, launch);
+    advance_task_time(s, home);
+    struct sched_task *t = make_task(s, a, resize_launch_def(a, home), o);
+    if (home != NULL) {
+        home->last_staged_ms = t->staged_ms;
+        t->home = home;
+        home->task = t;
+    }
+    int rc = mu_resources_subtract(&o->free, &m->resources, NULL);
+    /* match_offer() chose these resources from o->free, so they are there. */
+    MU_ASSERT(rc == 0);
+    keep_ports(t, &m->ports);
+    struct task_place place = {
+        .app = t->def,
+        .task_id = task_id_of(t),
+        .framework_id = s->framework_id,
+        .agent_id = t->agent->id,
+        .host = t->host->name,
+        .default_user = s->cfg.user,
+        .bridge_name = s->cfg.bridge_name,
+        .host_ports = m->ports.host,
+        .port_count = m->ports.count,
+    };
+    /* All tasks that use the same offer are launched together, because ACCEPT uses up the
+     * offer. */
+    if (o->launch == NULL) {
+        o->launch = MU_NEW(struct launch);
+        o->launch->offer_id = o->offer.id;
+    }
+    struct launch_item item = {.id = task_id_of(t),
+                               .operation = describe(e, &place, &m->resources)};
+    MU_VEC_PUSH(&o->launch->items, item);
+    /* For a resident app, try_place() counts the homes instead of the tasks. */
+    if (t->def->constraint_count > 0 && home == NULL) {
+        struct constraint_place where = {t->host->name, &t->host->attributes};
+        MU_VEC_PUSH(&c->placed, where);
+    }
+    queue_taken(s, a);
+    if (is_grouped(t->def)) {
+        queue_places_changed(s, a);
+    }
+    task_touch(s, t);
+}
+
+/* Try to place an instance of the first app in the need's list. Returns true on
+ * success. */
+static bool try_place(struct round *r, size_t offer, size_t candidate)
+{
+    struct sched_offer *o = &r->s->offers.v[offer];
+    struct candidate *c = &r->candidates.v[candidate];
+    struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
+    struct launch_entry *e = next_in_line(c->need);
+    struct sched_app *a = mu_container_of(e, struct sched_app, launch);
+    struct match_request in = {
+        .app = e->def,
+        .role = r->s->cfg.role,
+        .placed = c->placed.v,
+        .placed_count = c->placed.count,
+        .free = &o->free,
+        .place = {o->offer.hostname, &o->offer.attributes},
+        .abilities = o->offer.abilities,
+        .version = o->offer.version,
+    };
+    struct match_result m;
+    struct sched_home *home = NULL;
+    enum resident_answer answer = RESIDENT_REFUSED;
+    if (e->def->disk_count > 0) {
+        answer = resident_match(r->s, a, o, &in, &m, &home);
+        /* Collect the app's homes again. Either the app has a new home, or take_home()
+         * has replaced the host name of a home. In the second case, c->placed still
+         * points to the old name, which has been freed. */
+        if (answer != RESIDENT_REFUSED && e->def->constraint_count > 0) {
+            find_homes(r->s, c, a->id);
+        }
+    } else if (orphans_hold_volumes(r->s, e->def)) {
+        m = (struct match_result){.reason = MATCH_RESERVATION};
+    } else {
+        match_offer(&in, &r->s->prng, &m);
+    }
+    r->s->stats.matches++;
+    bool matched = m.matched;
+    if (answer == RESIDENT_MAKING) {
+        cell->reason = 0;
+        matched = true; /* another home may fit into the offer */
+        if (is_grouped(e->def)) {
+            queue_places_changed(r->s, a);
+        }
+    } else if (matched && e->only_checks_room) {
+        moves_found_room(r->s, a);
+    } else if (matched) {
+        struct use use = {e, offer, candidate};
+        MU_VEC_PUSH(&r->uses, use);
+        /* The offer was used, so an earlier refusal by a constraint does not count. */
+        cell->reason = 0;
+        /* Move the app to the end of the list, so that the apps of a need are served
+         * round-robin. */
+        mu_list_remove(&e->in_need);
+        mu_list_append(&c->need->apps, &e->in_need);
+        place_instance(r, c, e, o, &m, home);
+    } else {
+        /* The rest of the offer only gets smaller, so it will not have enough resources
+         * later. But a constraint may allow the offer after other instances were
+         * placed. */
+        cell->blocked = m.reason != MATCH_CONSTRAINT || e->def->constraint_count == 0;
+        cell->reason = (uint8_t)(m.reason + 1);
+        if (m.text[0] != '\0') {
+            (void)snprintf(c->need->refusal, sizeof(c->need->refusal), "%s", m.text);
+        }
+    }
+    match_result_release(&m);
+    return matched;
+}
+
+/* Place one instance of each app of the need, for as long as the instances fit into the
+ * offer. */
+static bool try_all(struct round *r, size_t offer, size_t candidate)
+{
+    const struct sched_offer *o = &r->s->offers.v[offer];
+    const struct need *n = r->candidates.v[candidate].need;
+    const struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
+    bool progress = false;
+    for (size_t left = n->count; left > 0 && !cell->blocked; left--) {
+        size_t taken = o->launch != NULL ? o->launch->items.count : 0;
+        if (taken >= r->s->cfg.max_tasks_per_offer || !try_place(r, offer, candidate)) {
+            break;
+        }
+        progress = true;
+    }
+    return progress;
+}
+
+static int by_place(const void *a, const void *b)
+{
+    const struct use *x = a, *y = b;
+    /* The order of the entries does not matter. Equal entries only have to be
+     * adjacent. */
+    if (x->entry != y->entry) {
+        return (uintptr_t)x->entry < (uintptr_t)y->entry ? -1 : 1;
+    }
+    return x->offer < y->offer ? -1 : x->offer > y->offer;
+}
+
+/* Count each used offer once per app, even if several instances of the app were placed on
+ * that offer. */
+static void count_uses(struct round *r)
+{
+    if (r->uses.count > 1) {
+        qsort(r->uses.v, r->uses.count, sizeof(*r->uses.v), by_place);
+    }
+    for (size_t i = 0; i < r->uses.count; i++) {
+        const struct use *u = &r->uses.v[i];
+        if (i > 0 && by_place(u, u - 1) == 0) {
+            continue;
+        }
+        const struct cell *c = &r->cells[u->offer * r->candidates.count + u->candidate];
+        needs_count_use(u->entry, r->candidates.v[u->candidate].need, c->reason > 0);
+    }
+    MU_VEC_RELEASE(&r->uses);
+}
+
+static void round_end(struct round *r)
+{
+    count_uses(r);
+    for (size_t i = 0; i < r->candidates.count; i++) {
+        struct candidate *c = &r->candidates.v[i];
+        for (size_t o = 0; o < r->s->offers.count; o++) {
+            uint8_t reason = r->cells[o * r->candidates.count + i].reason;
+            if (reason > 0) {
+                needs_refuse(c->need, reason - 1u, r->s->now.wall_ms);
+            }
+        }
+        needs_release(r->s, c->need);
+        MU_VEC_RELEASE(&c->placed);
+    }
+    MU_VEC_RELEASE(&r->candidates);
+    free(r->cells);
+}
+
+void placement_run(struct scheduler *s)
+{
+    struct round r;
+    round_begin(&r, s);
+    bool progress = r.candidates.count > 0;
+    /* Repeat this until no further instance fits into any offer. */
+    while (progress) {
+        progress = false;
+        for (size_t o = 0; o < s->offers.count; o++) {
+            for (size_t c = 0; c < r.candidates.count; c++) {
+                progress = try_all(&r, o, c) || progress;
+            }
+        }
+    }
+    round_end(&r);
+}

@@ -1,0 +1,160 @@
+/* See residents.h. An instance starts in an existing home that has no task, if possible.
+ * A new home is only made if the app has fewer homes than it wants instances. Otherwise
+ * an instance whose host is down would start somewhere else, without its data. */
+#include "machine/launch/residents.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/vec.h"
+#include "domain/uuid.h"
+#include "machine/apps/apps.h"
+#include "machine/deployments/goals.h"
+#include "machine/homes/homes.h"
+#include "machine/homes/resize.h"
+#include "machine/homes/resources.h"
+#include "machine/homes/restore.h"
+#include "machine/launch/launches.h"
+#include "machine/machine.h"
+#include "machine/orphans/wait.h"
+
+static bool is_empty(const struct sched_home *h)
+{
+    return h->is_wanted && h->task == NULL;
+}
+
+/* The offer contains h, which proves that h exists. The instance uses all of
+ * h->resources. */
+static void take_home(struct scheduler *s,
+                      struct sched_home *h,
+                      const struct sched_offer *o,
+                      struct match_result *out)
+{
+    if (h->state != HOME_MADE) {
+        home_move(s, h, HOME_MADE);
+    }
+    h->is_missing = false;
+    /* The agent's id may have changed, if the host was reinstalled but kept its
+     * volumes. */
+    h->agent_id = o->offer.agent_id;
+    mu_text_set(&h->host, o->offer.hostname);
+    out->matched = true;
+    mu_resources_copy(&out->resources, &h->resources);
+    out->ports.count = h->port_count;
+    out->ports.host = mu_xcalloc(h->port_count + 1, sizeof(*out->ports.host));
+    memcpy(out->ports.host, h->ports, h->port_count * sizeof(*h->ports));
+}
+
+static void make_home(struct sched_home *h, struct sched_offer *o, struct home_match *m)
+{
+    h->agent_id = o->offer.agent_id;
+    mu_text_set(&h->host, o->offer.hostname);
+    mu_pairs_copy(&h->attributes, &o->offer.attributes);
+    mu_resources_copy(&h->resources, &m->reserved);
+    h->port_count = m->result.ports.count;
+    free(h->ports);
+    h->ports = m->result.ports.host;
+    m->result.ports.host = NULL;
+    int rc = mu_resources_subtract(&o->free, &m->result.resources, NULL);
+    MU_ASSERT(rc == 0); /* home_match_offer() chose these resources from o->free */
+    if (o->launch == NULL) {
+        o->launch = MU_NEW(struct launch);
+        o->launch->offer_id = o->offer.id;
+    }
+    mu_strings_add(&o->launch->homes, h->key);
+}
+
+/* Reserve resources for h, which waits for room beside its kept volumes. */
+static enum resident_answer make_restored(struct scheduler *s,
+                                          struct sched_home *h,
+                                          struct sched_offer *o,
+                                          const struct match_request *in,
+                                          struct match_result *out)
+{
+    struct home_match m;
+    restore_match_offer(s, h, in, &m);
+    bool matched = m.result.matched;
+    if (matched) {
+        home_move(s, h, HOME_PLANNED);
+        make_home(h, o, &m);
+    } else {
+        out->reason = m.result.reason;
+        memcpy(out->text, m.result.text, sizeof(out->text));
+    }
+    home_match_release(&m);
+    return matched ? RESIDENT_MAKING : RESIDENT_REFUSED;
+}
+
+enum resident_answer resident_match(struct scheduler *s,
+                                    struct sched_app *a,
+                                    struct sched_offer *o,
+                                    const struct match_request *in,
+                                    struct match_result *out,
+                                    struct sched_home **out_home)
+{
+    *out = (struct match_result){0};
+    const struct sched_home *waiting = NULL;
+    struct sched_home *restored = NULL;
+    uint32_t wanted = 0;
+    for (struct sched_home *h = homes_first(s, a->id); h != NULL; h = homes_next(s, h)) {
+        wanted += h->is_wanted;
+        if (restore_needs_room(h)) {
+            restored = restore_fits(s, h, &o->offer) ? h : restored;
+        } else if (is_empty(h) && h->state != HOME_PLANNED && !h->is_being_given_up) {
+            const struct resize_offer r = {&o->offer, &o->free, &o->changes};
+            enum resize_answer answer = resize_for_launch(s, h, in->app, &r);
+            if (answer == RESIZE_READY) {
+                take_home(s, h, o, out);
+                *out_home = h;
+                return RESIDENT_READY;
+            }
+            if (answer == RESIZE_ASKED) {
+                return RESIDENT_MAKING;
+            }
+        }
+        waiting = is_empty(h) ? h : waiting;
+    }
+    if (restored != NULL) {
+        return make_restored(s, restored, o, in, out);
+    }
+    struct goal g;
+    goal_of(a, &g);
+    if (wanted >= g.count) {
+        out->reason = MATCH_RESERVATION;
+        (void)snprintf(out->text, sizeof(out->text),
+                       "its volumes are on %.60s, the offer is for %.60s",
+                       waiting != NULL ? waiting->host : "another host", in->place.host);
+        return RESIDENT_REFUSED;
+    }
+    if (orphans_hold_volumes(s, in->app)) {
+        out->reason = MATCH_RESERVATION;
+        return RESIDENT_REFUSED;
+    }
+    if (!homes_fit_role(s, &o->offer)) {
+        /* The framework has two roles, and this offer is not for the role that homes use
+         * (homes_role()). The master also offers this agent for the other role. Write
+         * nothing to out->text, so that users still see why the offer for the other role
+         * was refused. A message about the wrong role would tell users nothing about the
+         * agent. */
+        out->reason = MATCH_ROLE;
+        return RESIDENT_REFUSED;
+    }
+    struct mu_uuid id;
+    mu_uuid_draw(&s->prng, &id);
+    const struct home_owner owner = {homes_role(s), s->cfg.principal, s->framework_id.s,
+                                     id.s, NULL};
+    struct home_match m;
+    home_match_offer(in, &owner, &s->prng, &m);
+    bool matched = m.result.matched;
+    if (matched) {
+        make_home(home_add(s, a->id, &id), o, &m);
+    } else {
+        out->reason = m.result.reason;
+        memcpy(out->text, m.result.text, sizeof(out->text));
+    }
+    home_match_release(&m);
+    return matched ? RESIDENT_MAKING : RESIDENT_REFUSED;
+}

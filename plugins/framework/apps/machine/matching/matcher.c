@@ -1,0 +1,333 @@
+/* See matcher.h. Marathon's summary of the queue lists every reason for which it refuses
+ * an offer. So this file has all of Marathon's reasons, although two never occur here:
+ * maintenance windows and scarce resources. */
+#include "machine/matching/matcher.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <muster/time.h>
+
+#include "base/check.h"
+#include "base/decimal.h"
+#include "domain/message.h"
+#include "machine/matching/constraints.h"
+#include "machine/matching/ports.h"
+
+static const char *const reason_names[MATCH_REASON_COUNT] = {
+    [MATCH_ROLE] = "UnfulfilledRole",
+    [MATCH_CONSTRAINT] = "UnfulfilledConstraint",
+    [MATCH_RESERVATION] = "NoCorrespondingReservationFound",
+    [MATCH_MAINTENANCE] = "AgentMaintenance",
+    [MATCH_CPUS] = "InsufficientCpus",
+    [MATCH_MEMORY] = "InsufficientMemory",
+    [MATCH_DISK] = "InsufficientDisk",
+    [MATCH_GPUS] = "InsufficientGpus",
+    [MATCH_PORTS] = "InsufficientPorts",
+    [MATCH_SCARCE] = "DeclinedScarceResources",
+};
+
+const char *match_reason_name(enum match_reason r)
+{
+    MU_PRE(r < MATCH_REASON_COUNT);
+    return reason_names[r];
+}
+
+static void roles_of(const struct match_request *in, struct mu_strings *out)
+{
+    /* An app with persistent volumes reserves its resources, and only unreserved
+     * resources can be reserved. */
+    if (in->app->disk_count > 0) {
+        mu_strings_add(out, "*");
+        return;
+    }
+    if (in->app->has_accepted_roles) {
+        mu_strings_copy(out, &in->app->accepted_roles);
+        return;
+    }
+    /* Marathon's default: an app without acceptedResourceRoles uses the resources of its
+     * own role, and unreserved ones. */
+    const char *role = in->app->role != NULL ? in->app->role : in->role;
+    if (strcmp(role, "*") != 0) {
+        mu_strings_add(out, role);
+    }
+    mu_strings_add(out, "*");
+}
+
+/* Return true if some of the offer belongs to an accepted role. */
+static bool has_role(const struct mu_resources *free, const struct mu_strings *roles)
+{
+    for (size_t i = 0; i < free->count; i++) {
+        if (roles_accept(roles, free->v[i].role)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int64_t available(const struct mu_resources *free,
+                         const struct mu_strings *roles,
+                         const char *name)
+{
+    int64_t sum = 0;
+    for (size_t i = 0; i < free->count; i++) {
+        const struct mu_resource *r = &free->v[i];
+        if (r->type == MU_VALUE_SCALAR && strcmp(r->name, name) == 0 &&
+            roles_accept(roles, r->role) &&
+            __builtin_add_overflow(sum, r->scalar_milli, &sum)) {
+            /* The sum does not fit into 64 bits, so it is certainly enough. */
+            return INT64_MAX;
+        }
+    }
+    return sum;
+}
+
+/* Take reserved resources first, because other frameworks can use the unreserved ones. */
+static void take_scalar(const struct match_request *in,
+                        const struct mu_strings *roles,
+                        const char *name,
+                        int64_t wanted,
+                        struct mu_resources *out)
+{
+    for (int unreserved = 0; unreserved <= 1; unreserved++) {
+        for (size_t i = 0; i < in->free->count && wanted > 0; i++) {
+            const struct mu_resource *r = &in->free->v[i];
+            if (r->type != MU_VALUE_SCALAR || strcmp(r->name, name) != 0 ||
+                !roles_accept(roles, r->role) ||
+                (strcmp(r->role, "*") == 0) != (unreserved == 1)) {
+                continue;
+            }
+            int64_t part = r->scalar_milli < wanted ? r->scalar_milli : wanted;
+            /* The sum is at most the amount that the app wants, so it cannot overflow. */
+            int rc = mu_resources_add_scalar(out, name, r->role, part, NULL);
+            MU_ASSERT(rc == 0);
+            wanted -= part;
+        }
+    }
+}
+
+static void refuse(struct match_result *out, enum match_reason reason, const char *text)
+{
+    out->reason = reason;
+    (void)snprintf(out->text, sizeof(out->text), "%s", text);
+}
+
+struct scalar {
+    enum match_reason reason;
+    const char *name, *word;
+    bool is_size; /* in MiB */
+    int64_t wanted;
+};
+
+static void refuse_scalar(const struct scalar *x,
+                          int64_t there,
+                          const char *host,
+                          struct match_result *out)
+{
+    char want[MU_SIZE_TEXT], have[MU_SIZE_TEXT], text[160];
+    const char *unit = "";
+    mu_size_format(x->wanted, want);
+    mu_size_format(there, have);
+    /* Sizes are rounded. If the two rounded sizes look equal, print the exact numbers. */
+    if (!x->is_size || strcmp(want, have) == 0) {
+        (void)mu_milli_format(x->wanted, false, want);
+        (void)mu_milli_format(there, false, have);
+        unit = x->is_size ? " MB" : "";
+    }
+    (void)snprintf(text, sizeof(text), "%s: %s%s wanted, %s%s offered by %s", x->word,
+                   want, unit, have, unit, host);
+    refuse(out, x->reason, text);
+}
+
+static bool match_scalars(const struct match_request *in,
+                          const struct mu_strings *roles,
+                          struct match_result *out)
+{
+    const struct scalar scalars[] = {
+        {MATCH_CPUS, "cpus", "cpus", false, in->app->cpus_milli},
+        {MATCH_MEMORY, "mem", "memory", true, in->app->mem_milli},
+        {MATCH_DISK, "disk", "disk", true, in->app->disk_milli},
+        {MATCH_GPUS, "gpus", "gpus", false, (int64_t)in->app->gpus * 1000},
+    };
+    for (size_t i = 0; i < sizeof(scalars) / sizeof(scalars[0]); i++) {
+        int64_t there = available(in->free, roles, scalars[i].name);
+        if (there < scalars[i].wanted) {
+            refuse_scalar(&scalars[i], there, in->place.host, out);
+            return false;
+        }
+        /* Collect what the instance takes. match_offer() drops it if a later check
+         * fails. */
+        take_scalar(in, roles, scalars[i].name, scalars[i].wanted, &out->resources);
+    }
+    return true;
+}
+
+static bool has_secrets(const struct mu_app *app)
+{
+    bool yes = app->secret_env.count > 0;
+    for (size_t i = 0; app->pod != NULL && i < app->pod->container_count; i++) {
+        yes = yes || app->pod->containers[i].secret_env.count > 0;
+    }
+    return yes;
+}
+
+static bool is_limited(const struct mu_limits *l)
+{
+    return l->cpus_milli != 0 || l->mem_milli != 0;
+}
+
+static bool has_limits(const struct mu_app *app)
+{
+    bool yes = is_limited(&app->limits);
+    for (size_t i = 0; app->pod != NULL && i < app->pod->container_count; i++) {
+        yes = yes || is_limited(&app->pod->containers[i].limits);
+    }
+    return yes;
+}
+
+/* All agents support networks for Docker containers. Only newer agents support networks
+ * for native containers. */
+static bool has_native_network(const struct mu_app *app)
+{
+    return app->network_mode != MU_APP_NET_HOST &&
+           app->container_type != MU_CONTAINER_DOCKER;
+}
+
+/* An agent of an older version would start the task without its secrets and volumes, and
+ * would ignore the task's resource limits. So refuse the offers of such an agent for apps
+ * that use these features. Apps with checks can run on such an agent, but the checks do
+ * not run. */
+static bool match_abilities(const struct match_request *in, struct match_result *out)
+{
+    const struct {
+        uint32_t ability;
+        bool is_needed;
+        const char *what, *why;
+    } needs[] = {
+        {MU_CAN_SECRETS, has_secrets(in->app), "secrets", "has no --secrets_dir"},
+        {MU_CAN_LIMIT, has_limits(in->app), "resource limits", "does not support them"},
+        {MU_CAN_GROUP, in->app->pod != NULL, "pods", "cannot run them"},
+        {MU_CAN_RESERVE, in->app->disk_count > 0, "persistent volumes",
+         "does not support them"},
+        {MU_CAN_ATTACH, in->app->externals.count > 0, "external volumes",
+         "has no --volume_program"},
+        /* A Mesos agent reports no abilities at all, but it supports networks. */
+        {MU_CAN_NETWORK, has_native_network(in->app) && in->abilities != 0,
+         "container networks", "does not support them"},
+    };
+    for (size_t i = 0; i < sizeof(needs) / sizeof(needs[0]); i++) {
+        if (needs[i].is_needed && (in->abilities & needs[i].ability) == 0) {
+            char text[160];
+            (void)snprintf(text, sizeof(text),
+                           "%s: the agent on %.80s %s (version %.20s)", needs[i].what,
+                           in->place.host, needs[i].why,
+                           in->version != NULL ? in->version : "unknown");
+            /* Marathon's list has no reason for a missing ability. MATCH_CONSTRAINT is
+             * the closest. */
+            refuse(out, MATCH_CONSTRAINT, text);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool match_constraints(const struct match_request *in, struct match_result *out)
+{
+    for (size_t i = 0; i < in->app->constraint_count; i++) {
+        const struct mu_constraint *c = &in->app->constraints[i];
+        /* All constraints must be met, so the first one that is not met decides. */
+        if (!constraint_allows(c, in->app->instances, &in->place, in->placed,
+                               in->placed_count)) {
+            char text[160];
+            (void)snprintf(text, sizeof(text), "constraint %.40s %s %.40s not met by %s",
+                           c->field, mu_constraint_op_name(c->op),
+                           c->value != NULL ? c->value : "", in->place.host);
+            refuse(out, MATCH_CONSTRAINT, text);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool match_ports(const struct match_request *in,
+                        const struct mu_strings *roles,
+                        struct mu_prng *prng,
+                        struct match_result *out)
+{
+    struct mu_error err;
+    if (ports_pick(in->app, in->free, roles, prng, &out->ports, &err) != 0) {
+        char text[160];
+        (void)snprintf(text, sizeof(text), "ports: %.80s by %s", err.text,
+                       in->place.host);
+        refuse(out, MATCH_PORTS, text);
+        return false;
+    }
+    int rc = mu_resources_add(&out->resources, &out->ports.taken, NULL);
+    MU_ASSERT(rc == 0);
+    return true;
+}
+
+void match_offer(const struct match_request *in,
+                 struct mu_prng *prng,
+                 struct match_result *out)
+{
+    *out = (struct match_result){0};
+    struct mu_strings roles = {0};
+    roles_of(in, &roles);
+    if (!has_role(in->free, &roles)) {
+        char text[160];
+        (void)snprintf(text, sizeof(text),
+                       "role: %s offered no resources with a role that the app accepts",
+                       in->place.host);
+        refuse(out, MATCH_ROLE, text);
+    } else {
+        out->matched = match_abilities(in, out) && match_constraints(in, out) &&
+                       match_scalars(in, &roles, out) &&
+                       match_ports(in, &roles, prng, out);
+    }
+    mu_strings_release(&roles);
+    /* Checks that succeeded before the failed one have already added resources. */
+    if (!out->matched) {
+        mu_resources_release(&out->resources);
+        ports_pick_release(&out->ports);
+    }
+}
+
+static void put_name(const char *name, struct mu_buf *out)
+{
+    /* The length keeps two different lists of names from giving the same key. */
+    (void)mu_buf_printf(out, " %zu:%s", strlen(name), name);
+}
+
+void match_put_key(const struct mu_app *app, struct mu_buf *out)
+{
+    /* If an app has constraints or persistent volumes, a match also depends on where its
+     * other instances or its reserved volumes are. So the app gets a key of its own. */
+    if (app->constraint_count > 0 || app->disk_count > 0) {
+        (void)mu_buf_puts(out, app->id);
+        return;
+    }
+    /* match_abilities() only asks whether there are limits, secrets, volumes and
+     * networks. Their values make no difference. */
+    (void)mu_buf_printf(out, "%" PRId64 " %" PRId64 " %" PRId64 " %" PRIu32 " %d%d%d%d%d",
+                        app->cpus_milli, app->mem_milli, app->disk_milli, app->gpus,
+                        has_secrets(app), has_limits(app), app->pod != NULL,
+                        app->externals.count > 0, has_native_network(app));
+    ports_put_key(app, out);
+    if (app->has_accepted_roles) {
+        (void)mu_buf_puts(out, " roles");
+        for (size_t i = 0; i < app->accepted_roles.count; i++) {
+            put_name(app->accepted_roles.v[i], out);
+        }
+    } else if (app->role != NULL) {
+        put_name(app->role, out);
+    }
+}
+
+void match_result_release(struct match_result *r)
+{
+    mu_resources_release(&r->resources);
+    ports_pick_release(&r->ports);
+    *r = (struct match_result){0};
+}

@@ -1,0 +1,58 @@
+/* Decides whether an offer has enough resources for one more instance of an app, and
+ * meets the app's constraints. Pure.
+ *
+ * The checks run in the order in which Marathon reports refusals. The first check that
+ * fails gives the reason for the refusal. The instance takes resources that are reserved
+ * for an accepted role first, and then unreserved ones. Amounts are integers that count
+ * thousandths, so they are exact. */
+#ifndef MU_APPS_MACHINE_MATCHING_MATCHER_H
+#define MU_APPS_MACHINE_MATCHING_MATCHER_H
+
+#include <muster/buf.h>
+
+#include "machine/matching/constraints.h"
+#include "machine/matching/ports.h"
+
+/* Why an offer was refused. The queue's summary lists the reasons in this order. */
+enum match_reason {
+    MATCH_ROLE,
+    MATCH_CONSTRAINT,
+    MATCH_RESERVATION,
+    MATCH_MAINTENANCE,
+    MATCH_CPUS,
+    MATCH_MEMORY,
+    MATCH_DISK,
+    MATCH_GPUS,
+    MATCH_PORTS,
+    MATCH_SCARCE,
+    MATCH_REASON_COUNT
+};
+const char *match_reason_name(enum match_reason r); /* "InsufficientCpus" */
+
+struct match_request {
+    const struct mu_app *app;
+    const char *role; /* of the framework */
+    const struct constraint_place *placed;
+    size_t placed_count;
+    const struct mu_resources *free; /* what is left of the offer */
+    struct constraint_place place;   /* the agent that the offer is about */
+    uint32_t abilities;              /* of that agent, enum mu_ability */
+    const char *version;             /* of that agent; NULL: not known */
+};
+struct match_result {
+    bool matched;
+    enum match_reason reason; /* if not matched */
+    char text[160]; /* if not matched: what the app wants and what the offer has */
+    struct mu_resources resources; /* if matched: what the instance takes */
+    struct ports_pick ports;
+};
+void match_offer(const struct match_request *in,
+                 struct mu_prng *prng,
+                 struct match_result *out);
+/* Append a key that describes what app needs from an offer. Apps with equal keys match
+ * the same offers, and are refused with the same text. An app with constraints has a key
+ * of its own. */
+void match_put_key(const struct mu_app *app, struct mu_buf *out);
+void match_result_release(struct match_result *r);
+
+#endif

@@ -1,0 +1,96 @@
+/* See moves.h. */
+#include "machine/moves/moves.h"
+
+#include <inttypes.h>
+
+#include "machine/apps/apps.h"
+#include "machine/deployments/goals.h"
+#include "machine/emit.h"
+#include "machine/launch/queue.h"
+#include "machine/machine.h"
+#include "machine/moves/plan.h"
+#include "machine/states.h"
+#include "machine/tasks/kills.h"
+#include "machine/tasks/tally.h"
+#include "machine/tasks/tasks.h"
+
+static bool is_idle(const struct sched_task *t)
+{
+    return t->counted_class == CLASS_STARTING || t->counted_class == CLASS_SETTLING ||
+           t->counted_class == CLASS_SICK || t->counted_class == CLASS_UNREACHABLE;
+}
+
+static void kill(struct scheduler *s, struct sched_app *a, uint32_t idle, uint32_t up)
+{
+    for (struct mu_omap_entry *e = a->tasks.first; e != NULL && idle + up > 0;
+         e = e->next) {
+        struct sched_task *t = e->value;
+        if (!t->is_counted || !t->is_leaving) {
+            continue;
+        }
+        if (idle > 0 && is_idle(t)) {
+            idle--;
+            task_kill(s, t, false);
+        } else if (up > 0 && t->counted_class == CLASS_UP) {
+            up--;
+            task_kill(s, t, false);
+        }
+    }
+}
+
+static void kill_replaced(struct scheduler *s, struct sched_app *a, const struct goal *g)
+{
+    struct moves_plan p;
+    moves_plan(&a->tally, g->def, g->count, &p);
+    bool has_room = a->moving.has_room;
+    a->moving.has_room = false;
+    /* Without a master, the scheduler cannot know whether the other instances are still
+     * up. */
+    if (s->link != LINK_SUBSCRIBED) {
+        return;
+    }
+    bool is_exchange = p.asks_for_room && has_room;
+    kill(s, a, p.kill_idle + (is_exchange && p.is_idle_next),
+         p.kill_up + (is_exchange && !p.is_idle_next));
+    /* Falling below the minimum health here would be a bug, which scheduler_check()
+     * reports in tests. */
+    a->moving.broke_min_health =
+        a->moving.broke_min_health ||
+        (p.up >= p.min_up && tally_both(&a->tally, CLASS_UP) < p.min_up);
+}
+
+static void log_hold(struct scheduler *s, struct sched_app *a, const struct moves_plan *p)
+{
+    bool is_news = p->is_held && !a->moving.is_hold_logged;
+    a->moving.is_hold_logged = p->is_held;
+    if (!is_news) {
+        return;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->is_counted && t->is_leaving && t->kill == KILL_NONE) {
+            emit_log(s, MU_WARN,
+                     "an instance with volumes stays on a host that it should leave, "
+                     "because minimumHealthCapacity forbids stopping it: app=%s host=%s "
+                     "up=%" PRIu32 " minimum=%" PRIu32,
+                     a->id, t->host->name, p->up, p->min_up);
+        }
+    }
+}
+
+void moves_settle(struct scheduler *s, struct sched_app *a, const struct goal *g)
+{
+    kill_replaced(s, a, g);
+    struct moves_plan p;
+    moves_plan(&a->tally, g->def, g->count, &p);
+    log_hold(s, a, &p);
+    queue_want(s, a, g->def, p.want);
+    a->launch.only_checks_room = p.asks_for_room;
+}
+
+void moves_found_room(struct scheduler *s, struct sched_app *a)
+{
+    a->moving.has_room = true;
+    queue_taken(s, a);
+    app_mark_dirty(s, a);
+}

@@ -1,0 +1,425 @@
+/* The app scheduler: creation, dispatch of events, and the order of a step.
+ *
+ * The scheduler goes from STOPPED to LOADING, where it reads the registry, and then to
+ * READY. It can go back to STOPPED at any time. Then it drops all state, because another
+ * leader may change the registry. When this process leads again, it loads everything from
+ * the registry. */
+#include "machine/scheduler.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/sm.h"
+#include "base/vec.h"
+#include "machine/apps/apps.h"
+#include "machine/clear.h"
+#include "machine/commands/commands.h"
+#include "machine/deployments/converge.h"
+#include "machine/deployments/deployments.h"
+#include "machine/deployments/steps.h"
+#include "machine/emit.h"
+#include "machine/homes/settle.h"
+#include "machine/launch/demand.h"
+#include "machine/launch/launches.h"
+#include "machine/launch/offers.h"
+#include "machine/launch/queue.h"
+#include "machine/link.h"
+#include "machine/machine.h"
+#include "machine/moves/leaving.h"
+#include "machine/orphans/adopt.h"
+#include "machine/orphans/reports.h"
+#include "machine/orphans/wait.h"
+#include "machine/states.h"
+#include "machine/store/answers.h"
+#include "machine/store/commits.h"
+#include "machine/store/load.h"
+#include "machine/tasks/launch_time.h"
+#include "machine/tasks/reconcile.h"
+#include "machine/tasks/tasks.h"
+#include "machine/tasks/timeouts.h"
+#include "machine/tasks/updates.h"
+#include "machine/timers.h"
+
+static void copy_config(struct scheduler_config *dst, const struct scheduler_config *src)
+{
+    *dst = *src;
+    dst->name = mu_xstrdup(src->name != NULL ? src->name : "marathon");
+    dst->user = mu_xstrdup(src->user);
+    dst->role = mu_xstrdup(src->role != NULL ? src->role : "*");
+    dst->hostname = mu_xstrdup(src->hostname);
+    dst->webui_url = mu_xstrdup(src->webui_url);
+    dst->principal = mu_xstrdup(src->principal);
+    dst->bridge_name = mu_xstrdup(src->bridge_name);
+    /* run_timers() runs all timers that are due. A timer with a pause of 0 would be due
+     * again at once, so the step would never end. */
+    uint64_t *const pauses[] = {
+        &dst->reconcile_initial_ms,   &dst->reconcile_interval_ms,
+        &dst->scale_apps_interval_ms, &dst->kill_retry_ms,
+        &dst->launch_timeout_ms,      &dst->launch_confirm_timeout_ms};
+    for (size_t i = 0; i < sizeof(pauses) / sizeof(pauses[0]); i++) {
+        *pauses[i] = *pauses[i] > 0 ? *pauses[i] : 1;
+    }
+    /* With a limit of 0, no app could ever launch a task. */
+    dst->max_tasks_per_offer =
+        dst->max_tasks_per_offer > 0 ? dst->max_tasks_per_offer : 1;
+    dst->max_versions = dst->max_versions > 0 ? dst->max_versions : 1;
+}
+
+struct scheduler *scheduler_create(const struct scheduler_config *cfg)
+{
+    struct scheduler *s = MU_NEW(struct scheduler);
+    copy_config(&s->cfg, cfg);
+    mu_prng_seed(&s->prng, cfg->seed);
+    mu_map_init(&s->tasks, cfg->seed);
+    mu_map_init(&s->agents, cfg->seed);
+    mu_map_init(&s->orphans.by_id, cfg->seed);
+    mu_map_init(&s->orphans.hosts, cfg->seed);
+    mu_map_init(&s->orphans.ended, cfg->seed);
+    struct mu_list *const lists[] = {
+        &s->deployments,      &s->dirty_apps,    &s->dirty_deployments,
+        &s->queue.ready,      &s->queue.delayed, &s->store.ops,
+        &s->commands.waiting, &s->known,         &s->unheard};
+    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+        mu_list_init(lists[i]);
+    }
+    /* run_timer() finds the struct around a timer by its kind. */
+    s->reconcile.all_timer.kind = TIMER_RECONCILE;
+    s->reconcile.unsure_timer.kind = TIMER_UNSURE;
+    s->scale_timer.kind = TIMER_SCALE;
+    s->demand.timer.kind = TIMER_REVIVE;
+    s->store.retry_timer.kind = TIMER_STORE;
+    s->store.slow_timer.kind = TIMER_STORE_SLOW;
+    s->load_timer.kind = TIMER_LOAD;
+    s->leaving.timer.kind = TIMER_LEAVING;
+    s->homes.timer.kind = TIMER_HOMES;
+    s->orphans.wait_timer.kind = TIMER_RETURNS;
+    s->orphans.redeploy_timer.kind = TIMER_REDEPLOY;
+    s->ports.range = cfg->local_port_max > cfg->local_port_min
+                         ? (size_t)(cfg->local_port_max - cfg->local_port_min)
+                         : 0;
+    s->ports.uses = mu_xcalloc(s->ports.range, sizeof(*s->ports.uses));
+    s->store.next_token = 1;
+    s->store.part_max = SCHED_STORE_PART_MAX;
+    return s;
+}
+
+void scheduler_destroy(struct scheduler *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    /* The calls below emit effects, such as answers to waiting commands. The caller has
+     * given no list for them, so drop the effects. */
+    struct scheduler_effects dropped = {0};
+    emit_begin(s, &dropped);
+    commands_fail_all(s, MU_E_NOT_LEADER, "the scheduler ends");
+    scheduler_clear(s);
+    scheduler_effects_release(&dropped);
+    MU_VEC_RELEASE(&s->arena_apps);
+    mu_arena_release(&s->arena);
+    mu_map_release(&s->tasks);
+    mu_map_release(&s->agents);
+    mu_map_release(&s->orphans.by_id);
+    mu_map_release(&s->orphans.hosts);
+    mu_map_release(&s->orphans.ended);
+    mu_omap_release(&s->apps);
+    mu_omap_release(&s->with_tasks);
+    mu_omap_release(&s->queue.waiting);
+    mu_omap_release(&s->needs);
+    mu_omap_release(&s->tree);
+    mu_omap_release(&s->leaving.agents);
+    mu_omap_release(&s->homes.all);
+    mu_heap_release(&s->timers);
+    free(s->ports.uses);
+    const char *const texts[] = {s->cfg.name,       s->cfg.user,      s->cfg.role,
+                                 s->cfg.hostname,   s->cfg.webui_url, s->cfg.principal,
+                                 s->cfg.bridge_name};
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        free((void *)(uintptr_t)texts[i]);
+    }
+    free(s);
+}
+
+static void stop(struct scheduler *s)
+{
+    /* The link may be up although the scheduler is stopped, so reset the link before
+     * checking the scheduler's state. */
+    if (s->link != LINK_DOWN) {
+        s->link = mu_sm_move(&link_sm, s->link, LINK_DOWN);
+    }
+    if (s->state == SCHED_STOPPED) {
+        return;
+    }
+    /* Answer the commands first. scheduler_clear() frees the commands whose change is
+     * being stored. */
+    commands_fail_all(s, MU_E_NOT_LEADER,
+                      "leadership was lost; whether the change was stored is not known");
+    scheduler_clear(s);
+    s->state = mu_sm_move(&sched_sm, s->state, SCHED_STOPPED);
+    (void)emit_event(s, MU_EV_LEADERSHIP_LOST);
+    emit_log(s, MU_INFO, "app scheduler stopped");
+}
+
+/* Give up leadership because the state in memory may be wrong. This drops all state, as
+ * SCHED_EV_STOP does. */
+static void give_up(struct scheduler *s, const char *why)
+{
+    emit_log(s, MU_WARN,
+             "giving up leadership, because another master may have changed the apps: "
+             "reason=%s",
+             why);
+    stop(s);
+    (void)emit(s, SCHED_FX_ABDICATE);
+}
+
+/* Return the reason why the request to the registry failed. */
+static const char *reason_of(const struct scheduler_event *ev)
+{
+    return ev->text != NULL && ev->text[0] != '\0' ? ev->text : mu_strerror(ev->status);
+}
+
+/* Start to read the registry. This is also called to retry after a failed attempt. */
+static void load(struct scheduler *s)
+{
+    /* A failed attempt may have loaded some of the records. */
+    scheduler_clear(s);
+    emit(s, SCHED_FX_LOAD)->epoch = s->epoch;
+}
+
+static void start(struct scheduler *s, uint64_t epoch)
+{
+    /* Drop the state of an earlier leadership. Another leader may have changed the
+     * registry since then. */
+    stop(s);
+    s->epoch = epoch;
+    s->state = mu_sm_move(&sched_sm, s->state, SCHED_LOADING);
+    load(s);
+}
+
+static void run_timer(struct scheduler *s, struct sched_timer *t)
+{
+    switch ((enum sched_timer_kind)t->kind) {
+    case TIMER_TASK:
+        task_on_timer(s, mu_container_of(t, struct sched_task, timer));
+        return;
+    case TIMER_APP: {
+        struct launch_entry *e = mu_container_of(t, struct launch_entry, timer);
+        queue_on_timer(s, mu_container_of(e, struct sched_app, launch));
+        return;
+    }
+    case TIMER_WALK:
+        app_mark_dirty(s, mu_container_of(t, struct sched_app, walk_timer));
+        return;
+    case TIMER_RECONCILE:
+        reconcile_all(s);
+        return;
+    case TIMER_UNSURE:
+        reconcile_unsure(s);
+        return;
+    case TIMER_SCALE:
+        /* Surplus tasks may be killed from this moment on, so check every app. As in
+         * Marathon, the scheduler repeats this check at regular intervals. */
+        s->may_kill_surplus = true;
+        mu_omap_foreach (e, &s->apps) {
+            app_mark_dirty(s, e->value);
+        }
+        timer_set(s, t, later_ms(s->now.mono_ms, s->cfg.scale_apps_interval_ms));
+        return;
+    case TIMER_REVIVE:
+        /* demand_settle() runs at the end of the step and checks the time itself. */
+        return;
+    case TIMER_STORE:
+        store_on_retry_timer(s);
+        return;
+    case TIMER_STORE_SLOW:
+        store_on_slow_timer(s);
+        return;
+    case TIMER_LOAD:
+        load(s);
+        return;
+    case TIMER_LEAVING:
+        leaving_on_timer(s);
+        return;
+    case TIMER_HOMES:
+        homes_on_timer(s);
+        return;
+    case TIMER_RETURNS:
+        orphans_on_wait_timer(s);
+        return;
+    case TIMER_REDEPLOY:
+        s->orphans.may_redeploy = true;
+        return;
+    }
+}
+
+static void run_timers(struct scheduler *s)
+{
+    struct sched_timer *t;
+    while ((t = timer_take_due(s)) != NULL) {
+        run_timer(s, t);
+    }
+}
+
+static void on_message(struct scheduler *s, const struct mu_msg *m)
+{
+    /* The scheduler subscribes only when it is ready. So this message belongs to an
+     * earlier subscription. */
+    if (s->state != SCHED_READY) {
+        return;
+    }
+    if (m->type == MU_MSG_SUBSCRIBED) {
+        link_on_subscribed(s, m);
+        return;
+    }
+    if (m->type == MU_MSG_ERROR) {
+        link_on_error(s, m);
+        return;
+    }
+    if (s->link != LINK_SUBSCRIBED) {
+        return; /* the message belongs to an earlier subscription */
+    }
+    if (m->type == MU_MSG_OFFERS) {
+        offers_on_message(s, m);
+    } else if (m->type == MU_MSG_RESCIND) {
+        launch_on_rescind(s, m);
+    } else if (m->type == MU_MSG_UPDATE) {
+        /* The check results in a message belong to the task of its first status. */
+        for (size_t i = 0; i < m->status_count; i++) {
+            task_on_update(s, &m->statuses[i], i == 0 ? &m->results : NULL);
+        }
+        /* An UPDATE with heartbeat_ms reports the progress of a task's launch. */
+        if (m->heartbeat_ms > 0) {
+            const struct mu_task_status *st = &m->statuses[0];
+            struct scheduler_container *c; /* not needed: progress is kept per instance */
+            launch_time_on_progress(s, task_of_update(s, &st->task_id, &c), st->message,
+                                    m->heartbeat_ms);
+        }
+    } else if (m->type == MU_MSG_FAILURE && MU_ID_EMPTY(m->executor_id)) {
+        /* A FAILURE without an executor id reports a lost agent. A FAILURE with an
+         * executor id reports the end of a pod instance. That case is ignored, because
+         * the status updates of the containers report the end too. */
+        emit_log(s, MU_WARN, "the master reports a lost agent: agent=%s", m->agent_id.s);
+        leaving_forget(s, &m->agent_id);
+        /* The master sends no update for idle volumes of an agent that is removed, nor
+         * for tasks that it has not seen since a failover. Their instances would wait for
+         * the agent until the next reconciliation. */
+        if (m->text != NULL && strstr(m->text, "marked gone") != NULL) {
+            reconcile_soon(s);
+        }
+    } else if (m->type == MU_MSG_INVERSE_OFFERS || m->type == MU_MSG_RESCIND_INVERSE) {
+        leaving_on_message(s, m);
+    } else if (m->type == MU_MSG_AGENT_REPORT || m->type == MU_MSG_DESCRIPTIONS) {
+        orphans_on_message(s, m);
+    }
+}
+
+/* The registry has answered a commit. */
+static void on_committed(struct scheduler *s, const struct scheduler_event *ev)
+{
+    const char *text = reason_of(ev);
+    if (!answers_take(s, ev->token, ev->status, text)) {
+        give_up(s, text);
+    }
+}
+
+static void dispatch(struct scheduler *s, const struct scheduler_event *ev)
+{
+    switch ((enum scheduler_event_type)ev->type) {
+    case SCHED_EV_TICK:
+        /* scheduler_step() has run the timers already. */
+        return;
+    case SCHED_EV_START:
+        start(s, ev->epoch);
+        return;
+    case SCHED_EV_STOP:
+        stop(s);
+        return;
+    case SCHED_EV_ENTRY:
+        load_entry(s, ev->record);
+        return;
+    case SCHED_EV_LOADED:
+        load_finished(s, ev->status, reason_of(ev));
+        return;
+    case SCHED_EV_COMMITTED:
+        on_committed(s, ev);
+        return;
+    case SCHED_EV_CONNECTED:
+        link_on_connected(s);
+        return;
+    case SCHED_EV_DISCONNECTED:
+        link_on_disconnected(s);
+        return;
+    case SCHED_EV_MESSAGE:
+        on_message(s, ev->msg);
+        return;
+    case SCHED_EV_COMMAND:
+        commands_add(s, ev->token, ev->command);
+        return;
+    }
+}
+
+/* Bring apps and deployments up to date. Updating an app or a deployment may mark others
+ * as dirty, so repeat until nothing is dirty. Apps come first, because the progress of a
+ * deployment depends on its apps. */
+static void converge(struct scheduler *s)
+{
+    for (;;) {
+        struct mu_list *n = mu_list_pop(&s->dirty_apps);
+        if (n != NULL) {
+            struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
+            orphans_adopt(s, a);
+            converge_app(s, a);
+            app_free_if_idle(s, a);
+            continue;
+        }
+        n = mu_list_pop(&s->dirty_deployments);
+        if (n == NULL) {
+            return;
+        }
+        deployment_advance(s, mu_list_entry(n, struct deployment, dirty));
+    }
+}
+
+/* Commands and launches change apps, so converge() runs again after commands_run() and
+ * after offers_settle(). store_flush() and demand_settle() send the result of the whole
+ * step to the registry and the master, so these two calls must come last. */
+static void settle(struct scheduler *s)
+{
+    converge(s);
+    orphans_redeploy(s);
+    commands_run(s);
+    converge(s);
+    link_settle(s);
+    offers_settle(s);
+    converge(s);
+    orphans_wait_settle(s);
+    store_flush(s);
+    demand_settle(s);
+}
+
+void scheduler_step(struct scheduler *s,
+                    const struct scheduler_event *ev,
+                    struct scheduler_effects *out)
+{
+    s->now = ev->now;
+    emit_begin(s, out);
+    /* Run overdue timers first. The event then finds the same state as if the timers had
+     * fired on time. */
+    run_timers(s);
+    dispatch(s, ev);
+    /* The event may have set a timer that is due at once. */
+    run_timers(s);
+    /* While records are missing, every decision could be wrong. So a scheduler that is
+     * still loading decides nothing. */
+    if (s->state == SCHED_READY) {
+        settle(s);
+    }
+    s->out = NULL;
+}
+
+uint64_t scheduler_deadline_ms(const struct scheduler *s)
+{
+    const struct mu_heap_node *n = mu_heap_top(&s->timers);
+    return n != NULL ? n->key : MU_NEVER_MS;
+}

@@ -1,0 +1,431 @@
+/* Builds the scheduler's state from the records of the registry.
+ *
+ * The records arrive in any order. When all have arrived, load_finished() connects the
+ * records that refer to each other. A deployment that does not fit the other records is
+ * dropped, and the log says so. One damaged record must not stop everything else. */
+#include "machine/store/load.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/sm.h"
+#include "machine/apps/apps.h"
+#include "machine/apps/definition.h"
+#include "machine/apps/wanted.h"
+#include "machine/commands/marks.h"
+#include "machine/deployments/changes.h"
+#include "machine/deployments/deployments.h"
+#include "machine/deployments/steps.h"
+#include "machine/emit.h"
+#include "machine/health/replacements.h"
+#include "machine/health/results.h"
+#include "machine/homes/homes.h"
+#include "machine/homes/missing.h"
+#include "machine/homes/settle.h"
+#include "machine/launch/queue.h"
+#include "machine/link.h"
+#include "machine/machine.h"
+#include "machine/orphans/adopt.h"
+#include "machine/orphans/ended.h"
+#include "machine/states.h"
+#include "machine/store/batch.h"
+#include "machine/store/records.h"
+#include "machine/tasks/containers.h"
+#include "machine/tasks/reconcile.h"
+#include "machine/tasks/tasks.h"
+#include "machine/timers.h"
+
+#define LOAD_RETRY_MS 1000u
+
+static void load_app(struct scheduler *s, const struct mu_app *app)
+{
+    struct sched_app *a = app_make(s, app->id);
+    /* An app has one current definition. A second definition means that the registry is
+     * damaged. Keep the first definition. */
+    if (a->def == NULL) {
+        app_define(s, a, app);
+    }
+}
+
+static void load_task(struct scheduler *s, const struct scheduler_task_record *r)
+{
+    /* Ignore a damaged record, because it must not stop everything else. */
+    struct mu_task_id id;
+    if (r->app_id == NULL || MU_ID_SET(&id, "task id", r->id.s, NULL) < 0 ||
+        task_get(s, r->id.s) != NULL) {
+        return;
+    }
+    struct sched_task *t = task_add(s, app_make(s, r->app_id), r->id.s);
+    t->version_ms = r->version_ms;
+    t->staged_ms = r->staged_ms;
+    /* The time in new task ids must not be earlier than the time in existing ids: see
+     * make_id() in launch/placement.c. */
+    s->launches.last_task_ms =
+        r->staged_ms > s->launches.last_task_ms ? r->staged_ms : s->launches.last_task_ms;
+    t->started_ms = r->started_ms;
+    agents_add_task(s, t, &r->agent_id, r->host != NULL ? r->host : "", NULL,
+                    &r->attributes);
+    /* The record does not say whether r->ip is the address of the host or of the
+     * container. Store it in t->ip, which is correct in both cases: task_ip() returns
+     * t->ip if it is set. */
+    t->ip = r->ip[0] != '\0' ? mu_xstrdup(r->ip) : NULL;
+    t->state = r->state < MU_TASK_STATE_COUNT ? r->state : MU_TASK_STAGING;
+    /* The record does not say whether ACCEPT was sent. Assume that it was sent. If the
+     * master does not know the task, the scheduler finds out during reconciliation. */
+    t->phase = TASK_LAUNCHED;
+    t->kill = r->killing ? KILL_STORED : KILL_NONE;
+    /* The record has no monotonic times, because they mean nothing in another process. So
+     * all time limits of the task begin now. */
+    t->launched_ms = s->now.mono_ms;
+    t->running_ms = t->state == MU_TASK_RUNNING ? s->now.mono_ms : 0;
+    t->kill_sent_ms = s->now.mono_ms;
+    t->unreachable_ms = s->now.mono_ms;
+    t->port_count = r->port_count;
+    if (r->port_count > 0) {
+        t->ports = mu_xmemdup(r->ports, r->port_count * sizeof(*r->ports));
+    }
+    mu_check_results_copy(&t->results, &r->results);
+    containers_copy(&t->containers, &r->containers);
+    homes_load_tenant(s, r);
+}
+
+static void load_deployment(struct scheduler *s,
+                            const struct scheduler_deployment_record *r)
+{
+    struct deployment *d = deployment_create();
+    d->id = r->id;
+    d->version_ms = r->version_ms;
+    d->change_count = r->change_count;
+    d->changes = mu_xcalloc(r->change_count, sizeof(*d->changes));
+    /* Most records only name the versions. resolve_change() finds the definitions when
+     * all records are loaded. */
+    for (size_t i = 0; i < r->change_count; i++) {
+        const struct scheduler_change *c = &r->changes[i];
+        d->changes[i] = (struct scheduler_change){
+            .from = c->from != NULL ? mu_app_ref(c->from) : NULL,
+            .to = c->to != NULL ? mu_app_ref(c->to) : NULL,
+            .app_id = mu_xstrdup(c->app_id),
+            .restart = c->restart,
+            .from_ms = c->from_ms,
+            .to_ms = c->to_ms,
+        };
+    }
+    mu_strings_copy(&d->victims, &r->victims);
+    mu_list_append(&s->deployments, &d->link);
+}
+
+static void load_failure(struct scheduler *s, const struct scheduler_failure_record *r)
+{
+    struct sched_app *a = app_make(s, r->app_id);
+    failure_release(a->failure);
+    a->failure = failure_copy(r);
+}
+
+static void load_delay(struct scheduler *s, const struct scheduler_delay_record *r)
+{
+    struct launch_entry *e = &app_make(s, r->app_id)->launch;
+    /* Keep the record for queue_restore(). It needs the app's definition, which may not
+     * be loaded yet. */
+    delay_release(e->loaded);
+    e->loaded = MU_NEW(struct scheduler_delay_record);
+    *e->loaded = *r;
+    e->loaded->app_id = mu_xstrdup(r->app_id);
+}
+
+void load_entry(struct scheduler *s, const struct scheduler_record *r)
+{
+    /* Leadership was lost while the driver was reading the registry. */
+    if (s->state != SCHED_LOADING) {
+        return;
+    }
+    switch ((enum scheduler_record_kind)r->kind) {
+    case SCHED_REC_FRAMEWORK:
+        s->framework_id = r->framework_id;
+        s->framework_stored = !MU_ID_EMPTY(r->framework_id);
+        return;
+    case SCHED_REC_APP:
+        load_app(s, r->app);
+        return;
+    case SCHED_REC_VERSION:
+        app_add_version(app_make(s, r->app->id), r->app);
+        return;
+    case SCHED_REC_DEPLOYMENT:
+        load_deployment(s, r->deployment);
+        return;
+    case SCHED_REC_TASK:
+        load_task(s, r->task);
+        return;
+    case SCHED_REC_FAILURE:
+        load_failure(s, r->failure);
+        return;
+    case SCHED_REC_DELAY:
+        load_delay(s, r->delay);
+        return;
+    case SCHED_REC_MARK:
+        if (r->mark->kind == MARK_ENDED) {
+            ended_load(s, r->mark);
+        } else if (r->mark->kind == MARK_ORPHANS) {
+            s->orphans.is_marked = true;
+        } else {
+            marks_load(s, r->mark);
+        }
+        return;
+    case SCHED_REC_HOME:
+        homes_load(s, r->home);
+        return;
+    }
+}
+
+/* ---- connecting the records ---- */
+
+static void see_version(struct scheduler *s, int64_t version_ms)
+{
+    if (version_ms > s->last_version_ms) {
+        s->last_version_ms = version_ms;
+    }
+}
+
+/* The definition that a change names, as a new reference. NULL: its record is lost. */
+static const struct mu_app *
+definition_of(const struct scheduler *s, const char *app_id, int64_t version_ms)
+{
+    const struct sched_app *a = app_get(s, app_id);
+    const struct mu_app *def = a != NULL ? app_version(a, version_ms) : NULL;
+    bool is_current =
+        def == NULL && a != NULL && a->def != NULL && a->def->version_ms == version_ms;
+    def = is_current ? a->def : def;
+    return def != NULL ? mu_app_ref(def) : NULL;
+}
+
+/* Find the definitions of a change. If only the old version is lost, the deployment can
+ * still bring the app to its new version, but it cannot be undone. */
+static void resolve_change(struct scheduler *s, struct scheduler_change *c)
+{
+    if (c->to == NULL && c->to_ms != 0) {
+        c->to = definition_of(s, c->app_id, c->to_ms);
+    }
+    if (c->from == NULL && c->from_ms != 0) {
+        c->from = definition_of(s, c->app_id, c->from_ms);
+        if (c->from == NULL && c->to != NULL) {
+            emit_log(s, MU_ERROR,
+                     "the old version of an app is lost, so its deployment cannot be "
+                     "undone: app=%s version_ms=%lld",
+                     c->app_id, (long long)c->from_ms);
+            /* Without `from`, the planner would treat the app as new. `restart` makes the
+             * deployment replace the tasks that run another configuration. */
+            c->from = mu_app_ref(c->to);
+            c->restart = true;
+        }
+    }
+}
+
+static void resolve_deployments(struct scheduler *s)
+{
+    mu_list_foreach (n, &s->deployments) {
+        struct deployment *d = mu_list_entry(n, struct deployment, link);
+        changes_sort(d->changes, d->change_count);
+        for (size_t i = 0; i < d->change_count; i++) {
+            resolve_change(s, &d->changes[i]);
+        }
+    }
+}
+
+/* Return the definition that t was launched from. If that definition is lost, return
+ * another version of the app, or NULL if there is none. */
+static const struct mu_app *def_of_task(const struct scheduler *s,
+                                        const struct sched_task *t)
+{
+    const struct mu_app *def = app_version(t->app, t->version_ms);
+    const struct mu_app *other = t->app->def;
+    mu_list_foreach (n, &s->deployments) {
+        const struct deployment *d = mu_list_entry(n, struct deployment, link);
+        size_t i = changes_find(d->changes, d->change_count, t->app->id);
+        const struct mu_app *from = i < d->change_count ? d->changes[i].from : NULL;
+        /* The record of a deployment may contain a definition that has no record of its
+         * own. */
+        if (from != NULL && def == NULL) {
+            def = from->version_ms == t->version_ms ? from : NULL;
+            other = other != NULL ? other : from;
+        }
+    }
+    return def != NULL ? def : other;
+}
+
+static void resolve_tasks(struct scheduler *s)
+{
+    mu_map_foreach (e, &s->tasks) {
+        struct sched_task *t = e->value;
+        const struct mu_app *def = def_of_task(s, t);
+        if (def != NULL) {
+            t->def = mu_app_ref(def);
+        } else {
+            /* The registry has no definition of the app. This means that the app was
+             * deleted, and the task will be killed. */
+            struct mu_app *stub = mu_app_create();
+            stub->id = mu_xstrdup(t->app->id);
+            stub->version_ms = t->version_ms;
+            t->def = stub;
+        }
+        /* task_touch() sorts the task into a class by these values, so it comes last. */
+        t->is_old = wanted_is_old(t);
+        see_version(s, t->version_ms);
+        results_restore(t);
+        task_touch(s, t);
+    }
+}
+
+/* Does the app have the definition that the deployment gave it? It should, because a
+ * later change of the app removes the deployment's record in the same commit. */
+static bool is_current(const struct sched_app *a, const struct scheduler_change *c)
+{
+    const struct mu_app *def = a != NULL ? a->def : NULL;
+    if (def == NULL || c->to == NULL) {
+        return def == c->to;
+    }
+    return def->version_ms == c->to->version_ms;
+}
+
+/* Can the deployment continue with the records that were found? */
+static bool is_sound(const struct scheduler *s, const struct deployment *d)
+{
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        const struct sched_app *a = app_get(s, c->app_id);
+        bool is_lost =
+            (c->from == NULL && c->from_ms != 0) || (c->to == NULL && c->to_ms != 0);
+        /* Only one deployment at a time may change an app. */
+        if ((a != NULL && a->deployment != NULL) || (c->from == NULL && c->to == NULL) ||
+            is_lost || !is_current(a, c)) {
+            return false;
+        }
+        /* The changes are sorted by app, so a duplicate change of an app would be
+         * adjacent. */
+        if (i > 0 && strcmp(d->changes[i - 1].app_id, c->app_id) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void resume_deployments(struct scheduler *s)
+{
+    /* deployment_install() appends to s->deployments, so first move the loaded
+     * deployments to another list. */
+    struct mu_list loaded;
+    mu_list_init(&loaded);
+    mu_list_splice(&loaded, &s->deployments);
+    struct mu_list *n;
+    while ((n = mu_list_pop(&loaded)) != NULL) {
+        struct deployment *d = mu_list_entry(n, struct deployment, link);
+        see_version(s, d->version_ms);
+        if (!is_sound(s, d)) {
+            emit_log(s, MU_ERROR,
+                     "deployment dropped, because its stored records are inconsistent: "
+                     "deployment=%s",
+                     d->id.s);
+            /* Remove the record too. Otherwise every new leader would find it again. */
+            store_deployment_end(s, &d->id);
+            deployment_free(d);
+            continue;
+        }
+        emit_log(s, MU_INFO, "deployment continues: deployment=%s", d->id.s);
+        deployment_plan(s, d);
+        deployment_install(s, d);
+    }
+}
+
+/* A deleted app keeps its last version for the deployment that deletes it. Remove other
+ * versions of deleted apps. They are left over from deployments that were cancelled. */
+static void drop_leftovers(struct scheduler *s)
+{
+    mu_omap_foreach (e, &s->apps) {
+        struct sched_app *a = e->value;
+        const struct deployment *d = a->deployment;
+        const struct mu_app *kept = d != NULL ? d->changes[a->change].from : NULL;
+        for (size_t i = 0; a->def == NULL && i < a->versions.count; i++) {
+            const struct mu_app *v = a->versions.v[i];
+            if (kept == NULL || kept->version_ms != v->version_ms) {
+                store_version_removal(s, v->id, v->version_ms);
+            }
+        }
+        /* The deployment holds its own reference to the version that it needs. The record
+         * of that version is removed when the deployment ends. */
+        if (a->def == NULL) {
+            app_versions_release(&a->versions);
+        }
+    }
+}
+
+/* Forget the tasks if the registry has no framework id. The id is stored before any task
+ * is launched, so tasks without a framework id mean that the registry is damaged. Without
+ * the framework id, the scheduler cannot reach these tasks. */
+static void drop_tasks_without_framework(struct scheduler *s)
+{
+    if (!MU_ID_EMPTY(s->framework_id) || s->tasks.count == 0) {
+        return;
+    }
+    emit_log(s, MU_ERROR, "the framework id is lost, forgetting its tasks: tasks=%zu",
+             s->tasks.count);
+    mu_map_foreach (e, &s->tasks) {
+        struct sched_task *t = e->value;
+        task_end(s, t, MU_TASK_UNKNOWN);
+        store_task(s, t, false);
+    }
+}
+
+static void finish_apps(struct scheduler *s)
+{
+    mu_omap_foreach (e, &s->apps) {
+        struct sched_app *a = e->value;
+        for (size_t i = 0; i < a->versions.count; i++) {
+            see_version(s, a->versions.v[i]->version_ms);
+        }
+        /* Users see the last failure of an app only while the app is defined. */
+        if (a->def == NULL && a->failure != NULL) {
+            failure_release(a->failure);
+            a->failure = NULL;
+            store_failure(s, a->id);
+        }
+        queue_restore(s, a);
+        app_mark_dirty(s, a);
+    }
+}
+
+void load_finished(struct scheduler *s, int status, const char *text)
+{
+    if (s->state != SCHED_LOADING) {
+        return;
+    }
+    if (status < 0) {
+        emit_log(s, MU_ERROR, "apps could not be loaded: reason=%s", text);
+        /* After MU_E_FENCED another attempt is useless, because a newer leader has taken
+         * over. */
+        if (status != MU_E_FENCED) {
+            timer_set(s, &s->load_timer, later_ms(s->now.mono_ms, LOAD_RETRY_MS));
+        }
+        return;
+    }
+    s->state = mu_sm_move(&sched_sm, s->state, SCHED_READY);
+    s->reconcile.unsure_delay_ms = RECONCILE_RETRY_MS;
+    /* The order matters. A task's definition may exist only in a deployment, so resolve
+     * the deployments before the tasks. A deployment can only be planned when its tasks
+     * are known, so resume the deployments afterwards. */
+    homes_connect(s);
+    missing_begin(s);
+    homes_set_timer(s);
+    resolve_deployments(s);
+    resolve_tasks(s);
+    drop_tasks_without_framework(s);
+    finish_apps(s);
+    resume_deployments(s);
+    drop_leftovers(s);
+    orphans_begin(s);
+    /* replacements_restore() needs to know which apps have a deployment. */
+    mu_omap_foreach (e, &s->apps) {
+        replacements_restore(e->value);
+    }
+    emit_log(s, MU_INFO, "apps loaded: apps=%zu tasks=%zu", s->tree.count,
+             s->tasks.count);
+    link_subscribe(s);
+}

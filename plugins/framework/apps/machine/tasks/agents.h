@@ -1,0 +1,40 @@
+/* The agents that have tasks. All tasks on an agent share one copy of the agent's data.
+ * The agent is forgotten when its last task is freed. */
+#ifndef MU_APPS_MACHINE_TASKS_AGENTS_H
+#define MU_APPS_MACHINE_TASKS_AGENTS_H
+
+#include <muster/task.h>
+
+#include "base/list.h"
+
+struct scheduler;
+struct sched_task;
+
+/* The host of an agent, as it was when a task was placed there. It never changes. */
+struct sched_host {
+    char *name;
+    char *ip; /* NULL: not known */
+    struct mu_pairs attributes;
+    struct sched_host *older; /* NULL: none */
+};
+
+struct sched_agent {
+    struct mu_agent_id id;
+    struct mu_list tasks; /* struct sched_task.on_agent, oldest first */
+    /* Newest first. An agent has several entries if it has registered again with other
+     * attributes. */
+    struct sched_host *hosts;
+};
+
+/* NULL: the agent has no tasks. */
+struct sched_agent *agents_get(const struct scheduler *s, const struct mu_agent_id *id);
+/* Set t->agent and t->host. Call this once for each new task. ip may be NULL. */
+void agents_add_task(struct scheduler *s,
+                     struct sched_task *t,
+                     const struct mu_agent_id *id,
+                     const char *host,
+                     const char *ip,
+                     const struct mu_pairs *attributes);
+void agents_remove_task(struct scheduler *s, struct sched_task *t);
+
+#endif

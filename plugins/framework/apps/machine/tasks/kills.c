@@ -1,0 +1,96 @@
+/* See kills.h. */
+#include "machine/tasks/kills.h"
+
+#include <string.h>
+
+#include "base/sm.h"
+#include "machine/emit.h"
+#include "machine/machine.h"
+#include "machine/orphans/ended.h"
+#include "machine/states.h"
+#include "machine/store/batch.h"
+#include "machine/tasks/containers.h"
+#include "machine/tasks/tasks.h"
+
+void task_forget(struct scheduler *s, struct sched_task *t)
+{
+    emit_log(s, MU_INFO, "forgetting a task, because its agent is unreachable: task=%s",
+             t->id);
+    ended_add(s, t->id);
+    task_end(s, t, t->state);
+    store_task(s, t, false);
+}
+
+static void send_kill(struct scheduler *s,
+                      const struct sched_task *t,
+                      const struct mu_task_id *id,
+                      const uint64_t *grace_ms)
+{
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_KILL);
+    m.task_id = *id;
+    m.agent_id = t->agent->id;
+    m.has_grace = grace_ms != NULL;
+    m.grace_ms = grace_ms != NULL ? *grace_ms : 0;
+    emit_send(s, &m);
+}
+
+/* Send a separate KILL for each container of a pod instance, because each container can
+ * have its own grace period. */
+static void send_kills_of_containers(struct scheduler *s, const struct sched_task *t)
+{
+    const struct mu_pod *pod = t->def->pod;
+    for (size_t i = 0; i < t->containers.count; i++) {
+        const struct scheduler_container *c = &t->containers.v[i];
+        const uint64_t *grace_ms = t->def->has_kill_grace ? &t->def->kill_grace_ms : NULL;
+        for (size_t k = 0; pod != NULL && k < pod->container_count; k++) {
+            const struct mu_pod_container *def = &pod->containers[k];
+            if (strcmp(def->name, c->name) == 0 && def->has_kill_grace) {
+                grace_ms = &def->kill_grace_ms;
+            }
+        }
+        if (!mu_task_state_is_terminal(c->state)) {
+            struct mu_task_id id;
+            container_task_id(t->id, c->name, &id);
+            send_kill(s, t, &id, grace_ms);
+        }
+    }
+}
+
+void task_send_kill(struct scheduler *s, struct sched_task *t)
+{
+    /* Set the time even if no KILL can be sent now. Otherwise the timer for the next
+     * attempt would be due at once. */
+    t->kill_sent_ms = s->now.mono_ms;
+    if (s->link != LINK_SUBSCRIBED) {
+        return; /* link_on_subscribed() sends it */
+    }
+    if (t->containers.count > 0) {
+        send_kills_of_containers(s, t);
+    } else {
+        const struct mu_task_id id = task_id_of(t);
+        send_kill(s, t, &id, t->def->has_kill_grace ? &t->def->kill_grace_ms : NULL);
+    }
+    s->stats.kills++;
+}
+
+void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored)
+{
+    if (t->kill != KILL_NONE || t->phase == TASK_ENDED) {
+        return;
+    }
+    t->kill = mu_sm_move(&kill_sm, t->kill, is_stored ? KILL_STORED : KILL_DECIDED);
+    if (t->phase == TASK_LAUNCHED && t->state == MU_TASK_UNREACHABLE &&
+        !task_must_be_awaited(t)) {
+        task_forget(s, t); /* KILL cannot reach an unreachable agent */
+        return;
+    }
+    /* A task in TASK_PREPARING needs no KILL, because the master does not know it.
+     * send_accept() in launch/launches.c does not launch it. */
+    if (t->phase == TASK_LAUNCHED && is_stored) {
+        task_send_kill(s, t);
+    } else if (t->phase == TASK_LAUNCHED) {
+        store_task(s, t, true);
+    }
+    task_touch(s, t);
+}

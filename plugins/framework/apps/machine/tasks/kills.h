@@ -1,0 +1,17 @@
+/* Kills tasks. KILL is sent only after the registry has stored the decision to kill, so
+ * that the next leader continues the kill. */
+#ifndef MU_APPS_MACHINE_TASKS_KILLS_H
+#define MU_APPS_MACHINE_TASKS_KILLS_H
+
+#include "machine/tasks/tasks.h"
+
+/* Decide to kill t. is_stored is true if the registry has already stored this
+ * decision. */
+void task_kill(struct scheduler *s, struct sched_task *t, bool is_stored);
+/* Send KILL for t. This is also called to repeat the KILL until the task has ended. */
+void task_send_kill(struct scheduler *s, struct sched_task *t);
+/* End t and remove its record, without sending KILL. If its agent comes back and reports
+ * the task, the scheduler kills it because of its tombstone (orphans/ended.h). */
+void task_forget(struct scheduler *s, struct sched_task *t);
+
+#endif

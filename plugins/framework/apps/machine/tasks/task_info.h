@@ -1,0 +1,27 @@
+/* Builds the description of one task from the app's definition and the place where the
+ * task will run. Pure. */
+#ifndef MU_APPS_MACHINE_TASKS_TASK_INFO_H
+#define MU_APPS_MACHINE_TASKS_TASK_INFO_H
+
+#include "machine/tasks/env.h"
+
+/* app_id_safe_path() turns "/a/b" into "a_b", and app_id_hostname() turns it into "b.a".
+ * The caller frees the result. */
+char *app_id_safe_path(const char *id);
+char *app_id_hostname(const char *id);
+
+/* Copy the app's checks to out, in the same order, and set in each check the port that
+ * the agent connects to. The old content of out is released. */
+void task_checks_build(const struct task_place *place, struct mu_checks *out);
+
+/* Set the network of the container c: the mode, the name, and the port mappings. */
+void task_network_build(const struct task_place *place, struct mu_container_info *c);
+/* Create the description of the task, without its command. The contents of `resources`
+ * move into the description. */
+struct mu_task_info *task_info_begin(const struct task_place *place,
+                                     struct mu_resources *resources);
+/* Create the whole description: task_info_begin() plus the command. */
+struct mu_task_info *task_info_build(const struct task_place *place,
+                                     struct mu_resources *resources);
+
+#endif

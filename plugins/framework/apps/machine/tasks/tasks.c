@@ -1,0 +1,265 @@
+/* See tasks.h. */
+#include "machine/tasks/tasks.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/sm.h"
+#include "domain/app/app.h"
+#include "machine/apps/apps.h"
+#include "machine/apps/wanted.h"
+#include "machine/health/announce.h"
+#include "machine/health/replacement_counts.h"
+#include "machine/homes/homes.h"
+#include "machine/launch/queue.h"
+#include "machine/machine.h"
+#include "machine/states.h"
+#include "machine/store/batch.h"
+#include "machine/tasks/containers.h"
+#include "machine/tasks/launch_time.h"
+#include "machine/tasks/tally.h"
+#include "machine/timers.h"
+
+struct sched_task *task_get(const struct scheduler *s, const char *id)
+{
+    return mu_map_get(&s->tasks, id);
+}
+
+struct sched_task *task_of_update(const struct scheduler *s,
+                                  const struct mu_task_id *id,
+                                  struct scheduler_container **out_container)
+{
+    struct sched_task *t = task_get(s, id->s);
+    struct mu_task_id instance;
+    *out_container = NULL;
+    const char *name = t == NULL ? container_split_id(id, &instance) : NULL;
+    struct sched_task *owner = name != NULL ? task_get(s, instance.s) : NULL;
+    if (owner != NULL) {
+        *out_container = containers_find(&owner->containers, name);
+    }
+    return *out_container != NULL ? owner : t;
+}
+
+struct sched_task *task_add(struct scheduler *s, struct sched_app *a, const char *id)
+{
+    struct mu_task_id checked;
+    int rc = MU_ID_SET(&checked, "task id", id, NULL);
+    MU_ASSERT(rc == 0);
+    struct sched_task *t = MU_NEW(struct sched_task);
+    t->app = a;
+    t->timer.kind = TIMER_TASK;
+    mu_list_init(&t->unheard);
+    mu_list_init(&t->known);
+    mu_list_init(&t->news);
+    mu_list_append(&s->known, &t->known);
+    t->id = mu_map_add(&s->tasks, id, t);
+    /* with_tasks lists only the apps that have tasks, so that queries about tasks need
+     * not visit the other apps. */
+    if (a->tasks.count == 0) {
+        mu_omap_put(&s->with_tasks, a->id, a);
+    }
+    mu_omap_put(&a->tasks, t->id, t);
+    replacement_counts_add(t);
+    return t;
+}
+
+static void uncount(struct scheduler *s, struct sched_task *t)
+{
+    if (!t->is_counted) {
+        return;
+    }
+    /* The task may have changed since it was counted. So use the class in which it was
+     * counted. */
+    t->app->tally.n[t->counted_old][t->counted_class]--;
+    t->app->tally.leaving[t->counted_class] -= t->counted_leaving;
+    t->app->tally.shown[t->counted_shown]--;
+    s->leaving.tasks -= t->counted_leaving;
+    s->unsure_count -= t->counted_class == CLASS_UNSURE;
+    t->is_counted = false;
+}
+
+static void set_unheard(struct scheduler *s, struct sched_task *t, bool unheard)
+{
+    if (unheard == mu_list_linked(&t->unheard)) {
+        return;
+    }
+    if (unheard) {
+        mu_list_append(&s->unheard, &t->unheard);
+        s->unheard_count++;
+        /* When this timer fires, reconcile_unsure() asks the master about t. */
+        if (!mu_heap_has(&s->reconcile.unsure_timer.node)) {
+            timer_set(s, &s->reconcile.unsure_timer,
+                      later_ms(s->now.mono_ms, s->reconcile.unsure_delay_ms));
+        }
+    } else {
+        mu_list_remove(&t->unheard);
+        s->unheard_count--;
+    }
+}
+
+void task_uses_home(struct scheduler *s, struct sched_task *t)
+{
+    if (t->home != NULL && !t->home->has_data) {
+        t->home->has_data = true;
+        store_home(s, t->home);
+    }
+}
+
+/* Detach t from its home, so that the next task of the instance can start in that
+ * home. */
+static void leave_home(struct sched_task *t)
+{
+    if (t->home != NULL) {
+        t->home->task = NULL;
+        t->home = NULL;
+    }
+}
+
+void task_free(struct scheduler *s, struct sched_task *t)
+{
+    uncount(s, t);
+    announce_task(t, false);
+    replacement_counts_end(t);
+    set_unheard(s, t, false);
+    leave_home(t);
+    mu_list_remove(&t->known);
+    timer_set(s, &t->timer, MU_NEVER_MS);
+    (void)mu_omap_remove(&t->app->tasks, t->id);
+    (void)mu_map_remove(&s->tasks, t->id); /* this frees the id */
+    if (t->app->tasks.count == 0) {
+        (void)mu_omap_remove(&s->with_tasks, t->app->id);
+    }
+    /* Without this task the app may want another instance, or a deleted app may be ready
+     * to be freed. */
+    app_mark_dirty(s, t->app);
+    mu_app_unref(t->def);
+    agents_remove_task(s, t);
+    free(t->left_home);
+    free(t->ip);
+    free(t->doing);
+    free(t->ports);
+    mu_check_results_release(&t->results);
+    containers_release(&t->containers);
+    free(t);
+}
+
+/* ---- classes ---- */
+
+/* Put t into its class, and update everything that is counted by class. */
+static void recount(struct scheduler *s, struct sched_task *t)
+{
+    uncount(s, t);
+    set_unheard(s, t, t->phase == TASK_LAUNCHED && !t->confirmed);
+    announce_task(t, t->phase != TASK_ENDED);
+    if (t->phase == TASK_ENDED) {
+        replacement_counts_end(t);
+        return;
+    }
+    t->counted_old = t->is_old || t->is_leaving;
+    t->counted_leaving = t->is_leaving;
+    t->counted_class = (uint8_t)tally_class_of(t);
+    t->counted_shown = (uint8_t)tally_shown_as(t);
+    t->is_counted = true;
+    t->app->tally.n[t->counted_old][t->counted_class]++;
+    t->app->tally.leaving[t->counted_class] += t->counted_leaving;
+    t->app->tally.shown[t->counted_shown]++;
+    s->leaving.tasks += t->counted_leaving;
+    s->unsure_count += t->counted_class == CLASS_UNSURE;
+    replacement_counts_update(t);
+}
+
+/* ---- time ---- */
+
+/* Use the app's current definition, so that a user can change the strategy for tasks
+ * whose agent is already unreachable. A deleted app has no current definition, so use the
+ * task's definition in that case. */
+static const struct mu_unreachable_strategy *strategy_of(const struct sched_task *t)
+{
+    return t->app->def != NULL ? &t->app->def->unreachable : &t->def->unreachable;
+}
+
+bool task_must_be_awaited(const struct sched_task *t)
+{
+    /* A user who wipes an instance has given up its data. */
+    bool is_given_up = t->home != NULL && t->home->state == HOME_GIVEN_UP;
+    return app_is_tied(t->def) && strategy_of(t)->disabled && !is_given_up;
+}
+
+static uint64_t unreachable_deadline(const struct sched_task *t)
+{
+    const struct mu_unreachable_strategy *u = strategy_of(t);
+    if (u->disabled) {
+        return MU_NEVER_MS;
+    }
+    return later_ms(t->unreachable_ms,
+                    t->inactive ? u->expunge_after_ms : u->inactive_after_ms);
+}
+
+static uint64_t settle_deadline(const struct sched_task *t)
+{
+    bool is_waiting = t->state == MU_TASK_RUNNING && !t->settled;
+    return is_waiting ? later_ms(t->running_ms, SCHED_SETTLE_MS) : MU_NEVER_MS;
+}
+
+/* Return the time at which the timer of t must fire if no update arrives earlier.
+ * task_on_timer() in timeouts.c decides what happens at that time. */
+static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
+{
+    if (t->phase != TASK_LAUNCHED) {
+        return MU_NEVER_MS;
+    }
+    uint64_t at = MU_NEVER_MS;
+    if (t->unknown_ms != 0) {
+        at = later_ms(t->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
+    }
+    uint64_t other = MU_NEVER_MS;
+    if (t->kill != KILL_NONE) {
+        /* Repeat KILL until the task has ended, because a message may get lost. */
+        other = t->kill == KILL_STORED ? later_ms(t->kill_sent_ms, s->cfg.kill_retry_ms)
+                                       : MU_NEVER_MS;
+    } else if (t->confirmed && t->state == MU_TASK_UNREACHABLE) {
+        other = unreachable_deadline(t);
+    } else if (t->confirmed && t->state == MU_TASK_RUNNING) {
+        other = settle_deadline(t);
+    } else if (t->confirmed) {
+        other = launch_time_end(s, t);
+    } /* else: its agent may not have registered again yet, so wait */
+    return at < other ? at : other;
+}
+
+void task_touch(struct scheduler *s, struct sched_task *t)
+{
+    recount(s, t);
+    timer_set(s, &t->timer, deadline(s, t));
+    app_mark_dirty(s, t->app);
+}
+
+void task_end(struct scheduler *s, struct sched_task *t, uint32_t state)
+{
+    if (t->phase == TASK_LAUNCHED && !t->never_ran) {
+        task_uses_home(s, t);
+    }
+    /* The commit that removes the task's record also stores this home (store/commits.c).
+     */
+    if (t->home != NULL && t->home->has_data && !t->home->is_data_stored) {
+        t->left_home = mu_xstrdup(t->home->key);
+    }
+    t->state = state;
+    t->phase = mu_sm_move(&task_phase_sm, t->phase, TASK_ENDED);
+    leave_home(t);
+    /* Without this task, a constraint may allow an agent that was refused earlier. */
+    queue_places_changed(s, t->app);
+    task_touch(s, t);
+}
+
+void task_judge_all(struct scheduler *s, struct sched_app *a)
+{
+    wanted_judge_all(a);
+    mu_omap_foreach (e, &a->tasks) {
+        task_touch(s, e->value);
+    }
+    /* Constraints count only tasks of the wanted configuration. */
+    queue_places_changed(s, a);
+}

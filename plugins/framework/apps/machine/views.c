@@ -1,0 +1,503 @@
+/* Answers queries and metrics from the scheduler's tables. A row is valid only during the
+ * callback that receives it. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "machine/apps/apps.h"
+#include "machine/commands/marks.h"
+#include "machine/container_rows.h"
+#include "machine/deployments/deployments.h"
+#include "machine/health/explain.h"
+#include "machine/health/replacements.h"
+#include "machine/health/verdict.h"
+#include "machine/homes/rows.h"
+#include "machine/launch/backoff.h"
+#include "machine/launch/queue.h"
+#include "machine/machine.h"
+#include "machine/matching/matcher.h"
+#include "machine/matching/needs.h"
+#include "machine/moves/explain.h"
+#include "machine/orphans/rows.h"
+#include "machine/rows.h"
+#include "machine/states.h"
+#include "machine/store/commits.h"
+#include "machine/tasks/tally.h"
+#include "machine/tasks/tasks.h"
+#include "machine/waiting.h"
+
+#define WAITING_TEXT_MAX 8192u
+
+/* Marathon's count of running tasks includes the healthy and the unhealthy tasks. */
+static uint32_t running_of(const uint32_t shown[SHOWN_COUNT])
+{
+    return shown[SHOWN_RUNNING] + shown[SHOWN_HEALTHY] + shown[SHOWN_UNHEALTHY];
+}
+
+static void fill_failure(const struct scheduler_failure_record *f,
+                         struct mu_task_failure *out)
+{
+    *out = (struct mu_task_failure){
+        .task_id = f->task_id,
+        .host = f->host,
+        .agent_id = f->agent_id.s,
+        .message = f->message,
+        .state = f->state,
+        .wall_ms = f->wall_ms,
+        .version_ms = f->version_ms,
+    };
+}
+
+static void show_app(const struct sched_app *a, mu_row_cb cb, void *arg)
+{
+    const uint32_t *shown = a->tally.shown;
+    struct mu_task_failure failure;
+    /* At most one deployment at a time changes an app. */
+    const char *deployment = a->deployment != NULL ? a->deployment->id.s : NULL;
+    struct mu_app_row row = {
+        .app = a->def,
+        .staged = shown[SHOWN_STAGED],
+        .running = running_of(shown),
+        .healthy = shown[SHOWN_HEALTHY],
+        .unhealthy = shown[SHOWN_UNHEALTHY],
+        .deployments = &deployment,
+        .deployment_count = deployment != NULL ? 1 : 0,
+    };
+    if (a->failure != NULL) {
+        fill_failure(a->failure, &failure);
+        row.last_failure = &failure;
+    }
+    cb(arg, &row);
+}
+
+/* A query lists either apps or pods, never both. A deleted app may still have tasks, but
+ * users do not see it. */
+static bool is_shown(const struct sched_app *a, bool pods)
+{
+    return a != NULL && a->def != NULL && (a->def->pod != NULL) == pods;
+}
+
+static int
+query_app(const struct scheduler *s, const char *id, bool pods, mu_row_cb cb, void *arg)
+{
+    const struct sched_app *a = app_get(s, id);
+    if (!is_shown(a, pods)) {
+        return 0;
+    }
+    show_app(a, cb, arg);
+    return 1;
+}
+
+/* Visit the apps or pods below a group, or all apps or pods if `group` is NULL. The apps
+ * of a group are adjacent in s->apps, because that map is sorted by id. */
+static int query_apps_below(
+    const struct scheduler *s, const char *group, bool pods, mu_row_cb cb, void *arg)
+{
+    bool is_root = group == NULL || strcmp(group, "/") == 0;
+    mu_auto_free char *prefix = mu_xasprintf("%s/", is_root ? "" : group);
+    size_t len = strlen(prefix);
+    int rows = 0;
+    for (const struct mu_omap_entry *e = mu_omap_lower_bound(&s->apps, prefix);
+         e != NULL && strncmp(e->key, prefix, len) == 0; e = e->next) {
+        const struct sched_app *a = e->value;
+        if (is_shown(a, pods)) {
+            show_app(a, cb, arg);
+            rows++;
+        }
+    }
+    return rows;
+}
+
+static int query_versions(
+    const struct scheduler *s, const char *key, bool pods, mu_row_cb cb, void *arg)
+{
+    const struct sched_app *a = key != NULL ? app_get(s, key) : NULL;
+    if (!is_shown(a, pods)) {
+        return MU_E_NOT_FOUND;
+    }
+    /* The list begins with the oldest version, but the answer begins with the newest. */
+    for (size_t i = a->versions.count; i > 0; i--) {
+        struct mu_app_row row = {.app = a->versions.v[i - 1]};
+        cb(arg, &row);
+    }
+    return (int)a->versions.count;
+}
+
+/* Return the error code for a query while the scheduler is not ready. MU_E_NOT_LEADER
+ * means that another master may have the answer. MU_E_UNAVAILABLE means that this
+ * scheduler is loading and can answer soon. */
+static int not_ready(const struct scheduler *s)
+{
+    return s->state == SCHED_STOPPED ? MU_E_NOT_LEADER : MU_E_UNAVAILABLE;
+}
+
+/* A query about tasks. */
+struct task_query {
+    const struct scheduler *s;
+    bool pods; /* only instances of pods; otherwise, only other tasks */
+    uint64_t now_ms;
+    mu_row_cb cb;
+    void *arg;
+};
+
+static void show_task(const struct sched_task *t, const struct task_query *q)
+{
+    struct mu_app_task_row row;
+    struct container_rows containers;
+    struct mu_buf text;
+    mu_buf_init(&text, WAITING_TEXT_MAX);
+    row_of_task(t, &row);
+    row.state = tally_shown_state(t);
+    container_rows_make(t, &containers);
+    row.containers = containers.v;
+    row.container_count = containers.count;
+    struct home_row home = {0};
+    if (t->home != NULL) {
+        home_row_make(t->home, &home);
+        row.home = &home.row;
+    }
+    /* row_of_task() sets waiting_for only to strings that already exist. Explanations
+     * that depend on the current time are built here, in `text`. */
+    if (moves_explain(q->s, t, q->now_ms, &text) ||
+        (row.waiting_for != NULL && explain_put_first_check(t, q->now_ms, &text))) {
+        row.waiting_for = mu_buf_str(&text);
+    }
+    q->cb(q->arg, &row);
+    home_row_release(&home);
+    container_rows_release(&containers);
+    mu_buf_release(&text);
+}
+
+static int show_tasks(const struct sched_app *a, const struct task_query *q)
+{
+    int rows = 0;
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->phase == TASK_LAUNCHED && (t->containers.count > 0) == q->pods) {
+            show_task(t, q);
+            rows++;
+        }
+    }
+    return rows;
+}
+
+static int
+query_tasks(const struct scheduler *s, const char *key, const struct task_query *q)
+{
+    if (key != NULL) {
+        const struct sched_app *a = app_get(s, key);
+        return a != NULL ? show_tasks(a, q) : 0;
+    }
+    int rows = 0;
+    /* This table only has the apps with tasks, so the query is fast even if many apps
+     * have no tasks. */
+    mu_omap_foreach (e, &s->with_tasks) {
+        rows += show_tasks(e->value, q);
+    }
+    return rows;
+}
+
+/* Pass up to *max tasks of one app to the callback, starting at `at`. Returns the next
+ * entry to visit, or NULL at the end of the app's tasks. */
+static const struct mu_omap_entry *show_some(const struct mu_omap_entry *at,
+                                             const struct task_query *q,
+                                             struct scheduler_task_place *place,
+                                             size_t *max)
+{
+    for (; at != NULL && *max > 0; at = at->next) {
+        const struct sched_task *t = at->value;
+        if (t->phase == TASK_LAUNCHED && t->containers.count == 0) {
+            show_task(t, q);
+            (void)snprintf(place->task_id, sizeof(place->task_id), "%s", at->key);
+            (*max)--;
+        }
+    }
+    return at;
+}
+
+int scheduler_read_tasks(const struct scheduler *s,
+                         const struct mu_now *now,
+                         const char *app_id,
+                         struct scheduler_task_place *place,
+                         size_t max,
+                         mu_row_cb cb,
+                         void *arg)
+{
+    const struct task_query q = {.s = s, .now_ms = now->mono_ms, .cb = cb, .arg = arg};
+    if (s->state != SCHED_READY) {
+        return not_ready(s);
+    }
+    /* Both tables are sorted by id, so reading can continue from the saved position even
+     * if that app or task has been removed. */
+    const struct mu_omap_entry *e =
+        app_id != NULL ? mu_omap_find(&s->with_tasks, app_id)
+                       : mu_omap_lower_bound(&s->with_tasks, place->app_id);
+    while (e != NULL) {
+        const struct sched_app *a = e->value;
+        bool is_begun = strcmp(place->app_id, e->key) == 0;
+        const struct mu_omap_entry *t =
+            is_begun ? mu_omap_upper_bound(&a->tasks, place->task_id) : a->tasks.first;
+        if (!is_begun) {
+            (void)snprintf(place->app_id, sizeof(place->app_id), "%s", e->key);
+            place->task_id[0] = '\0';
+        }
+        if (show_some(t, &q, place, &max) != NULL) {
+            return 1;
+        }
+        e = app_id != NULL ? NULL : e->next;
+    }
+    return 0;
+}
+
+static int
+query_homes(const struct scheduler *s, const char *app_id, mu_row_cb cb, void *arg)
+{
+    int rows = 0;
+    mu_omap_foreach (e, &s->homes.all) {
+        const struct sched_home *h = e->value;
+        bool is_meant = app_id == NULL || strcmp(h->app_id, app_id) == 0;
+        if ((is_meant && h->state != HOME_GIVEN_UP) ||
+            (app_id != NULL && strcmp(app_id, MU_HOMES_ALL) == 0)) {
+            struct home_row r;
+            home_row_make(h, &r);
+            cb(arg, &r.row);
+            home_row_release(&r);
+            rows++;
+        }
+    }
+    return rows;
+}
+
+static int
+query_deployments(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
+{
+    int rows = 0;
+    mu_list_foreach (n, &s->deployments) {
+        const struct deployment *d = mu_list_entry(n, struct deployment, link);
+        struct mu_deployment_row row;
+        struct mu_buf text;
+        mu_buf_init(&text, WAITING_TEXT_MAX);
+        row_of_deployment(d, &row);
+        /* The explanation is built anew for each query, because it contains times. */
+        waiting_put_deployment(s, d, now_ms, &text);
+        row.waiting_for = mu_buf_str(&text);
+        cb(arg, &row);
+        mu_buf_release(&text);
+        rows++;
+    }
+    return rows;
+}
+
+static void show_queue(const struct scheduler *s,
+                       const struct sched_app *a,
+                       uint64_t now_ms,
+                       mu_row_cb cb,
+                       void *arg)
+{
+    const struct launch_entry *e = &a->launch;
+    struct offer_counts counts;
+    needs_counts(e, &counts);
+    struct mu_buf text;
+    mu_buf_init(&text, WAITING_TEXT_MAX);
+    /* With MU_QUEUE_WITH_STARTING, the query also lists apps that have no more instances
+     * to launch. */
+    if (e->want > 0) {
+        waiting_put_launch(s, a, now_ms, &text);
+    } else {
+        (void)mu_buf_puts(&text, "nothing to launch");
+    }
+    waiting_put_on_its_way(a, now_ms, &text);
+    replacements_waiting_for(a, &text);
+    struct mu_queue_row row = {
+        .app = e->want > 0 ? e->def : a->def,
+        .count = e->want,
+        .overdue = backoff_left(&e->backoff, now_ms) == 0,
+        .delay_left_ms = backoff_left(&e->backoff, now_ms),
+        /* After a failover, an app may have starting instances that this leader never
+         * queued. */
+        .since_ms = e->since_ms != 0 ? e->since_ms : s->now.wall_ms,
+        .offers_processed = counts.processed,
+        .offers_unused = counts.unused,
+        .last_unused_ms = counts.last_unused_ms,
+        .last_used_ms = e->last_used_ms,
+        .waiting_for = mu_buf_str(&text),
+    };
+    /* Marathon's summary names all reasons, even reasons that caused no offer to be
+     * declined. */
+    for (uint32_t i = 0; i < MATCH_REASON_COUNT; i++) {
+        row.rejects[i].reason = match_reason_name(i);
+        row.rejects[i].declined = counts.declined[i];
+        row.rejects[i].processed = counts.checked[i];
+    }
+    cb(arg, &row);
+    mu_buf_release(&text);
+}
+
+static int query_queue(
+    const struct scheduler *s, const char *key, uint64_t now_ms, mu_row_cb cb, void *arg)
+{
+    bool with_starting = key != NULL && strcmp(key, MU_QUEUE_WITH_STARTING) == 0;
+    const struct mu_omap_entry *w = s->queue.waiting.first;
+    const struct mu_omap_entry *t = with_starting ? s->with_tasks.first : NULL;
+    int rows = 0;
+    /* Merge the two tables. Both are sorted by id, so an app that is in both gives only
+     * one row. */
+    while (w != NULL || t != NULL) {
+        int order = w == NULL ? 1 : t == NULL ? -1 : strcmp(w->key, t->key);
+        const struct sched_app *a = order <= 0 ? w->value : t->value;
+        if (order <= 0 || (a->def != NULL && waiting_is_on_its_way(a))) {
+            show_queue(s, a, now_ms, cb, arg);
+            rows++;
+        }
+        w = order <= 0 ? w->next : w;
+        t = order >= 0 ? t->next : t;
+    }
+    return rows;
+}
+
+static void
+self_waiting_for(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
+{
+    /* Name only the first obstacle. Later obstacles do not matter yet. */
+    uint64_t slow_ms = store_slow_ms(s, now_ms);
+    if (s->state == SCHED_STOPPED) {
+        (void)mu_buf_puts(out, "leadership: this master is on standby");
+    } else if (s->state == SCHED_LOADING) {
+        (void)mu_buf_puts(out, "the registry to load the apps");
+        store_explain(s, out);
+    } else if (slow_ms > 0) {
+        (void)mu_buf_printf(out, "the registry, which has not answered for %" PRIu64 " s",
+                            slow_ms / 1000);
+        store_explain(s, out);
+    } else if (s->link != LINK_SUBSCRIBED) {
+        (void)mu_buf_puts(out, "a connection to a master");
+    } else if (s->unheard_count > 0) {
+        (void)mu_buf_printf(out, "the status of %zu tasks after the failover",
+                            s->unheard_count);
+    }
+}
+
+static int query_self(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
+{
+    struct mu_buf text;
+    mu_buf_init(&text, WAITING_TEXT_MAX);
+    /* An empty text means that the scheduler works normally. */
+    self_waiting_for(s, now_ms, &text);
+    struct mu_scheduler_row row = {
+        .framework_id = MU_ID_EMPTY(s->framework_id) ? NULL : s->framework_id.s,
+        .connected = s->link == LINK_SUBSCRIBED,
+        .recovered = s->state == SCHED_READY,
+        .name = s->cfg.name,
+        .role = s->cfg.role,
+        .user = s->cfg.user,
+        .waiting_for = text.len > 0 ? mu_buf_str(&text) : NULL,
+    };
+    cb(arg, &row);
+    mu_buf_release(&text);
+    return 1;
+}
+
+int scheduler_query(const struct scheduler *s,
+                    const struct mu_now *now,
+                    uint32_t type,
+                    const char *key,
+                    mu_row_cb cb,
+                    void *arg)
+{
+    /* This query works in every state, because its row explains why the scheduler cannot
+     * answer other queries. */
+    if (type == MU_Q_SCHEDULER) {
+        return query_self(s, now->mono_ms, cb, arg);
+    }
+    if (s->state != SCHED_READY) {
+        return not_ready(s);
+    }
+    bool pods =
+        type == MU_Q_PODS || type == MU_Q_POD_VERSIONS || type == MU_Q_POD_INSTANCES;
+    const struct task_query tasks = {
+        .s = s, .pods = pods, .now_ms = now->mono_ms, .cb = cb, .arg = arg};
+    switch (type) {
+    case MU_Q_APPS:
+    case MU_Q_PODS:
+        return key != NULL ? query_app(s, key, pods, cb, arg)
+                           : query_apps_below(s, NULL, pods, cb, arg);
+    case MU_Q_APPS_BELOW:
+        return query_apps_below(s, key, pods, cb, arg);
+    case MU_Q_APP_VERSIONS:
+    case MU_Q_POD_VERSIONS:
+        return query_versions(s, key, pods, cb, arg);
+    case MU_Q_APP_TASKS:
+    case MU_Q_POD_INSTANCES:
+        return query_tasks(s, key, &tasks);
+    case MU_Q_HOMES:
+        return query_homes(s, key, cb, arg);
+    case MU_Q_ORPHANS:
+        return orphans_query(s, key, cb, arg);
+    case MU_Q_DEPLOYMENTS:
+        return query_deployments(s, now->mono_ms, cb, arg);
+    case MU_Q_QUEUE:
+        return query_queue(s, key, now->mono_ms, cb, arg);
+    case MU_Q_GROUPS:
+    case MU_Q_CALLBACKS:
+        return marks_query(s, type, cb, arg);
+    default:
+        return MU_E_UNSUPPORTED;
+    }
+}
+
+void scheduler_metrics(const struct scheduler *s,
+                       void (*cb)(void *arg, const char *name, double value),
+                       void *arg)
+{
+    uint32_t shown[SHOWN_COUNT] = {0};
+    uint32_t wanted = 0, waiting = 0;
+    mu_omap_foreach (e, &s->with_tasks) {
+        const struct sched_app *a = e->value;
+        for (size_t i = 0; i < SHOWN_COUNT; i++) {
+            shown[i] += a->tally.shown[i];
+        }
+    }
+    mu_omap_foreach (e, &s->apps) {
+        const struct sched_app *a = e->value;
+        wanted += a->launch.want;
+        waiting += a->launch.want > 0;
+    }
+    uint64_t silent_seconds = store_slow_ms(s, s->now.mono_ms) / 1000;
+    /* The names have the form of Marathon's metrics, and some names are identical to
+     * Marathon's. */
+    const struct {
+        const char *name;
+        double value;
+    } values[] = {
+        {"marathon.apps.active.gauge", (double)s->tree.count},
+        {"marathon.deployments.active.gauge", s->running_deployments},
+        {"marathon.deployments.finished.counter", (double)s->stats.deployments_done},
+        {"marathon.deployments.failed.counter", (double)s->stats.deployments_failed},
+        {"marathon.instances.staged.gauge", shown[SHOWN_STAGED]},
+        {"marathon.instances.running.gauge", running_of(shown)},
+        {"marathon.instances.healthy.gauge", shown[SHOWN_HEALTHY]},
+        {"marathon.instances.unhealthy.gauge", shown[SHOWN_UNHEALTHY]},
+        {"marathon.instances.unconfirmed.gauge", s->unsure_count},
+        {"marathon.instances.leaving.gauge", s->leaving.tasks},
+        {"marathon.instances.adopted.counter", (double)s->orphans.adopted_tasks},
+        {"marathon.orphans.tasks.gauge",
+         (double)(s->orphans.by_id.count - s->orphans.homes)},
+        {"marathon.orphans.volumes.gauge", (double)s->orphans.homes},
+        {"marathon.launch-queue.apps.gauge", waiting},
+        {"marathon.launch-queue.instances.gauge", wanted},
+        {"marathon.launch-queue.matches.counter", (double)s->stats.matches},
+        {"marathon.tasks.launched.counter", (double)s->stats.launches},
+        {"marathon.tasks.killed.counter", (double)s->stats.kills},
+        {"marathon.tasks.failed.counter", (double)s->stats.failures},
+        {"marathon.tasks.updates.counter", (double)s->stats.updates},
+        {"marathon.commands.waiting.gauge", (double)s->commands.count},
+        {"marathon.registry.silent.seconds.gauge", (double)silent_seconds},
+        {"marathon.subscribed.gauge", s->link == LINK_SUBSCRIBED},
+        {"marathon.recovered.gauge", s->state == SCHED_READY},
+    };
+    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
+        cb(arg, values[i].name, values[i].value);
+    }
+}

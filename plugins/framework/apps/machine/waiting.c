@@ -1,0 +1,302 @@
+/* See waiting.h. */
+#include "machine/waiting.h"
+
+#include <inttypes.h>
+
+#include "machine/apps/apps.h"
+#include "machine/deployments/deployments.h"
+#include "machine/deployments/goals.h"
+#include "machine/health/explain.h"
+#include "machine/health/replacements.h"
+#include "machine/health/verdict.h"
+#include "machine/homes/homes.h"
+#include "machine/homes/missing.h"
+#include "machine/homes/resize.h"
+#include "machine/homes/restore.h"
+#include "machine/launch/backoff.h"
+#include "machine/launch/demand.h"
+#include "machine/machine.h"
+#include "machine/matching/needs.h"
+#include "machine/orphans/wait.h"
+#include "machine/states.h"
+#include "machine/store/commits.h"
+#include "machine/tasks/tally.h"
+#include "machine/tasks/tasks.h"
+#include "machine/timers.h"
+
+#define NO_OFFERS_MS 5000u
+
+/* ---- instances that start, or whose agent is unreachable ---- */
+
+/* The number of tasks in one class, and the task that has waited for the longest time. */
+struct late {
+    uint32_t count;
+    const struct sched_task *first;
+    uint64_t since_ms;
+};
+
+static struct late find_late(const struct sched_app *a, enum task_class class)
+{
+    struct late late = {0};
+    /* Most apps have no such tasks, so avoid the loop for them. */
+    if (tally_both(&a->tally, class) == 0) {
+        return late;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        /* A task in TASK_PREPARING waits for the registry and not for its agent. */
+        if (!t->is_counted || t->counted_class != class || t->phase != TASK_LAUNCHED) {
+            continue;
+        }
+        uint64_t since_ms =
+            class == CLASS_UNREACHABLE ? t->unreachable_ms : t->launched_ms;
+        late.count++;
+        if (late.first == NULL || since_ms < late.since_ms) {
+            late.first = t;
+            late.since_ms = since_ms;
+        }
+    }
+    return late;
+}
+
+/* The result is 0 if since_ms is in the future. */
+static uint64_t seconds_since(uint64_t since_ms, uint64_t now_ms)
+{
+    return now_ms > since_ms ? (now_ms - since_ms) / 1000 : 0;
+}
+
+static void put_starting(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
+{
+    struct late late = find_late(a, CLASS_STARTING);
+    if (late.count == 0) {
+        return;
+    }
+    (void)mu_buf_printf(
+        out, ", %" PRIu32 " starting, the longest for %" PRIu64 " s: the agent on %s ",
+        late.count, seconds_since(late.since_ms, now_ms), late.first->host->name);
+    /* If the agent has not reported its progress, list the usual steps of a launch. */
+    if (late.first->doing != NULL) {
+        (void)mu_buf_printf(out, "is %s", late.first->doing);
+    } else {
+        (void)mu_buf_puts(out, "is fetching its files, pulling its image or starting it");
+    }
+}
+
+static void
+put_unreachable(const struct sched_app *a, uint64_t now_ms, struct mu_buf *out)
+{
+    struct late late = find_late(a, CLASS_UNREACHABLE);
+    if (late.count == 0) {
+        return;
+    }
+    (void)mu_buf_printf(
+        out,
+        ", %" PRIu32 " unreachable, the longest for %" PRIu64 " s: the agent "
+        "on %s cannot be reached",
+        late.count, seconds_since(late.since_ms, now_ms), late.first->host->name);
+    /* A deleted app has no definition, so use the definition that the task was launched
+     * from. */
+    const struct mu_app *def = a->def != NULL ? a->def : late.first->def;
+    if (def->unreachable.disabled) {
+        (void)mu_buf_puts(out, ", and unreachableStrategy forbids a replacement");
+        return;
+    }
+    /* This is the time at which on_unreachable_timer() in timeouts.c lets the app replace
+     * the task. */
+    uint64_t at_ms = later_ms(late.since_ms, def->unreachable.inactive_after_ms);
+    (void)mu_buf_printf(out, ", and the task will be replaced in %" PRIu64 " s",
+                        seconds_since(now_ms, at_ms));
+}
+
+bool waiting_is_on_its_way(const struct sched_app *a)
+{
+    return tally_both(&a->tally, CLASS_STARTING) > 0 ||
+           tally_both(&a->tally, CLASS_UNREACHABLE) > 0;
+}
+
+void waiting_put_on_its_way(const struct sched_app *a,
+                            uint64_t now_ms,
+                            struct mu_buf *out)
+{
+    put_starting(a, now_ms, out);
+    put_unreachable(a, now_ms, out);
+}
+
+/* ---- deployments ---- */
+
+/* Return the word that describes an instance of def that is up. The word depends on the
+ * app's checks. */
+static const char *up_means(const struct mu_app *def)
+{
+    bool health = false, readiness = false;
+    for (size_t i = 0; def != NULL && i < def->checks.count; i++) {
+        health = health || def->checks.v[i].purpose == MU_CHECK_HEALTH;
+        readiness = readiness || def->checks.v[i].purpose == MU_CHECK_READINESS;
+    }
+    return health && readiness ? "healthy and ready"
+           : health            ? "healthy"
+           : readiness         ? "ready"
+                               : "running";
+}
+
+/* "/a: 1 of 4 healthy, 2 not yet, 1 unhealthy" */
+static void
+put_progress(const struct sched_app *a, const struct goal *g, struct mu_buf *out)
+{
+    const uint32_t *new = a->tally.n[0], *old = a->tally.n[1];
+    /* A restart replaces the old instances, so old instances do not count as progress. */
+    bool all = g->mode != GOAL_RESTART;
+    uint32_t up = new[CLASS_UP] + (all ? old[CLASS_UP] : 0);
+    uint32_t settling = new[CLASS_SETTLING] + new[CLASS_FRESH] +
+                        (all ? old[CLASS_SETTLING] + old[CLASS_FRESH] : 0);
+    uint32_t sick = new[CLASS_SICK] + (all ? old[CLASS_SICK] : 0);
+    (void)mu_buf_printf(out, "%s: %" PRIu32 " of %" PRIu32 " %s", a->id, up,
+                        g->mode == GOAL_STOP ? 0 : g->count, up_means(g->def));
+    if (settling > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " not yet", settling);
+    }
+    if (sick > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " unhealthy", sick);
+    }
+}
+
+/* Return how long the scheduler has been asking for offers without receiving any. Returns
+ * 0 if that time is below NO_OFFERS_MS, because the master may need a few seconds after
+ * REVIVE to offer the free resources. */
+static uint64_t without_offers_ms(const struct scheduler *s, uint64_t now_ms)
+{
+    const struct demand *d = &s->demand;
+    uint64_t since_ms = d->offered_ms > d->revived_ms ? d->offered_ms : d->revived_ms;
+    bool is_asking = d->revives > 0 && !d->new_work && now_ms > since_ms;
+    return is_asking && now_ms - since_ms >= NO_OFFERS_MS ? now_ms - since_ms : 0;
+}
+
+/* An app with persistent volumes can start an instance only in a home, which is the
+ * reserved resources and volumes on one agent (homes/homes.h). Return a home of the app
+ * that has its volumes and waits for a task, or NULL if there is none. */
+static const struct sched_home *awaited_home(const struct scheduler *s,
+                                             const struct sched_app *a)
+{
+    const struct sched_home *found = NULL;
+    for (const struct sched_home *h = homes_first(s, a->id); h != NULL;
+         h = homes_next(s, h)) {
+        bool is_awaited = h->is_wanted && h->task == NULL && h->state == HOME_MADE;
+        found = is_awaited ? h : found;
+    }
+    return found;
+}
+
+void waiting_put_launch(const struct scheduler *s,
+                        const struct sched_app *a,
+                        uint64_t now_ms,
+                        struct mu_buf *out)
+{
+    /* Name only the first obstacle. Later obstacles do not matter yet. */
+    uint64_t left = backoff_left(&a->launch.backoff, now_ms);
+    if (left > 0) {
+        (void)mu_buf_printf(out, "delayed after a failure for another %" PRIu64 " s",
+                            (left + 999) / 1000);
+    } else if (s->link != LINK_SUBSCRIBED) {
+        (void)mu_buf_puts(out, "no connection to a master");
+    } else if (!s->framework_stored) {
+        (void)mu_buf_puts(out, "the registry is storing the framework id");
+    } else if (store_slow_ms(s, now_ms) > 0) {
+        store_put_slow(s, now_ms, out);
+    } else if (s->launches.paused_until_ms > now_ms) {
+        (void)mu_buf_puts(out, "the registry could not store the last launch");
+    } else if (restore_awaited(s, a->id) != NULL) {
+        restore_put_waiting(restore_awaited(s, a->id), needs_refusal(&a->launch), out);
+    } else if (orphans_put_wait(s, a->launch.def, now_ms, out)) {
+        return;
+    } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->is_missing) {
+        missing_put_waiting(awaited_home(s, a), out);
+    } else if (awaited_home(s, a) != NULL && awaited_home(s, a)->resize.why != NULL) {
+        (void)mu_buf_printf(out, "room on %s, which has the volumes of the instance: %s",
+                            awaited_home(s, a)->host, awaited_home(s, a)->resize.why);
+    } else if (awaited_home(s, a) != NULL) {
+        /* The host may be drained, unreachable or full. Only the master knows which. */
+        (void)mu_buf_printf(out,
+                            "an offer of %s, which has the volumes of the instance "
+                            "('muster node list' shows whether this host takes tasks)",
+                            awaited_home(s, a)->host);
+    } else if (needs_refusal(&a->launch)[0] != '\0') {
+        (void)mu_buf_puts(out, needs_refusal(&a->launch));
+    } else if (without_offers_ms(s, now_ms) > 0) {
+        (void)mu_buf_printf(out,
+                            "no offer for %" PRIu64
+                            " s: the agents have no free resources, other frameworks "
+                            "hold the offers, or the agents take no tasks ('muster node "
+                            "list' and GET /health on an agent say why)",
+                            without_offers_ms(s, now_ms) / 1000);
+    } else {
+        (void)mu_buf_puts(out, "no offer yet");
+    }
+}
+
+static void app_waiting_for(const struct scheduler *s,
+                            const struct sched_app *a,
+                            uint64_t now_ms,
+                            struct mu_buf *out)
+{
+    struct goal g;
+    goal_of(a, &g);
+    uint32_t ending = tally_both(&a->tally, CLASS_KILLING);
+    uint32_t unsure = tally_both(&a->tally, CLASS_UNSURE);
+    /* The tasks that are being killed are listed as `ending`. */
+    uint32_t old = tally_present(&a->tally, 1) - a->tally.n[1][CLASS_KILLING];
+    put_progress(a, &g, out);
+    if (g.mode == GOAL_RESTART && old > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " old left", old);
+        resize_put_waiting(s, a->id, out);
+    }
+    if (ending > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " ending", ending);
+        struct late late = find_late(a, CLASS_KILLING);
+        /* Name the host, because its agent may be down even if the master has not noticed
+         * that yet. */
+        if (late.first != NULL) {
+            bool is_away = late.first->state == MU_TASK_UNREACHABLE;
+            (void)mu_buf_printf(out, " (the oldest on %s%s)", late.first->host->name,
+                                is_away ? ", whose agent is unreachable" : "");
+        }
+    }
+    if (unsure > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " with no status since the last failover",
+                            unsure);
+    }
+    waiting_put_on_its_way(a, now_ms, out);
+    replacements_waiting_for(a, out);
+    /* A restart replaces the old instances, so their checks do not matter. */
+    explain_put_checks(a, g.mode != GOAL_RESTART, now_ms, out);
+    if (a->launch.want > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " to launch: ", a->launch.want);
+        waiting_put_launch(s, a, now_ms, out);
+    } else if (store_slow_ms(s, now_ms) > 0) {
+        mu_buf_puts(out, ", ");
+        store_put_slow(s, now_ms, out);
+    }
+}
+
+void waiting_put_deployment(const struct scheduler *s,
+                            const struct deployment *d,
+                            uint64_t now_ms,
+                            struct mu_buf *out)
+{
+    if (d->state == DEPLOYMENT_ENDING || d->trim == TRIM_STORING || d->current == 0) {
+        (void)mu_buf_puts(out, "the registry");
+        if (store_slow_ms(s, now_ms) > 0) {
+            store_explain(s, out);
+        }
+        return;
+    }
+    const struct mu_deployment_step *step = &d->plan.steps[d->current - 1];
+    for (size_t i = 0; i < step->count; i++) {
+        const struct sched_app *a = app_get(s, step->actions[i].app_id);
+        if (a != NULL && a->deployment == d && !goal_is_reached(a)) {
+            /* Describe only the first app that waits, because a step may have thousands
+             * of apps. */
+            app_waiting_for(s, a, now_ms, out);
+            return;
+        }
+    }
+}

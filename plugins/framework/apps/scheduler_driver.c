@@ -1,0 +1,634 @@
+/* See scheduler_driver.h.
+ *
+ * Each input belongs to the leadership in which it arrived. When that leadership ends,
+ * the inputs that still wait are dropped. A dropped command is answered with an error.
+ */
+#include "scheduler_driver.h"
+
+#include <errno.h>
+
+#include <muster/time.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/list.h"
+#include "base/log_fields.h"
+#include "base/map.h"
+#include "base/vec.h"
+#include "records/scheduler_json.h"
+#include "store/registry_store.h"
+
+/* Most steps have few effects. The array of effects is kept for the next step if its
+ * capacity is at most this number. */
+#define EFFECTS_KEPT 16u
+
+/* An input that waits for its step: a message from the master, a command, or a change of
+ * the link. */
+struct input {
+    uint32_t type;
+    uint64_t token;
+    struct mu_msg msg;
+    struct mu_command_request command; /* deep copy */
+};
+
+/* A command that has not been answered. */
+struct waiting {
+    uint64_t token;
+    mu_command_cb cb;
+    void *arg;
+};
+
+struct mu_watch {
+    struct scheduler_driver *run;
+    struct mu_list node;
+    uint32_t event_count; /* cb gets only event types below this number */
+    mu_event_cb cb;       /* NULL: unwatched during publish() */
+    void *arg;
+};
+
+struct scheduler_driver {
+    struct scheduler_driver_config cfg;
+    const struct mu_host *host;
+    struct scheduler *machine;
+    struct scheduler_effects effects; /* empty between two steps */
+    struct registry_store *store;
+    MU_VEC(struct input) inputs;
+    MU_VEC(struct waiting) waiting;
+    struct mu_list watches;
+    struct mu_timer *turn, *deadline;
+    uint64_t last_token, reign; /* reign: how many leaderships have ended */
+    /* The number of running publish() calls. While it is above 0, a watch that ends is
+     * only marked, and publish() frees it later. */
+    size_t publishing;
+    bool stepping, leading, stopping;
+    mu_cb stopped_cb;
+    void *stopped_arg;
+};
+
+static void step(struct scheduler_driver *r, struct scheduler_event *ev);
+
+static struct mu_now now(const struct scheduler_driver *r)
+{
+    return (struct mu_now){r->host->now_ms(r->host), r->host->wall_ms(r->host)};
+}
+
+/* ---- commands: deep copies, because they wait in a queue ---- */
+
+/* The caller frees the copy with free_texts(). */
+static char **copy_texts(const char *const *texts, size_t count)
+{
+    char **out = mu_xcalloc(count + 1, sizeof(*out));
+    for (size_t i = 0; i < count; i++) {
+        out[i] = mu_xstrdup(texts[i]);
+    }
+    return out;
+}
+
+/* A plugin of ABI 0.1 has a shorter request, which ends before the groups. */
+static void take_fields(struct mu_command_request *dst,
+                        const struct mu_command_request *src)
+{
+    size_t size = offsetof(struct mu_command_request, groups);
+    if (src->struct_size >= sizeof(*dst)) {
+        size = sizeof(*dst);
+    }
+    *dst = (struct mu_command_request){0};
+    memcpy(dst, src, size);
+}
+
+static void command_copy(struct mu_command_request *dst,
+                         const struct mu_command_request *src)
+{
+    take_fields(dst, src);
+    const struct mu_app **apps = mu_xcalloc(src->app_count + 1, sizeof(*apps));
+    for (size_t i = 0; i < src->app_count; i++) {
+        /* A struct mu_app is immutable, so a reference is enough. */
+        apps[i] = mu_app_ref(src->apps[i]);
+    }
+    dst->apps = apps;
+    dst->ids = (const char *const *)copy_texts(src->ids, src->id_count);
+    /* For a plugin of ABI 0.1, take_fields() has left the groups empty. */
+    dst->groups = (const char *const *)copy_texts(dst->groups, dst->group_count);
+    dst->gone_groups =
+        (const char *const *)copy_texts(dst->gone_groups, dst->gone_group_count);
+    dst->client_ip = mu_xstrdup(src->client_ip);
+    dst->uri = mu_xstrdup(src->uri);
+}
+
+static void free_const(const void *p)
+{
+    void *q;
+    memcpy(&q, &p, sizeof(q)); /* drop the const, because we own the memory */
+    free(q);
+}
+
+static void free_texts(const char *const *texts, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        free_const(texts[i]);
+    }
+    free_const(texts);
+}
+
+static void command_release(struct mu_command_request *c)
+{
+    for (size_t i = 0; i < c->app_count; i++) {
+        mu_app_unref(c->apps[i]);
+    }
+    free_const(c->apps);
+    free_texts(c->ids, c->id_count);
+    free_texts(c->groups, c->group_count);
+    free_texts(c->gone_groups, c->gone_group_count);
+    free_const(c->client_ip);
+    free_const(c->uri);
+}
+
+/* Answer the command with this token. Does nothing if it is answered already. */
+static void
+reply(struct scheduler_driver *r, uint64_t token, const struct mu_command_result *result)
+{
+    for (size_t i = 0; i < r->waiting.count; i++) {
+        struct waiting w = r->waiting.v[i];
+        if (w.token == token) {
+            /* The callback may submit the next command, which changes the list. */
+            MU_VEC_REMOVE(&r->waiting, i);
+            w.cb(w.arg, result);
+            return;
+        }
+    }
+}
+
+/* A change may have been on its way to the registry when the leadership ended. */
+static const char lost_text[] =
+    "leadership was lost; whether the change was stored is not known";
+
+static void reply_lost(struct scheduler_driver *r, uint64_t token)
+{
+    const struct mu_command_result lost = {
+        .struct_size = sizeof(lost), .status = MU_E_NOT_LEADER, .text = lost_text};
+    reply(r, token, &lost);
+}
+
+static void reply_effect(struct scheduler_driver *r, const struct scheduler_effect *fx)
+{
+    const struct scheduler_reply *rep = &fx->reply;
+    struct mu_command_result result = {
+        .struct_size = sizeof(result),
+        .status = rep->status,
+        .text = rep->text == NULL ? "" : rep->text,
+        .path = rep->path,
+        .version_ms = rep->version_ms,
+        .deployment_id = rep->deployment_id.s[0] == '\0' ? NULL : rep->deployment_id.s,
+        .conflicts = (const char *const *)rep->conflicts.v,
+        .conflict_count = rep->conflicts.count,
+        .apps = rep->apps,
+        .app_count = rep->app_count,
+        .steps = rep->steps,
+        .step_count = rep->step_count,
+    };
+    reply(r, fx->token, &result);
+}
+
+/* ---- effects ---- */
+
+static void publish(struct scheduler_driver *r, const struct mu_event *ev)
+{
+    r->publishing++;
+    mu_list_foreach (node, &r->watches) {
+        struct mu_watch *w = mu_list_entry(node, struct mu_watch, node);
+        /* A callback may end any watch, including its own watch. */
+        if (w->cb != NULL && ev->type < w->event_count) {
+            w->cb(w->arg, ev);
+        }
+    }
+    r->publishing--;
+    /* An outer call of publish() is still iterating over the list. It cleans up later. */
+    if (r->publishing > 0) {
+        return;
+    }
+    /* Free the watches that ended during the callbacks. */
+    mu_list_foreach_safe (node, &r->watches) {
+        struct mu_watch *w = mu_list_entry(node, struct mu_watch, node);
+        if (w->cb == NULL) {
+            mu_list_remove(&w->node);
+            free(w);
+        }
+    }
+}
+
+static void commit(struct scheduler_driver *r, const struct scheduler_effect *fx)
+{
+    struct mu_registry_op *ops = mu_xcalloc(fx->record_count + 1, sizeof(*ops));
+    struct mu_buf *bufs = mu_xcalloc(2 * fx->record_count + 1, sizeof(*bufs));
+    for (size_t i = 0; i < fx->record_count; i++) {
+        struct mu_buf *key = &bufs[2 * i], *value = &bufs[2 * i + 1];
+        mu_buf_init(key, 4096);
+        mu_buf_init(value, REGISTRY_STORE_ROOM);
+        scheduler_record_key(&fx->records[i], key);
+        ops[i].key = mu_buf_str(key);
+        if (!fx->records[i].remove) {
+            scheduler_record_encode(value, &fx->records[i]);
+            ops[i].value = mu_buf_str(value);
+            ops[i].value_len = value->len;
+        }
+    }
+    /* One call for all records: the registry stores all of them or none. */
+    registry_store_commit(r->store, ops, fx->record_count, fx->token);
+    for (size_t i = 0; i < 2 * fx->record_count; i++) {
+        mu_buf_release(&bufs[i]);
+    }
+    free(bufs);
+    free(ops);
+}
+
+static void apply(struct scheduler_driver *r, struct scheduler_effect *fx)
+{
+    switch ((enum scheduler_effect_type)fx->type) {
+    case SCHED_FX_LOAD:
+        registry_store_recover(r->store, fx->epoch);
+        break;
+    case SCHED_FX_COMMIT:
+        commit(r, fx);
+        break;
+    case SCHED_FX_SEND:
+        r->cfg.send(r->cfg.arg, &fx->msg);
+        break;
+    case SCHED_FX_REPLY:
+        reply_effect(r, fx);
+        break;
+    case SCHED_FX_EVENT:
+        publish(r, &fx->event);
+        break;
+    case SCHED_FX_ABDICATE:
+        r->cfg.abdicate(r->cfg.arg);
+        break;
+    case SCHED_FX_LOG:
+        log_line_send(r->host, fx->level, fx->text);
+        break;
+    }
+}
+
+static void on_deadline(void *arg)
+{
+    struct scheduler_driver *r = arg;
+    r->deadline = NULL;
+    struct scheduler_event ev = {.type = SCHED_EV_TICK};
+    step(r, &ev);
+}
+
+static void arm(struct scheduler_driver *r)
+{
+    r->host->timer_cancel(r->host, r->deadline);
+    r->deadline = NULL;
+    uint64_t at = scheduler_deadline_ms(r->machine);
+    uint64_t t = r->host->now_ms(r->host);
+    if (at != MU_NEVER_MS && !r->stopping) {
+        r->deadline = r->host->timer_start(r->host, at > t ? at - t : 0, on_deadline, r);
+    }
+}
+
+/* Used instead of apply() when it is not certain any more that this process leads.
+ * Nothing is sent or stored. Commands are answered with an error which says that their
+ * changes may or may not have been stored. */
+static void apply_lost(struct scheduler_driver *r, struct scheduler_effect *fx)
+{
+    if (fx->type == SCHED_FX_REPLY) {
+        reply_lost(r, fx->token);
+    } else if (fx->type == SCHED_FX_LOG) {
+        apply(r, fx);
+    }
+}
+
+/* Pass an event to the machine and apply the effects. If another master may have become
+ * the leader in the meantime, apply_lost() handles the effects instead. */
+static void step(struct scheduler_driver *r, struct scheduler_event *ev)
+{
+    MU_PRE(!r->stepping);
+    r->stepping = true;
+    ev->now = now(r);
+    struct scheduler_effects *fx = &r->effects;
+    scheduler_step(r->machine, ev, fx);
+    /* If this process was frozen during the step, another master may lead by now. Two
+     * leaders must not both change the registry or start tasks. */
+    bool is_lost = r->leading && fx->count > 0 && !r->cfg.may_act(r->cfg.arg);
+    for (size_t i = 0; i < fx->count; i++) {
+        if (is_lost) {
+            apply_lost(r, &fx->v[i]);
+        } else {
+            apply(r, &fx->v[i]);
+        }
+    }
+    scheduler_effects_clear(fx);
+    if (fx->cap > EFFECTS_KEPT) {
+        scheduler_effects_release(fx);
+    }
+    r->stepping = false;
+    arm(r);
+    if (is_lost) {
+        r->cfg.lost(r->cfg.arg);
+    }
+}
+
+/* ---- inputs ---- */
+
+static void input_release(struct input *in)
+{
+    mu_msg_release(&in->msg);
+    if (in->type == SCHED_EV_COMMAND) {
+        command_release(&in->command);
+    }
+}
+
+/* Handle all inputs that wait. Inputs of a leadership that has ended are dropped. */
+static void take_inputs(struct scheduler_driver *r)
+{
+    /* A step can queue new inputs, so take the list out of r first. */
+    struct input *batch = r->inputs.v;
+    size_t count = r->inputs.count;
+    uint64_t reign = r->reign;
+    r->inputs.v = NULL;
+    r->inputs.count = r->inputs.cap = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct input *in = &batch[i];
+        struct scheduler_event ev = {.type = in->type,
+                                     .token = in->token,
+                                     .msg = &in->msg,
+                                     .command = &in->command};
+        if (r->leading && r->reign == reign) { /* any step can end the leadership */
+            step(r, &ev);
+        } else if (in->type == SCHED_EV_COMMAND) {
+            reply_lost(r, in->token);
+        }
+        /* The event refers to the input, so release the input only after the step. */
+        input_release(in);
+    }
+    free(batch);
+}
+
+static void on_turn(void *arg)
+{
+    struct scheduler_driver *r = arg;
+    r->turn = NULL;
+    take_inputs(r);
+}
+
+/* Add an input, which is handled in the next loop iteration. The caller fills in the
+ * returned struct. */
+static struct input *queue(struct scheduler_driver *r, uint32_t type)
+{
+    MU_VEC_PUSH_ZERO(&r->inputs);
+    struct input *in = &r->inputs.v[r->inputs.count - 1];
+    in->type = type;
+    if (r->turn == NULL) {
+        r->turn = r->host->timer_start(r->host, 0, on_turn, r);
+    }
+    return in;
+}
+
+/* ---- the registry's answers ---- */
+
+static void on_entry(void *arg, const char *key, const void *value, size_t len)
+{
+    struct scheduler_driver *r = arg;
+    struct scheduler_record rec;
+    struct mu_error err;
+    /* One damaged record must not keep all other apps from working. */
+    if (scheduler_record_decode(key, value, len, &rec, &err) < 0) {
+        r->host->log(r->host, MU_ERROR, "app scheduler: registry entry left out",
+                     "error=%s", err.text);
+        return;
+    }
+    struct scheduler_event ev = {.type = SCHED_EV_ENTRY, .record = &rec};
+    step(r, &ev);
+    scheduler_record_release(&rec);
+}
+
+static void on_recovered(void *arg, int status, const char *text)
+{
+    struct scheduler_driver *r = arg;
+    struct scheduler_event ev = {.type = SCHED_EV_LOADED, .status = status, .text = text};
+    step(r, &ev);
+    /* MU_E_FENCED means that the registry was written under a higher epoch. This master
+     * can only get a higher epoch from a new election. If the registry cannot be reached
+     * from here, another master may still reach it. */
+    if (status == MU_E_FENCED || registry_store_is_away(status)) {
+        r->host->log(r->host, MU_WARN,
+                     "the apps cannot be read now: standing for election again",
+                     "error=%s", text);
+        r->cfg.abdicate(r->cfg.arg);
+    } else if (status < 0) {
+        r->cfg.failed(r->cfg.arg, text);
+    }
+}
+
+static void on_committed(void *arg, uint64_t token, int status, const char *text)
+{
+    struct scheduler_driver *r = arg;
+    struct scheduler_event ev = {
+        .type = SCHED_EV_COMMITTED, .token = token, .status = status, .text = text};
+    step(r, &ev);
+}
+
+static void on_fenced(void *arg)
+{
+    struct scheduler_driver *r = arg;
+    r->host->log(r->host, MU_WARN,
+                 "app scheduler: the registry accepts no more changes from this master",
+                 NULL);
+    /* Another master has written to the registry, so that master leads, or has led in the
+     * meantime. */
+    r->cfg.abdicate(r->cfg.arg);
+}
+
+static const struct registry_store_events store_events = {on_entry, on_recovered,
+                                                          on_committed, on_fenced};
+
+/* ---- life ---- */
+
+struct scheduler_driver *
+scheduler_driver_create(const struct scheduler_driver_config *cfg)
+{
+    struct scheduler_driver *r = MU_NEW(struct scheduler_driver);
+    r->cfg = *cfg;
+    r->host = cfg->host;
+    r->machine = scheduler_create(cfg->machine);
+    r->store = registry_store_create(cfg->host, cfg->registry, cfg->registry_instance,
+                                     "apps", &store_events, r);
+    registry_store_set_election(r->store, cfg->election, cfg->election_instance);
+    mu_list_init(&r->watches);
+    return r;
+}
+
+void scheduler_driver_lead(struct scheduler_driver *r, uint64_t epoch)
+{
+    r->leading = true;
+    struct scheduler_event ev = {.type = SCHED_EV_START, .epoch = epoch};
+    /* The machine first loads the apps of the last leader, and then subscribes with the
+     * master. */
+    step(r, &ev);
+}
+
+void scheduler_driver_follow(struct scheduler_driver *r)
+{
+    if (!r->leading) {
+        return;
+    }
+    r->leading = false;
+    /* take_inputs() may run at this moment. The new value of `reign` tells it that its
+     * inputs are out of date, even if this master leads again. */
+    r->reign++;
+    /* From here on, answers of the registry belong to a leadership that has ended. */
+    registry_store_drop(r->store);
+    struct scheduler_event ev = {.type = SCHED_EV_STOP};
+    step(r, &ev);
+    take_inputs(r); /* answers the commands that still wait */
+}
+
+void scheduler_driver_connected(struct scheduler_driver *r, bool connected)
+{
+    /* The master's machine may be in a step, and steps must not nest. So queue the
+     * event. */
+    queue(r, connected ? SCHED_EV_CONNECTED : SCHED_EV_DISCONNECTED);
+}
+
+void scheduler_driver_receive(struct scheduler_driver *r, struct mu_msg *msg)
+{
+    /* The master's machine sends msg inside its own step, and steps must not nest. So msg
+     * waits for the next loop iteration. */
+    mu_msg_move(&queue(r, SCHED_EV_MESSAGE)->msg, msg);
+}
+
+static void on_store_stopped(void *arg)
+{
+    struct scheduler_driver *r = arg;
+    r->stopped_cb(r->stopped_arg);
+}
+
+void scheduler_driver_stop(struct scheduler_driver *r, mu_cb cb, void *arg)
+{
+    scheduler_driver_follow(r); /* answers every command */
+    r->stopping = true;
+    r->stopped_cb = cb;
+    r->stopped_arg = arg;
+    r->host->timer_cancel(r->host, r->deadline);
+    r->host->timer_cancel(r->host, r->turn);
+    r->deadline = r->turn = NULL;
+    /* Some commands wait for the registry, which will not answer them any more. */
+    while (r->waiting.count > 0) {
+        reply_lost(r, r->waiting.v[0].token);
+    }
+    registry_store_stop(r->store, on_store_stopped, r);
+}
+
+void scheduler_driver_destroy(struct scheduler_driver *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < r->inputs.count; i++) {
+        input_release(&r->inputs.v[i]);
+    }
+    free(r->inputs.v);
+    /* The stop has answered all commands. */
+    free(r->waiting.v);
+    mu_list_foreach_safe (node, &r->watches) {
+        free(mu_list_entry(node, struct mu_watch, node));
+    }
+    scheduler_effects_release(&r->effects);
+    scheduler_destroy(r->machine);
+    registry_store_destroy(r->store);
+    free(r);
+}
+
+struct registry_store *scheduler_driver_store(const struct scheduler_driver *r)
+{
+    return r->store;
+}
+
+/* ---- the functions of an api plugin ---- */
+
+int scheduler_driver_submit(struct scheduler_driver *r,
+                            const struct mu_command_request *cmd,
+                            mu_command_cb cb,
+                            void *arg,
+                            struct mu_error *err)
+{
+    if (!r->leading || r->stopping) {
+        return mu_fail(err, MU_E_NOT_LEADER, "this master does not lead");
+    }
+    struct waiting w = {.token = ++r->last_token, .cb = cb, .arg = arg};
+    MU_VEC_PUSH(&r->waiting, w);
+    /* The request belongs to the caller, and is valid only during this call. */
+    struct input *in = queue(r, SCHED_EV_COMMAND);
+    in->token = w.token;
+    command_copy(&in->command, cmd);
+    return 0;
+}
+
+int scheduler_driver_query(
+    struct scheduler_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    /* A standby master has not loaded the apps, so its answer would be empty. */
+    if (!r->leading) {
+        return MU_E_NOT_LEADER;
+    }
+    struct mu_now t = now(r);
+    return scheduler_query(r->machine, &t, type, key, cb, arg);
+}
+
+int scheduler_driver_read_tasks(struct scheduler_driver *r,
+                                const char *app_id,
+                                struct scheduler_task_place *place,
+                                size_t max,
+                                mu_row_cb cb,
+                                void *arg)
+{
+    if (!r->leading) {
+        return MU_E_NOT_LEADER;
+    }
+    struct mu_now t = now(r);
+    return scheduler_read_tasks(r->machine, &t, app_id, place, max, cb, arg);
+}
+
+struct mu_watch *scheduler_driver_watch(struct scheduler_driver *r,
+                                        uint32_t event_count,
+                                        mu_event_cb cb,
+                                        void *arg)
+{
+    struct mu_watch *w = MU_NEW(struct mu_watch);
+    w->run = r;
+    /* A plugin of an older version does not know the event types that were added
+     * later. */
+    w->event_count = event_count;
+    w->cb = cb;
+    w->arg = arg;
+    mu_list_append(&r->watches, &w->node);
+    return w;
+}
+
+void scheduler_driver_unwatch(struct mu_watch *w)
+{
+    if (w == NULL) {
+        return;
+    }
+    /* publish() walks over the list at the moment, so it removes this watch itself. */
+    if (w->run->publishing > 0) {
+        w->cb = NULL;
+        return;
+    }
+    mu_list_remove(&w->node);
+    free(w);
+}
+
+void scheduler_driver_unwell(const struct scheduler_driver *r, struct mu_buf *out)
+{
+    registry_store_tell_refusal(r->store, out);
+    registry_store_tell_space(r->store, out);
+}
+
+void scheduler_driver_metrics(struct scheduler_driver *r,
+                              void (*cb)(void *arg, const char *name, double value),
+                              void *arg)
+{
+    scheduler_metrics(r->machine, cb, arg);
+}
