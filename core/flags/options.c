@@ -270,7 +270,7 @@ static void check_removals(struct check *c)
     struct mu_error err;
     uint32_t count = 0;
     uint64_t per_ms = 0;
-    /* This only checks the values. core/process/master_flags.c parses them again and uses
+    /* This only checks the values. core/process/master_role.c parses them again and uses
      * them. */
     const char *rate = mu_flags_string(c->flags, "agent_removal_rate_limit");
     if (rate != NULL && mu_parse_rate(rate, &count, &per_ms, &err) < 0) {

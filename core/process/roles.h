@@ -21,7 +21,7 @@ struct access_gate;
 struct flags;
 struct http_server;
 struct rt_host;
-struct roles; /* the roles, defined in roles.c */
+struct roles; /* the roles, defined in role_set.h */
 
 struct runtime_plugin {
     const struct mu_plugin *plugin; /* plugin->ops are the methods of its kind */

@@ -1,0 +1,185 @@
+/* See agent_role.h. */
+#include "process/agent_role.h"
+
+#include "agent/driver/agent_driver.h"
+#include "agent/driver/attach/attacher.h"
+#include "agent/driver/directories.h"
+#include "agent/driver/host_resources.h"
+#include "base/check.h"
+#include "base/parse.h"
+#include "domain/attributes.h"
+#include "election/driver/leader_detector.h"
+#include "election/driver/member.h"
+#include "executors/task_message.h"
+#include "flags/flags.h"
+#include "host/host.h"
+#include "operator/agent/agent_api.h"
+#include "process/executor_tokens.h"
+#include "process/plugin_life.h"
+
+/* If no leader is known, the agent keeps its last master. That master may still work
+ * while only ZooKeeper is unreachable. */
+void agent_role_set_leader(void *arg, const struct mu_member *leader)
+{
+    struct roles *r = arg;
+    if (r->drivers.agent != NULL && leader != NULL) {
+        char address[MEMBER_ADDRESS_MAX];
+        member_address(leader, address);
+        agent_driver_set_master(r->drivers.agent, address);
+    }
+}
+
+/* An agent without a master in the same process has to watch the election itself. */
+bool agent_role_needs_detector(const struct roles *r)
+{
+    return r->drivers.master == NULL && r->drivers.agent != NULL &&
+           r->runtime->election != NULL;
+}
+
+void agent_role_create_detector(struct roles *r)
+{
+    const struct mu_flags *f = r->runtime->options->flags;
+    /* The election's URL can come from --master=zk://... or from --zk. */
+    const char *url = options_master_url(f);
+    const struct leader_detector_config cfg = {
+        .host = r->host,
+        .ops = r->runtime->election->plugin->ops,
+        .instance = r->runtime->election->instance,
+        .where = url != NULL ? url : mu_flags_string(f, "zk"),
+        .found = agent_role_set_leader,
+        .arg = r,
+    };
+    r->detector = leader_detector_create(&cfg);
+}
+
+static void on_shutdown(void *arg, const char *text)
+{
+    struct roles *r = arg;
+    /* This shutdown was requested, so it is not an error. */
+    r->runtime->request_stop(r->runtime, 0, text);
+}
+
+static int agent_info_fill(struct roles *r, struct mu_error *err)
+{
+    const struct options *o = r->runtime->options;
+    /* The directory must exist before host_resources() measures its file system. */
+    int rc = directories_make(o->work_dir, 0755, err);
+    if (rc < 0) {
+        return mu_wrap(err, rc, "--work_dir");
+    }
+    struct mu_agent_info *a = &r->agent_info;
+    mu_text_set(&a->hostname, o->hostname);
+    mu_text_set(&a->ip, o->advertise_ip);
+    mu_text_set(&a->version, MUSTER_VERSION);
+    /* --advertise_port is the port of the master if this process runs a master, as in
+     * `muster local`. */
+    bool is_mapped = o->advertise_port != 0 && r->drivers.master == NULL;
+    a->port = is_mapped ? o->advertise_port : r->runtime->agent_port;
+    a->abilities = AGENT_ABILITIES;
+    a->abilities |= mu_flags_duration_ms(o->flags, "volume_retention") ? MU_CAN_KEEP : 0;
+    if (plugins_has_api(r->runtime, "mesos_v0")) {
+        a->abilities |= MU_CAN_V0;
+    }
+    if (roles_text_flag(o->flags, "secrets_dir") != NULL) {
+        a->abilities |= MU_CAN_SECRETS;
+    }
+    const char *program = roles_text_flag(o->flags, "volume_program");
+    if (program != NULL) {
+        a->abilities |= MU_CAN_ATTACH;
+        rc = attacher_check_program(program, err);
+        if (rc < 0) {
+            return mu_wrap(err, rc, "--volume_program");
+        }
+    }
+    const char *role = roles_text_flag(o->flags, "default_role");
+    rc = host_resources(roles_text_flag(o->flags, "resources"), role != NULL ? role : "*",
+                        o->work_dir, &a->resources, err);
+    if (rc < 0) {
+        return mu_wrap(err, rc, "--resources");
+    }
+    const char *attributes = roles_text_flag(o->flags, "attributes");
+    rc = attributes == NULL ? 0 : mu_attributes_parse(attributes, &a->attributes, err);
+    return rc < 0 ? mu_wrap(err, rc, "--attributes") : 0;
+}
+
+static uint32_t disk_headroom_ppm(const struct mu_flags *f)
+{
+    uint32_t ppm = 0;
+    int rc = mu_parse_share(mu_flags_string(f, "gc_disk_headroom"), &ppm, NULL);
+    MU_ASSERT(rc == 0); /* the options have been checked */
+    return ppm;
+}
+
+int agent_role_create(struct roles *r, struct mu_error *err)
+{
+    int rc = agent_info_fill(r, err);
+    if (rc < 0) {
+        return rc;
+    }
+    struct runtime *rt = r->runtime;
+    const struct mu_flags *f = rt->options->flags;
+    rc = executor_tokens_open(r->host, rt->options->work_dir,
+                              mu_flags_bool(f, "authenticate_http_readwrite"), rt->gate,
+                              &r->executor_tokens, err);
+    if (rc < 0) {
+        return rc;
+    }
+    struct agent_containerizer list[OPTIONS_PLUGINS_MAX];
+    size_t count = rt->options->plugins.containerizer_count;
+    for (size_t i = 0; i < count; i++) {
+        list[i] = (struct agent_containerizer){
+            .name = rt->containerizers[i]->plugin->name,
+            .ops = rt->containerizers[i]->plugin->ops,
+            .instance = rt->containerizers[i]->instance,
+        };
+    }
+    const struct agent_config machine = {
+        .info = r->agent_info,
+        .work_dir = rt->options->work_dir,
+        .seed = r->host->random(r->host),
+        .registration_backoff_ms = mu_flags_duration_ms(f, "registration_backoff_factor"),
+        .follows_election = rt->options->master == NULL,
+        /* Mesos has the same grace period. */
+        .default_kill_grace_ms = 3000,
+        .max_completed_tasks = 200,
+        .gc_delay_ms = mu_flags_duration_ms(f, "gc_delay"),
+        .gc_disk_headroom_ppm = disk_headroom_ppm(f),
+        .disk_watch_ms = mu_flags_duration_ms(f, "disk_watch_interval"),
+        .executor_registration_ms =
+            mu_flags_duration_ms(f, "executor_registration_timeout"),
+        .executor_reregistration_ms =
+            mu_flags_duration_ms(f, "executor_reregistration_timeout"),
+        /* If the flag is not given, executors get more time to stop than tasks do, as in
+         * Mesos. */
+        .executor_shutdown_ms =
+            mu_flags_is_set(f, "executor_shutdown_grace_period")
+                ? mu_flags_duration_ms(f, "executor_shutdown_grace_period")
+                : 5000,
+    };
+    const struct agent_driver_config cfg = {
+        .host = r->host,
+        .http = rt->http,
+        .containerizers = list,
+        .containerizer_count = count,
+        .secrets_dir = roles_text_flag(f, "secrets_dir"),
+        .volume_program = roles_text_flag(f, "volume_program"),
+        .volume_limit_ms = mu_flags_duration_ms(f, "volume_program_timeout"),
+        .volume_retention_ms = mu_flags_duration_ms(f, "volume_retention"),
+        .keep_user = !mu_flags_bool(f, "switch_user"),
+        .docker_grace_ms =
+            mu_flags_duration_ms(f, mu_flags_is_set(f, "docker_stop_timeout")
+                                        ? "docker_stop_timeout"
+                                        : "executor_shutdown_grace_period"),
+        .fetch_stall_ms = mu_flags_duration_ms(f, "fetcher_stall_timeout"),
+        .tokens = executor_tokens_functions(r->executor_tokens),
+        .machine = &machine,
+        .shutdown = on_shutdown,
+        .failed = roles_fail,
+        .arg = r,
+    };
+    rt_host_set_task_writer(r->runtime->services, task_message_write);
+    r->drivers.agent = agent_driver_create(&cfg);
+    r->drivers.agent_api = agent_api_create(r->host, &r->calls.latest, r->drivers.agent,
+                                            &r->operator_common);
+    return 0;
+}

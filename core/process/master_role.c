@@ -1,0 +1,193 @@
+/* See master_role.h. */
+#include "process/master_role.h"
+
+#include <string.h>
+
+#include "access/join_server.h"
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/parse.h"
+#include "election/driver/member.h"
+#include "election/driver/roster.h"
+#include "flags/flags.h"
+#include "host/host.h"
+#include "master/driver/master_driver.h"
+#include "operator/master/master_api.h"
+#include "process/agent_role.h"
+#include "process/framework_role.h"
+#include "process/registry_view.h"
+#include "process/v0_settings.h"
+#include "remote/remote_master.h"
+#include "system/clock.h"
+
+/* How the master treats agents that are missing, and how long it keeps their records. */
+static void set_removals(const struct mu_flags *f, struct master_config *m)
+{
+    const char *rate = mu_flags_string(f, "agent_removal_rate_limit");
+    const char *limit = mu_flags_string(f, "recovery_agent_removal_limit");
+    uint32_t limit_ppm = 0;
+    int rc = mu_parse_percent(limit, &limit_ppm, NULL);
+    if (rc == 0 && rate != NULL) {
+        rc = mu_parse_rate(rate, &m->agent_removal_permits, &m->agent_removal_per_ms,
+                           NULL);
+    }
+    MU_ASSERT(rc == 0); /* the options have been checked */
+    /* The flag gives the share of agents that may be removed after a failover. The
+     * master's state machine needs the opposite value: the share of agents that must
+     * return. */
+    m->recovery_returns_needed_ppm = 1000000 - limit_ppm;
+    m->registry_gc_interval_ms = mu_flags_duration_ms(f, "registry_gc_interval");
+    m->registry_max_agent_age_ms = mu_flags_duration_ms(f, "registry_max_agent_age");
+    m->registry_max_agent_count = (uint32_t)mu_flags_int(f, "registry_max_agent_count");
+}
+
+static void read_flags(const struct mu_flags *f, struct master_config *m)
+{
+    const char *weights = mu_flags_string(f, "weights");
+    m->agent_ping_timeout_ms = mu_flags_duration_ms(f, "agent_ping_timeout");
+    m->max_agent_ping_timeouts = (uint32_t)mu_flags_int(f, "max_agent_ping_timeouts");
+    m->agent_reregister_timeout_ms = mu_flags_duration_ms(f, "agent_reregister_timeout");
+    m->drain_deadline_ms = mu_flags_duration_ms(f, "drain_deadline");
+    m->allocation_interval_ms = mu_flags_duration_ms(f, "allocation_interval");
+    m->weights = weights != NULL && weights[0] != '\0' ? weights : NULL;
+    m->offer_timeout_ms = mu_flags_is_set(f, "offer_timeout")
+                              ? mu_flags_duration_ms(f, "offer_timeout")
+                              : 0;
+    m->offer_share_ms = 30000;
+    m->refuses_root = !mu_flags_bool(f, "root_submissions");
+    m->hides_framework_metrics = !mu_flags_bool(f, "publish_per_framework_metrics");
+    m->framework_heartbeat_ms = 15000; /* as in Mesos */
+    m->max_completed_frameworks = (uint32_t)mu_flags_int(f, "max_completed_frameworks");
+    m->max_completed_tasks =
+        (uint32_t)mu_flags_int(f, "max_completed_tasks_per_framework");
+    m->max_unacknowledged_tasks = 50000;
+    set_removals(f, m);
+}
+
+/* Fill r->self, which describes this process to the other candidates of the election.
+ * `port` is the port that this process listens on. */
+static void make_self(struct roles *r, uint16_t port)
+{
+    struct runtime *rt = r->runtime;
+    const struct options *o = rt->options;
+    mu_uuid_make(r->host->random(r->host), r->host->random(r->host), &r->master_id);
+    /* Other hosts use the advertised address. Behind a proxy, that address differs from
+     * the address on which this process listens. */
+    r->self = (struct mu_member){
+        .struct_size = sizeof(r->self),
+        .id = r->master_id.s,
+        .hostname = o->hostname,
+        .ip = o->advertise_ip,
+        .port = o->advertise_port != 0 ? o->advertise_port : port,
+        .app_port = rt->app_port,
+        .version = MUSTER_VERSION,
+    };
+    char address[MEMBER_ADDRESS_MAX];
+    member_address(&r->self, address);
+    rt_host_set_master_address(rt->services, address);
+}
+
+static void make_roster(struct roles *r)
+{
+    const struct runtime_plugin *election = r->runtime->election;
+    const struct roster_config cfg = {.host = r->host,
+                                      .election = election->plugin->ops,
+                                      .election_instance = election->instance,
+                                      .self = &r->self};
+    r->drivers.roster = roster_create(&cfg);
+}
+
+void master_role_create(struct roles *r)
+{
+    struct runtime *rt = r->runtime;
+    const struct options *o = rt->options;
+    const struct mu_flags *f = o->flags;
+    make_self(r, rt->master_port);
+    struct master_config machine = {
+        .hostname = o->hostname,
+        .ip = o->advertise_ip,
+        .version = MUSTER_VERSION,
+        .port = r->self.port,
+        .seed = r->host->random(r->host),
+        .explain_registry = registry_explain_master,
+        .explain_arg = rt,
+        .clock_us = rt_clock_now_us,
+    };
+    memcpy(machine.id.s, r->master_id.s, sizeof(machine.id.s));
+    read_flags(f, &machine);
+    const struct mu_registry_ops *registry = rt->registry->plugin->ops;
+    /* A private registry does not contain what other masters have written. */
+    machine.registry_is_private = MU_HAS(struct mu_registry_ops, registry, bits) &&
+                                  (registry->bits & MU_REGISTRY_PRIVATE) != 0;
+    const struct v0_settings v0 = v0_settings_read(rt);
+    const struct master_driver_config cfg = {
+        .host = r->host,
+        .http = rt->http,
+        .election = rt->election->plugin->ops,
+        .election_instance = rt->election->instance,
+        .registry = registry,
+        .registry_instance = rt->registry->instance,
+        .machine = &machine,
+        .self = &r->self,
+        .v0 = &v0,
+        .leading = framework_role_lead,
+        .standing_by = framework_role_follow,
+        .leader = agent_role_set_leader,
+        .open = framework_role_open,
+        .to_scheduler = framework_role_receive,
+        .scheduler_closed = framework_role_closed,
+        .failed = roles_fail,
+        .arg = r,
+    };
+    r->drivers.master = master_driver_create(&cfg);
+    r->drivers.master_api = master_api_create(
+        r->host, r->drivers.master,
+        (size_t)mu_flags_int(f, "max_operator_event_stream_subscribers"),
+        &r->operator_common);
+    make_roster(r);
+}
+
+/* Let hosts join, if this master has the files of `muster init`. */
+int master_role_admit_hosts(struct roles *r, struct mu_error *err)
+{
+    const struct options *o = r->runtime->options;
+    const char *dir = roles_text_flag(o->flags, "secure_dir");
+    if (dir == NULL) {
+        return 0;
+    }
+    /* With --zk, new agents find the leader through ZooKeeper. Otherwise they connect to
+     * this master. */
+    const char *zk = roles_text_flag(o->flags, "zk");
+    mu_auto_free char *self = mu_xasprintf("%s:%u", o->hostname, r->self.port);
+    int rc = join_server_create(r->host, dir, zk != NULL ? zk : self, &r->joins, err);
+    return rc < 0 ? mu_wrap(err, rc, "--secure_dir") : 0;
+}
+
+/* For `muster scheduler`, whose master runs in another process. */
+void master_role_create_remote(struct roles *r)
+{
+    struct runtime *rt = r->runtime;
+    const struct runtime_plugin *masters = rt->master_election;
+    make_self(r, rt->marathon_port);
+    /* This process has no master port. The port that it advertises is already the port of
+     * the app scheduler's API. */
+    r->self.app_port = r->self.port;
+    const struct remote_master_config cfg = {
+        .host = r->host,
+        .election = rt->election->plugin->ops,
+        .election_instance = rt->election->instance,
+        .self = &r->self,
+        .master_election = masters != NULL ? masters->plugin->ops : NULL,
+        .master_election_instance = masters != NULL ? masters->instance : NULL,
+        .master_url = options_master_url(rt->options->flags),
+        .masters = rt->options->master,
+        .leading = framework_role_lead,
+        .standing_by = framework_role_follow,
+        .connected = framework_role_connected,
+        .to_scheduler = framework_role_receive_copy,
+        .failed = roles_fail,
+        .arg = r,
+    };
+    make_roster(r); /* of the app schedulers */
+    r->drivers.remote = remote_master_create(&cfg);
+}

@@ -1,0 +1,12 @@
+/* Creates the master of this process from the flags, or its stand-in in `muster
+ * scheduler`. Loop thread. */
+#ifndef MU_PROCESS_MASTER_ROLE_H
+#define MU_PROCESS_MASTER_ROLE_H
+
+#include "process/role_set.h"
+
+void master_role_create(struct roles *r);
+int master_role_admit_hosts(struct roles *r, struct mu_error *err);
+void master_role_create_remote(struct roles *r);
+
+#endif
