@@ -371,7 +371,7 @@ def main(argv):
             check_includes(lint, path, lines)
             check_calls(lint, path, code, lines)
             check_sizes(lint, path, code, lines)
-            if path.endswith(".h") and path.startswith(("core/", "plugins/")):
+            if path.endswith(".h") and not path.startswith("tests/"):
                 check_guard(lint, path, lines)
         elif path.endswith(".md"):
             check_named_files(lint, path, lines)

@@ -162,9 +162,9 @@ static void first_directory_wins_and_scan_reports_every_file(void **state)
     struct scan scan = {0};
     loader_scan(l, on_found, &scan);
     assert_int_equal(scan.good, 0);
-    /* 16 broken plugins, the two .so files written above, and the library of
+    /* 17 broken plugins, the two .so files written above, and the library of
      * plugins/gone.c. */
-    assert_int_equal(scan.refused, 16 + 3);
+    assert_int_equal(scan.refused, 17 + 3);
     assert_true(scan.saw_text);
     assert_true(scan.saw_odd);
     loader_destroy(l);
