@@ -45,7 +45,7 @@ def find(root, name):
 
 def check_installed(dest):
     """The files that the package must have, and nothing of the template."""
-    for name in ("bin/muster", "muster-container", "muster.8", "muster.pc", "plugin.h"):
+    for name in ("bin/muster", "muster-container", "muster.8", "muster.pc", "muster/plugin.h"):
         find(dest, name)
     expect(not list(dest.rglob("api_skeleton*")), "the template is not installed", "")
     return find(dest, "bin/muster")
