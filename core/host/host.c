@@ -318,10 +318,10 @@ static int request_as_member(struct rt_host *host,
     }
     headers[ask->header_count] =
         (struct mu_http_header){"Authorization", host->access.authorization};
-    /* Copying the whole struct is safe: `bits` is the last member and the caller has set
-     * it, so the caller's struct is at least as large as ours. The struct of a newer
-     * plugin may be larger than the copy, so set struct_size to the size of the copy. */
-    struct mu_http_ask as_member = *ask;
+    /* The struct of an older plugin is shorter. The members that it lacks are 0. */
+    struct mu_http_ask as_member = {0};
+    memcpy(&as_member, ask,
+           ask->struct_size < sizeof(as_member) ? ask->struct_size : sizeof(as_member));
     as_member.struct_size = sizeof(as_member);
     as_member.headers = headers;
     as_member.header_count = ask->header_count + 1;

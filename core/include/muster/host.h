@@ -1,9 +1,9 @@
-/* struct mu_host: all functions that the core offers to plugins. Tests, the simulator and
- * fuzzers pass a host of their own to the same plugin binary.
+/* struct mu_host: all functions that the core offers to plugins. Tests and fuzzers pass a
+ * host of their own to the same plugin binary.
  *
  * Call these functions on the loop thread, unless a comment says "any thread". The host
- * calls callbacks from the loop, never inside the call that asked for them. In the
- * simulator, loop() returns NULL, time is virtual and random numbers come from a seed. */
+ * calls callbacks from the loop, never inside the call that asked for them. The host
+ * of a test may have virtual time. Its loop() then returns NULL. */
 #ifndef MU_HOST_H
 #define MU_HOST_H
 

@@ -173,6 +173,14 @@ struct mu_http_ask {
      * the struct of ABI 0.1. A smaller member would be placed in that struct's padding,
      * which older plugins do not set. */
     uint64_t bits;
+    /* Since 0.9: the paths of PEM files, for a URL that begins with https://. They are
+     * read for each request, so they may be replaced at any time. They also apply after
+     * redirects, which must then lead to https URLs. They cannot be combined with
+     * MU_HTTP_TO_MEMBER. */
+    /* Trust only these authorities. NULL: trust those of the system. */
+    const char *ca_file;
+    /* A client certificate, and its key without a passphrase. Set both or neither. */
+    const char *cert_file, *key_file;
 };
 
 MU_EXTERN_C_END
