@@ -70,8 +70,16 @@ struct mu_http_route {
     void *arg;
     /* Since 0.9. A route with MU_ACTION_OPEN takes at most MU_HTTP_OPEN_BODY_MAX bytes,
      * because anybody can send to it. Set this to take MU_HTTP_BODY_MAX bytes. The
-     * handler should then identify the sender before it reads a large body. */
+     * handler should then identify the sender before it reads a large body. A route with
+     * MU_ACTION_REGISTER_AGENTS that sets it takes the reports of agents: 64 MiB. */
     bool takes_large_bodies;
+    /* Since 0.9. The cluster depends on this route, as on a health check or on the calls
+     * of executors. Its requests are served when connections run short, and count towards
+     * no client's limits. Routes with MU_ACTION_REGISTER_AGENTS or
+     * MU_ACTION_REGISTER_MASTERS are always vital. For older plugins and for
+     * http_route(), the patterns of the health checks of Mesos and Marathon are vital
+     * too. */
+    bool is_vital;
 };
 
 /* Writes the body of an answer that the server generates itself, such as 400, 408 or 413.
