@@ -3,6 +3,6 @@ if has_ui
     ui_page = custom_target('ui_page', output: 'page_files.c', depfile: 'page_files.d',
         command: [find_program('build-page.sh'), esbuild, '@OUTPUT@', '@DEPFILE@'])
     # The generated file includes page_files.h, which is in this folder.
-    plugin_list += {'api_ui': {'sources': [files('news.c', 'plugin.c', 'proof.c', 'terminals.c', 'websocket.c'), ui_page],
+    plugin_list += {'api_ui': {'sources': [files('news.c', 'plugin.c', 'terminals.c', 'websocket.c'), ui_page],
         'deps': [declare_dependency(include_directories: include_directories('.')), dep_common, dep_wslay]}}
 endif

@@ -9,7 +9,6 @@
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/orphans.h"
-#include "container/report.h"
 #include "container/usage.h"
 #include "engine/engine.h"
 #include "exec/driver.h"

@@ -1,7 +1,6 @@
 # The pure sources have their own list, so that tests can link them without the rest.
 dkr_pure_sources = files(
     'container/effects.c',
-    'container/exit_status.c',
     'container/machine.c',
     'container/states.c',
     'exec/machine.c',
@@ -30,21 +29,17 @@ dkr_driver_sources = dkr_log_files + files(
     'container/engine_calls.c',
     'container/groups.c',
     'container/orphans.c',
-    'container/report.c',
     'container/usage.c',
     'containerizer.c',
     'engine/engine.c',
     'exec/attach.c',
     'exec/driver.c',
-    'exec/resize.c',
     'exec/tree.c',
     'images/image_gc.c',
-    'images/pulled_file.c',
     'images/pulls.c',
     'output/logs.c',
     'plugin.c',
     'signals/pid_signal.c',
-    'signals/proc.c',
     'signals/stop.c',
 )
 plugin_list += {'containerizer_docker': {

@@ -1,7 +1,7 @@
 /* One container: its data, and the list of all containers of the instance.
  *
  * driver.c drives the state machine of each container, engine_calls.c makes the engine
- * calls, and report.c answers the agent. Only these files change a container. Loop
+ * calls, and container.c answers the agent. Only these files change a container. Loop
  * thread.
  */
 #ifndef DKR_CONTAINER_H
@@ -84,5 +84,19 @@ int dkr_container_stop_signal(const struct dkr_container *c);
 const char *dkr_container_running_id(const struct dkr_container *c);
 /* Return true if a container is about to start from this image. */
 bool dkr_containers_start_from(const struct dkr_instance *in, const char *image);
+
+/* Notifies the agent about a container: delivers the answers that the agent waits for,
+ * and reports the container's end. Loop thread. */
+
+void dkr_report_launched(struct dkr_container *c, int status, const char *text);
+/* how: NULL if the container never started. */
+void dkr_report_recovered(struct dkr_container *c,
+                          bool is_running,
+                          const struct mu_container_exit *how);
+/* Report that the recovery of all containers is over, if the agent waits for this
+ * report. */
+void dkr_report_recovery_over(struct dkr_instance *in, int status, const char *text);
+void dkr_report_exited(struct dkr_container *c, const struct mu_container_exit *how);
+void dkr_report_destroyed(struct dkr_container *c, int status, const char *text);
 
 #endif

@@ -16,7 +16,6 @@
 #include "images/pulls.h"
 #include "machine.h"
 #include "output/logs.h"
-#include "report.h"
 #include "settings/spec.h"
 #include "signals/pid_signal.h"
 #include "text.h"

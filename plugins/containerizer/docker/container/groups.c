@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/cgroup_usage.h"
-#include "signals/proc.h"
+#include "signals/pid_signal.h"
 
 enum { GROUP_PATH_MAX = 1024, GROUPS_TEXT_MAX = 4096 };
 

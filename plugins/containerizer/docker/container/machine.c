@@ -9,7 +9,6 @@
 #include <stdio.h>
 
 #include "effects.h"
-#include "exit_status.h"
 
 enum {
     /* The pauses between these attempts add up to about 6 s. */
@@ -30,6 +29,67 @@ enum {
     KILL_WAIT_MS = 5000,
 };
 
+/* Describes how a container ended, as a status and as text, in m->exit. The agent turns
+ * the description into TASK_FAILED or TASK_FINISHED (core/agent/machine/task_end.c).
+ * Pure. */
+
+/* The exit status cannot be found out, for the reason `why`. */
+static void exit_lost(struct dkr_machine *m, const char *why)
+{
+    m->exit = (struct mu_container_exit){.struct_size = sizeof(m->exit)};
+    (void)snprintf(m->exit_text, sizeof(m->exit_text), "%s", why); /* fits */
+    m->exit.message = m->exit_text;
+}
+
+static void set_status(struct dkr_machine *m, int64_t code, bool oom, const char *error)
+{
+    char signal[32] = "";
+    if (code > 128 && code < 128 + 65) {
+        /* As a shell does, an engine reports 128 plus the signal's number for a program
+         * that a signal has killed. Linux has the signals 1 to 64. */
+        (void)snprintf(signal, sizeof(signal), " (signal %d)",
+                       (int)code - 128); /* fits */
+    }
+    m->exit = (struct mu_container_exit){
+        .struct_size = sizeof(m->exit),
+        .has_status = true,
+        /* The layout of waitpid(): the exit code is in the second byte. */
+        .wait_status = (int32_t)((code & 0xff) << 8),
+        /* The engine also sets OOMKilled when the kernel killed only a child of the main
+         * process. Such a container may still end with status 0. */
+        .oom = oom && code != 0,
+        .message = m->exit_text,
+    };
+    (void)snprintf(m->exit_text, /* long enough for the longest error text */
+                   sizeof(m->exit_text), "%sContainer exited with status %d%s%s%s",
+                   m->exit.oom ? "Memory limit exceeded: " : "", (int)code, signal,
+                   *error != '\0' ? ": " : "", error);
+}
+
+/* An inspect call has found that the container does not run. Describe the end from the
+ * call's result. */
+static void exit_from(struct dkr_machine *m, const struct dkr_found *found)
+{
+    if (found->was_started) {
+        set_status(m, found->exit_code, found->oom, found->error);
+    } else {
+        exit_lost(m, "Container is there but was never started");
+    }
+}
+
+/* The engine does not know the container. Use the exit status of the long poll, if there
+ * is one. */
+static void exit_of_missing(struct dkr_machine *m)
+{
+    if (m->has_wait_code) {
+        /* The long poll reports the exit status, but not whether the container exceeded
+         * its memory limit. */
+        set_status(m, m->wait_code, false, "");
+    } else {
+        exit_lost(m, "Container is gone: removed by someone else, or the engine lost it");
+    }
+}
+
 /* The container is gone. Give the agent the callbacks that it still waits for, in the
  * order that it expects. */
 static void finish(struct dkr_machine *m, struct dkr_effects *out)
@@ -39,9 +99,9 @@ static void finish(struct dkr_machine *m, struct dkr_effects *out)
     /* If no inspect has found the end, the exit status is unknown. That happens if the
      * machine gave up waiting for the end and removed the container by force. */
     if (m->exit.message == NULL && m->was_killed && !m->has_wait_code) {
-        dkr_exit_lost(m, "Container was removed by force");
+        exit_lost(m, "Container was removed by force");
     } else if (m->exit.message == NULL) {
-        dkr_exit_of_missing(m);
+        exit_of_missing(m);
     }
     dkr_fx_launched(m, out, m->fail_status < 0 ? m->fail_status : -ECANCELED);
     dkr_fx_exit(m, out);
@@ -70,7 +130,7 @@ static void note_found(struct dkr_machine *m, const struct dkr_found *found)
 /* The engine has no such container, so there is nothing to remove. */
 static void note_missing(struct dkr_machine *m)
 {
-    dkr_exit_of_missing(m);
+    exit_of_missing(m);
     m->id[0] = '\0';
     m->may_exist = false;
 }
@@ -158,8 +218,8 @@ static void
 adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *out)
 {
     if (ev->outcome == DKR_OK && !ev->found->is_ours) {
-        dkr_exit_lost(
-            m, "Container is gone: its name is used by a container that is not ours");
+        exit_lost(m,
+                  "Container is gone: its name is used by a container that is not ours");
         finish(m, out);
     } else if (ev->outcome == DKR_OK) {
         note_found(m, ev->found);
@@ -171,12 +231,12 @@ adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effec
             /* The agent may have died before it was notified of the start. The container
              * has run in any case, so its end counts as the end of the task. */
             m->was_launched = true;
-            dkr_exit_from(m, ev->found);
+            exit_from(m, ev->found);
             dkr_move(m, out, DKR_DRAIN);
         } else {
             /* The container was created but never started. finish() notifies the agent
              * after the removal, when the container's id is free again. */
-            dkr_exit_from(m, ev->found);
+            exit_from(m, ev->found);
             dkr_move(m, out, DKR_REMOVE);
         }
     } else if (is_refused_with(ev, 404)) {
@@ -192,7 +252,7 @@ adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effec
     } else {
         /* The container may run, but the agent was never notified of its start. So the
          * agent does not treat it as running, and the container must be removed. */
-        dkr_exit_lost(m, "");
+        exit_lost(m, "");
         dkr_fx_exit(m, out);
         m->is_destroying = true;
         dkr_move(m, out, DKR_EXAMINE);
@@ -380,7 +440,7 @@ look_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effect
         } else {
             /* The container has ended already. The agent is still notified of the launch
              * first, because it expects an end only after a launch. */
-            dkr_exit_from(m, ev->found);
+            exit_from(m, ev->found);
             dkr_move(m, out, DKR_DRAIN);
         }
     } else if (is_refused_with(ev, 404) && m->has_wait_code) {
@@ -470,7 +530,7 @@ examine_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_eff
         }
     } else if (ev->outcome == DKR_OK) {
         note_found(m, ev->found);
-        dkr_exit_from(m, ev->found);
+        exit_from(m, ev->found);
         dkr_move(m, out, DKR_DRAIN);
     } else if (is_refused_with(ev, 404)) {
         note_missing(m);

@@ -27,7 +27,7 @@ int dkr_exec_encode(const struct mu_exec_spec *spec,
     dkr_fields_bool(&fields, "AttachStderr", true);
     if (dkr_exec_has_terminal(spec)) {
         dkr_fields_bool(&fields, "Tty", true);
-        /* Engines before API 1.42 ignore the size here. resize.c sets it later. */
+        /* Engines before API 1.42 ignore the size here. driver.c sets it later. */
         dkr_fields_int(&fields, "ConsoleSize.+", spec->rows);
         dkr_fields_int(&fields, "ConsoleSize.+", spec->columns);
     }

@@ -13,7 +13,6 @@
 #include "engine/engine.h"
 #include "machine.h"
 #include "output/demux.h"
-#include "resize.h"
 #include "tree.h"
 
 enum {
@@ -37,6 +36,101 @@ struct piece {
     size_t len;
     char data[];
 };
+
+/* Sets the size of an exec's terminal. The engine can do that only while the program
+ * runs, and it may answer late. So dkr_resize keeps the newest size until the engine has
+ * accepted it. Loop thread. */
+
+/* The owner initializes this struct with zeros. Nothing needs to be released after
+ * resize_stop(). */
+struct dkr_resize {
+    struct dkr_instance *in;
+    const char *exec_id; /* NULL: the program was not started yet */
+    uint16_t rows, columns;
+    bool is_due; /* the engine does not know the size yet */
+    unsigned failures;
+    struct dkr_call *call;
+    struct mu_timer *timer;
+};
+
+enum {
+    CALL_TIMEOUT_MS = 15000,
+    /* The engine refuses the call until the program has started. The delays between the
+     * attempts grow, and add up to about 13 s. */
+    FIRST_DELAY_MS = 50,
+    FAILURES_MAX = 8,
+};
+
+static void settle(struct dkr_resize *r);
+
+static void on_due(void *arg)
+{
+    struct dkr_resize *r = arg;
+    r->timer = NULL;
+    settle(r);
+}
+
+static void on_resized(void *arg, const struct dkr_reply *reply)
+{
+    struct dkr_resize *r = arg;
+    const struct mu_host *host = r->in->host;
+
+    r->call = NULL;
+    if (reply->outcome == DKR_OK) {
+        r->failures = 0;
+    } else if (r->failures < FAILURES_MAX) {
+        r->is_due = true;
+        r->timer = host->timer_start(host, FIRST_DELAY_MS << r->failures++, on_due, r);
+    } else {
+        host->log(host, MU_DEBUG, "terminal in a docker container not resized",
+                  "exec=%.12s reason=%s", r->exec_id, reply->text);
+    }
+    settle(r);
+}
+
+static void settle(struct dkr_resize *r)
+{
+    char path[URL_PATH_MAX];
+
+    if (r->exec_id == NULL || !r->is_due || r->call != NULL || r->timer != NULL) {
+        return;
+    }
+    r->is_due = false;
+    (void)snprintf(path, sizeof(path), "/exec/%s/resize?h=%u&w=%u", r->exec_id, /* fits */
+                   r->rows, r->columns);
+    r->call = dkr_engine_ask(
+        r->in->engine,
+        &(struct dkr_ask){.method = "POST", .path = path, .timeout_ms = CALL_TIMEOUT_MS},
+        on_resized, r);
+}
+
+static void resize_to(struct dkr_resize *r, uint16_t rows, uint16_t columns)
+{
+    r->rows = rows;
+    r->columns = columns;
+    r->is_due = true;
+    settle(r);
+}
+
+/* Call this when the engine starts the program. exec_id is borrowed until
+ * resize_stop(). */
+static void
+resize_begin(struct dkr_resize *r, struct dkr_instance *in, const char *exec_id)
+{
+    r->in = in;
+    r->exec_id = exec_id;
+    settle(r);
+}
+
+/* This function may be called in any state, and more than once. */
+static void resize_stop(struct dkr_resize *r)
+{
+    if (r->exec_id != NULL) {
+        dkr_engine_cancel(r->call);
+        r->in->host->timer_cancel(r->in->host, r->timer);
+    }
+    *r = (struct dkr_resize){0};
+}
 
 struct mu_exec {
     struct dkr_instance *in;
@@ -248,7 +342,7 @@ static void on_opened(void *arg)
 {
     struct mu_exec *x = arg;
     if (x->run.has_terminal) {
-        dkr_resize_begin(&x->resize, x->in, x->id);
+        resize_begin(&x->resize, x->in, x->id);
     }
     step(x, (struct dkr_run_event){.type = DKR_RUN_EV_OPENED});
 }
@@ -385,7 +479,7 @@ static void let_go(struct mu_exec *x)
 
     dkr_engine_cancel(x->call);
     x->call = NULL;
-    dkr_resize_stop(&x->resize);
+    resize_stop(&x->resize);
     host->timer_cancel(host, x->request_timer);
     x->request_timer = NULL;
     /* Stop the timer. The owner may have called dkr_exec_pause() in its last callback,
@@ -550,7 +644,7 @@ int dkr_exec(struct dkr_instance *in,
     bool has_terminal = dkr_exec_has_terminal(spec);
     dkr_run_begin(&x->run, spec->timeout_ms, has_terminal, host->now_ms(host), &fx);
     if (has_terminal) {
-        dkr_resize_to(&x->resize, spec->rows, spec->columns);
+        resize_to(&x->resize, spec->rows, spec->columns);
     }
     apply(x, &fx);
     *out_exec = x;
@@ -607,7 +701,7 @@ void dkr_exec_pause(struct mu_exec *x, bool is_paused)
 void dkr_exec_resize(struct mu_exec *x, uint16_t rows, uint16_t columns)
 {
     if (x->run.has_terminal && x->run.state != DKR_RUN_OVER) {
-        dkr_resize_to(&x->resize, rows, columns);
+        resize_to(&x->resize, rows, columns);
     }
 }
 

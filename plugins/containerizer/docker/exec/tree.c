@@ -12,7 +12,6 @@
 #include "common/jobs.h"
 #include "settings/values.h"
 #include "signals/pid_signal.h"
-#include "signals/proc.h"
 
 /* A program may start processes while it is killed, so several rounds are needed. If it
  * keeps starting processes (a fork bomb), the next call of dkr_tree_kill() continues the

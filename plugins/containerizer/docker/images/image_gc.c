@@ -3,9 +3,11 @@
 #include "image_gc.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "codec_images.h"
 #include "common/alloc.h"
@@ -15,7 +17,6 @@
 #include "container/container.h"
 #include "engine/engine.h"
 #include "pulled.h"
-#include "pulled_file.h"
 #include "text.h"
 
 enum {
@@ -28,6 +29,154 @@ enum {
      * file. */
     STORE_USE_MS = 3600000,
 };
+
+/* Keeps the list of pulled images in <work_dir>/meta/docker-images.json. Each change
+ * writes the whole list again, on a worker thread. Loop thread. */
+
+struct dkr_pulled_file {
+    struct dkr_instance *in;
+    struct dkr_pulled_list list; /* after a change, call pulled_file_save() */
+    /* NULL if the file is not open or there is no work_dir. Then nothing is stored. */
+    char *path;
+    bool is_saving, is_changed;
+};
+
+enum { FILE_MAX_BYTES = 16 * 1024 * 1024 };
+
+struct save {
+    struct dkr_pulled_file *file;
+    char *path, *text;
+    int status;
+};
+
+static int write_all(int fd, const char *text, size_t len)
+{
+    while (len > 0) {
+        ssize_t n = write(fd, text, len);
+        if (n < 0 && errno != EINTR) {
+            return -errno;
+        }
+        text += n > 0 ? n : 0;
+        len -= n > 0 ? (size_t)n : 0;
+    }
+    /* Without fsync(), the rename may reach the disk before the data does. Then a power
+     * failure would leave an empty list. */
+    return fsync(fd) < 0 ? -errno : 0;
+}
+
+/* On a worker thread: write the list. */
+static void on_save(void *arg)
+{
+    struct save *s = arg;
+    char tmp[PATH_MAX_BYTES];
+    /* Write a new file and rename it, so that a crash leaves either the old list or the
+     * new one. */
+    (void)snprintf(tmp, sizeof(tmp), "%s.new", s->path); /* the length was checked */
+    int fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    s->status = fd < 0 ? -errno : write_all(fd, s->text, strlen(s->text));
+    if (fd >= 0 && close(fd) < 0 && s->status == 0) {
+        s->status = -errno;
+    }
+    if (s->status == 0 && rename(tmp, s->path) < 0) {
+        s->status = -errno;
+    }
+}
+
+static void pulled_file_save(struct dkr_pulled_file *f);
+
+static void on_saved(void *arg)
+{
+    struct save *s = arg;
+    struct dkr_pulled_file *f = s->file;
+    struct dkr_instance *in = f->in;
+    f->is_saving = false;
+    if (s->status < 0) {
+        in->host->log(
+            in->host, MU_WARN,
+            "list of pulled images cannot be written, the next pull tries again",
+            "path=%s error=%s", s->path, mu_strerror(s->status));
+    }
+    free(s->path);
+    free(s->text);
+    free(s);
+    if (f->is_changed) {
+        pulled_file_save(f);
+    }
+}
+
+static void pulled_file_save(struct dkr_pulled_file *f)
+{
+    struct dkr_instance *in = f->in;
+    if (f->path == NULL || in->is_stopping) {
+        return;
+    }
+    /* If a save is under way, on_saved() begins the next save. */
+    f->is_changed = f->is_saving;
+    if (f->is_saving) {
+        /* Two saves at the same time would write to the same new file. */
+        return;
+    }
+    struct save *s = plug_alloc(sizeof(*s));
+    *s = (struct save){.file = f,
+                       .path = plug_strdup(f->path),
+                       .text = dkr_encode_pulled(&f->list),
+                       .status = -ECANCELED};
+    f->is_saving = true;
+    if (s->text == NULL) {
+        /* The list cannot be encoded. Report that as a failed save. */
+        plug_jobs_later(&in->jobs, on_saved, s);
+    } else {
+        plug_jobs_work(&in->jobs, on_save, on_saved, s);
+    }
+}
+
+/* Read the list. This blocks the loop, but only once, at the start. */
+static void read_list(struct dkr_pulled_file *f)
+{
+    const struct mu_host *host = f->in->host;
+    struct mu_error err;
+    struct mu_buf text;
+    FILE *stream = fopen(f->path, "re");
+    if (stream == NULL) {
+        /* No image was pulled yet. */
+        return;
+    }
+    mu_buf_init(&text, FILE_MAX_BYTES);
+    char piece[1024];
+    size_t n = 0;
+    while ((n = fread(piece, 1, sizeof(piece), stream)) > 0) {
+        (void)mu_buf_append(&text, piece, n);
+    }
+    (void)fclose(stream); /* it was only read */
+    if (dkr_decode_pulled(mu_buf_str(&text), text.len, &f->list, &err) < 0) {
+        host->log(host, MU_WARN,
+                  "list of pulled images cannot be read, these images are never removed",
+                  "path=%s error=%s", f->path, err.text);
+    }
+    mu_buf_release(&text);
+}
+
+/* Read the list. Call it once, when the work_dir exists. */
+static void pulled_file_open(struct dkr_pulled_file *f, struct dkr_instance *in)
+{
+    const char *work_dir = in->host->work_dir(in->host);
+    char path[PATH_MAX_BYTES - 8]; /* space for ".new" */
+    f->in = in;
+    if (work_dir == NULL || snprintf(path, sizeof(path), "%s/meta/docker-images.json",
+                                     work_dir) >= (int)sizeof(path)) {
+        /* Without a file, there is no list, and so no image is ever removed. */
+        return;
+    }
+    f->path = plug_strdup(path);
+    read_list(f);
+}
+
+static void pulled_file_release(struct dkr_pulled_file *f)
+{
+    dkr_pulled_release(&f->list);
+    free(f->path);
+    *f = (struct dkr_pulled_file){0};
+}
 
 struct dkr_image_gc {
     struct dkr_instance *in;
@@ -93,7 +242,7 @@ static void on_removed(void *arg, const struct dkr_reply *reply)
         host->log(host, MU_INFO, "image removed to free disk space", "image=%s disk=%s",
                   gc->removing, gc->root_dir);
         dkr_pulled_drop(&gc->file.list, gc->removing);
-        dkr_pulled_file_save(&gc->file);
+        pulled_file_save(&gc->file);
     } else if (reply->outcome == DKR_REFUSED) {
         /* The engine still needs the image, although the lists of containers and images
          * show no reason. Skip this image for the rest of the round, and go on with the
@@ -118,7 +267,7 @@ static void remove_one(struct dkr_image_gc *gc)
     const struct mu_host *host = gc->in->host;
     if (dkr_pulled_compare(&gc->file.list, &gc->stock) > 0) {
         /* Another program has removed images, so the list has changed. */
-        dkr_pulled_file_save(&gc->file);
+        pulled_file_save(&gc->file);
     }
     const struct dkr_pulled *image =
         dkr_pulled_oldest(&gc->file.list, &gc->stock, is_needed, gc);
@@ -286,7 +435,7 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
              * image, so Muster does not remove it. */
             dkr_pulled_add(&gc->file.list, seen.id, a->ref, seen.tag,
                            host->wall_ms(host));
-            dkr_pulled_file_save(&gc->file);
+            pulled_file_save(&gc->file);
             watch(gc);
         }
         free(seen.tag);
@@ -328,7 +477,7 @@ void dkr_image_gc_on_used(struct dkr_image_gc *gc, const char *ref)
             bool is_news = now_ms - image->used_ms >= STORE_USE_MS;
             image->used_ms = is_news ? now_ms : image->used_ms;
             if (is_news) {
-                dkr_pulled_file_save(&gc->file);
+                pulled_file_save(&gc->file);
             }
         }
     }
@@ -357,7 +506,7 @@ void dkr_image_gc_destroy(struct dkr_image_gc *gc)
 {
     if (gc != NULL) {
         plug_gc_config_release(&gc->config);
-        dkr_pulled_file_release(&gc->file);
+        pulled_file_release(&gc->file);
         dkr_stock_release(&gc->stock);
         free(gc->root_dir);
         free(gc);
@@ -366,7 +515,7 @@ void dkr_image_gc_destroy(struct dkr_image_gc *gc)
 
 void dkr_image_gc_start(struct dkr_image_gc *gc)
 {
-    dkr_pulled_file_open(&gc->file, gc->in);
+    pulled_file_open(&gc->file, gc->in);
     if (gc->file.path != NULL) {
         watch(gc);
     }

@@ -1,7 +1,7 @@
 /* Frees space when the disk with the engine's images gets full. It removes only images
  * that Muster pulled and that no task uses. pulled.h decides which images may be removed.
  *
- * The agent stores a list of the images that it pulled (pulled_file.h). A crash or a full
+ * The agent stores a list of the images that it pulled. A crash or a full
  * disk may leave an image out of this list. Such an image is never removed. The agent
  * measures the disk only while the list has images. When the disk fills, the agent first
  * removes the sandboxes of ended tasks. That may free enough space. So an image is

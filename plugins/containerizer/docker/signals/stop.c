@@ -13,7 +13,6 @@
 #include "container/driver.h"
 #include "exec/driver.h"
 #include "pid_signal.h"
-#include "proc.h"
 #include "settings/values.h"
 #include "stop_plan.h"
 #include "text.h"
