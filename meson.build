@@ -66,6 +66,20 @@ endif
 
 plugindir = get_option('prefix') / get_option('libdir') / 'muster' / 'plugins'
 libexecdir = get_option('prefix') / get_option('libexecdir') / 'muster'
+# The relative paths between the installed parts. With them, the parts find each other in an installation that was moved.
+ways = {}
+foreach name, ends : {'to_daemon': [get_option('prefix') / get_option('bindir'), libexecdir], 'to_plugins': [libexecdir, plugindir]}
+    shared = ''
+    way = ''
+    foreach part : ends[0].split('/')
+        if way == '' and ends[1].startswith(shared + part + '/')
+            shared += part + '/'
+        elif part not in ['', '.']
+            way += '../'
+        endif
+    endforeach
+    ways += {name: way + ('^' + ends[1]).replace('^' + shared, '')}
+endforeach
 inc_public = include_directories('core/include')
 inc_lib = include_directories('lib')
 inc_core = [include_directories('core'), inc_lib]
@@ -88,21 +102,8 @@ subdir('cli')
 subdir('plugins')
 subdir('core')
 
-# The executable looks for plugins in three places: in plugins/ beside itself (the build tree), in plugindir relative
-# to its own location (an installation that was moved), and in plugindir.
-bindir_up = ''
-foreach part : get_option('bindir').split('/')
-    bindir_up += '../'
-endforeach
-muster_sources = files('core/process/main.c')
-if get_option('static_plugins')
-    muster_sources += configure_file(input: 'core/loader/static_plugins_linked.c.in', output: 'static_plugins_linked.c',
-        configuration: {'DECLARATIONS': static_declarations, 'ENTRIES': static_entries, 'PROGRAM': '@PROGRAM@'})
-endif
-muster = executable('muster', muster_sources, include_directories: [inc_public, inc_core, inc_cli],
-    c_args: ['-DMUSTER_PLUGINDIR="@0@"'.format(plugindir),
-             '-DMUSTER_PLUGINDIR_FROM_BINDIR="@0@"'.format(bindir_up + get_option('libdir') / 'muster' / 'plugins')],
-    link_with: [mu_runtime, static_plugin_libs], dependencies: [dep_ltdl, dep_uv], install: true)
+# The command line. Because of link_depends, everything that needs it also gets the daemon.
+muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: muster_daemon, install: true)
 # The supervisor of native containers. In the build tree it is beside `muster`. It is installed in libexecdir/muster.
 muster_container = executable('muster-container', muster_container_sources, plug_output_limit_source,
     include_directories: inc_plugins, link_args: muster_container_link_args, pie: muster_container_link_args.length() == 0, install: true, install_dir: libexecdir)

@@ -1,7 +1,6 @@
 cli_sources = files(
     'app_members.c',
     'arguments.c',
-    'cli.c',
     'collection.c',
     'command_table.c',
     'commands/app_changes.c',
@@ -44,6 +43,7 @@ cli_sources = files(
     'connection/task_ids.c',
     'connection/upgrade.c',
     'connection/views.c',
+    'daemon.c',
     'definition.c',
     'fields.c',
     'help.c',
@@ -65,4 +65,5 @@ cli_sources = files(
 )
 inc_cli = include_directories('..') # "cli/session.h"
 mu_cli = static_library('mu_cli', cli_sources, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
+    c_args: ['-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
     link_with: [mu_join, mu_backup, mu_system], dependencies: [loaded_deps, dep_jansson, dep_m])

@@ -8,7 +8,6 @@
 #include <jansson.h>
 
 #include "cli/arguments.h"
-#include "cli/connection/host_config.h"
 #include "cli/connection/interrupt.h"
 #include "cli/output/screen.h"
 #include "cli/output/table.h"
@@ -20,7 +19,6 @@ struct cli_session {
     struct cli_arguments args;
     struct cli_client *client;
     const char *url_source; /* "--url" or "MUSTER_URL"; NULL: the default address */
-    cli_find_leader_fn find_leader;
     struct cli_interrupt interrupt;
     struct cli_screen out, err;
     bool wants_json;

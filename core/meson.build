@@ -25,15 +25,11 @@ outside_sources = [
 outside_includes = [
     inc_apps,
 
-    inc_cli,
-
     inc_mesos_v1,
     inc_mesos_v0,
 ]
 outside_libraries = [
     mu_scheduler,
-
-    mu_cli,
 
     mu_mesos,
 ]
@@ -44,3 +40,13 @@ mu_runtime = static_library('mu_runtime', runtime_sources, outside_sources, incl
     c_args: ['-DMUSTER_PAGE_API="@0@"'.format(has_ui ? ',ui' : ''),
         '-DMUSTER_V0_API="@0@"'.format(has_v0 ? ',mesos_v0' : '')],
     link_with: [mu_election, mu_master, mu_agent, mu_store, mu_join, plug_common, outside_libraries], dependencies: [runtime_deps, dep_mesos])
+
+# The daemon is build/core/muster. It has the name of the command line, which replaces itself with the daemon.
+daemon_sources = files('process/main.c')
+if get_option('static_plugins')
+    daemon_sources += configure_file(input: 'loader/static_plugins_linked.c.in', output: 'static_plugins_linked.c',
+        configuration: {'DECLARATIONS': static_declarations, 'ENTRIES': static_entries, 'PROGRAM': '@PROGRAM@'})
+endif
+muster_daemon = executable('muster', daemon_sources, include_directories: [inc_public, inc_core],
+    c_args: ['-DMUSTER_PLUGINDIR="@0@"'.format(plugindir), '-DMUSTER_PLUGINDIR_FROM_DAEMON="@0@"'.format(ways['to_plugins'])],
+    link_with: [mu_runtime, static_plugin_libs], dependencies: [dep_ltdl, dep_uv], install: true, install_dir: libexecdir)

@@ -43,7 +43,7 @@ ask_host(struct cli_session *s, const char *usual, struct cli_profile *profile)
 {
     struct cli_host_config config;
     char *urls = NULL;
-    cli_host_config_read(s->find_leader, &config);
+    cli_host_config_read(&config);
     if (config.zk_error.text[0] != '\0') {
         cli_hint(s, "This host's configuration names a ZooKeeper, but: %s.",
                  config.zk_error.text);

@@ -1,13 +1,20 @@
 /* See host_config.h. */
 #include "cli/connection/host_config.h"
 
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
 #include "system/file.h"
+#include "system/programs.h"
 
 enum { FILE_MAX = 64 * 1024 };
 
@@ -101,18 +108,108 @@ static void add(const struct reading *r, const char *host, const char *port)
                         urls->len > 0 ? "," : "", r->scheme, host, port);
 }
 
-/* The Mesos port serves all routes that the commands need, and a master always has it. */
-static void on_leader(void *arg, const struct mu_member *leader)
+int cli_host_find_daemon(char **out_path, struct mu_error *err)
 {
-    mu_auto_free char *port = mu_xasprintf("%u", leader->port);
-    const char *ip = leader->ip != NULL ? leader->ip : "";
-    const char *name = leader->hostname != NULL ? leader->hostname : "";
-    /* This host may not know the name, and the certificate may not have the address. */
-    if (ip[0] != '\0') {
-        add(arg, ip, port);
+    /* The places in an installation, which may have been moved, and in the build tree. */
+    static const char *const near[] = {MUSTER_DAEMON_FROM_BINDIR, "core/muster"};
+    mu_auto_free char *dir = programs_own_dir();
+    for (size_t i = 0; dir != NULL && i < MU_COUNT_OF(near); i++) {
+        mu_auto_free char *path = mu_xasprintf("%s/%s", dir, near[i]);
+        /* A daemon that exists and may not be run is an error. Do not use another one. */
+        if (access(path, F_OK) == 0 || errno == EACCES) {
+            *out_path = mu_steal(&path);
+            return 0;
+        }
     }
-    if (name[0] != '\0' && strcmp(name, ip) != 0) {
-        add(arg, name, port);
+    if (access(MUSTER_DAEMON, F_OK) < 0 && errno != EACCES) {
+        return mu_fail(
+            err, MU_E_NOT_FOUND,
+            "the daemon is missing; install all of Muster, not this program alone. "
+            "It is neither '%s' nor '%s' as seen from '%s'",
+            MUSTER_DAEMON, near[0], dir != NULL ? dir : "this program");
+    }
+    *out_path = mu_xstrdup(MUSTER_DAEMON);
+    return 0;
+}
+
+static int start_search(int fd, pid_t *out_pid, struct mu_error *err)
+{
+    mu_auto_free char *path = NULL;
+    int status = cli_host_find_daemon(&path, err);
+    if (status < 0) {
+        return status;
+    }
+    char name[] = PROGRAMS_FIND_LEADER;
+    char *const argv[] = {name, NULL};
+    posix_spawn_file_actions_t actions;
+    (void)posix_spawn_file_actions_init(&actions); /* glibc: always 0 */
+    int rc = posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO);
+    rc = rc != 0 ? rc : posix_spawn(out_pid, path, &actions, NULL, argv, environ);
+    (void)posix_spawn_file_actions_destroy(&actions);
+    return rc == 0 ? 0
+                   : mu_fail(err, -rc, "the daemon '%s' cannot be started: %s", path,
+                             mu_strerror(-rc));
+}
+
+/* Wait for a message of the daemon, or for its end. The daemon has a time limit of its
+ * own, but a name server or a disk may hold it up. */
+static bool wait_for_daemon(int fd)
+{
+    struct pollfd p = {.fd = fd, .events = POLLIN};
+    return poll(&p, 1, 2 * PROGRAMS_PATIENCE_MS) > 0;
+}
+
+static int read_leader(int fd, struct programs_leader *out, struct mu_error *err)
+{
+    if (!wait_for_daemon(fd)) {
+        return mu_fail(err, -ETIMEDOUT, PROGRAMS_NO_LEADER);
+    }
+    if (recv(fd, out, sizeof(*out), 0) != (ssize_t)sizeof(*out)) {
+        return mu_fail(err, -EPIPE,
+                       "the daemon, which asks ZooKeeper, ended without an answer");
+    }
+    (void)wait_for_daemon(fd); /* let it close its session */
+    return out->error.code < 0 ? mu_fail(err, out->error.code, "%s", out->error.text) : 0;
+}
+
+/* Ask ZooKeeper for the leading master. system/programs.h describes the exchange. */
+static int
+find_leader(const char *zk_url, struct programs_leader *out, struct mu_error *err)
+{
+    int fds[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0) {
+        return mu_fail(err, -errno, "socket: %s", mu_strerror(-errno));
+    }
+    pid_t pid = 0;
+    int status = send(fds[0], zk_url, strlen(zk_url), MSG_DONTWAIT) < 0
+                     ? mu_fail(err, -errno, "its URL: %s", mu_strerror(-errno))
+                     : start_search(fds[1], &pid, err);
+    (void)close(fds[1]); /* nothing was written */
+    if (status == 0) {
+        status = read_leader(fds[0], out, err);
+        if (waitpid(pid, NULL, WNOHANG) == 0) {
+            (void)kill(pid, SIGKILL);
+            (void)waitpid(pid, NULL, 0);
+        }
+    }
+    (void)close(fds[0]); /* the reader is gone */
+    return status;
+}
+
+/* The Mesos port serves all routes that the commands need, and a master always has it. */
+static void add_leader(const struct reading *r, const char *zk_url)
+{
+    struct programs_leader leader = {0};
+    if (find_leader(zk_url, &leader, &r->out->zk_error) < 0) {
+        return;
+    }
+    mu_auto_free char *port = mu_xasprintf("%u", leader.port);
+    /* This host may not know the name, and the certificate may not have the address. */
+    if (leader.ip[0] != '\0') {
+        add(r, leader.ip, port);
+    }
+    if (leader.hostname[0] != '\0' && strcmp(leader.hostname, leader.ip) != 0) {
+        add(r, leader.hostname, port);
     }
 }
 
@@ -160,7 +257,7 @@ static char *find_masters(void)
     return or_mesos_file(text, "/etc/mesos/zk");
 }
 
-void cli_host_config_read(cli_find_leader_fn find_leader, struct cli_host_config *out)
+void cli_host_config_read(struct cli_host_config *out)
 {
     mu_auto_free char *certificate = of_either_role("ssl_cert_file");
     mu_auto_free char *masters = find_masters();
@@ -171,10 +268,7 @@ void cli_host_config_read(cli_find_leader_fn find_leader, struct cli_host_config
     if (masters != NULL && strcasestr(masters, "zk://") == NULL) {
         add_fixed_masters(&r, masters);
     } else if (masters != NULL) {
-        struct mu_error err;
-        if (find_leader(masters, on_leader, &r, &err) < 0) {
-            out->zk_error = err;
-        }
+        add_leader(&r, masters);
     }
 }
 

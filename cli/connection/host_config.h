@@ -5,14 +5,7 @@
 #define MU_CLI_HOST_CONFIG_H
 
 #include <muster/buf.h>
-#include <muster/kind/election.h>
-
-/* Ask ZooKeeper for the leading master, and call `found` before returning. */
-typedef int (*cli_find_leader_fn)(const char *zk_url,
-                                  void (*found)(void *arg,
-                                                const struct mu_member *leader),
-                                  void *arg,
-                                  struct mu_error *err);
+#include <muster/error.h>
 
 struct cli_host_config {
     struct mu_buf urls; /* with commas between them; may be empty */
@@ -22,7 +15,10 @@ struct cli_host_config {
 };
 
 /* Missing and unreadable files are skipped. The caller releases `out`. */
-void cli_host_config_read(cli_find_leader_fn find_leader, struct cli_host_config *out);
+void cli_host_config_read(struct cli_host_config *out);
 void cli_host_config_release(struct cli_host_config *c);
+
+/* Find the daemon that belongs to this program. The caller frees *out_path. */
+MU_NODISCARD int cli_host_find_daemon(char **out_path, struct mu_error *err);
 
 #endif

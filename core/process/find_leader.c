@@ -2,16 +2,21 @@
 #include "process/find_leader.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <uv.h>
+
+#include <muster/kind/election.h>
 
 #include "base/alloc.h"
 #include "flags/flags.h"
 #include "flags/zk_url.h"
 #include "host/host.h"
+#include "system/programs.h"
 
-/* Long enough to pass over a ZooKeeper server that is silent, and for most failovers. */
-#define PATIENCE_MS 5000u
+enum { URL_MAX = 128 * 1024 };
 
 struct search {
     struct rt_host *services;
@@ -19,8 +24,6 @@ struct search {
     const struct mu_plugin *plugin;
     void *instance;
     struct mu_timer *end; /* NULL: the search is over */
-    void (*found)(void *arg, const struct mu_member *leader);
-    void *arg;
     bool has_found;
 };
 
@@ -51,6 +54,11 @@ static void on_end(void *arg)
     s->plugin->stop(s->instance, on_stopped, s);
 }
 
+static void answer(const struct programs_leader *leader)
+{
+    (void)send(STDIN_FILENO, leader, sizeof(*leader), 0); /* the asker may be gone */
+}
+
 static void on_leader(void *arg, const struct mu_member *leader)
 {
     struct search *s = arg;
@@ -58,7 +66,12 @@ static void on_leader(void *arg, const struct mu_member *leader)
         return;
     }
     s->has_found = true;
-    s->found(s->arg, leader);
+    struct programs_leader found = {.port = leader->port};
+    (void)snprintf(found.ip, sizeof(found.ip), "%s",
+                   leader->ip != NULL ? leader->ip : "");
+    (void)snprintf(found.hostname, sizeof(found.hostname), "%s",
+                   leader->hostname != NULL ? leader->hostname : "");
+    answer(&found);
     /* The plugin is on the call stack, so stop it in the next iteration of the loop. */
     s->host->timer_cancel(s->host, s->end);
     s->end = s->host->timer_start(s->host, 0, on_end, s);
@@ -87,7 +100,8 @@ static int begin(struct search *s, const struct mu_flags *values, struct mu_erro
         return status;
     }
     status = ops->detect(s->instance, err);
-    s->end = s->host->timer_start(s->host, status < 0 ? 0 : PATIENCE_MS, on_end, s);
+    s->end =
+        s->host->timer_start(s->host, status < 0 ? 0 : PROGRAMS_PATIENCE_MS, on_end, s);
     return status;
 }
 
@@ -107,18 +121,14 @@ static int run(struct search *s, const struct mu_flags *values, struct mu_error 
     }
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     (void)uv_loop_close(&loop); /* all handles are closed */
-    return status == 0 && !s->has_found
-               ? mu_fail(err, -ETIMEDOUT, "no master leads, or ZooKeeper does not answer")
-               : status;
+    return status == 0 && !s->has_found ? mu_fail(err, -ETIMEDOUT, PROGRAMS_NO_LEADER)
+                                        : status;
 }
 
-int find_leader(const struct loader_config *plugins,
-                const char *zk_url,
-                void (*found)(void *arg, const struct mu_member *leader),
-                void *arg,
-                struct mu_error *err)
+static int
+ask(const struct loader_config *plugins, const char *zk_url, struct mu_error *err)
 {
-    struct search s = {.found = found, .arg = arg};
+    struct search s = {0};
     mu_auto_free char *url = NULL;
     int status = zk_url_normalise(zk_url, &url, err);
     if (status < 0) {
@@ -140,4 +150,20 @@ int find_leader(const struct loader_config *plugins,
     flags_destroy(flags);
     loader_destroy(loader);
     return status;
+}
+
+int find_leader(const struct loader_config *plugins)
+{
+    mu_auto_free char *url = mu_xalloc(URL_MAX + 1);
+    ssize_t len = recv(STDIN_FILENO, url, URL_MAX, 0);
+    if (len < 0) {
+        return 1;
+    }
+    url[len] = '\0';
+    struct programs_leader none = {0};
+    none.error.code = ask(plugins, url, &none.error);
+    if (none.error.code < 0) {
+        answer(&none);
+    }
+    return 0;
 }

@@ -11,9 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/nearest.h"
 #include "base/vec.h"
-#include "cli/cli.h"
 #include "flags/doubts.h"
 #include "flags/flags.h"
 #include "flags/zk_url.h"
@@ -27,42 +25,8 @@
 struct arguments {
     const char *action; /* the action of `muster log`; NULL: none */
     MU_VEC(const char *) rest;
-    struct startup_ask ask;
+    struct programs_ask ask;
 };
-
-/* True if arg is this flag. Like the flag parser, this function ignores the case and
- * accepts hyphens for underscores. */
-static bool is_flag(const char *arg, const char *name)
-{
-    if (strncmp(arg, "--", 2) != 0) {
-        return false;
-    }
-    const char *p = arg + 2;
-    for (; *name != '\0'; name++, p++) {
-        char c = *p == '-' ? '_' : *p;
-        if (c >= 'A' && c <= 'Z') {
-            c = (char)(c - 'A' + 'a');
-        }
-        if (c != *name) {
-            return false;
-        }
-    }
-    return *p == '\0' || *p == '=';
-}
-
-static void read_argument(struct arguments *a, const char *arg)
-{
-    if (is_flag(arg, "help") || strcmp(arg, "-h") == 0) {
-        const char *topic = strchr(arg, '=');
-        a->ask.help = topic == NULL ? "" : topic + 1;
-    } else if (is_flag(arg, "version")) {
-        a->ask.version = true;
-    } else if (is_flag(arg, "list_plugins")) {
-        a->ask.list_plugins = true;
-    } else {
-        MU_VEC_PUSH(&a->rest, arg);
-    }
-}
 
 static int
 read_arguments(struct startup *s, const struct startup_input *in, struct arguments *a)
@@ -71,14 +35,8 @@ read_arguments(struct startup *s, const struct startup_input *in, struct argumen
     if (in->argc > 1 && in->argv[1][0] != '-') {
         s->command = options_command_parse(in->argv[1]);
         if (s->command == 0) {
-            const char *names[32] = {"master", "agent", "local", "log", "scheduler"};
-            size_t count = 5 + cli_first_words(names + 5, MU_COUNT_OF(names) - 5);
-            const char *nearest = cli_suggestion(in->argv[1]);
-            nearest = nearest != NULL ? nearest : nearest_name(in->argv[1], names, count);
-            (void)mu_buf_printf(&s->errors, "no command '%.40s'; ", in->argv[1]);
-            (void)mu_buf_printf(&s->errors,
-                                nearest != NULL ? "did you mean '%s'?\n" : "%s\n",
-                                nearest != NULL ? nearest : "see muster --help");
+            (void)mu_buf_printf(&s->errors, "no command '%.40s'; see muster --help\n",
+                                in->argv[1]);
             return MU_E_INVALID;
         }
         at = 2;
@@ -87,7 +45,9 @@ read_arguments(struct startup *s, const struct startup_input *in, struct argumen
         a->action = in->argv[at++];
     }
     for (; at < in->argc; at++) {
-        read_argument(a, in->argv[at]);
+        if (!programs_read_ask(in->argv[at], &a->ask)) {
+            MU_VEC_PUSH(&a->rest, in->argv[at]);
+        }
     }
     return 0;
 }

@@ -8,46 +8,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "cli/cli.h"
 #include "flags/flags.h"
 #include "flags/flags_help.h"
 #include "flags/foreign_flags.h"
 #include "flags/options.h"
 #include "loader/loader.h"
 #include "process/log_tool.h"
-
-static const char general_flags[] =
-    "\nFor masters and agents:\n"
-    "  --help                  This text, with the flags of the plugins that the other\n"
-    "                          flags choose.\n"
-    "  --help=all              The flags of every plugin that is installed.\n"
-    "  --help=man              The manual page muster(8). --help=man1: muster(1).\n"
-    "  --list_plugins          Every plugin file, with what it is or why it is refused.\n"
-    "  --version               Version and plugin ABI.\n"
-    "\nValues: --name=value or --name value; for booleans --name and --no-name. A value\n"
-    "file:///PATH is read from that file. If a flag NAME is not on the command line,\n"
-    "it is read from the environment: first from MUSTER_NAME, then from MESOS_NAME,\n"
-    "then from MARATHON_NAME.\n";
-
-static const char commands_text[] =
-    "  local     master, app scheduler and agent in one process: try this first\n"
-    "  master    a master with its app scheduler; several stand for election\n"
-    "  agent     offers this host's resources and runs the tasks\n"
-    "  scheduler only the app scheduler; like Marathon, it uses Muster or Mesos masters\n"
-    "  log       shows and checks what a stopped master has stored: muster log status,\n"
-    "            muster log dump, muster log verify\n";
-
-static void put_overview(struct mu_buf *out)
-{
-    (void)mu_buf_printf(out,
-                        "Usage: muster COMMAND [--flag=value ...]\n\n"
-                        "A highly available cluster manager with the HTTP APIs of Mesos "
-                        "and Marathon.\n\nMasters and agents:\n%s\nApps:\n",
-                        commands_text);
-    cli_overview(out);
-    (void)mu_buf_puts(out, "\nThe options of a command for apps: muster help COMMAND\n");
-    (void)mu_buf_puts(out, general_flags);
-}
 
 static void put_usage(uint32_t command, struct mu_buf *out)
 {
@@ -63,7 +29,7 @@ void startup_help(const struct flags *f, uint32_t command, struct mu_buf *out)
 {
     put_usage(command, out);
     flags_help_text(f, out);
-    (void)mu_buf_puts(out, general_flags);
+    (void)mu_buf_puts(out, programs_general_help);
 }
 
 /* ---- every plugin ---- */
@@ -119,9 +85,8 @@ put_core_flags(const char *title, struct mu_flag *table, bool as_man, struct mu_
 
 static bool put_help_all(uint32_t command, struct loader *loader, struct every *e)
 {
-    if (command == 0) {
-        put_overview(e->out);
-    } else {
+    /* Without a subcommand, the command line has printed the overview already. */
+    if (command != 0) {
         put_usage(command, e->out);
         put_core_flags("Core flags", options_table(command), false, e->out);
     }
@@ -270,7 +235,7 @@ static void put_version(struct mu_buf *out)
                         uv_version_string());
 }
 
-bool startup_print(const struct startup_ask *ask,
+bool startup_print(const struct programs_ask *ask,
                    uint32_t command,
                    struct loader *loader,
                    struct mu_buf *out,
@@ -285,24 +250,16 @@ bool startup_print(const struct startup_ask *ask,
         loader_scan(loader, put_found, &e);
         return e.all_good;
     }
-    if (ask->help == NULL) {
-        (void)mu_buf_puts(errors, "no command; 'muster local' starts a cluster on this "
-                                  "machine, and 'muster --help' lists all commands\n");
+    if (ask->help == NULL || ask->help[0] == '\0' || strcmp(ask->help, "man1") == 0) {
+        (void)mu_buf_puts(errors, "this file is the daemon, which the program muster "
+                                  "starts; run 'muster --help'\n");
         return false;
-    }
-    if (ask->help[0] == '\0') {
-        put_overview(out);
-        return true;
     }
     if (strcmp(ask->help, "all") == 0) {
         return put_help_all(command, loader, &e);
     }
     if (strcmp(ask->help, "man") == 0) {
         return put_man(loader, &e);
-    }
-    if (strcmp(ask->help, "man1") == 0) {
-        cli_manual(out);
-        return true;
     }
     (void)mu_buf_printf(errors,
                         "--help: no topic '%.40s'; the topics are all, man and man1\n",

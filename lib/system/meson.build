@@ -5,5 +5,6 @@ system_sources = files(
     'curl_library.c',
     'file.c',
     'log_sinks.c',
+    'programs.c',
     'tcp_peer.c',
 )

@@ -50,7 +50,7 @@ def measure(apps):
 
 
 def main(build, *numbers):
-    cluster.MUSTER = os.path.join(build, "muster")
+    cluster.MUSTER = os.path.join(build, "core/muster")  # valgrind does not follow the command line into the daemon
     numbers = [int(n) for n in numbers] or [0, 1000]
     results = [measure(n) for n in numbers]
     print(f"{'thousands of instructions':32}" + "".join(f"{n:>9} apps" for n in numbers))

@@ -92,8 +92,6 @@ ARROWS = {
 UNCUT = [
     ("core/", "plugins/framework/apps/"),
 
-    ("core/", "cli/"),
-
     ("core/master/", "plugins/api/mesos_v"),
     ("core/remote/", "lib/mesos/"),
     ("plugins/api/mesos_v1/frameworks/", "core/"),

@@ -196,7 +196,7 @@ static void each_event_is_printed_as_a_line_unless_it_is_redundant(void **state)
 
 int main(void)
 {
-    (void)setlocale(LC_CTYPE, "C.UTF-8"); /* as cli_run() does */
+    (void)setlocale(LC_CTYPE, "C.UTF-8"); /* as cli/main.c does */
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(control_characters_become_visible),
         cmocka_unit_test(control_characters_in_json_become_json_escapes),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests of the executable from outside: it starts, answers requests, stops, refuses wrong flags, and reports a crash.
+"""Tests of the two programs from outside: the command line becomes the daemon, which starts, answers requests, stops, refuses wrong flags, and reports a crash.
 
 Usage: process.py MUSTER [sanitized]
 """
@@ -9,6 +9,7 @@ import pathlib
 import re
 import resource
 import select
+import shutil
 import signal
 import socket
 import subprocess
@@ -224,6 +225,75 @@ def work_dir_is_created_and_version_and_help_are_printed(muster):
         assert code == 0 and "--skeleton_greeting=TEXT" in out, out
 
 
+def run(*command, **more):
+    done = subprocess.run(command, capture_output=True, text=True, timeout=60, **more)
+    return done.returncode, done.stdout, done.stderr
+
+
+def help_has_the_texts_of_both_programs(muster):
+    for args, status, *texts in (
+            (["--help"], 0, "Usage: muster COMMAND", "  scheduler ", "app list", "--list_plugins"),
+            (["-h"], 0, "Usage: muster COMMAND"),
+            (["--Help=all"], 0, "Usage: muster COMMAND", "app list", "--skeleton_greeting"),
+            (["agent", "--help=all"], 0, "Usage: muster agent", "--skeleton_greeting"),
+            (["--help=man"], 0, ".TH MUSTER 8"),
+            (["--help=man1"], 0, ".TH MUSTER 1"),
+            (["master", "--help=man1"], 0, ".TH MUSTER 1"),
+            (["--help=man1", "--version"], 0, "plugin ABI"),
+            *(([name, "--help"], 0, f"Usage: muster {name}") for name in ("master", "agent", "local", "scheduler", "log")),
+            (["--help=me"], 1, "no topic 'me'"),
+            ([], 2, "no command; 'muster local' starts"),
+            (["--port=1", "master"], 2, "no command; 'muster local' starts"),
+            (["mastr", "--help"], 2, "did you mean 'master'?"),
+            (["xyzzy"], 2, "no command 'xyzzy'; see muster --help")):
+        code, out, err = run(muster, *args)
+        assert code == status and (out if status else err) == "", (args, code, out, err)
+        assert re.search(".*".join(map(re.escape, texts)), out + err, re.S), (args, out, err)
+
+
+def the_daemon_keeps_the_id_name_and_arguments_behind_a_symbolic_link(muster):
+    with tempfile.TemporaryDirectory() as tmp:
+        link = pathlib.Path(tmp, "cluster")
+        link.symlink_to(os.path.abspath(muster))
+        with Muster(link, *MASTER) as m:
+            m.wait_for("skeleton ready")
+            proc = pathlib.Path(f"/proc/{m.process.pid}")
+            assert (proc / "exe").resolve() == link.resolve().parent / "core/muster"
+            assert (proc / "comm").read_text() == "cluster\n"
+            assert (proc / "cmdline").read_text().split("\0") == [str(link), *MASTER, ""]
+            assert m.end(signal.SIGTERM)[0] == 0, m.seen
+
+
+def the_daemon_gets_the_signals_limits_files_and_environment_of_the_caller(muster):
+    def prepare():
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR2])
+        resource.setrlimit(resource.RLIMIT_NOFILE, (100, 200))
+
+    with tempfile.TemporaryDirectory() as tmp:
+        # A shell takes the daemon's place, and reads the subcommand as the name of a script.
+        copy, daemon = shutil.copy(muster, tmp), pathlib.Path(tmp, "core/muster")
+        daemon.parent.mkdir()
+        daemon.symlink_to("/bin/sh")
+        pathlib.Path(tmp, "agent").write_text("ls /proc/self/fd; ulimit -Sn; env; exec grep -E '^Sig(Ign|Blk)' /proc/self/status")
+        direct, through = (run(program, "agent", cwd=tmp, preexec_fn=prepare) for program in (daemon, copy))
+        assert direct == through and "SigIgn" in direct[1], (direct, through)
+
+
+def a_missing_or_broken_daemon_is_named(muster):
+    with tempfile.TemporaryDirectory() as tmp:
+        copy, daemon = shutil.copy(muster, tmp), pathlib.Path(tmp, "core/muster")
+        assert run(copy, "help")[0] == 0 and run(copy, "--help")[0] == 0
+        code, _, err = run(copy, "--version")
+        # The copy finds the daemon if this host has an installation in the configured place.
+        installed = re.search(rb"\0(/[ -~]+/muster/muster)\0", pathlib.Path(copy).read_bytes())[1]
+        assert code == 0 if os.path.exists(installed) else code == 1 and "the daemon is missing" in err, err
+        daemon.parent.mkdir()
+        daemon.touch()
+        code, _, err = run(copy, "master")
+        assert code == 1 and "core/muster' cannot be started: " in err, err
+
+
 def main():
     muster = sys.argv[1]
     is_sanitized = len(sys.argv) > 2
@@ -232,7 +302,9 @@ def main():
              wrong_flags_are_all_named_and_nothing_starts, wrong_flag_of_the_election_is_named_once, flags_of_mesos_work_or_are_reported_as_ignored_or_refused,
              sighup_reopens_the_log_file_and_does_not_stop_the_master,
              serves_more_clients_than_the_usual_limit_of_descriptors,
-             unfinished_stop_ends_with_the_second_signal, work_dir_is_created_and_version_and_help_are_printed]
+             unfinished_stop_ends_with_the_second_signal, work_dir_is_created_and_version_and_help_are_printed,
+             help_has_the_texts_of_both_programs, the_daemon_keeps_the_id_name_and_arguments_behind_a_symbolic_link,
+             the_daemon_gets_the_signals_limits_files_and_environment_of_the_caller, a_missing_or_broken_daemon_is_named]
     if not is_sanitized:  # the sanitizer reports fatal signals itself
         cases.append(fatal_signal_is_reported_with_the_plugins)
     failed = 0

@@ -1,6 +1,5 @@
-/* See cli.h. */
-#include "cli/cli.h"
-
+/* The entry point of the program muster. It runs the commands for users, such as
+ * `muster app list`, and leaves all other command lines to daemon.c. */
 #include <errno.h>
 #include <locale.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "cli/completion_run.h"
 #include "cli/connection/client.h"
 #include "cli/connection/connect.h"
+#include "cli/daemon.h"
 #include "cli/exit_status.h"
 #include "cli/help.h"
 #include "cli/session.h"
@@ -48,65 +48,12 @@ static bool is_user_command(const char *word, const char *next)
     return cli_command_find(name) != NULL;
 }
 
-bool cli_is_called(int argc, const char *const *argv)
+static bool is_for_users(int argc, const char *const *argv)
 {
     int at = find_word(argc, argv);
     return at < argc &&
            (cli_command_find(argv[at]) != NULL || cli_command_is_group(argv[at])) &&
            is_user_command(argv[at], at + 1 < argc ? argv[at + 1] : "");
-}
-
-size_t cli_first_words(const char **out, size_t most)
-{
-    /* Groups have no rows of their own in the table. */
-    static const char *const groups[] = {"app", "task", "node", "deployment"};
-    size_t count = 0;
-    for (size_t i = 0; i < MU_COUNT_OF(groups) && count < most; i++) {
-        MU_ASSERT(cli_command_is_group(groups[i]));
-        out[count++] = groups[i];
-    }
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
-        if (strchr(c->name, ' ') == NULL && count < most) {
-            out[count++] = c->name;
-        }
-    }
-    return count;
-}
-
-const char *cli_suggestion(const char *word)
-{
-    /* Docker, kubectl and Nomad have these names for the same commands. */
-    static const char *const others[][2] = {
-        {"ps", "task list"},      {"get", "app list"},
-        {"describe", "app show"}, {"apply", "app create"},
-        {"rm", "app delete"},     {"stop", "app scale"},
-        {"job", "app"},           {"service", "app"},
-        {"container", "task"},    {"rollout", "deployment"},
-        {"version", "--version"},
-    };
-    for (size_t i = 0; i < MU_COUNT_OF(others); i++) {
-        if (strcmp(others[i][0], word) == 0) {
-            return others[i][1];
-        }
-    }
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
-        /* People leave out the group, as in `muster scale`. */
-        const char *blank = strchr(c->name, ' ');
-        if (blank != NULL && strcmp(blank + 1, word) == 0) {
-            return c->name;
-        }
-    }
-    return NULL;
-}
-
-void cli_overview(struct mu_buf *out)
-{
-    cli_help_list("", out);
-}
-
-void cli_manual(struct mu_buf *out)
-{
-    cli_help_manual(out);
 }
 
 /* ---- the name of the command ---- */
@@ -246,9 +193,9 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
     return status;
 }
 
-int cli_run(int argc, const char *const *argv, cli_find_leader_fn find_leader)
+static int run(int argc, const char *const *argv)
 {
-    struct cli_session s = {.find_leader = find_leader};
+    struct cli_session s = {0};
     /* The width of characters comes from the locale. The user's locale may lack UTF-8, so
      * always use C.UTF-8.
      * NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread */
@@ -278,4 +225,11 @@ int cli_run(int argc, const char *const *argv, cli_find_leader_fn find_leader)
         status = CLI_FAILED;
     }
     return status;
+}
+
+int main(int argc, char **argv)
+{
+    return is_for_users(argc, (const char *const *)argv)
+               ? run(argc, (const char *const *)argv)
+               : cli_daemon_run(argc, argv);
 }
