@@ -10,7 +10,7 @@
 #include "domain/attributes.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/member.h"
-#include "executors/task_message.h"
+#include "executors/v0_agent.h"
 #include "flags/flags.h"
 #include "host/host.h"
 #include "operator/agent/agent_api.h"
@@ -77,9 +77,6 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
     a->port = is_mapped ? o->advertise_port : r->runtime->agent_port;
     a->abilities = AGENT_ABILITIES;
     a->abilities |= mu_flags_duration_ms(o->flags, "volume_retention") ? MU_CAN_KEEP : 0;
-    if (plugins_has_api(r->runtime, "mesos_v0")) {
-        a->abilities |= MU_CAN_V0;
-    }
     if (roles_text_flag(o->flags, "secrets_dir") != NULL) {
         a->abilities |= MU_CAN_SECRETS;
     }
@@ -110,6 +107,41 @@ static uint32_t disk_headroom_ppm(const struct mu_flags *f)
     return ppm;
 }
 
+static int
+no_task_writer(const struct mu_task_info *task, bool is_json, struct mu_buf *out)
+{
+    (void)task, (void)is_json, (void)out;
+    return MU_E_UNSUPPORTED;
+}
+
+/* The transports for executors that the api plugins offer. */
+struct transports {
+    struct mu_executor_transport v[OPTIONS_PLUGINS_MAX + 1];
+    size_t count;
+    bool has_executor_api;
+};
+
+/* Collect the transports, and give the agent their abilities and their write_task. */
+static void find_transports(struct roles *r, struct transports *out)
+{
+    struct runtime *rt = r->runtime;
+    r->drivers.agent_api =
+        agent_api_create(r->host, &r->calls.latest, &r->operator_common);
+    out->v[out->count++] = *agent_api_transport(r->drivers.agent_api);
+    if (plugins_has_api(rt, "mesos_v0")) {
+        r->v0_agent = v0_agent_create(r->host);
+        out->v[out->count++] = *v0_agent_transport(r->v0_agent);
+    }
+    rt_task_writer writer = no_task_writer;
+    for (size_t i = 0; i < out->count; i++) {
+        const struct mu_executor_transport *t = &out->v[i];
+        r->agent_info.abilities |= t->abilities;
+        out->has_executor_api = out->has_executor_api || (t->abilities & MU_CAN_V0) == 0;
+        writer = t->write_task != NULL ? t->write_task : writer;
+    }
+    rt_host_set_task_writer(rt->services, writer);
+}
+
 int agent_role_create(struct roles *r, struct mu_error *err)
 {
     int rc = agent_info_fill(r, err);
@@ -133,6 +165,8 @@ int agent_role_create(struct roles *r, struct mu_error *err)
             .instance = rt->containerizers[i]->instance,
         };
     }
+    struct transports transports = {0};
+    find_transports(r, &transports);
     const struct agent_config machine = {
         .info = r->agent_info,
         .work_dir = rt->options->work_dir,
@@ -155,12 +189,15 @@ int agent_role_create(struct roles *r, struct mu_error *err)
             mu_flags_is_set(f, "executor_shutdown_grace_period")
                 ? mu_flags_duration_ms(f, "executor_shutdown_grace_period")
                 : 5000,
+        .lacks_executor_api = !transports.has_executor_api,
     };
     const struct agent_driver_config cfg = {
         .host = r->host,
         .http = rt->http,
         .containerizers = list,
         .containerizer_count = count,
+        .transports = transports.v,
+        .transport_count = transports.count,
         .secrets_dir = roles_text_flag(f, "secrets_dir"),
         .volume_program = roles_text_flag(f, "volume_program"),
         .volume_limit_ms = mu_flags_duration_ms(f, "volume_program_timeout"),
@@ -177,9 +214,6 @@ int agent_role_create(struct roles *r, struct mu_error *err)
         .failed = roles_fail,
         .arg = r,
     };
-    rt_host_set_task_writer(r->runtime->services, task_message_write);
     r->drivers.agent = agent_driver_create(&cfg);
-    r->drivers.agent_api = agent_api_create(r->host, &r->calls.latest, r->drivers.agent,
-                                            &r->operator_common);
     return 0;
 }

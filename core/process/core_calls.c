@@ -5,6 +5,7 @@
 
 #include "agent/driver/agent_driver.h"
 #include "agent/driver/disk/keeper.h"
+#include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
 #include "election/driver/roster.h"
 #include "flags/flags.h"
@@ -263,29 +264,6 @@ static int core_kept_delete(const struct mu_core *c, const char *id, struct mu_e
 
 /* ---- programs in containers ---- */
 
-/* The container of a running task, and its containerizer `by`. `by` is NULL if the task
- * was not found. */
-struct place {
-    const struct runtime *runtime;
-    const struct runtime_plugin *by;
-    struct mu_container_id id;
-};
-
-static void find_place(void *arg, const void *data)
-{
-    struct place *place = arg;
-    const struct mu_local_task_row *row = data;
-    const struct runtime *rt = place->runtime;
-    for (size_t i = 0; i < rt->options->plugins.containerizer_count; i++) {
-        /* Tasks of two frameworks can have the same id. Take the first. */
-        if (!row->completed && place->by == NULL &&
-            strcmp(rt->containerizers[i]->plugin->name, row->containerizer) == 0) {
-            place->by = rt->containerizers[i];
-            place->id = *row->container;
-        }
-    }
-}
-
 static int core_exec(const struct mu_core *c,
                      const char *task_id,
                      const struct mu_exec_spec *spec,
@@ -294,22 +272,9 @@ static int core_exec(const struct mu_core *c,
                      struct mu_exec_call **out,
                      struct mu_error *err)
 {
-    struct core_calls *calls = of_core(c);
-    if (calls->drivers->agent == NULL) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "this process runs no agent");
-    }
-    struct place place = {.runtime = calls->runtime};
-    (void)agent_driver_query(calls->drivers->agent, MU_Q_LOCAL_TASKS, task_id, find_place,
-                             &place);
-    if (place.by == NULL) {
-        return mu_fail(err, MU_E_NOT_FOUND, "task '%s' does not run on this agent",
-                       task_id);
-    }
-    const struct agent_containerizer by = {.name = place.by->plugin->name,
-                                           .ops = place.by->plugin->ops,
-                                           .instance = place.by->instance};
-    int rc = exec_calls_begin(&calls->execs, &by, &place.id, spec, events, arg, out, err);
-    return rc < 0 ? mu_wrap(err, rc, "task '%s'", task_id) : 0;
+    struct agent_driver *agent = of_core(c)->drivers->agent;
+    return agent == NULL ? mu_fail(err, MU_E_UNSUPPORTED, "this process runs no agent")
+                         : agent_driver_exec(agent, task_id, spec, events, arg, out, err);
 }
 
 /* ---- files ---- */
@@ -359,7 +324,7 @@ static int core_backup_restore(const struct mu_core *c,
 
 void core_calls_stop(struct core_calls *calls)
 {
-    exec_calls_stop(&calls->execs);
+    agent_driver_end_programs(calls->drivers->agent);
     master_api_stop(calls->drivers->master_api);
     agent_api_stop(calls->drivers->agent_api);
 }

@@ -6,7 +6,6 @@
 
 #include <muster/kind/api.h>
 
-#include "agent/driver/exec_calls.h"
 #include "files/files.h"
 
 struct runtime;
@@ -29,7 +28,6 @@ struct core_calls {
     const struct runtime *runtime;
     uint32_t roles; /* enum mu_roles */
     const struct role_drivers *drivers;
-    struct exec_calls execs;
     struct files files;
 };
 

@@ -4,7 +4,8 @@
 #ifndef MU_PROCESS_EXECUTOR_TOKENS_H
 #define MU_PROCESS_EXECUTOR_TOKENS_H
 
-#include "executors/executor_api.h"
+#include <muster/host.h>
+#include <muster/locked/agent.h>
 
 struct access_gate;
 struct token_maker;

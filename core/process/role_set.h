@@ -25,6 +25,7 @@ struct roles {
     struct leader_detector *detector;
     struct join_server *joins; /* NULL: this process admits no hosts */
     struct token_maker *executor_tokens;
+    struct v0_agent *v0_agent;
     struct operator_common operator_common;
     uint64_t began_ms;
     struct mu_timer *abdicate;

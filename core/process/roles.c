@@ -13,6 +13,7 @@
 #include "base/alloc.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/roster.h"
+#include "executors/v0_agent.h"
 #include "host/host.h"
 #include "http/http_server.h"
 #include "master/driver/master_driver.h"
@@ -80,7 +81,6 @@ static int start_roles(struct roles *r, struct mu_error *err)
     int rc = 0;
     if (r->drivers.agent != NULL) {
         rc = agent_driver_start(r->drivers.agent, err);
-        rc = rc < 0 ? rc : agent_api_start(r->drivers.agent_api, err);
         /* Set this after an error too, so that roles_stop() ends the parts that have
          * started. */
         r->agent_started = true;
@@ -244,6 +244,7 @@ void roles_destroy(struct runtime *rt)
     http_server_set_guard(rt->http, "master", NULL, NULL);
     http_server_set_guard(rt->http, "marathon", NULL, NULL);
     agent_driver_destroy(r->drivers.agent);
+    v0_agent_destroy(r->v0_agent);
     executor_tokens_close(r->executor_tokens);
     leader_detector_destroy(r->detector);
     join_server_destroy(r->joins);

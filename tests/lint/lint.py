@@ -53,9 +53,9 @@ ARROWS = {
     "core/master/codec": f"{PURE} codec master/machine jansson.h",
     "core/master": f"{PURE} codec backup store election http link",
 
-    "core/agent/machine": PURE,
+    "core/agent/machine": f"locked {PURE}",
     "core/agent/codec": f"{PURE} codec agent/machine jansson.h",
-    "core/agent": f"{PURE} codec system http flags link uv.h curl/",
+    "core/agent": f"locked {PURE} codec system http flags link uv.h curl/",
 
     "core/remote": f"{PURE} election agent link",
     "core/link": f"{PURE} codec llhttp.h",
@@ -66,7 +66,7 @@ ARROWS = {
     "core/files": "base common",
     "core/flags": "base codec system uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
-    "core/process": f"{PURE} system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
+    "core/process": f"locked {PURE} system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
 
     "cli": "base system join backup curl/ jansson.h",
@@ -97,12 +97,6 @@ UNCUT = [
     ("plugins/api/mesos_v1/frameworks/", "core/"),
     ("plugins/api/mesos_v1/operator/master/", "core/"),
     ("plugins/api/mesos_v0/scheduler/", "core/"),
-
-    ("core/agent/", "plugins/api/mesos_v"),
-    ("plugins/api/mesos_v1/executors/", "core/"),
-    ("plugins/api/mesos_v1/operator/agent/", "core/"),
-    ("plugins/api/mesos_v0/executors/", "core/"),
-    ("plugins/api/mesos_v0/executors/", "plugins/api/mesos_v1/"),
 
     ("core/process/", "plugins/api/mesos_v"),
     ("plugins/api/mesos_v1/operator/common_calls", "core/"),

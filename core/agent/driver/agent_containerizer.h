@@ -4,13 +4,7 @@
 
 #include <string.h>
 
-#include <muster/kind/containerizer.h>
-
-struct agent_containerizer {
-    const char *name; /* borrowed for the process's life */
-    const struct mu_containerizer_ops *ops;
-    void *instance;
-};
+#include <muster/locked/agent.h>
 
 /* Returns NULL if no containerizer in the list has this name. */
 static inline const struct agent_containerizer *agent_containerizer_find(

@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +25,7 @@
 #include "agent/driver/disk/keeper.h"
 #include "agent/driver/disk/mesos_dir.h"
 #include "agent/driver/disk/volumes.h"
+#include "agent/driver/exec_calls.h"
 #include "agent/driver/launches.h"
 #include "agent/driver/limits.h"
 #include "agent/driver/link_news.h"
@@ -41,10 +43,8 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
-#include "executors/v0_agent.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
-#include "operator/agent/nested.h"
 
 #define PROGRESS_TEXT_MAX 4096u
 
@@ -57,9 +57,10 @@ struct agent_driver {
     struct mu_journal *journal;
     struct link_client *link;
     struct channel_dialer *channels;
-    struct executor_api *executors;
-    struct v0_agent *v0;
-    struct nested *nested;
+    struct mu_executor_transport *transports;
+    size_t started_transports; /* the first ones of the list; 0 after the stop */
+    struct mu_agent_core core; /* for the transports */
+    struct exec_calls execs;
     struct cleaner *cleaner;
     struct volumes *volumes;
     struct keeper *keeper;
@@ -302,8 +303,14 @@ static void choose(struct agent_driver *r, const struct agent_effect *fx)
 
 static void launch(struct agent_driver *r, struct agent_effect *fx)
 {
-    executor_api_add_token(r->executors, fx);
-    v0_agent_add_environment(r->v0, fx);
+    /* A task of a custom executor gets no container of its own. So if the task has such
+     * an executor, the container that is launched here is the executor's. */
+    const struct mu_executor_info *e = fx->task->executor;
+    bool is_executor = e != NULL && e->type == MU_EXECUTOR_CUSTOM;
+    for (size_t i = 0; i < r->started_transports && is_executor; i++) {
+        const struct mu_executor_transport *t = &r->transports[i];
+        t->environment(t->arg, &fx->container_id, fx->task, &fx->env);
+    }
     launches_begin(r->launches, find_containerizer(r, fx->containerizer), fx);
 }
 
@@ -331,15 +338,26 @@ static void destroy(struct agent_driver *r, const struct agent_effect *fx)
     }
 }
 
+static void core_exited(const struct mu_agent_core *a,
+                        const struct mu_container_id *id,
+                        const struct mu_container_exit *how)
+{
+    struct agent_event ev = {.type = AGENT_EV_EXITED, .container_id = id, .exit = how};
+    step(a->impl, &ev);
+}
+
 static void on_exited(void *arg,
                       const struct mu_container_id *id,
                       const struct mu_container_exit *how)
 {
     struct agent_driver *r = arg;
-    nested_root_ended(r->nested, id->s);
-    struct agent_event ev = {.type = AGENT_EV_EXITED, .container_id = id, .exit = how};
-    if (!v0_agent_hold_exit(r->v0, id, how)) {
-        step(r, &ev);
+    bool is_held = false;
+    for (size_t i = 0; i < r->started_transports; i++) {
+        const struct mu_executor_transport *t = &r->transports[i];
+        is_held = t->ended(t->arg, id, how) || is_held;
+    }
+    if (!is_held) {
+        core_exited(&r->core, id, how);
     }
 }
 
@@ -352,9 +370,121 @@ on_probed(void *arg, const struct mu_probe *what, const struct mu_probe_outcome 
     step(arg, &ev);
 }
 
+/* ---- transports for executors ---- */
+
+static void order_transports(const struct agent_driver *r, const struct agent_effect *fx)
+{
+    for (size_t i = 0; i < r->started_transports; i++) {
+        const struct mu_executor_transport *t = &r->transports[i];
+        if (fx->type == AGENT_FX_TELL) {
+            t->tell(t->arg, &fx->container_id, &fx->msg);
+        } else if (fx->type == AGENT_FX_RECALL && t->recall != NULL) {
+            t->recall(t->arg, &fx->container_id, fx->text);
+        } else if (fx->type == AGENT_FX_DISMISS && t->dismiss != NULL) {
+            t->dismiss(t->arg, &fx->container_id);
+        } else if (fx->type == AGENT_FX_FORWARD && t->forward != NULL) {
+            t->forward(t->arg, fx->text, &fx->msg);
+        }
+    }
+}
+
+static void core_report(const struct mu_agent_core *a,
+                        enum mu_executor_news news,
+                        const struct mu_container_id *id,
+                        const struct mu_msg *msg,
+                        const char *address)
+{
+    static const uint32_t types[] = {
+        [MU_EXECUTOR_SUBSCRIBED] = AGENT_EV_SUBSCRIBED,
+        [MU_EXECUTOR_UNSUBSCRIBED] = AGENT_EV_UNSUBSCRIBED,
+        [MU_EXECUTOR_CALLED] = AGENT_EV_CALLED,
+        [MU_EXECUTOR_SCHEDULER_DATA] = AGENT_EV_SCHEDULER_DATA,
+    };
+    /* A copy, because the step may free the transport's connection. */
+    const struct mu_container_id container = *id;
+    struct agent_event ev = {
+        .type = types[news], .container_id = &container, .msg = msg, .text = address};
+    step(a->impl, &ev);
+}
+
+/* ---- programs in containers ---- */
+
+static int core_exec(const struct mu_agent_core *a,
+                     const char *container_id,
+                     const struct mu_exec_spec *spec,
+                     const struct mu_exec_events *events,
+                     void *arg,
+                     struct mu_exec_call **out,
+                     struct mu_error *err)
+{
+    struct agent_driver *r = a->impl;
+    struct agent_container_view view;
+    const struct agent_containerizer *by =
+        agent_container_get(r->machine, container_id, &view)
+            ? find_containerizer(r, view.containerizer)
+            : NULL;
+    if (by == NULL) {
+        return mu_fail(err, MU_E_NOT_FOUND, "the container is not running");
+    }
+    struct mu_container_id id = {0};
+    (void)snprintf(id.s, sizeof(id.s), "%s", container_id);
+    return exec_calls_begin(&r->execs, by, &id, spec, events, arg, out, err);
+}
+
+static bool core_is_stopping(const struct mu_agent_core *a)
+{
+    const struct agent_driver *r = a->impl;
+    return r->execs.is_stopping;
+}
+
+/* The container of a running task, and its containerizer `by`. `by` is NULL if the task
+ * was not found. */
+struct place {
+    const struct agent_driver *run;
+    const struct agent_containerizer *by;
+    struct mu_container_id id;
+};
+
+static void find_place(void *arg, const void *data)
+{
+    struct place *place = arg;
+    const struct mu_local_task_row *row = data;
+    /* Tasks of two frameworks can have the same id. Take the first. */
+    if (!row->completed && place->by == NULL) {
+        place->by = find_containerizer(place->run, row->containerizer);
+        place->id = *row->container;
+    }
+}
+
+int agent_driver_exec(struct agent_driver *r,
+                      const char *task_id,
+                      const struct mu_exec_spec *spec,
+                      const struct mu_exec_events *events,
+                      void *arg,
+                      struct mu_exec_call **out,
+                      struct mu_error *err)
+{
+    struct place place = {.run = r};
+    (void)agent_query(r->machine, MU_Q_LOCAL_TASKS, task_id, find_place, &place);
+    if (place.by == NULL) {
+        return mu_fail(err, MU_E_NOT_FOUND, "task '%s' does not run on this agent",
+                       task_id);
+    }
+    int rc =
+        exec_calls_begin(&r->execs, place.by, &place.id, spec, events, arg, out, err);
+    return rc < 0 ? mu_wrap(err, rc, "task '%s'", task_id) : 0;
+}
+
+void agent_driver_end_programs(struct agent_driver *r)
+{
+    if (r != NULL) {
+        exec_calls_stop(&r->execs);
+    }
+}
+
 /* ---- recovery ---- */
 
-/* An event of the recovery, of the API for executors, or about volumes. */
+/* An event of the recovery, of a launch, or about volumes. */
 static void on_event(void *arg, struct agent_event *ev)
 {
     struct agent_driver *r = arg;
@@ -440,13 +570,11 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
     case AGENT_FX_DETACH:
         attacher_order(r->attacher, fx);
         break;
-    case AGENT_FX_TELL: /* only one of the two APIs has a connection to this executor */
-        executor_api_tell(r->executors, &fx->container_id, &fx->msg);
-        __attribute__((fallthrough));
+    case AGENT_FX_TELL:
     case AGENT_FX_RECALL:
     case AGENT_FX_DISMISS:
     case AGENT_FX_FORWARD:
-        v0_agent_apply(r->v0, fx);
+        order_transports(r, fx);
         break;
     case AGENT_FX_LIMIT:
         limits_change(r->host, find_containerizer(r, fx->containerizer), fx);
@@ -520,37 +648,30 @@ query_machine(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_
     return agent_query(r->machine, type, key, cb, cb_arg);
 }
 
-static const struct agent_containerizer *find_root(void *arg, const char *id)
-{
-    const struct agent_driver *r = arg;
-    struct agent_container_view view;
-    return agent_container_get(r->machine, id, &view) && view.runs
-               ? find_containerizer(r, view.containerizer)
-               : NULL;
-}
-
 struct keeper *agent_driver_keeper(const struct agent_driver *r)
 {
     return r->keeper;
 }
 
-struct nested *agent_driver_nested(const struct agent_driver *r)
+static void set_transports(struct agent_driver *r, const struct agent_driver_config *cfg)
 {
-    return r->nested;
-}
-
-const struct agent_containerizer *
-agent_driver_containerizers(const struct agent_driver *r, size_t *out_count)
-{
-    *out_count = r->cfg.containerizer_count;
-    return r->containerizers;
-}
-
-bool agent_driver_container(const struct agent_driver *r,
-                            const char *id,
-                            struct agent_container_view *out)
-{
-    return agent_container_get(r->machine, id, out);
+    r->transports =
+        mu_xmemdup(cfg->transports, cfg->transport_count * sizeof(*cfg->transports));
+    r->core = (struct mu_agent_core){
+        .impl = r,
+        .report = core_report,
+        .exited = core_exited,
+        .state = r->machine,
+        .executor_get = agent_executor_get,
+        .executor_by_ids = agent_executor_by_ids,
+        .executor_by_container = agent_executor_by_container,
+        .container_get = agent_container_get,
+        .exec = core_exec,
+        .is_stopping = core_is_stopping,
+        .tokens = cfg->tokens,
+        .containerizers = r->containerizers,
+        .containerizer_count = cfg->containerizer_count,
+    };
 }
 
 struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
@@ -582,16 +703,7 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
     r->keeper = keeper_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
                               r->machine, r->link);
     r->channels = channel_dialer_create(cfg->host, cfg->http);
-    r->nested = nested_create(find_root, r);
-    const struct executor_api_config executors = {
-        .host = cfg->host,
-        .machine = r->machine,
-        .tokens = cfg->tokens,
-        .event = on_event,
-        .arg = r,
-    };
-    r->executors = executor_api_create(&executors);
-    r->v0 = v0_agent_create(&executors, &cfg->machine->info);
+    set_transports(r, cfg);
     r->recovery = recovery_create(&(struct recovery_config){
         .host = cfg->host,
         .machine = r->machine,
@@ -628,8 +740,10 @@ int agent_driver_start(struct agent_driver *r, struct mu_error *err)
     mesos_dir_warn(r->host, r->work_dir);
     const struct prober_config probes = {r->host, on_probed, r};
     r->prober = prober_create(&probes);
-    rc = executor_api_start(r->executors, err);
-    rc = rc == 0 ? v0_agent_start(r->v0, err) : rc;
+    while (rc == 0 && r->started_transports < r->cfg.transport_count) {
+        const struct mu_executor_transport *t = &r->transports[r->started_transports++];
+        rc = t->start(t->arg, &r->core, err);
+    }
     if (rc < 0) {
         return rc;
     }
@@ -703,8 +817,10 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg)
     /* The journal and the prober exist only if the start got that far. */
     r->waits = 2 + (r->journal != NULL) + (r->prober != NULL);
     channel_dialer_stop(r->channels);
-    executor_api_stop(r->executors);
-    v0_agent_stop(r->v0);
+    while (r->started_transports > 0) {
+        const struct mu_executor_transport *t = &r->transports[--r->started_transports];
+        t->stop(t->arg);
+    }
     link_client_stop(r->link, on_part_stopped, r);
     attacher_stop(r->attacher, on_part_stopped, r);
     if (r->prober != NULL) {
@@ -725,9 +841,6 @@ void agent_driver_destroy(struct agent_driver *r)
     agent_destroy(r->machine);
     link_client_destroy(r->link);
     channel_dialer_destroy(r->channels);
-    nested_destroy(r->nested);
-    executor_api_destroy(r->executors);
-    v0_agent_destroy(r->v0);
     prober_destroy(r->prober);
     cleaner_destroy(r->cleaner);
     volumes_destroy(r->volumes);
@@ -740,6 +853,7 @@ void agent_driver_destroy(struct agent_driver *r)
     usage_sampler_destroy(r->usage);
     link_news_up(&r->news);
     fixed_masters_destroy(r->masters);
+    free(r->transports);
     free(r->containerizers);
     free(r->work_dir);
     free(r);

@@ -9,28 +9,27 @@
 
 #include "agent/driver/agent_containerizer.h"
 #include "agent/machine/agent.h"
-#include "executors/executor_api.h"
 
 /* The abilities of this driver. The agent reports them to the master. An agent with a
  * secrets_dir also has MU_CAN_SECRETS, and an agent with a volume_program has
- * MU_CAN_ATTACH. An agent with the API plugin mesos_v0 also has MU_CAN_V0, which makes
- * the driver speak the v0 protocol. An agent with a volume_retention_ms has MU_CAN_KEEP.
- */
+ * MU_CAN_ATTACH. An agent with a volume_retention_ms has MU_CAN_KEEP. The transports
+ * add their own abilities. */
 #define AGENT_ABILITIES                                                                  \
     ((uint32_t)(MU_CAN_CHECK | MU_CAN_LIMIT | MU_CAN_PROGRESS | MU_CAN_CHANNEL |         \
-                MU_CAN_USAGE | MU_CAN_EXECUTE | MU_CAN_GROUP | MU_CAN_RESERVE |          \
-                MU_CAN_DRAIN | MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE))
+                MU_CAN_USAGE | MU_CAN_GROUP | MU_CAN_RESERVE | MU_CAN_DRAIN |            \
+                MU_CAN_RESIZE | MU_CAN_NETWORK | MU_CAN_RESTORE))
 
 struct agent_driver;
 struct http_server;
 struct keeper;
-struct nested;
 
 struct agent_driver_config {
     const struct mu_host *host;
     struct http_server *http; /* serves the channels to the master */
     const struct agent_containerizer *containerizers; /* copied; the first has priority */
     size_t containerizer_count;
+    const struct mu_executor_transport *transports; /* copied */
+    size_t transport_count;
     const char *secrets_dir;    /* NULL: none; borrowed for the process's life */
     const char *volume_program; /* attach/attacher.h; NULL: none; borrowed */
     uint64_t volume_limit_ms;
@@ -39,7 +38,7 @@ struct agent_driver_config {
     /* How long a Docker task may take to stop if it sets no time of its own. */
     uint64_t docker_grace_ms;
     uint64_t fetch_stall_ms;                       /* sandbox.h */
-    struct executor_tokens tokens;                 /* executor_api.h */
+    struct executor_tokens tokens;                 /* for the transports */
     const struct agent_config *machine;            /* its work_dir is absolute */
     void (*shutdown)(void *arg, const char *text); /* AGENT_FX_SHUTDOWN */
     void (*failed)(void *arg, const char *text);
@@ -66,15 +65,16 @@ void agent_driver_stop(struct agent_driver *r, mu_cb cb, void *arg);
 /* Call this after the containerizers and the host have stopped. Until then, their answers
  * may still arrive. */
 void agent_driver_destroy(struct agent_driver *r);
-/* In the order of --containerizers. */
-const struct agent_containerizer *
-agent_driver_containerizers(const struct agent_driver *r, size_t *out_count);
-/* The containers inside the containers of tasks. */
-struct nested *agent_driver_nested(const struct agent_driver *r);
-/* See agent_container_get(). */
-bool agent_driver_container(const struct agent_driver *r,
-                            const char *id,
-                            struct agent_container_view *out);
+/* See `exec` of struct mu_core. */
+MU_NODISCARD int agent_driver_exec(struct agent_driver *r,
+                                   const char *task_id,
+                                   const struct mu_exec_spec *spec,
+                                   const struct mu_exec_events *events,
+                                   void *arg,
+                                   struct mu_exec_call **out,
+                                   struct mu_error *err);
+/* See exec_calls_stop(). r may be NULL. */
+void agent_driver_end_programs(struct agent_driver *r);
 int agent_driver_query(
     struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg);
 void agent_driver_metrics(struct agent_driver *r,

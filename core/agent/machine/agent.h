@@ -21,12 +21,11 @@
 
 #include <muster/kind/api.h>
 #include <muster/kind/containerizer.h>
+#include <muster/locked/agent.h>
 
 #include "domain/message.h"
 #include "domain/now.h"
 #include "domain/probe.h"
-
-struct agent;
 
 /* The free space on the disk of the work_dir. A NULL pointer or a struct of zeros means
  * that it is unknown. Some file systems do not count files. */
@@ -62,6 +61,9 @@ struct agent_config {
      * after a restart of the agent, usually 2000. The third is the time from the event
      * SHUTDOWN to the removal of the container, usually 5000. */
     uint64_t executor_registration_ms, executor_reregistration_ms, executor_shutdown_ms;
+    /* No transport serves executors that subscribe over HTTP. The agent says so when an
+     * executor does not subscribe. */
+    bool lacks_executor_api;
 };
 
 /* The records of the journal, one for each change that must survive a restart. Each
@@ -173,17 +175,10 @@ enum agent_event_type {
      * `running` is true if the volume may be attached to this host. */
     AGENT_EV_ATTACHED,
     AGENT_EV_DETACHED, /* token, status, text: answers DETACH */
-    /* The next three events come from custom executors. container_id names the executor:
-     * see agent_executor_get().
-     *
-     * msg.statuses: the executor has opened a stream of events. The statuses name the
-     * tasks that the executor has received but not reported yet. text is the executor's
-     * address if it speaks the v0 protocol, and NULL otherwise. */
+    /* container_id, msg, text (the address): the news of enum mu_executor_news. */
     AGENT_EV_SUBSCRIBED,
-    AGENT_EV_UNSUBSCRIBED, /* the stream has closed */
-    /* msg: a STATUS_UPDATE with `data`, or EXECUTOR_DATA */
+    AGENT_EV_UNSUBSCRIBED,
     AGENT_EV_CALLED,
-    /* container_id, msg: EXECUTOR_DATA for this executor, directly from its scheduler */
     AGENT_EV_SCHEDULER_DATA,
 };
 struct agent_event {
@@ -243,9 +238,7 @@ enum agent_effect_type {
     AGENT_FX_VOLUMES,
     /* record.uuid: the agent will not repeat VOLUMES for this operation. */
     AGENT_FX_VOLUMES_DONE,
-    /* container_id, msg: send an event to this custom executor. The message types
-     * RUN_TASK, KILL_TASK, ACK_UPDATE, EXECUTOR_DATA and SHUTDOWN_EXECUTOR become Mesos'
-     * executor events LAUNCH, KILL, ACKNOWLEDGED, MESSAGE and SHUTDOWN. */
+    /* container_id, msg: see `tell` of struct mu_executor_transport */
     AGENT_FX_TELL,
     /* container_id, containerizer, resources: change the limits of the container */
     AGENT_FX_LIMIT,
@@ -303,30 +296,12 @@ size_t agent_known(const struct agent *a,
                               const char *containerizer,
                               const struct mu_container_known *k),
                    void *arg);
-/* A custom executor, for the driver. The pointers are valid until the next step. */
-struct agent_executor_view {
-    const struct mu_executor_info *info;
-    const struct mu_framework_info *framework;
-    const struct mu_agent_info *agent;
-    struct mu_container_id container_id;
-    bool has_subscribed; /* since this agent process started */
-    bool is_ending;      /* the executor may receive no event but SHUTDOWN */
-    bool is_recovering;  /* the agent accepts no events about it yet */
-    const char *ip;      /* of its container; "" if it uses the host's address */
-    /* See executors/addresses.h. NULL: there is none. */
-    const char *address, *scheduler_address;
-};
-/* Look up an executor. Returns MU_E_UNAVAILABLE while the agent recovers. Returns
- * MU_E_NOT_FOUND if the agent does not have this framework or this executor, and err says
- * which of the two is missing. */
+/* The look-ups of struct mu_agent_core, which describes them. */
 MU_NODISCARD int agent_executor_get(const struct agent *a,
                                     const struct mu_framework_id *framework,
                                     const struct mu_executor_id *executor,
                                     struct agent_executor_view *out,
                                     struct mu_error *err);
-
-/* The next two functions also work while the agent recovers. They return false if the
- * agent has no such executor, or if the executor has ended. */
 bool agent_executor_by_ids(const struct agent *a,
                            const struct mu_framework_id *framework,
                            const struct mu_executor_id *executor,
@@ -334,16 +309,6 @@ bool agent_executor_by_ids(const struct agent *a,
 bool agent_executor_by_container(const struct agent *a,
                                  const struct mu_container_id *id,
                                  struct agent_executor_view *out);
-
-/* A container of a task or of a custom executor. The pointers are valid until the next
- * step. */
-struct agent_container_view {
-    const struct mu_task_info *info; /* for an executor, its command and user */
-    const struct mu_framework_info *framework;
-    const char *containerizer;
-    bool runs; /* false: it has not started yet, or it is being removed */
-};
-/* Returns false if the agent has no such container. */
 bool agent_container_get(const struct agent *a,
                          const char *id,
                          struct agent_container_view *out);

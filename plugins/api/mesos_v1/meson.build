@@ -19,13 +19,11 @@ mesos_v1_master_sources = files(
 )
 mesos_v1_agent_sources = files(
     'executors/executor_api.c',
-    'executors/task_message.c',
     'operator/agent/agent_api.c',
     'operator/agent/chunks.c',
     'operator/agent/container_id.c',
     'operator/agent/container_list.c',
     'operator/agent/containers.c',
-    'operator/agent/images.c',
     'operator/agent/launch_read.c',
     'operator/agent/nested.c',
     'operator/agent/process_input.c',

@@ -550,7 +550,7 @@ void world_boot(struct world *w)
     };
     cfg.info.ip = mu_xstrdup("10.0.0.9");
     cfg.info.port = 5051;
-    cfg.info.abilities = MU_CAN_CHECK | w->more_abilities;
+    cfg.info.abilities = MU_CAN_CHECK | MU_CAN_EXECUTE | w->more_abilities;
     struct mu_error err;
     const char *resources =
         w->resources != NULL ? w->resources : "cpus:4;mem:4096;ports:[31000-32000]";

@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
 
 #define MARK "muster-nested-container 42\n"
@@ -35,6 +36,7 @@ struct answer {
 
 struct fixture {
     struct nested *n;
+    struct exec_calls execs;
     struct mu_exec programs[PROGRAMS_MAX];
     size_t count;
     struct answer started, ended;
@@ -98,11 +100,42 @@ static const struct mu_containerizer_ops ops = {
 };
 static const struct agent_containerizer by = {.name = "fake", .ops = &ops};
 
-static const struct agent_containerizer *find_root(void *arg, const char *root)
+/* ---- the agent ---- */
+
+static bool
+container_get(const struct agent *state, const char *id, struct agent_container_view *out)
 {
-    (void)arg;
-    return strcmp(root, "root") == 0 ? &by : NULL;
+    (void)state;
+    *out = (struct agent_container_view){.runs = true};
+    return strcmp(id, "root") == 0;
 }
+
+static int agent_exec(const struct mu_agent_core *a,
+                      const char *container_id,
+                      const struct mu_exec_spec *spec,
+                      const struct mu_exec_events *events,
+                      void *arg,
+                      struct mu_exec_call **out,
+                      struct mu_error *err)
+{
+    (void)a;
+    struct mu_container_id id = {0};
+    (void)snprintf(id.s, sizeof(id.s), "%s", container_id);
+    return exec_calls_begin(&current->execs, &by, &id, spec, events, arg, out, err);
+}
+
+static bool is_stopping(const struct mu_agent_core *a)
+{
+    (void)a;
+    return current->execs.is_stopping;
+}
+
+static const struct mu_agent_core agent = {
+    .container_get = container_get, .exec = agent_exec, .is_stopping = is_stopping};
+static const struct mu_core core = {.exec_write = exec_call_write,
+                                    .exec_kill = exec_call_kill,
+                                    .exec_pause = exec_call_pause,
+                                    .exec_resize = exec_call_resize};
 
 static void print(struct mu_exec *x, const char *text)
 {
@@ -153,7 +186,7 @@ static int wait_for(struct fixture *f, const char *id)
 static int setup(void **state)
 {
     struct fixture *f = MU_NEW(struct fixture);
-    f->n = nested_create(find_root, NULL);
+    f->n = nested_create(&core, &agent);
     *state = current = f;
     return 0;
 }
@@ -161,7 +194,9 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     struct fixture *f = *state;
-    nested_stop(f->n);
+    if (!f->execs.is_stopping) {
+        exec_calls_stop(&f->execs);
+    }
     /* The containerizers stop after the agent, and report the ends of their programs. The
      * agent ignores these reports. */
     for (size_t i = 0; i < f->count; i++) {
@@ -270,7 +305,7 @@ static void a_stop_of_the_agent_answers_all_open_launches_and_waits(void **state
     print(&f->programs[0], MARK);
     assert_int_equal(wait_for(f, "root.a"), 0);
     assert_int_equal(launch(f, "root.b", false), 0);
-    nested_stop(f->n);
+    exec_calls_stop(&f->execs);
     assert_int_equal(f->ended.count, 1);
     assert_true(f->ended.agent_stops);
     assert_int_equal(f->started.count, 2);

@@ -100,9 +100,15 @@ static bool report_exit(struct agent *a,
 }
 
 /* Return the reason why this executor cannot accept the tasks of m, or NULL if it can. */
-static const char *refusal(const struct executor *e, const struct mu_msg *m)
+static const char *
+refusal(const struct agent *a, const struct executor *e, const struct mu_msg *m)
 {
     const struct mu_executor_info *info = m->tasks[0]->executor;
+    /* The master checks this too, but the agent may have restarted since. */
+    if (info->type == MU_EXECUTOR_CUSTOM && (a->info.abilities & MU_CAN_EXECUTE) == 0) {
+        return "the task has a custom executor, and the agent has no plugin for "
+               "executors, such as mesos_v1";
+    }
     for (size_t i = 0; i < m->task_count; i++) {
         if (info->type == MU_EXECUTOR_GROUP &&
             m->tasks[i]->container.type == MU_CONTAINER_DOCKER) {
@@ -126,7 +132,7 @@ void agent_executor_on_run(struct agent *a, const struct mu_msg *m)
         return;
     }
     struct executor *e = agent_executor_find(a, &f->id, &info->id);
-    const char *why = refusal(e, m);
+    const char *why = refusal(a, e, m);
     if (why != NULL) {
         bool is_late = e != NULL && e->state == EXECUTOR_TERMINATING;
         agent_task_refuse(
@@ -345,6 +351,19 @@ void agent_executors_shut_down(struct agent *a)
     }
 }
 
+/* A sentence for the message of an executor that has not subscribed, or "". */
+static const char *missing_protocol(const struct agent *a, const struct executor *e)
+{
+    if (e->address != NULL) {
+        return (a->info.abilities & MU_CAN_V0) == 0
+                   ? ". It needs the plugin mesos_v0, which the agent has not loaded"
+                   : "";
+    }
+    return a->cfg.lacks_executor_api
+               ? ". The agent serves no /api/v1/executor without the plugin mesos_v1"
+               : "";
+}
+
 void agent_executor_on_silence(struct agent *a, struct task *container)
 {
     struct executor *e = container->executor;
@@ -353,9 +372,9 @@ void agent_executor_on_silence(struct agent *a, struct task *container)
     }
     uint64_t limit_ms = e->was_running ? a->cfg.executor_reregistration_ms
                                        : a->cfg.executor_registration_ms;
-    char *message = mu_xasprintf("Executor did not %s within %llu ms",
+    char *message = mu_xasprintf("Executor did not %s within %llu ms%s",
                                  e->was_running ? "reregister" : "register",
-                                 (unsigned long long)limit_ms);
+                                 (unsigned long long)limit_ms, missing_protocol(a, e));
     agent_log(a, MU_WARN, "executor ended, because it has not subscribed: executor=%s",
               e->info->id.s);
     if (e->was_running) {

@@ -42,6 +42,14 @@ static int check_ability(const struct master_agent *a,
                        "groups. Upgrade it, or use the offers of other agents",
                        a->info.id.s, a->info.version != NULL ? a->info.version : "?");
     }
+    /* Every version that runs groups can run custom executors, if it has a plugin. */
+    if (!is_group &&
+        (a->info.abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) == MU_CAN_GROUP) {
+        return mu_fail(err, MU_E_INVALID,
+                       "Agent %.80s has no plugin for executors of frameworks. Start it "
+                       "with the plugin mesos_v1, or use the offers of other agents",
+                       a->info.id.s);
+    }
     uint32_t needed = is_group ? MU_CAN_GROUP : MU_CAN_EXECUTE;
     return (a->info.abilities & needed) != 0
                ? 0

@@ -233,7 +233,8 @@ int master_task_check(const struct master_launch_site *s,
         return status;
     }
     /* An older agent would ignore the limit, and the task would run forever. */
-    if (info->max_completion_ms != 0 && (s->a->info.abilities & MU_CAN_EXECUTE) == 0) {
+    if (info->max_completion_ms != 0 &&
+        (s->a->info.abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) == 0) {
         return mu_fail(err, MU_E_INVALID,
                        "Task has a 'max_completion_time', but agent %s does not support "
                        "it",

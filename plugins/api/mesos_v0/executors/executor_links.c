@@ -59,7 +59,7 @@ struct link {
 };
 
 struct executor_links {
-    const struct executor_api_config *cfg;
+    const struct mu_agent_core *core;
     const struct mu_host *host;
     const struct v0_inbox *inbox;
     struct v0_outbox *outbox;
@@ -116,30 +116,27 @@ static void try_later(struct link *l)
 
 static bool look(const struct link *l, struct agent_executor_view *out)
 {
-    return agent_executor_by_container(l->all->cfg->machine, &l->id, out);
+    return l->all->core->executor_by_container(l->all->core->state, &l->id, out);
 }
 
 /* Give the agent's machine an event. The machine's step can remove the link, so do not
  * use `l` after this call. */
-static void pass_on(struct link *l, enum agent_event_type type, const struct mu_msg *m)
+static void pass_on(struct link *l, enum mu_executor_news news, const struct mu_msg *m)
 {
-    const struct mu_container_id id = l->id;
     const struct v0_address address = l->address;
-    struct agent_event ev = {
-        .type = type, .container_id = &id, .msg = m, .text = address.text};
-    l->all->cfg->event(l->all->cfg->arg, &ev);
+    l->all->core->report(l->all->core, news, &l->id, m, address.text);
 }
 
 /* ---- sending ---- */
 
-int executor_links_own_address(const struct executor_api_config *cfg,
+int executor_links_own_address(const struct mu_agent_core *core,
                                const struct mu_agent_info *agent,
                                const struct mu_container_id *id,
                                struct v0_address *out,
                                struct mu_error *err)
 {
     char key[EXECUTOR_KEY_LEN + 1], name[V0_NAME_MAX];
-    cfg->tokens.key(cfg->tokens.arg, id, key);
+    core->tokens.key(core->tokens.arg, id, key);
     (void)snprintf(name, sizeof(name), V0_AGENT_NAME "%s%s", key[0] != '\0' ? "-" : "",
                    key);
     return v0_address_make(name, agent->ip, agent->port, out, err);
@@ -150,7 +147,7 @@ static void connect_link(struct link *l, const struct agent_executor_view *e)
     struct executor_links *all = l->all;
     struct v0_address from;
     struct mu_error err;
-    if (executor_links_own_address(all->cfg, e->agent, &l->id, &from, &err) < 0) {
+    if (executor_links_own_address(all->core, e->agent, &l->id, &from, &err) < 0) {
         all->host->log(all->host, MU_ERROR, "the agent has no address for executors",
                        "error=%s", err.text);
         return;
@@ -194,7 +191,7 @@ static void come_up(struct link *l, const struct mu_msg *tasks)
     enter(l, LINK_UP);
     l->has_warned = false;
     l->up_at_ms = l->all->host->now_ms(l->all->host);
-    pass_on(l, AGENT_EV_SUBSCRIBED, tasks);
+    pass_on(l, MU_EXECUTOR_SUBSCRIBED, tasks);
 }
 
 /* ---- the first registration ---- */
@@ -326,7 +323,7 @@ static void pause_link(struct link *l)
     enter(l, LINK_PAUSED);
     try_later(l);
     if (was_up) {
-        pass_on(l, AGENT_EV_UNSUBSCRIBED, NULL);
+        pass_on(l, MU_EXECUTOR_UNSUBSCRIBED, NULL);
     }
 }
 
@@ -356,13 +353,12 @@ bool executor_links_hold_exit(struct executor_links *all,
 
 static void report_exit(struct link *l)
 {
-    const struct executor_api_config *cfg = l->all->cfg;
+    const struct mu_agent_core *core = l->all->core;
     const struct mu_container_id id = l->id;
     const struct mu_container_exit how = l->exit;
     char *message = mu_steal(&l->exit_message);
     remove_link(l);
-    struct agent_event ev = {.type = AGENT_EV_EXITED, .container_id = &id, .exit = &how};
-    cfg->event(cfg->arg, &ev);
+    core->exited(core, &id, &how);
     free(message);
 }
 
@@ -453,38 +449,51 @@ void executor_links_on_lost(struct executor_links *all, uint64_t peer_id)
     }
 }
 
-void executor_links_apply(struct executor_links *all, const struct agent_effect *fx)
+void executor_links_tell(struct executor_links *all,
+                         const struct mu_container_id *id,
+                         const struct mu_msg *m)
 {
-    struct link *l = mu_map_get(&all->links, fx->container_id.s);
+    const struct link *l = mu_map_get(&all->links, id->s);
     struct agent_executor_view e;
-    struct v0_address address;
-    if (fx->type == AGENT_FX_TELL) {
-        /* The machine repeats a lost kill when the link is up again. */
-        if (l != NULL && l->state != LINK_GREETING && fx->msg.type != MU_MSG_RUN_GROUP &&
-            look(l, &e)) {
-            send_order(l, &e, &fx->msg);
-        }
-    } else if (fx->type == AGENT_FX_DISMISS) {
-        /* Keep a link that holds back the event EXITED, because the machine still needs
-         * that event. */
-        if (l != NULL && l->state != LINK_EXITED) {
-            remove_link(l);
-        }
-    } else if (l == NULL && v0_address_parse(fx->text, &address, NULL) == 0) {
-        recall(add_link(all, &fx->container_id, &address, LINK_PAUSED));
+    /* The machine repeats a lost kill when the link is up again. */
+    if (l != NULL && l->state != LINK_GREETING && m->type != MU_MSG_RUN_GROUP &&
+        look(l, &e)) {
+        send_order(l, &e, m);
+    }
+}
+
+void executor_links_recall(struct executor_links *all,
+                           const struct mu_container_id *id,
+                           const char *address)
+{
+    struct v0_address parsed;
+    if (mu_map_get(&all->links, id->s) == NULL &&
+        v0_address_parse(address, &parsed, NULL) == 0) {
+        recall(add_link(all, id, &parsed, LINK_PAUSED));
+    }
+}
+
+void executor_links_dismiss(struct executor_links *all, const struct mu_container_id *id)
+{
+    struct link *l = mu_map_get(&all->links, id->s);
+    /* Keep a link that holds back the event EXITED, because the machine still needs that
+     * event. */
+    if (l != NULL && l->state != LINK_EXITED) {
+        remove_link(l);
     }
 }
 
 /* ---- life ---- */
 
-struct executor_links *executor_links_create(const struct executor_api_config *cfg,
+struct executor_links *executor_links_create(const struct mu_host *host,
+                                             const struct mu_agent_core *core,
                                              const struct v0_inbox *inbox,
                                              struct v0_outbox *outbox)
 {
     struct executor_links *all = MU_NEW(struct executor_links);
     *all = (struct executor_links){
-        .cfg = cfg, .host = cfg->host, .inbox = inbox, .outbox = outbox};
-    mu_map_init(&all->links, cfg->host->random(cfg->host));
+        .core = core, .host = host, .inbox = inbox, .outbox = outbox};
+    mu_map_init(&all->links, host->random(host));
     return all;
 }
 

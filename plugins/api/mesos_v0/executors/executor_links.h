@@ -12,14 +12,16 @@
 #ifndef MU_MESOS_V0_EXECUTORS_EXECUTOR_LINKS_H
 #define MU_MESOS_V0_EXECUTORS_EXECUTOR_LINKS_H
 
-#include "executors/executor_api.h"
+#include <muster/locked/agent.h>
+
 #include "wire/inbox.h"
 #include "wire/outbox.h"
 
 struct executor_links;
 
 /* The arguments must outlive the result. */
-struct executor_links *executor_links_create(const struct executor_api_config *cfg,
+struct executor_links *executor_links_create(const struct mu_host *host,
+                                             const struct mu_agent_core *core,
                                              const struct v0_inbox *inbox,
                                              struct v0_outbox *outbox);
 /* Close all links without an event. */
@@ -27,7 +29,7 @@ void executor_links_destroy(struct executor_links *all);
 
 /* Build the address to which the executor in this container sends its messages for the
  * agent. */
-MU_NODISCARD int executor_links_own_address(const struct executor_api_config *cfg,
+MU_NODISCARD int executor_links_own_address(const struct mu_agent_core *core,
                                             const struct mu_agent_info *agent,
                                             const struct mu_container_id *id,
                                             struct v0_address *out,
@@ -69,7 +71,13 @@ bool executor_links_hold_exit(struct executor_links *all,
                               const struct mu_container_id *id,
                               const struct mu_container_exit *how);
 
-/* Carry out AGENT_FX_TELL, AGENT_FX_RECALL or AGENT_FX_DISMISS. */
-void executor_links_apply(struct executor_links *all, const struct agent_effect *fx);
+/* See the members of the same names in struct mu_executor_transport. */
+void executor_links_tell(struct executor_links *all,
+                         const struct mu_container_id *id,
+                         const struct mu_msg *m);
+void executor_links_recall(struct executor_links *all,
+                           const struct mu_container_id *id,
+                           const char *address);
+void executor_links_dismiss(struct executor_links *all, const struct mu_container_id *id);
 
 #endif

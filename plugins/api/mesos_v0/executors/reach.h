@@ -4,7 +4,8 @@
 #ifndef MU_MESOS_V0_EXECUTORS_REACH_H
 #define MU_MESOS_V0_EXECUTORS_REACH_H
 
-#include "agent/machine/agent.h"
+#include <muster/locked/agent.h>
+
 #include "wire/inbox.h"
 
 /* Return true if a program can listen on this IP address of the agent's host. */

@@ -12,9 +12,11 @@
 #include "mesos/fields.h"
 
 struct v0_agent {
-    struct executor_api_config cfg;
-    struct v0_inbox *inbox;
+    const struct mu_host *host;
+    const struct mu_agent_core *core;
+    struct v0_inbox *inbox; /* NULL: the agent has not started */
     struct v0_outbox *outbox;
+    struct mu_executor_transport transport;
     struct executor_links *links; /* NULL: the agent has stopped */
 };
 
@@ -36,11 +38,9 @@ static bool drop(const struct call *c, const char *why)
 }
 
 static void
-pass_on(const struct call *c, enum agent_event_type type, const struct mu_msg *m)
+pass_on(const struct call *c, enum mu_executor_news news, const struct mu_msg *m)
 {
-    struct agent_event ev = {
-        .type = type, .container_id = &c->executor.container_id, .msg = m};
-    c->v->cfg.event(c->v->cfg.arg, &ev);
+    c->v->core->report(c->v->core, news, &c->executor.container_id, m, NULL);
 }
 
 /* ---- who has sent the message ---- */
@@ -57,14 +57,14 @@ static bool find_executor(struct call *c,
         MU_ID_SET(&c->executor_id, "executor_id", executor->value, &err) < 0) {
         return drop(c, err.text);
     }
-    return agent_executor_by_ids(c->v->cfg.machine, &c->framework_id, &c->executor_id,
-                                 &c->executor) ||
+    return c->v->core->executor_by_ids(c->v->core->state, &c->framework_id,
+                                       &c->executor_id, &c->executor) ||
            drop(c, "the agent has no such executor");
 }
 
 static bool has_signed_in(const struct call *c)
 {
-    const struct executor_tokens *t = &c->v->cfg.tokens;
+    const struct executor_tokens *t = &c->v->core->tokens;
     return t->check_key(t->arg, &c->executor.container_id, c->m->key) ||
            drop(c, "the key of this executor is missing: send to MESOS_SLAVE_PID");
 }
@@ -119,7 +119,7 @@ static void pass_update(const struct call *c, const Mesos__Internal__StatusUpdat
         (void)drop(c, err.text);
         return;
     }
-    pass_on(c, AGENT_EV_CALLED, &m);
+    pass_on(c, MU_EXECUTOR_CALLED, &m);
     mu_msg_release(&m);
 }
 
@@ -165,7 +165,7 @@ static bool on_update(struct call *c, void *body)
 }
 
 static void pass_data(const struct call *c,
-                      enum agent_event_type type,
+                      enum mu_executor_news news,
                       const ProtobufCBinaryData *data)
 {
     struct mu_msg m;
@@ -173,7 +173,7 @@ static void pass_data(const struct call *c,
     m.framework_id = c->framework_id;
     m.executor_id = c->executor_id;
     mu_msg_set_data(&m, data->data, data->len);
-    pass_on(c, type, &m);
+    pass_on(c, news, &m);
     mu_msg_release(&m);
 }
 
@@ -183,7 +183,7 @@ static bool on_executor_data(struct call *c, void *body)
     if (!is_from_executor(c, m->framework_id, m->executor_id)) {
         return false;
     }
-    pass_data(c, AGENT_EV_CALLED, &m->data);
+    pass_data(c, MU_EXECUTOR_CALLED, &m->data);
     return true;
 }
 
@@ -194,7 +194,7 @@ static bool on_executor_data(struct call *c, void *body)
 static bool on_scheduler_data(struct call *c, void *body)
 {
     const Mesos__Internal__FrameworkToExecutorMessage *m = body;
-    const struct executor_tokens *t = &c->v->cfg.tokens;
+    const struct executor_tokens *t = &c->v->core->tokens;
     if (!find_executor(c, m->framework_id, m->executor_id)) {
         return false;
     }
@@ -208,21 +208,22 @@ static bool on_scheduler_data(struct call *c, void *body)
     if (!is_open && strcmp(c->m->sender.ip, c->m->source) != 0) {
         return drop(c, "it does not come from the host of the scheduler");
     }
-    pass_data(c, AGENT_EV_SCHEDULER_DATA, &m->data);
+    pass_data(c, MU_EXECUTOR_SCHEDULER_DATA, &m->data);
     return false;
 }
 
-static void forward(const struct v0_agent *v, const struct agent_effect *fx)
+static void forward(void *arg, const char *address, const struct mu_msg *data)
 {
+    const struct v0_agent *v = arg;
     struct agent_executor_view e;
     struct v0_address from, to;
-    if (!agent_executor_by_ids(v->cfg.machine, &fx->msg.framework_id,
-                               &fx->msg.executor_id, &e) ||
+    if (!v->core->executor_by_ids(v->core->state, &data->framework_id, &data->executor_id,
+                                  &e) ||
         v0_address_make(V0_AGENT_NAME, e.agent->ip, e.agent->port, &from, NULL) < 0 ||
-        v0_address_parse(fx->text, &to, NULL) < 0) {
+        v0_address_parse(address, &to, NULL) < 0) {
         return; /* framework messages may get lost */
     }
-    ProtobufCMessage *m = mesos_v0_to_framework_create(&fx->msg);
+    ProtobufCMessage *m = mesos_v0_to_framework_create(data);
     v0_outbox_send_once(v->outbox, &from, &to, m);
     mesos_message_destroy(m);
 }
@@ -264,67 +265,76 @@ static void on_lost(void *arg, uint64_t peer_id)
     }
 }
 
-/* ---- for the agent's driver ---- */
+/* ---- the transport ---- */
 
 /* Set a variable, unless the executor's own description sets it. */
-static void set_variable(struct agent_effect *fx, const char *name, const char *value)
+static void set_variable(const struct mu_task_info *task,
+                         struct mu_pairs *env,
+                         const char *name,
+                         const char *value)
 {
-    if (mu_pairs_get(&fx->task->command.env, name) == NULL &&
-        mu_pairs_get(&fx->task->secret_env, name) == NULL) {
-        mu_pairs_set(&fx->env, name, value);
+    if (mu_pairs_get(&task->command.env, name) == NULL &&
+        mu_pairs_get(&task->secret_env, name) == NULL) {
+        mu_pairs_set(env, name, value);
     }
 }
 
-void v0_agent_add_environment(const struct v0_agent *v, struct agent_effect *fx)
+static void add_environment(void *arg,
+                            const struct mu_container_id *id,
+                            const struct mu_task_info *task,
+                            struct mu_pairs *env)
 {
+    const struct v0_agent *v = arg;
     struct agent_executor_view e;
     struct v0_address own;
-    if (v == NULL ||
-        !agent_executor_by_container(v->cfg.machine, &fx->container_id, &e) ||
-        executor_links_own_address(&v->cfg, e.agent, &fx->container_id, &own, NULL) < 0) {
+    if (!v->core->executor_by_container(v->core->state, id, &e) ||
+        executor_links_own_address(v->core, e.agent, id, &own, NULL) < 0) {
         return;
     }
     if (strcmp(own.name, V0_AGENT_NAME) != 0) {
-        set_variable(fx, "MESOS_SLAVE_PID", own.text);
+        set_variable(task, env, "MESOS_SLAVE_PID", own.text);
     }
-    set_variable(fx, "LIBPROCESS_PORT", "0");
+    set_variable(task, env, "LIBPROCESS_PORT", "0");
     /* Mesos' driver library listens on LIBPROCESS_IP. Without this variable, the library
      * resolves the name of its host. */
-    uint32_t network = fx->task->container.network;
+    uint32_t network = task->container.network;
     if ((network == 0 || network == MU_NETWORK_HOST) && reach_is_local(own.ip)) {
-        set_variable(fx, "LIBPROCESS_IP", own.ip);
+        set_variable(task, env, "LIBPROCESS_IP", own.ip);
     }
 }
 
-void v0_agent_apply(struct v0_agent *v, const struct agent_effect *fx)
+static void tell(void *arg, const struct mu_container_id *id, const struct mu_msg *m)
 {
-    if (v == NULL || v->links == NULL) {
-        return;
-    }
-    if (fx->type == AGENT_FX_FORWARD) {
-        forward(v, fx);
-    } else {
-        executor_links_apply(v->links, fx);
-    }
+    const struct v0_agent *v = arg;
+    executor_links_tell(v->links, id, m);
 }
 
-bool v0_agent_hold_exit(struct v0_agent *v,
-                        const struct mu_container_id *id,
-                        const struct mu_container_exit *how)
+static void recall(void *arg, const struct mu_container_id *id, const char *address)
 {
-    return v != NULL && v->links != NULL && executor_links_hold_exit(v->links, id, how);
+    const struct v0_agent *v = arg;
+    executor_links_recall(v->links, id, address);
 }
 
-struct v0_agent *v0_agent_create(const struct executor_api_config *cfg,
-                                 const struct mu_agent_info *agent)
+static void dismiss(void *arg, const struct mu_container_id *id)
 {
-    if ((agent->abilities & MU_CAN_V0) == 0) {
-        return NULL;
-    }
-    struct v0_agent *v = MU_NEW(struct v0_agent);
-    v->cfg = *cfg;
+    const struct v0_agent *v = arg;
+    executor_links_dismiss(v->links, id);
+}
+
+static bool hold_exit(void *arg,
+                      const struct mu_container_id *id,
+                      const struct mu_container_exit *how)
+{
+    const struct v0_agent *v = arg;
+    return executor_links_hold_exit(v->links, id, how);
+}
+
+static int start(void *arg, const struct mu_agent_core *core, struct mu_error *err)
+{
+    struct v0_agent *v = arg;
+    v->core = core;
     v->inbox = v0_inbox_create(&(struct v0_inbox_config){
-        .host = cfg->host,
+        .host = v->host,
         .listener = "agent",
         .name = V0_AGENT_NAME,
         .types = types,
@@ -333,28 +343,43 @@ struct v0_agent *v0_agent_create(const struct executor_api_config *cfg,
         .lost = on_lost,
         .arg = v,
     });
-    v->outbox = v0_outbox_create(cfg->host);
-    v->links = executor_links_create(&v->cfg, v->inbox, v->outbox);
+    v->outbox = v0_outbox_create(v->host);
+    v->links = executor_links_create(v->host, core, v->inbox, v->outbox);
+    return v0_inbox_start(v->inbox, err);
+}
+
+static void stop(void *arg)
+{
+    struct v0_agent *v = arg;
+    executor_links_destroy(mu_steal(&v->links));
+    v0_outbox_destroy(mu_steal(&v->outbox));
+}
+
+const struct mu_executor_transport *v0_agent_transport(struct v0_agent *v)
+{
+    v->transport = (struct mu_executor_transport){.arg = v,
+                                                  .abilities = MU_CAN_EXECUTE | MU_CAN_V0,
+                                                  .start = start,
+                                                  .stop = stop,
+                                                  .environment = add_environment,
+                                                  .tell = tell,
+                                                  .ended = hold_exit,
+                                                  .recall = recall,
+                                                  .dismiss = dismiss,
+                                                  .forward = forward};
+    return &v->transport;
+}
+
+struct v0_agent *v0_agent_create(const struct mu_host *host)
+{
+    struct v0_agent *v = MU_NEW(struct v0_agent);
+    v->host = host;
     return v;
-}
-
-int v0_agent_start(struct v0_agent *v, struct mu_error *err)
-{
-    return v != NULL ? v0_inbox_start(v->inbox, err) : 0;
-}
-
-void v0_agent_stop(struct v0_agent *v)
-{
-    if (v != NULL) {
-        executor_links_destroy(mu_steal(&v->links));
-        v0_outbox_destroy(mu_steal(&v->outbox));
-    }
 }
 
 void v0_agent_destroy(struct v0_agent *v)
 {
     if (v != NULL) {
-        v0_agent_stop(v);
         v0_inbox_destroy(v->inbox);
         free(v);
     }

@@ -33,7 +33,8 @@ struct stream {
 };
 
 struct executor_api {
-    struct executor_api_config cfg;
+    const struct mu_host *host;
+    const struct mu_agent_core *agent;
     struct mu_map streams; /* container id -> struct stream */
 };
 
@@ -42,12 +43,12 @@ reply(struct executor_api *api, struct mu_http_exchange *x, int status, const ch
 {
     static const struct mu_http_header headers[] = {
         {"Content-Type", "text/plain; charset=utf-8"}};
-    api->cfg.host->http_reply(x, status, headers, 1, text, strlen(text));
+    api->host->http_reply(x, status, headers, 1, text, strlen(text));
 }
 
 static void accept(struct executor_api *api, struct mu_http_exchange *x)
 {
-    api->cfg.host->http_reply(x, 202, NULL, 0, NULL, 0);
+    api->host->http_reply(x, 202, NULL, 0, NULL, 0);
 }
 
 /* ---- streams ---- */
@@ -55,7 +56,7 @@ static void accept(struct executor_api *api, struct mu_http_exchange *x)
 /* Write an event, and free it. */
 static void send_event(struct stream *s, Mesos__V1__Executor__Event *event)
 {
-    const struct mu_host *host = s->api->cfg.host;
+    const struct mu_host *host = s->api->host;
     struct mu_buf body, record;
     mu_buf_init(&body, EVENT_MAX);
     mu_buf_init(&record, EVENT_MAX + 32);
@@ -83,13 +84,13 @@ static void send_event(struct stream *s, Mesos__V1__Executor__Event *event)
 static void free_stream(struct stream *s)
 {
     (void)mu_map_remove(&s->api->streams, s->id.s);
-    s->api->cfg.host->timer_cancel(s->api->cfg.host, s->heartbeat);
+    s->api->host->timer_cancel(s->api->host, s->heartbeat);
     free(s);
 }
 
 static void close_stream(struct stream *s)
 {
-    const struct mu_host *host = s->api->cfg.host;
+    const struct mu_host *host = s->api->host;
     host->http_on_close(s->exchange, NULL, NULL);
     host->http_stream_end(s->exchange);
     free_stream(s);
@@ -101,16 +102,14 @@ static void on_closed(void *arg)
     struct executor_api *api = s->api;
     struct mu_container_id id = s->id;
     free_stream(s);
-    struct agent_event ev = {.type = AGENT_EV_UNSUBSCRIBED, .container_id = &id};
-    api->cfg.event(api->cfg.arg, &ev);
+    api->agent->report(api->agent, MU_EXECUTOR_UNSUBSCRIBED, &id, NULL, NULL);
 }
 
 static void on_heartbeat(void *arg)
 {
     struct stream *s = arg;
     const struct mu_msg beat = {.type = MU_MSG_HEARTBEAT};
-    s->heartbeat =
-        s->api->cfg.host->timer_start(s->api->cfg.host, HEARTBEAT_MS, on_heartbeat, s);
+    s->heartbeat = s->api->host->timer_start(s->api->host, HEARTBEAT_MS, on_heartbeat, s);
     send_event(s, mesos_executor_event_create(&beat));
 }
 
@@ -120,7 +119,7 @@ static struct stream *open_stream(struct executor_api *api,
                                   const struct mu_container_id *id,
                                   bool is_json)
 {
-    const struct mu_host *host = api->cfg.host;
+    const struct mu_host *host = api->host;
     struct stream *old = mu_map_get(&api->streams, id->s);
     if (old != NULL) {
         close_stream(old);
@@ -172,12 +171,9 @@ static int accepted_form(const struct mu_http_request *req)
 }
 
 static void
-pass_on(const struct call *c, enum agent_event_type type, const struct mu_msg *m)
+pass_on(const struct call *c, enum mu_executor_news news, const struct mu_msg *m)
 {
-    /* A copy, because the step may free the executor. */
-    struct mu_container_id id = c->executor.container_id;
-    struct agent_event ev = {.type = type, .container_id = &id, .msg = m};
-    c->api->cfg.event(c->api->cfg.arg, &ev);
+    c->api->agent->report(c->api->agent, news, &c->executor.container_id, m, NULL);
 }
 
 /* SUBSCRIBE contains the updates for which the executor has no acknowledgement. Pass them
@@ -190,7 +186,7 @@ static void repeat_updates(const struct call *c)
         struct mu_error err;
         if (mesos_executor_update_read(c->m, sub->unacknowledged_updates[i]->status, &m,
                                        &err) == 0) {
-            pass_on(c, AGENT_EV_CALLED, &m);
+            pass_on(c, MU_EXECUTOR_CALLED, &m);
             mu_msg_release(&m);
         }
     }
@@ -220,7 +216,7 @@ static void on_subscribe(const struct call *c)
     struct mu_msg tasks;
     mesos_executor_subscribe_read(c->m->subscribe, &tasks);
     repeat_updates(c);
-    pass_on(c, AGENT_EV_SUBSCRIBED, &tasks);
+    pass_on(c, MU_EXECUTOR_SUBSCRIBED, &tasks);
     mu_msg_release(&tasks);
 }
 
@@ -233,7 +229,7 @@ static void on_update(const struct call *c)
         return;
     }
     accept(c->api, c->x);
-    pass_on(c, AGENT_EV_CALLED, &m);
+    pass_on(c, MU_EXECUTOR_CALLED, &m);
     mu_msg_release(&m);
 }
 
@@ -243,27 +239,27 @@ static void on_message(const struct call *c)
     mu_msg_init(&m, MU_MSG_EXECUTOR_DATA);
     mu_msg_set_data(&m, c->m->message->data.data, c->m->message->data.len);
     accept(c->api, c->x);
-    pass_on(c, AGENT_EV_CALLED, &m);
+    pass_on(c, MU_EXECUTOR_CALLED, &m);
     mu_msg_release(&m);
 }
 
 /* Find the executor that has sent the call. Returns 0 or the status of the answer. */
 static int find_sender(struct call *c, struct mu_error *err)
 {
-    const struct executor_api_config *cfg = &c->api->cfg;
+    const struct mu_agent_core *agent = c->api->agent;
     struct mu_framework_id framework = {0};
     struct mu_executor_id executor = {0};
     int rc = MU_ID_SET(&framework, "framework_id", c->m->framework_id->value, err);
     rc =
         rc == 0 ? MU_ID_SET(&executor, "executor_id", c->m->executor_id->value, err) : rc;
     rc = rc == 0
-             ? agent_executor_get(cfg->machine, &framework, &executor, &c->executor, err)
+             ? agent->executor_get(agent->state, &framework, &executor, &c->executor, err)
              : rc;
     if (rc < 0) {
         return rc == MU_E_UNAVAILABLE ? 503 : 400;
     }
-    int status = cfg->tokens.check(
-        cfg->tokens.arg,
+    int status = agent->tokens.check(
+        agent->tokens.arg,
         mu_http_header_get(c->req->headers, c->req->header_count, "Authorization"),
         &c->executor, err);
     if (status == 0 && c->m->type != MESOS__V1__EXECUTOR__CALL__TYPE__SUBSCRIBE &&
@@ -321,7 +317,7 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     /* Only the body names the executor. But a large body is not read before the token is
      * known to belong to some executor. */
     if (req->body_len > MU_HTTP_OPEN_BODY_MAX) {
-        const struct executor_tokens *t = &api->cfg.tokens;
+        const struct executor_tokens *t = &api->agent->tokens;
         int status = t->check(
             t->arg, mu_http_header_get(req->headers, req->header_count, "Authorization"),
             NULL, &err);
@@ -346,11 +342,13 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 
 /* ---- life ---- */
 
-struct executor_api *executor_api_create(const struct executor_api_config *cfg)
+struct executor_api *executor_api_create(const struct mu_host *host,
+                                         const struct mu_agent_core *agent)
 {
     struct executor_api *api = MU_NEW(struct executor_api);
-    api->cfg = *cfg;
-    mu_map_init(&api->streams, cfg->host->random(cfg->host));
+    api->host = host;
+    api->agent = agent;
+    mu_map_init(&api->streams, host->random(host));
     return api;
 }
 
@@ -370,24 +368,21 @@ int executor_api_start(struct executor_api *api, struct mu_error *err)
             .arg = api,
             .takes_large_bodies = true,
         };
-        rc = api->cfg.host->http_serve(api->cfg.host, &route, err);
+        rc = api->host->http_serve(api->host, &route, err);
     }
     return rc;
 }
 
-void executor_api_add_token(const struct executor_api *api, struct agent_effect *fx)
+void executor_api_add_token(const struct executor_api *api,
+                            const struct mu_container_id *id,
+                            const struct mu_task_info *task,
+                            struct mu_pairs *env)
 {
-    /* A task of a custom executor gets no container of its own. So if the task has such
-     * an executor, the container that is launched here is the executor's. */
-    const struct mu_executor_info *e = fx->task->executor;
-    if (e == NULL || e->type != MU_EXECUTOR_CUSTOM) {
-        return;
-    }
     struct mu_buf token;
     mu_buf_init(&token, TOKEN_MAX);
-    api->cfg.tokens.append(api->cfg.tokens.arg, &fx->task->framework_id, &e->id,
-                           &fx->container_id, &token);
-    mu_pairs_set(&fx->env, "MESOS_EXECUTOR_AUTHENTICATION_TOKEN", mu_buf_str(&token));
+    api->agent->tokens.append(api->agent->tokens.arg, &task->framework_id,
+                              &task->executor->id, id, &token);
+    mu_pairs_set(env, "MESOS_EXECUTOR_AUTHENTICATION_TOKEN", mu_buf_str(&token));
     mu_buf_release(&token);
 }
 

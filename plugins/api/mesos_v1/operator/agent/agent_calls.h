@@ -4,17 +4,17 @@
 #define MU_OPERATOR_AGENT_AGENT_CALLS_H
 
 #include <muster/kind/api.h>
+#include <muster/locked/agent.h>
 
-#include "base/list.h"
 #include "operator/operator_api.h"
 
-struct agent_driver;
+struct nested;
 
 struct agent_calls {
     const struct mu_host *host;
     const struct mu_core *core; /* answers queries about tasks */
-    struct agent_driver *driver;
-    struct mu_list removals; /* unanswered PRUNE_IMAGES calls (images.c) */
+    const struct mu_agent_core *agent;
+    struct nested *nested;
 };
 
 #endif

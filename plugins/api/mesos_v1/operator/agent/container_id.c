@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
 #include "common/viewer.h"
 #include "mesos/fields.h"
@@ -87,7 +86,7 @@ bool container_may(const struct agent_calls *a,
          * elsewhere. */
         return strcmp(principal + sizeof(executor) - 1, root) == 0;
     }
-    if (!agent_driver_container(a->driver, root, &view)) {
+    if (!a->agent->container_get(a->agent->state, root, &view)) {
         return true;
     }
     struct plug_viewer viewer;

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/vec.h"
@@ -125,7 +124,7 @@ void containers_list(void *arg, struct operator_call *c)
      * other permission. */
     (void)a->core->query(a->core, MU_Q_LOCAL_USAGE, NULL, add_statistics, &l);
     if (options != NULL && options->show_nested) {
-        nested_each(agent_driver_nested(a->driver), add_nested, &l);
+        nested_each(a->nested, add_nested, &l);
     }
     mu_map_release(&l.by_id);
     mu_map_release(&l.by_task);

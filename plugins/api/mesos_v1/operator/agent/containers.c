@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <string.h>
 
-#include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "mesos/agent.pb-c.h"
@@ -77,7 +76,7 @@ static int launch(const struct agent_calls *a,
     struct launch l;
     mu_auto_free char *root_id = mu_xstrndup(id, strcspn(id, "."));
     const char *user = NULL;
-    if (agent_driver_container(a->driver, root_id, &root)) {
+    if (a->agent->container_get(a->agent->state, root_id, &root)) {
         user = root.info->command.user != NULL ? root.info->command.user
                                                : root.framework->user;
     }
@@ -89,10 +88,8 @@ static int launch(const struct agent_calls *a,
     MU_VEC_PUSH(&argv, NULL);
     if (rc == 0) {
         struct start *s = MU_NEW(struct start);
-        *s = (struct start){.c = c,
-                            .n = agent_driver_nested(a->driver),
-                            .id = mu_xstrdup(id),
-                            .is_session = form != NULL};
+        *s = (struct start){
+            .c = c, .n = a->nested, .id = mu_xstrdup(id), .is_session = form != NULL};
         s->form = form != NULL ? *form : s->form;
         const struct nested_spec spec = {.id = id,
                                          .argv = argv.v,
@@ -183,7 +180,7 @@ void containers_output(void *arg, struct operator_call *c)
     if (read_form(c, &form) &&
         begin(a, c, message_of(c)->attach_container_output->container_id,
               MU_ACTION_READ_CONTAINERS, id)) {
-        process_output_begin(agent_driver_nested(a->driver), id, false, &form, c);
+        process_output_begin(a->nested, id, false, &form, c);
     }
 }
 
@@ -241,7 +238,7 @@ void containers_wait(void *arg, struct operator_call *c)
     if (x != NULL) {
         c->host->http_on_close(x, on_gone, w);
     }
-    if (nested_wait(agent_driver_nested(a->driver), id, &w->w, &err) < 0) {
+    if (nested_wait(a->nested, id, &w->w, &err) < 0) {
         if (x != NULL) {
             c->host->http_on_close(x, NULL, NULL);
         }
@@ -268,7 +265,7 @@ void containers_kill(void *arg, struct operator_call *c)
             mu_xasprintf("'signal' %d is not a valid signal", number);
         operator_call_refuse(c, 400, text);
     } else if (begin(a, c, part->container_id, MU_ACTION_KILL_CONTAINERS, id)) {
-        if (nested_kill(agent_driver_nested(a->driver), id, number, &err) < 0) {
+        if (nested_kill(a->nested, id, number, &err) < 0) {
             operator_call_refuse(c, 404, err.text);
         } else {
             operator_call_done(c, 200);
@@ -289,7 +286,7 @@ void containers_remove(void *arg, struct operator_call *c)
     if (!begin(a, c, part->container_id, MU_ACTION_REMOVE_CONTAINERS, id)) {
         return;
     }
-    if (nested_remove(agent_driver_nested(a->driver), id, &err) < 0) {
+    if (nested_remove(a->nested, id, &err) < 0) {
         operator_call_refuse(c, 500, err.text);
     } else {
         operator_call_done(c, 200);

@@ -14,7 +14,6 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/parse.h"
@@ -34,17 +33,14 @@ enum state {
 };
 
 struct nested {
-    nested_find_cb find;
-    void *find_arg;
+    const struct mu_core *core;
+    const struct mu_agent_core *agent;
     struct mu_map all; /* id -> struct nested_container */
-    struct exec_calls execs;
-    bool is_stopping;
 };
 
 struct nested_container {
     struct nested *n;
     char *id, *root;
-    const struct agent_containerizer *by;
     enum state state;
     bool is_session, has_terminal;
     bool is_forgotten;         /* it is not in n->all, and is freed at its end */
@@ -88,6 +84,12 @@ static char *directory_of(const char *id)
     return path;
 }
 
+static bool root_runs(const struct nested *n, const char *id)
+{
+    struct agent_container_view view;
+    return n->agent->container_get(n->agent->state, id, &view) && view.runs;
+}
+
 static struct nested_container *find(const struct nested *n, const char *id)
 {
     return mu_map_get(&n->all, id);
@@ -124,12 +126,9 @@ static void help(struct nested_container *c, const char *script, const char *par
     const char *const argv[] = {"/bin/sh", "-c", script, "sh", parameter, NULL};
     const struct mu_exec_spec spec = {
         .struct_size = sizeof(spec), .argv = argv, .timeout_ms = 60000};
-    struct mu_container_id root = {0};
     struct mu_exec_call *call;
     struct mu_error err;
-    (void)snprintf(root.s, sizeof(root.s), "%s", c->root);
-    if (exec_calls_begin(&c->n->execs, c->by, &root, &spec, &events, NULL, &call, &err) <
-        0) {
+    if (c->n->agent->exec(c->n->agent, c->root, &spec, &events, NULL, &call, &err) < 0) {
         return; /* the container has ended, so nothing is left to do */
     }
 }
@@ -137,7 +136,7 @@ static void help(struct nested_container *c, const char *script, const char *par
 static void send_signal(struct nested_container *c)
 {
     if (c->signal == SIGKILL) {
-        exec_call_kill(c->call);
+        c->n->core->exec_kill(c->call);
         return;
     }
     /* The program leads a process group. Signal the whole group, so that the children of
@@ -176,7 +175,7 @@ static void end_children(const struct nested_container *parent)
         struct nested_container *c = e->value;
         if (c->state != ENDED && is_below(c->id, parent->id)) {
             c->signal = SIGKILL;
-            exec_call_kill(c->call);
+            c->n->core->exec_kill(c->call);
         }
     }
 }
@@ -216,7 +215,7 @@ static void set_exit(struct nested_container *c, const struct mu_exec_exit *how)
     c->how = (struct nested_exit){.has_status = how->has_status,
                                   .wait_status = how->wait_status,
                                   .message = c->message,
-                                  .agent_stops = c->n->is_stopping};
+                                  .agent_stops = c->n->agent->is_stopping(c->n->agent)};
     /* If a signal ends the program, Docker reports the exit code 128 + signal. After
      * SIGKILL, a containerizer may report no status at all. In both cases, record that
      * the signal has ended the program. */
@@ -374,25 +373,20 @@ run(struct nested_container *c, const struct nested_spec *spec, struct mu_error 
         .rows = spec->rows,
         .columns = spec->columns,
     };
-    struct mu_container_id root = {0};
-    (void)snprintf(root.s, sizeof(root.s), "%s", c->root);
-    int rc =
-        exec_calls_begin(&c->n->execs, c->by, &root, &program, &events, c, &c->call, err);
+    int rc = c->n->agent->exec(c->n->agent, c->root, &program, &events, c, &c->call, err);
     free(argv.v);
     return rc;
 }
 
-/* Check that the parent runs. *out_by is the containerizer of the root. */
+/* Check that the parent runs. */
 static int find_parent(const struct nested *n,
                        const char *id,
                        const char *root,
-                       const struct agent_containerizer **out_by,
                        struct mu_error *err)
 {
     mu_auto_free char *parent = mu_xstrndup(id, parent_len(id));
-    *out_by = n->find(n->find_arg, root);
     const struct nested_container *c = find(n, parent);
-    if (*out_by == NULL ||
+    if (!root_runs(n, root) ||
         (strcmp(parent, root) != 0 && (c == NULL || c->state == ENDED))) {
         return mu_fail(err, MU_E_NOT_FOUND, "Parent container %s does not exist", parent);
     }
@@ -405,12 +399,11 @@ int nested_launch(struct nested *n,
                   void *arg,
                   struct mu_error *err)
 {
-    const struct agent_containerizer *by;
     mu_auto_free char *root = mu_xstrndup(spec->id, strcspn(spec->id, "."));
     if (find(n, spec->id) != NULL) {
         return mu_fail(err, MU_E_EXISTS, "Container %s exists", spec->id);
     }
-    int rc = find_parent(n, spec->id, root, &by, err);
+    int rc = find_parent(n, spec->id, root, err);
     if (rc < 0) {
         return rc;
     }
@@ -419,7 +412,6 @@ int nested_launch(struct nested *n,
         .n = n,
         .id = mu_xstrdup(spec->id),
         .root = mu_steal(&root),
-        .by = by,
         .is_session = spec->is_session,
         .has_terminal = spec->has_terminal,
         .started_cb = cb,
@@ -526,7 +518,7 @@ find_streams(const struct nested *n, const char *id, int *out_rc, struct mu_erro
 {
     struct nested_container *c = find_running(n, id, err);
     *out_rc = c == NULL ? MU_E_NOT_FOUND : 0;
-    if (c == NULL && strchr(id, '.') == NULL && n->find(n->find_arg, id) != NULL) {
+    if (c == NULL && strchr(id, '.') == NULL && root_runs(n, id)) {
         *out_rc = mu_fail(err, MU_E_UNSUPPORTED,
                           "Container %s has no streams to attach to: read its files", id);
     } else if (c != NULL && !c->is_session && !c->has_terminal) {
@@ -561,7 +553,7 @@ static void settle_pause(struct nested_container *c)
         is_full = is_full || mu_list_entry(node, struct nested_reader, link)->is_full;
     }
     if (c->call != NULL) {
-        exec_call_pause(c->call, is_full);
+        c->n->core->exec_pause(c->call, is_full);
     }
 }
 
@@ -604,14 +596,15 @@ int nested_write_begin(struct nested *n,
 
 int nested_write(struct nested_writer *w, const void *data, size_t len)
 {
-    return w->of != NULL && w->of->call != NULL ? exec_call_write(w->of->call, data, len)
-                                                : -EPIPE;
+    return w->of != NULL && w->of->call != NULL
+               ? w->of->n->core->exec_write(w->of->call, data, len)
+               : -EPIPE;
 }
 
 void nested_resize(struct nested_writer *w, uint16_t rows, uint16_t columns)
 {
     if (w->of != NULL && w->of->call != NULL) {
-        exec_call_resize(w->of->call, rows, columns);
+        w->of->n->core->exec_resize(w->of->call, rows, columns);
     }
 }
 
@@ -625,11 +618,12 @@ void nested_write_end(struct nested_writer *w)
 
 /* ---- the set of all nested containers ---- */
 
-struct nested *nested_create(nested_find_cb find_root, void *arg)
+struct nested *nested_create(const struct mu_core *core,
+                             const struct mu_agent_core *agent)
 {
     struct nested *n = MU_NEW(struct nested);
-    n->find = find_root;
-    n->find_arg = arg;
+    n->core = core;
+    n->agent = agent;
     return n;
 }
 
@@ -642,14 +636,6 @@ void nested_root_ended(struct nested *n, const char *root)
             /* The containerizer ends the program, and on_ended() notifies the waiters. */
             forget(c);
         }
-    }
-}
-
-void nested_stop(struct nested *n)
-{
-    if (!n->is_stopping) {
-        n->is_stopping = true;
-        exec_calls_stop(&n->execs);
     }
 }
 

@@ -17,9 +17,8 @@
 #ifndef MU_MESOS_V1_OPERATOR_AGENT_NESTED_H
 #define MU_MESOS_V1_OPERATOR_AGENT_NESTED_H
 
-#include <muster/kind/containerizer.h>
+#include <muster/locked/agent.h>
 
-#include "agent/driver/agent_containerizer.h"
 #include "base/list.h"
 
 #define NESTED_ID_MAX 1024
@@ -27,16 +26,12 @@
 struct nested;
 struct nested_container;
 
-/* Find the containerizer of a running root container. NULL: there is no such container.
- */
-typedef const struct agent_containerizer *(*nested_find_cb)(void *arg, const char *root);
-
-struct nested *nested_create(nested_find_cb find, void *arg);
+/* When the agent stops, the core ends all programs. That notifies all waiters, readers
+ * and writers. */
+struct nested *nested_create(const struct mu_core *core,
+                             const struct mu_agent_core *agent);
 /* Call this when a root container has ended. Its nested containers end with it. */
 void nested_root_ended(struct nested *n, const char *root);
-/* End all nested containers because the agent stops, and notify all waiters, readers and
- * writers. */
-void nested_stop(struct nested *n);
 /* Call this when the containerizers have stopped. NULL is accepted. */
 void nested_destroy(struct nested *n);
 

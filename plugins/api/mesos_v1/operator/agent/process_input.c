@@ -10,7 +10,6 @@
 
 #include <muster/stream.h>
 
-#include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "codec/recordio.h"
@@ -144,8 +143,7 @@ static int attach(struct process_input *p, const Mesos__V1__Agent__Call *m)
     if (!container_may(p->a, p->principal, MU_ACTION_WRITE_TO_CONTAINERS, id)) {
         return refuse(p, 403, "Not authorized");
     }
-    int rc =
-        nested_write_begin(agent_driver_nested(p->a->driver), id, &p->writer, &p->err);
+    int rc = nested_write_begin(p->a->nested, id, &p->writer, &p->err);
     p->is_attached = rc == 0;
     return rc == 0                ? 0
            : rc == MU_E_NOT_FOUND ? refuse(p, 404, p->err.text)
