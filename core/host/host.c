@@ -21,6 +21,7 @@
 #include "http/byte_dial.h"
 #include "http/http_client.h"
 #include "http/http_exchange.h"
+#include "http/http_gate.h"
 #include "http/http_handover.h"
 #include "http/http_server.h"
 #include "journal/journal.h"
@@ -240,20 +241,18 @@ static void host_metrics_each(const struct mu_host *h,
     rt_metrics_each(host->metrics, cb, arg);
 }
 
-static int host_http_route(const struct mu_host *h,
-                           const char *listener,
-                           const char *method,
-                           const char *pattern,
-                           mu_http_handler_cb handler,
-                           void *arg,
-                           struct mu_error *err)
+/* A plugin that was built before ABI 0.9 cannot set is_vital, and neither can a caller of
+ * http_route(). For them, these patterns are vital. */
+static bool is_vital_pattern(const char *pattern)
 {
-    struct rt_host *host = host_of(h);
-    if (host->server == NULL) {
-        return mu_fail(err, -ENOTSUP, "no HTTP listener '%s' for '%s'", listener,
-                       pattern);
+    static const char *const patterns[] = {
+        "/health", "/master/health", "/slave(1)/health", "/ping", "/api/v1/log/{name}"};
+    for (size_t i = 0; i < MU_COUNT_OF(patterns); i++) {
+        if (strcmp(pattern, patterns[i]) == 0) {
+            return true;
+        }
     }
-    return http_server_route(host->server, listener, method, pattern, handler, arg, err);
+    return false;
 }
 
 static int host_http_serve(const struct mu_host *h,
@@ -265,7 +264,37 @@ static int host_http_serve(const struct mu_host *h,
         return mu_fail(err, -ENOTSUP, "no HTTP listener '%s' for '%s'", route->listener,
                        route->pattern);
     }
+    struct mu_http_route now = {0};
+    if (!MU_HAS(struct mu_http_route, route, is_vital)) {
+        memcpy(&now, route, offsetof(struct mu_http_route, takes_large_bodies));
+        now.struct_size = sizeof(now);
+        /* Such a plugin cannot ask for large bodies either, and may rely on them. */
+        now.takes_large_bodies = now.action == MU_ACTION_OPEN;
+        now.is_vital = is_vital_pattern(now.pattern);
+        route = &now;
+    }
     return http_server_serve(host->server, route, err);
+}
+
+static int host_http_route(const struct mu_host *h,
+                           const char *listener,
+                           const char *method,
+                           const char *pattern,
+                           mu_http_handler_cb handler,
+                           void *arg,
+                           struct mu_error *err)
+{
+    const struct mu_http_route route = {
+        .struct_size = sizeof(route),
+        .action = http_gate_default_action(method),
+        .listener = listener,
+        .method = method,
+        .pattern = pattern,
+        .handler = handler,
+        .arg = arg,
+        .is_vital = is_vital_pattern(pattern),
+    };
+    return host_http_serve(h, &route, err);
 }
 
 static bool host_may(const struct mu_host *h,

@@ -178,6 +178,7 @@ struct http_conn {
     bool parser_paused, message_ready, head_done;
     bool expect_continue, has_body, body_gzip;
     bool is_streamed; /* the handler reads the body itself: see mu_http_request.body */
+    bool is_vital;    /* see struct mu_http_route */
     uint8_t http_minor;
     int reject_status; /* not 0: refuse the request with this status */
     const char *reject_text;

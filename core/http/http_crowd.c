@@ -144,7 +144,7 @@ void http_crowd_on_accept(struct http_conn *c)
     }
 }
 
-const char *http_crowd_refuse(struct http_conn *c, const char *path)
+const char *http_crowd_refuse(struct http_conn *c)
 {
     struct http_server *s = c->server;
     size_t max = s->cfg.max_connections;
@@ -153,11 +153,11 @@ const char *http_crowd_refuse(struct http_conn *c, const char *path)
     if (c->in_reserve && !is_short && !is_short_of_connections(s)) {
         c->in_reserve = false;
     }
-    if (!c->in_reserve || http_share_is_exempt(path)) {
+    if (!c->in_reserve || c->is_vital) {
         return NULL;
     }
     /* A shortage of files is not charged to any client. While files run short, only the
-     * exempt requests above are served. */
+     * vital requests above are served. */
     return http_share_refuse(c, is_short ? NULL : c->address, HTTP_RESOURCE_CONNECTIONS,
                              count_connections(s), 0,
                              is_short ? 0 : max - max / RESERVE / 2);
@@ -168,8 +168,7 @@ void http_crowd_attribute(struct http_conn *c, const char *principal)
     struct http_share *old = c->client;
     char name[1100];
     if (principal == NULL) {
-        bool is_free = http_share_is_exempt(c->x.request.path);
-        c->client = is_free ? NULL : http_share_hold(c->address);
+        c->client = c->is_vital ? NULL : http_share_hold(c->address);
     } else if (old != NULL) {
         /* The prefix keeps the name distinct from all addresses. */
         (void)snprintf(name, sizeof(name), "principal:%s", principal);
@@ -205,7 +204,7 @@ const char *http_crowd_enter(struct http_conn *c)
 {
     /* The links of agents and of other masters are endless, too. The cluster needs these
      * links, so they are exempt from this limit. */
-    if (http_share_is_exempt(c->x.request.path)) {
+    if (c->is_vital) {
         return NULL;
     }
     const char *why = enter(c);
@@ -234,7 +233,7 @@ const char *http_crowd_take(struct http_conn *c, struct http_taken **out_taken)
     *out_taken = NULL;
     /* Channels of agents have a limit of their own (core/master/driver/channel_table.h).
      */
-    if (http_share_is_exempt(c->x.request.path)) {
+    if (c->is_vital) {
         return NULL;
     }
     const char *why = enter(c);

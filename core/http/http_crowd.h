@@ -19,7 +19,7 @@ void http_crowd_on_accept(struct http_conn *c);
 /* Log that connections run short, at most once a minute. */
 void http_crowd_warn(struct http_server *s);
 /* Returns NULL, or why the request must be answered with 503. */
-const char *http_crowd_refuse(struct http_conn *c, const char *path);
+const char *http_crowd_refuse(struct http_conn *c);
 /* Determine which client the current request is charged to (http_share.h). principal is
  * NULL if the sender has not been authenticated. */
 void http_crowd_attribute(struct http_conn *c, const char *principal);

@@ -373,7 +373,7 @@ static void call_handler(struct http_conn *c, const struct http_route_match *m)
         answer_error(c, 400, "the path has a bad escape", NULL);
         return;
     }
-    m->handler(m->arg, &c->x, &c->x.request);
+    m->target.handler(m->target.arg, &c->x, &c->x.request);
 }
 
 /* Refuse changes and protocol upgrades that a web page of another site requests. Returns
@@ -451,10 +451,14 @@ static void dispatch(struct http_conn *c)
         answer_error(c, 400, "the request target is not a path", NULL);
         return;
     }
-    /* When connections run short, only important requests are served: see
+    struct http_route_match m;
+    enum http_route_result found =
+        http_router_match(l->router, r->method, r->path, strlen(r->path), &m);
+    c->is_vital = found == HTTP_ROUTE_FOUND && m.target.is_vital;
+    /* When connections run short, only vital requests are served: see
      * http_crowd.h. */
     http_crowd_attribute(c, NULL);
-    const char *why = http_crowd_refuse(c, r->path);
+    const char *why = http_crowd_refuse(c);
     if (why != NULL) {
         c->keep_alive = false;
         answer_error(c, 503, why, NULL);
@@ -469,20 +473,17 @@ static void dispatch(struct http_conn *c)
         answer_options(c, http_router_all_methods());
         return;
     }
-    struct http_route_match m;
-    enum http_route_result found =
-        http_router_match(l->router, r->method, r->path, strlen(r->path), &m);
     if (options && found == HTTP_ROUTE_NO_METHOD) {
         answer_options(c, m.allow);
         return;
     }
     c->x.action =
-        found == HTTP_ROUTE_FOUND ? m.action : http_gate_default_action(r->method);
+        found == HTTP_ROUTE_FOUND ? m.target.action : http_gate_default_action(r->method);
     if (refuse_visitor(c)) {
         return;
     }
     /* Decompress the body only after the cheap checks have passed. */
-    bool is_small = found == HTTP_ROUTE_FOUND && !m.takes_large_bodies;
+    bool is_small = found == HTTP_ROUTE_FOUND && m.target.body == HTTP_BODY_OPEN;
     int refused = http_parse_take_body(c, is_small, &why);
     if (refused != 0) {
         answer_error(c, refused, why, NULL);

@@ -53,10 +53,8 @@ static bool is_counted(const struct http_conn *c)
 static const char *refuse_body(struct http_conn *c, size_t more)
 {
     const struct http_server *s = c->server;
-    const char *target = mu_buf_str(&c->head) + c->url.at;
-    return http_share_refuse(c, http_share_is_exempt(target) ? NULL : c->address,
-                             HTTP_RESOURCE_BODIES, s->bodies_held, more,
-                             s->cfg.max_bodies);
+    return http_share_refuse(c, c->is_vital ? NULL : c->address, HTTP_RESOURCE_BODIES,
+                             s->bodies_held, more, s->cfg.max_bodies);
 }
 
 const char *http_parse_count_body(struct http_conn *c)
@@ -117,6 +115,7 @@ static int on_message_begin(llhttp_t *p)
     c->expect_continue = false;
     c->body_gzip = false;
     c->is_streamed = false;
+    c->is_vital = false;
     return 0;
 }
 
@@ -285,13 +284,27 @@ static int refuse_long_body(struct http_conn *c)
                            : "the messages of this agent are too large");
 }
 
-/* Agents get a higher limit. An agent must report all its tasks to a new leader, and
- * would lose the tasks if its report were refused. */
-static size_t max_body(const struct http_conn *c)
+/* Take the limits of the body from the request's route. Nothing else of the route is
+ * kept, because it may be removed while the body arrives. */
+static void limit_body(struct http_conn *c)
 {
+    const struct http_server_config *cfg = &c->server->cfg;
     const char *target = mu_buf_str(&c->head) + c->url.at;
-    bool is_agent = strcmp(target, "/api/v1/agent-link") == 0;
-    return is_agent ? c->server->cfg.max_agent_body : c->server->cfg.max_body;
+    uint64_t length = c->parser.content_length;
+    struct http_route_match m;
+    c->body.max = cfg->max_body;
+    /* Most bodies are below all limits, and need no search. */
+    bool may_be_large = (c->parser.flags & F_CHUNKED) != 0 || length > HTTP_BODY_SMALL ||
+                        length > cfg->max_body;
+    if (may_be_large &&
+        http_router_match(c->listener->router, llhttp_method_name(c->parser.method),
+                          target, strcspn(target, "?#"), &m) == HTTP_ROUTE_FOUND) {
+        c->is_vital = m.target.is_vital;
+        /* An agent must report all its tasks to a new leader, and would lose the tasks if
+         * its report were refused. */
+        c->body.max =
+            m.target.body == HTTP_BODY_REPORT ? cfg->max_agent_body : cfg->max_body;
+    }
 }
 
 static int check_framing(struct http_conn *c)
@@ -322,7 +335,7 @@ static int check_framing(struct http_conn *c)
         (c->expect_continue || (p->http_minor == 0 && wants_length(p)))) {
         return refuse(c, 411, "Content-Length is missing");
     }
-    c->body.max = max_body(c);
+    limit_body(c);
     if (length != NULL && p->content_length > c->body.max) {
         return refuse_long_body(c);
     }

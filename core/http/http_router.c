@@ -26,13 +26,6 @@ struct segment {
     size_t len;
 };
 
-struct target {
-    mu_http_handler_cb handler; /* NULL: this method has no route */
-    void *arg;
-    enum mu_action action;
-    bool takes_large_bodies;
-};
-
 /* A pattern with its handlers, one for each method. */
 struct route {
     char *pattern;
@@ -41,7 +34,7 @@ struct route {
     size_t prefix_len;  /* literal bytes before the first hole */
     size_t literal_len; /* literal bytes in all */
     bool has_tail;
-    struct target targets[METHOD_COUNT];
+    struct http_target targets[METHOD_COUNT];
 };
 
 struct http_router {
@@ -230,6 +223,20 @@ static struct route *find_shape(const struct http_router *router, const struct r
     return NULL;
 }
 
+static struct http_target target_of(const struct mu_http_route *route)
+{
+    struct http_target t = {route->handler, route->arg, route->action, HTTP_BODY_USUAL,
+                            route->is_vital ||
+                                route->action == MU_ACTION_REGISTER_AGENTS ||
+                                route->action == MU_ACTION_REGISTER_MASTERS};
+    if (route->action == MU_ACTION_OPEN && !route->takes_large_bodies) {
+        t.body = HTTP_BODY_OPEN;
+    } else if (route->action == MU_ACTION_REGISTER_AGENTS && route->takes_large_bodies) {
+        t.body = HTTP_BODY_REPORT;
+    }
+    return t;
+}
+
 int http_router_add(struct http_router *router,
                     const struct mu_http_route *route,
                     struct mu_error *err)
@@ -268,12 +275,7 @@ int http_router_add(struct http_router *router,
     } else {
         insert(router, r);
     }
-    /* A plugin that was built before ABI 0.9 cannot ask for large bodies, and may rely on
-     * them. */
-    bool is_large = route->action != MU_ACTION_OPEN ||
-                    !MU_HAS(struct mu_http_route, route, takes_large_bodies) ||
-                    route->takes_large_bodies;
-    r->targets[m] = (struct target){route->handler, route->arg, route->action, is_large};
+    r->targets[m] = target_of(route);
     return 0;
 }
 
@@ -286,7 +288,7 @@ void http_router_remove(struct http_router *router, const void *arg)
         bool used = false;
         for (size_t m = 0; m < METHOD_COUNT; m++) {
             if (r->targets[m].arg == arg) {
-                r->targets[m] = (struct target){0};
+                r->targets[m] = (struct http_target){0};
             }
             used = used || r->targets[m].handler != NULL;
         }
@@ -379,10 +381,7 @@ static enum http_route_result match_exactly(const struct http_router *router,
             continue;
         }
         if (method >= 0 && r->targets[method].handler != NULL) {
-            out->handler = r->targets[method].handler;
-            out->arg = r->targets[method].arg;
-            out->action = r->targets[method].action;
-            out->takes_large_bodies = r->targets[method].takes_large_bodies;
+            out->target = r->targets[method];
             return HTTP_ROUTE_FOUND;
         }
         /* Another pattern that matches may have the method, so continue the search. If
@@ -448,13 +447,15 @@ uint32_t http_router_all_methods(void)
 
 void http_router_take_key(char *path, char out_key[HTTP_PATH_KEY_LEN + 1])
 {
-    static const char start[] = "/slave(1)-";
     out_key[0] = '\0';
-    if (strncmp(path, start, strlen(start)) != 0) {
+    /* The key ends the first segment. */
+    size_t len = path[0] == '/' ? 1 + strcspn(path + 1, "/") : 0;
+    if (len < HTTP_PATH_KEY_LEN + 2) {
         return;
     }
-    char *key = path + strlen(start);
-    if (strspn(key, "0123456789abcdef") != HTTP_PATH_KEY_LEN ||
+    char *key = path + len - HTTP_PATH_KEY_LEN;
+    if (memcmp(key - 2, ")-", 2) != 0 ||
+        strspn(key, "0123456789abcdef") != HTTP_PATH_KEY_LEN ||
         key[HTTP_PATH_KEY_LEN] != '/') {
         return;
     }

@@ -19,11 +19,23 @@ enum { HTTP_ROUTE_HOLES_MAX = 8 };
 
 struct http_router; /* http_router_match() accepts NULL */
 
-struct http_route_match {
-    mu_http_handler_cb handler;
+enum http_body_limit {
+    HTTP_BODY_OPEN,   /* MU_HTTP_OPEN_BODY_MAX */
+    HTTP_BODY_USUAL,  /* max_body in http_limits.h */
+    HTTP_BODY_REPORT, /* max_agent_body */
+};
+
+/* What a pattern has for one method. */
+struct http_target {
+    mu_http_handler_cb handler; /* NULL: this method has no route */
     void *arg;
     enum mu_action action;
-    bool takes_large_bodies; /* more than MU_HTTP_OPEN_BODY_MAX */
+    enum http_body_limit body;
+    bool is_vital;
+};
+
+struct http_route_match {
+    struct http_target target;
     size_t hole_count;
     struct {
         const char *at; /* points into the path, not decoded */
@@ -61,7 +73,7 @@ uint32_t http_router_all_methods(void);
 
 /* Mesos' driver library cannot send a password to an agent. But the library begins each
  * path with a process name that the agent has chosen. So the agent can put a secret key
- * into this name: "/slave(1)-KEY/api/v1". The server removes the key before any other
+ * into this name: "/NAME(1)-KEY/rest". The server removes the key before any other
  * code sees the path. So the usual routes and rules apply, and the key appears in no
  * log. */
 enum { HTTP_PATH_KEY_LEN = 32 }; /* hexadecimal digits, in lower case */

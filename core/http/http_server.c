@@ -124,26 +124,6 @@ int http_server_serve(struct http_server *s,
     return 0;
 }
 
-int http_server_route(struct http_server *s,
-                      const char *listener,
-                      const char *method,
-                      const char *pattern,
-                      mu_http_handler_cb handler,
-                      void *arg,
-                      struct mu_error *err)
-{
-    const struct mu_http_route route = {
-        .struct_size = sizeof(route),
-        .action = http_gate_default_action(method),
-        .listener = listener,
-        .method = method,
-        .pattern = pattern,
-        .handler = handler,
-        .arg = arg,
-    };
-    return http_server_serve(s, &route, err);
-}
-
 void http_server_unroute(struct http_server *s, const void *arg)
 {
     mu_list_foreach (node, &s->listeners) {

@@ -81,14 +81,6 @@ MU_NODISCARD int http_server_listen_unix(struct http_server *s,
 MU_NODISCARD int http_server_serve(struct http_server *s,
                                    const struct mu_http_route *route,
                                    struct mu_error *err);
-/* Like http_server_serve(), with the action of http_gate_default_action(). */
-MU_NODISCARD int http_server_route(struct http_server *s,
-                                   const char *listener,
-                                   const char *method,
-                                   const char *pattern,
-                                   mu_http_handler_cb handler,
-                                   void *arg,
-                                   struct mu_error *err);
 /* Remove all routes and fallbacks that were added with this arg. Exchanges that are under
  * way continue, and their handler has to end them. */
 void http_server_unroute(struct http_server *s, const void *arg);

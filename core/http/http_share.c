@@ -43,36 +43,6 @@ static const struct {
          "you or your proxy have yet to read too many large answers"},
 };
 
-bool http_share_is_exempt(const char *target)
-{
-    static const char *const exempt_paths[] = {
-        "/health",
-        "/master/health",
-        "/slave(1)/health",
-        "/ping",
-        "/api/v1/agent-link",
-        "/api/v1/leader-watch",
-        "/api/v1/agent-channel",
-        /* All executors of an agent come from the same address. */
-        "/api/v1/executor",
-        "/slave(1)/api/v1/executor",
-    };
-    size_t len = strcspn(target, "?#");
-    for (size_t i = 0; i < sizeof(exempt_paths) / sizeof(exempt_paths[0]); i++) {
-        if (len == strlen(exempt_paths[i]) && memcmp(target, exempt_paths[i], len) == 0) {
-            return true;
-        }
-    }
-    /* These are the messages of executors that speak the v0 protocol. */
-    static const char executors[] = "/slave(1)/mesos.internal.";
-    if (strncmp(target, executors, strlen(executors)) == 0) {
-        return true;
-    }
-    /* The masters replicate their log over these connections. Without the connections, no
-     * change can be stored. */
-    return strncmp(target, "/api/v1/log/", 12) == 0;
-}
-
 void http_share_address(const char *peer, char *out)
 {
     enum { SIZE = 64 };

@@ -9,7 +9,7 @@
  * reserved for clients that hold at most a fifteenth of the resource. So one client
  * cannot lock out the other clients.
  *
- * Health checks, agents and other masters belong to no client. The same is true for unix
+ * Requests to vital routes (muster/http.h) belong to no client. The same is true for unix
  * sockets, and for connections that this process has opened itself. For these
  * connections, the share is NULL, which all functions accept. Only the limit for all
  * clients together applies to them. */
@@ -24,8 +24,6 @@
 struct http_conn;
 struct http_share;
 
-/* Returns whether this path or target is for health checks, agents or other masters. */
-bool http_share_is_exempt(const char *target);
 /* Write the address without its port to out, which holds 64 bytes. For an IPv6 address,
  * write only the /64 prefix, because an Internet provider gives a whole /64 network to
  * each customer. */

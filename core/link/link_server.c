@@ -244,6 +244,7 @@ int link_server_start(struct link_server *s, struct mu_error *err)
         .pattern = PATH,
         .handler = on_call,
         .arg = s,
+        .takes_large_bodies = true,
     };
     return s->host->http_serve(s->host, &route, err);
 }

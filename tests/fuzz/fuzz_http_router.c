@@ -44,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct http_route_match m;
     size_t len = strlen(at);
     if (http_router_match(r, "GET", at, len, &m) == HTTP_ROUTE_FOUND) {
-        assert(m.handler == handler && m.hole_count <= HTTP_ROUTE_HOLES_MAX);
+        assert(m.target.handler == handler && m.hole_count <= HTTP_ROUTE_HOLES_MAX);
         for (size_t i = 0; i < m.hole_count; i++) {
             assert(m.holes[i].at > at && m.holes[i].at + m.holes[i].len <= at + len);
         }

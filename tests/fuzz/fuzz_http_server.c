@@ -83,8 +83,14 @@ static struct http_server *server_of(uv_loop_t *loop)
                   {"POST", "/s", on_stream}};
     struct http_server *s = http_server_create(loop, &cfg);
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
-        int status = http_server_route(s, "fuzz", routes[i].method, routes[i].pattern,
-                                       routes[i].handler, s, NULL);
+        const struct mu_http_route route = {.struct_size = sizeof(route),
+                                            .action = MU_ACTION_CHANGE,
+                                            .listener = "fuzz",
+                                            .method = routes[i].method,
+                                            .pattern = routes[i].pattern,
+                                            .handler = routes[i].handler,
+                                            .arg = s};
+        int status = http_server_serve(s, &route, NULL);
         assert(status == 0);
     }
     return s;

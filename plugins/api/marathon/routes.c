@@ -512,6 +512,7 @@ static int add_route(struct mrt *m,
             .pattern = binding->pattern->text,
             .handler = on_request,
             .arg = binding,
+            .is_vital = strcmp(binding->pattern->text, "/ping") == 0,
         };
         rc = m->host->http_serve(m->host, &route, err);
     }

@@ -122,6 +122,7 @@ static int add_one(struct mso *m,
             .pattern = path,
             .handler = e->handler,
             .arg = route,
+            .is_vital = e->handler == mso_on_health,
         };
         int rc = m->host->http_serve(m->host, &one, err);
         if (rc < 0) {

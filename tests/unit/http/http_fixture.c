@@ -13,6 +13,7 @@
 #include <netinet/tcp.h>
 
 #include "base/alloc.h"
+#include "http/http_gate.h"
 #include "tls_client.h"
 
 /* ---- handlers ---- */
@@ -151,6 +152,26 @@ static void warm_up(void)
     uv_loop_t loop;
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(uv_loop_close(&loop), 0);
+}
+
+int http_server_route(struct http_server *s,
+                      const char *listener,
+                      const char *method,
+                      const char *pattern,
+                      mu_http_handler_cb handler,
+                      void *arg,
+                      struct mu_error *err)
+{
+    const struct mu_http_route route = {
+        .struct_size = sizeof(route),
+        .action = http_gate_default_action(method),
+        .listener = listener,
+        .method = method,
+        .pattern = pattern,
+        .handler = handler,
+        .arg = arg,
+    };
+    return http_server_serve(s, &route, err);
 }
 
 struct fx *fx_open(const struct http_server_config *cfg)

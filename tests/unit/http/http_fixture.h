@@ -110,6 +110,15 @@ void fx_ask(struct fx *f, const char *request, struct fx_answer *out);
 int fx_status_of(struct fx *f, const char *request);
 void fx_stats(struct fx *f, struct http_server_stats *out);
 
+/* Like http_server_serve(), with the action of http_gate_default_action(). */
+int http_server_route(struct http_server *s,
+                      const char *listener,
+                      const char *method,
+                      const char *pattern,
+                      mu_http_handler_cb handler,
+                      void *arg,
+                      struct mu_error *err);
+
 /* Run any loop until *flag >= n. Returns false after timeout_ms. */
 bool fx_run_loop_until(uv_loop_t *loop, const int *flag, int n, uint64_t timeout_ms);
 

@@ -34,8 +34,15 @@ static struct fx *begin(const struct http_server_config *cfg)
     struct mu_error err;
     assert_int_equal(
         http_server_route(f->server, "test", "GET", "/events", on_events, f, &err), 0);
-    assert_int_equal(
-        http_server_route(f->server, "test", "GET", "/health", on_health, f, &err), 0);
+    const struct mu_http_route health = {.struct_size = sizeof(health),
+                                         .action = MU_ACTION_OPEN,
+                                         .listener = "test",
+                                         .method = "GET",
+                                         .pattern = "/health",
+                                         .handler = on_health,
+                                         .arg = f,
+                                         .is_vital = true};
+    assert_int_equal(http_server_serve(f->server, &health, &err), 0);
     return f;
 }
 
@@ -142,9 +149,14 @@ static void the_stream_limit_covers_any_content_type_but_not_leader_watch(void *
     (void)state;
     struct fx *f = begin(&(struct http_server_config){.max_event_streams = 1});
     struct mu_error err;
-    assert_int_equal(http_server_route(f->server, "test", "GET", "/api/v1/leader-watch",
-                                       on_events, f, &err),
-                     0);
+    const struct mu_http_route watch = {.struct_size = sizeof(watch),
+                                        .action = MU_ACTION_REGISTER_MASTERS,
+                                        .listener = "test",
+                                        .method = "GET",
+                                        .pattern = "/api/v1/leader-watch",
+                                        .handler = on_events,
+                                        .arg = f};
+    assert_int_equal(http_server_serve(f->server, &watch, &err), 0);
     fx_send(fx_connect(f), ASK("/stream"));
     fx_until(f, &f->calls, 1);
     assert_int_equal(fx_status_of(f, ASK("/stream")), 503);

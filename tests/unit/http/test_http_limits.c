@@ -91,25 +91,51 @@ static void a_large_body_is_refused_before_it_is_read(void **state)
     fx_close(f);
 }
 
-static void the_agent_link_has_a_higher_body_limit(void **state)
+static void
+on_report(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r)
+{
+    (void)arg, (void)r;
+    http_exchange_reply(x, 200, NULL, 0, "", 0);
+}
+
+static void only_a_route_for_reports_of_agents_has_a_higher_body_limit(void **state)
 {
     (void)state;
-    struct fx *f =
-        fx_open(&(struct http_server_config){.max_body = 10, .max_agent_body = 20});
-    static const char *const heads[] = {
-        "POST /api/v1/agent-link HTTP/1.1\r\n" HOST "Content-Length: 20\r\n\r\n",
-        "POST /api/v1/agent-link HTTP/1.1\r\n" HOST "Content-Length: 21\r\n\r\n",
-        /* Other requests still have the lower limit. */
-        "POST /echo HTTP/1.1\r\n" HOST "Content-Length: 11\r\n\r\n",
+    static const struct {
+        enum mu_action action;
+        bool takes_large_bodies;
+        int len, status;
+    } rows[] = {
+        {MU_ACTION_REGISTER_AGENTS, true, 20, 200},
+        {MU_ACTION_REGISTER_AGENTS, true, 21, 413},
+        {MU_ACTION_REGISTER_AGENTS, false, 11, 413},
+        {MU_ACTION_OPEN, true, 11, 413},
     };
-    static const int expected[] = {404, 413, 413}; /* 404: the size is accepted */
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct fx *f =
+            fx_open(&(struct http_server_config){.max_body = 10, .max_agent_body = 20});
+        const struct mu_http_route route = {.struct_size = sizeof(route),
+                                            .action = rows[i].action,
+                                            .listener = "test",
+                                            .method = "POST",
+                                            .pattern = "/report",
+                                            .handler = on_report,
+                                            .takes_large_bodies =
+                                                rows[i].takes_large_bodies};
+        assert_int_equal(http_server_serve(f->server, &route, NULL), 0);
         char request[200];
-        snprintf(request, sizeof(request), "%s%021d", heads[i], 0);
-        request[strlen(heads[i]) + 20] = '\0';
-        assert_int_equal(fx_status_of(f, request), expected[i]);
+        int len = rows[i].len;
+        snprintf(request, sizeof(request),
+                 "POST /report HTTP/1.1\r\n" HOST "Content-Length: %d\r\n\r\n%0*d", len,
+                 len, 0);
+        assert_int_equal(fx_status_of(f, request), rows[i].status);
+        snprintf(request, sizeof(request),
+                 "POST /report HTTP/1.1\r\n" HOST
+                 "Transfer-Encoding: chunked\r\n\r\n%x\r\n%0*d\r\n0\r\n\r\n",
+                 (unsigned)len, len, 0);
+        assert_int_equal(fx_status_of(f, request), rows[i].status);
+        fx_close(f);
     }
-    fx_close(f);
 }
 
 static void a_refused_client_that_keeps_sending_still_gets_its_answer(void **state)
@@ -363,7 +389,7 @@ int main(void)
         cmocka_unit_test(large_headers_are_431),
         cmocka_unit_test(many_headers_are_431),
         cmocka_unit_test(a_large_body_is_refused_before_it_is_read),
-        cmocka_unit_test(the_agent_link_has_a_higher_body_limit),
+        cmocka_unit_test(only_a_route_for_reports_of_agents_has_a_higher_body_limit),
         cmocka_unit_test(a_refused_client_that_keeps_sending_still_gets_its_answer),
         cmocka_unit_test(a_connection_over_the_limit_gets_503),
         cmocka_unit_test(slow_request_headers_are_408),

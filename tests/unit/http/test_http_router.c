@@ -53,7 +53,7 @@ static const char *
 match(const struct http_router *r, const char *path, struct http_route_match *m)
 {
     enum http_route_result result = http_router_match(r, "GET", path, strlen(path), m);
-    return result == HTTP_ROUTE_FOUND ? m->arg : "none";
+    return result == HTTP_ROUTE_FOUND ? m->target.arg : "none";
 }
 
 static void longest_literal_match_wins(void **state)

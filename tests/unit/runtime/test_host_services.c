@@ -13,6 +13,7 @@
 #include <muster/buf.h>
 
 #include "host/host.h"
+#include "http/http_listener.h"
 #include "lib/test_host.h"
 
 static void append_metric(void *arg, const char *name, double value)
@@ -154,6 +155,50 @@ static void on_answer(void *arg, const struct mu_http_answer *answer)
         snprintf(t->body, sizeof(t->body), "%s", answer->body);
     }
     t->done = true;
+}
+
+static void routes_of_older_plugins_keep_their_limits(void **state)
+{
+    (void)state;
+    enum {
+        OLD = offsetof(struct mu_http_route, takes_large_bodies),
+        NEW = sizeof(struct mu_http_route)
+    };
+    static const struct {
+        const char *pattern;
+        uint32_t size; /* 0: http_route() */
+        bool is_vital;
+        enum http_body_limit body;
+    } rows[] = {
+        {"/health", OLD, true, HTTP_BODY_USUAL},
+        {"/ping", OLD, true, HTTP_BODY_USUAL},
+        {"/version", OLD, false, HTTP_BODY_USUAL},
+        {"/api/v1/log/{name}", 0, true, HTTP_BODY_USUAL},
+        {"/state", 0, false, HTTP_BODY_USUAL},
+        {"/master/health", NEW, false, HTTP_BODY_OPEN},
+    };
+    struct test_host *th = test_host_open();
+    const struct mu_host *h = th->host;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const char *path = rows[i].pattern;
+        const struct mu_http_route route = {.struct_size = rows[i].size,
+                                            .action = MU_ACTION_OPEN,
+                                            .listener = "master",
+                                            .method = "GET",
+                                            .pattern = path,
+                                            .handler = on_ping};
+        assert_int_equal(rows[i].size == 0 ? h->http_route(h, "master", "GET", path,
+                                                           on_ping, NULL, NULL)
+                                           : h->http_serve(h, &route, NULL),
+                         0);
+        struct http_route_match m;
+        assert_int_equal(http_router_match(http_listener_get(th->http, "master")->router,
+                                           "GET", path, strlen(path), &m),
+                         HTTP_ROUTE_FOUND);
+        assert_int_equal(m.target.is_vital, rows[i].is_vital);
+        assert_int_equal(m.target.body, rows[i].body);
+    }
+    test_host_close(th);
 }
 
 static void plugin_can_serve_and_send_http_requests(void **state)
@@ -310,6 +355,7 @@ int main(void)
         cmocka_unit_test(random_numbers_differ),
         cmocka_unit_test(failure_of_a_plugin_reaches_the_core_with_its_reason),
         cmocka_unit_test(the_host_has_its_abi_version_work_dir_and_all_functions),
+        cmocka_unit_test(routes_of_older_plugins_keep_their_limits),
         cmocka_unit_test(plugin_can_serve_and_send_http_requests),
         cmocka_unit_test(the_caller_sees_only_the_final_answer_of_a_redirect),
         cmocka_unit_test(a_post_that_would_follow_redirects_is_refused),

@@ -367,6 +367,7 @@ int executor_api_start(struct executor_api *api, struct mu_error *err)
             .handler = on_call,
             .arg = api,
             .takes_large_bodies = true,
+            .is_vital = true, /* all executors come from the same address */
         };
         rc = api->host->http_serve(api->host, &route, err);
     }
