@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/parse.h"
 #include "cli/fields.h"
 
 enum { DEPTH_MAX = 100 };
@@ -236,9 +237,7 @@ static bool is_within(const json_t *item, const char *group)
 {
     const char *id =
         json_is_string(item) ? json_string_value(item) : cli_text(item, "id");
-    /* Only the id of the root group ends with a slash. */
-    size_t len = strcmp(group, "/") == 0 ? 0 : strlen(group);
-    return strncmp(id, group, len) == 0 && (id[len] == '\0' || id[len] == '/');
+    return cli_is_below(id, group);
 }
 
 const char *cli_collection_select(struct cli_collection *c, const json_t *ids)
@@ -380,4 +379,50 @@ json_t *cli_collection_notes(const struct cli_collection *c)
         }
     }
     return notes;
+}
+
+/* ---- refused definitions ---- */
+
+size_t
+cli_take_refused(json_t *list, const char *prefix, const json_t *details, json_t *refused)
+{
+    size_t count = 0;
+    size_t i;
+    json_t *one;
+    json_array_foreach (details, i, one) {
+        const char *path = cli_text(one, "path");
+        const char *reason =
+            json_string_value(json_array_get(json_object_get(one, "errors"), 0));
+        uint64_t index;
+        if (strncmp(path, prefix, strlen(prefix)) != 0) {
+            continue;
+        }
+        path += strlen(prefix);
+        mu_auto_free char *number = mu_xstrndup(path, strcspn(path, ")"));
+        json_t *app = mu_parse_u64(number, &index, NULL) < 0
+                          ? NULL
+                          : json_array_get(list, (size_t)index);
+        if (app != NULL && !json_is_null(app)) {
+            const char *member = strchr(path, '/');
+            mu_auto_free char *text = mu_xasprintf(
+                "%s%s%s", member == NULL ? "" : member + 1, member == NULL ? "" : ": ",
+                reason == NULL ? "not valid" : reason);
+            json_t *item =
+                json_pack("{s:s, s:s}", "id", cli_text(app, "id"), "reason", text);
+            json_t *version = json_object_get(app, "version");
+            if (version != NULL) {
+                (void)json_object_set(item, "version", version);
+            }
+            (void)json_array_append_new(refused, item);
+            /* Keep the other indexes as they are until all errors are read. */
+            (void)json_array_set_new(list, (size_t)index, json_null());
+            count++;
+        }
+    }
+    for (i = json_array_size(list); i > 0; i--) {
+        if (json_is_null(json_array_get(list, i - 1))) {
+            (void)json_array_remove(list, i - 1);
+        }
+    }
+    return count;
 }

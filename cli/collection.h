@@ -4,6 +4,7 @@
 #define MU_CLI_COLLECTION_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include <jansson.h>
 
@@ -40,5 +41,16 @@ void cli_collection_set_instances(json_t *definition, bool is_pod, json_int_t in
 /* Return an array of sentences that tell the user where Muster treats these apps
  * differently from Marathon. The caller owns the array. */
 json_t *cli_collection_notes(const struct cli_collection *c);
+
+/* Find out which definitions of a request the master has refused. `details` is the list
+ * of errors in the master's answer. Each error has a path such as
+ * "/apps(3)/container/volumes(0)". `prefix` is the part of the path before the index into
+ * `list`, here "/apps(". The function removes each definition with an error from `list`.
+ * It appends {"id": "/a", "reason": "..."} to `refused`, plus the definition's `version`
+ * if there is one. Returns the number of removed definitions. */
+size_t cli_take_refused(json_t *list,
+                        const char *prefix,
+                        const json_t *details,
+                        json_t *refused);
 
 #endif

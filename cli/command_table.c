@@ -10,7 +10,6 @@
 #include "cli/commands/drain.h"
 #include "cli/commands/events.h"
 #include "cli/commands/exec.h"
-#include "cli/commands/export.h"
 #include "cli/commands/files.h"
 #include "cli/commands/logs.h"
 #include "cli/commands/orphans.h"

@@ -1,12 +1,14 @@
 /* Completes command lines. The shells' own scripts are short: they ask `muster completion
- * words`, which uses the table of commands. So the scripts never become outdated. These
- * functions do no I/O. */
+ * words`, which uses the table of commands. So the scripts never become outdated. Only
+ * cli_completion_run() does I/O. */
 #ifndef MU_CLI_COMPLETION_H
 #define MU_CLI_COMPLETION_H
 
 #include <muster/buf.h>
 
 #include "cli/option.h"
+
+struct cli_session;
 
 /* The script for a shell: "bash", "zsh" or "fish". NULL: there is none. */
 const char *cli_completion_script(const char *shell);
@@ -38,5 +40,10 @@ enum cli_kind cli_complete(const char *const *words,
 /* Return the value of --url among words[1] to words[end - 1], or NULL. Bash splits a URL
  * into several words, and this function joins them again. The caller frees the result. */
 char *cli_completion_url(const char *const *words, size_t end);
+
+/* muster completion: prints the completion script for a shell. When such a script calls
+ * `muster completion words`, this function prints the candidates. Returns the exit
+ * status. */
+int cli_completion_run(struct cli_session *s);
 
 #endif

@@ -3,14 +3,90 @@
 
 #include <string.h>
 
+#include <jansson.h>
+
 #include <muster/buf.h>
+#include <muster/error.h>
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "base/nearest.h"
 #include "base/parse.h"
-#include "cli/app_members.h"
 
 #define MEGABYTE (1024.0 * 1024.0)
+
+/* If two names are equally similar to a misspelled name, the error suggests the earlier
+ * of the two. So the frequently used names come first. "image" is short for
+ * container.docker.image. */
+static const char *const members[] = {
+    "cmd",
+    "mem",
+    "cpus",
+    "instances",
+    "image",
+    "env",
+    "labels",
+    "disk",
+    "gpus",
+    "args",
+    "user",
+    "container",
+    "networks",
+    "portDefinitions",
+    "ports",
+    "requirePorts",
+    "healthChecks",
+    "readinessChecks",
+    "check",
+    "constraints",
+    "dependencies",
+    "fetch",
+    "uris",
+    "secrets",
+    "resourceLimits",
+    "upgradeStrategy",
+    "unreachableStrategy",
+    "killSelection",
+    "taskKillGracePeriodSeconds",
+    "backoffSeconds",
+    "backoffFactor",
+    "maxLaunchDelaySeconds",
+    "acceptedResourceRoles",
+    "role",
+    "executor",
+    "executorResources",
+    "ipAddress",
+    "residency",
+    "storeUrls",
+    "taskRateLimit",
+    "tty",
+    "version",
+};
+
+/* Checks names that the user has typed against the JSON members of an app definition.
+ * Check a path such as "mem" or "container.volumes". Fail if the part before the first
+ * dot is not a member of an app. Marathon and older masters ignore unknown members
+ * even with strict=true, so without this check a change with a misspelled name would seem
+ * to have succeeded. `current` is the app's definition, or NULL. */
+static int check_member(const json_t *current, const char *path, struct mu_error *err)
+{
+    /* Check only the first part of the path. The master checks the members inside of it.
+     */
+    mu_auto_free char *name = mu_xstrndup(path, strcspn(path, "."));
+    for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
+        if (strcmp(members[i], name) == 0) {
+            return 0;
+        }
+    }
+    /* A newer master may have members that are not in the table. */
+    if (json_object_get(current, name) != NULL) {
+        return 0;
+    }
+    const char *nearest = nearest_name(name, members, MU_COUNT_OF(members));
+    return mu_fail(err, MU_E_INVALID, "apps have no '%.60s'%s%s%s", name,
+                   nearest != NULL ? "; did you mean '" : "",
+                   nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
+}
 
 /* Return the member `name` of `change`. If `change` does not have it yet, copy it from
  * `current`. */
@@ -132,7 +208,7 @@ int cli_definition_set(json_t *change,
         return cli_definition_set_pair(change, current, "labels", assignment + 7, err);
     }
     mu_auto_free char *key = mu_xstrndup(assignment, len);
-    int status = cli_check_member(current, key, err);
+    int status = check_member(current, key, err);
     if (status < 0) {
         return status;
     }

@@ -9,6 +9,11 @@ const char *cli_text(const json_t *object, const char *name)
     return text == NULL ? "" : text;
 }
 
+bool cli_is(const json_t *object, const char *name, const char *text)
+{
+    return strcmp(cli_text(object, name), text) == 0;
+}
+
 int64_t cli_integer(const json_t *object, const char *name)
 {
     /* This accepts 2.0 as well. Integers up to 2^53 stay exact. */
@@ -25,9 +30,16 @@ json_t *cli_find(const json_t *array, const char *name, const char *text)
     size_t i;
     json_t *one;
     json_array_foreach (array, i, one) {
-        if (strcmp(cli_text(one, name), text) == 0) {
+        if (cli_is(one, name, text)) {
             return one;
         }
     }
     return NULL;
+}
+
+bool cli_is_below(const char *id, const char *group)
+{
+    size_t len = strlen(group);
+    return strcmp(group, "/") == 0 ||
+           (strncmp(id, group, len) == 0 && (id[len] == '\0' || id[len] == '/'));
 }

@@ -3,14 +3,19 @@
 #ifndef MU_CLI_FIELDS_H
 #define MU_CLI_FIELDS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <jansson.h>
 
 const char *cli_text(const json_t *object, const char *name);
+/* True if the member `name` equals `text`. */
+bool cli_is(const json_t *object, const char *name, const char *text);
 int64_t cli_integer(const json_t *object, const char *name);
 double cli_number(const json_t *object, const char *name);
 /* The item of the array whose member `name` equals `text`, or NULL. */
 json_t *cli_find(const json_t *array, const char *name, const char *text);
+/* True if the absolute id is that of the group, or of something in the group. */
+bool cli_is_below(const char *id, const char *group);
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "base/nearest.h"
 #include "cli/command_table.h"
-#include "cli/completion_run.h"
+#include "cli/completion.h"
 #include "cli/connection/client.h"
 #include "cli/connection/connect.h"
 #include "cli/daemon.h"

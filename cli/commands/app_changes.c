@@ -3,26 +3,93 @@
  * answer names. */
 #include "cli/commands/app_changes.h"
 
+#include <stdbool.h>
 #include <string.h>
+
+#include <jansson.h>
 
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/commands/deletion.h"
-#include "cli/commands/pods.h"
 #include "cli/commands/progress.h"
 #include "cli/commands/transfer.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
 #include "cli/definition.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "cli/input_file.h"
 #include "cli/session.h"
+#include "cli/user_files.h"
 
 /* `muster app set` tries again if another client changes the app at the same time. TRIES
  * limits the attempts, because a program may change the app constantly. NAMES_MAX is the
  * highest number that `muster run` appends to an id to make it unique. */
 enum { TRIES = 5, NAMES_MAX = 100 };
+
+/* The commands for apps also change pods. Marathon's API has separate paths for
+ * pods, and names the deployment of a pod only in an HTTP header. */
+
+/* True if the definition describes a pod. */
+static bool is_pod(const json_t *definition)
+{
+    return json_is_array(json_object_get(definition, "containers"));
+}
+
+/* Return the id of the pod's running deployment, or "" if the deployment has already
+ * ended. The caller frees the string. */
+static char *find_deployment(struct cli_session *s, const char *id)
+{
+    struct cli_reply r;
+    char *found = NULL;
+    if (cli_ask(s, "GET", "/v2/deployments", NULL, &r) == CLI_DONE) {
+        size_t i;
+        size_t k;
+        json_t *one;
+        json_t *pod;
+        json_array_foreach (r.json, i, one) {
+            json_array_foreach (json_object_get(one, "affectedPods"), k, pod) {
+                if (found == NULL && json_is_string(pod) &&
+                    strcmp(json_string_value(pod), id) == 0) {
+                    found = mu_xstrdup(cli_text(one, "id"));
+                }
+            }
+        }
+    }
+    cli_reply_release(&r);
+    return found != NULL ? found : mu_xstrdup("");
+}
+
+/* Send a change of the pod `id`. If `id` is NULL, the request creates a new pod. `part`
+ * follows the id in the path, such as "::restart", and may be "". The function adds the
+ * member `deploymentId` to the answer, so that the answer looks like an answer about an
+ * app. Returns the same values as cli_ask(). */
+static int send_pod(struct cli_session *s,
+                    const char *method,
+                    const char *id,
+                    const char *part,
+                    const json_t *body,
+                    struct cli_reply *out)
+{
+    mu_auto_free char *encoded = id != NULL ? cli_encode_app(id) : mu_xstrdup("");
+    mu_auto_free char *path =
+        mu_xasprintf("/v2/pods%s%s%s", encoded, part,
+                     cli_has(&s->args, CLI_FORCE) ? "?force=true" : "");
+    int status = cli_ask(s, method, path, body, out);
+    if (status != CLI_DONE || out->status < 200 || out->status >= 300) {
+        return status;
+    }
+    /* The answer to DELETE has no body. */
+    if (out->json == NULL) {
+        out->json = json_object();
+    }
+    if (cli_text(out->json, "deploymentId")[0] == '\0') {
+        const char *name = id != NULL ? id : cli_text(out->json, "id");
+        mu_auto_free char *deployment = find_deployment(s, name);
+        (void)json_object_set_new(out->json, "deploymentId", json_string(deployment));
+    }
+    return status;
+}
 
 static int refuse_usage(struct cli_session *s, const struct mu_error *err)
 {
@@ -45,12 +112,11 @@ static int change_pod(struct cli_session *s,
                       struct cli_reply *out)
 {
     if (strcmp(method, "PATCH") != 0) {
-        return cli_change_pod(s, method, id, rest[0] != '\0' ? "::restart" : "", NULL,
-                              out);
+        return send_pod(s, method, id, rest[0] != '\0' ? "::restart" : "", NULL, out);
     }
     json_t *scaling = json_pack("{s:{s:O}}", "scaling", "instances",
                                 json_object_get(body, "instances"));
-    int status = cli_change_pod(s, method, id, "", scaling, out);
+    int status = send_pod(s, method, id, "", scaling, out);
     json_decref(scaling);
     return status;
 }
@@ -157,7 +223,7 @@ static int create_pod(struct cli_session *s, const json_t *json)
     bool replaces = cli_has(&s->args, CLI_REPLACE) && cli_text(json, "id")[0] != '\0';
     struct cli_reply r;
     int status =
-        cli_change_pod(s, replaces ? "PUT" : "POST", replaces ? id : NULL, "", json, &r);
+        send_pod(s, replaces ? "PUT" : "POST", replaces ? id : NULL, "", json, &r);
     if (status != CLI_DONE) {
         cli_reply_release(&r);
         return status;
@@ -172,7 +238,7 @@ static int create_pod(struct cli_session *s, const json_t *json)
 
 static int create_one(struct cli_session *s, const json_t *json, const char *text)
 {
-    if (cli_is_pod(json)) {
+    if (is_pod(json)) {
         return create_pod(s, json);
     }
     /* GET /v2/apps/{id} answers {"app": {...}}, and the master accepts this form in

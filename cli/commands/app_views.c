@@ -2,12 +2,14 @@
  * older master cannot fill all members, so some lines can be missing. */
 #include "cli/commands/app_views.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include <jansson.h>
+
 #include "base/alloc.h"
-#include "cli/commands/last_output.h"
-#include "cli/commands/task_table.h"
-#include "cli/commands/volume_table.h"
+#include "cli/commands/logs.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
@@ -17,6 +19,53 @@
 #include "system/clock.h"
 
 #define MEGABYTE (1024.0 * 1024.0)
+
+/* Add a cell that explains the volume's state in words. docs/muster-api.md lists the
+ * states. */
+static void add_state(struct cli_table *t, const json_t *row)
+{
+    static const struct {
+        const char *state, *text;
+        enum cli_colour colour;
+    } states[] = {
+        {"waiting", "its instance is not running", CLI_YELLOW},
+        {"kept", "kept, because the app was scaled down", CLI_DIM},
+        {"creating", "is being created", CLI_YELLOW},
+    };
+    const char *state = cli_text(row, "state");
+    for (size_t i = 0; i < MU_COUNT_OF(states); i++) {
+        if (strcmp(states[i].state, state) == 0) {
+            cli_table_add(t, states[i].colour, states[i].text);
+            return;
+        }
+    }
+    cli_table_addf(t, CLI_PLAIN, "%s%s", strcmp(state, "used") == 0 ? "used by " : state,
+                   cli_text(row, "task"));
+}
+
+/* Print the table of an app's persistent volumes. `volumes` is the member of that name in
+ * the answer of GET /muster/apps/ID. */
+static void print_volumes(struct cli_session *s, const json_t *volumes)
+{
+    static const struct cli_column columns[] = {
+        {.title = "VOLUME"},
+        {.title = "SIZE", .is_right = true},
+        {.title = "HOST"},
+        {.title = "DETAILS", .can_shrink = true},
+    };
+    char size[CLI_AMOUNT_TEXT];
+    struct cli_table t;
+    cli_table_init(&t, columns, MU_COUNT_OF(columns));
+    size_t i;
+    json_t *row;
+    json_array_foreach (volumes, i, row) {
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "path"));
+        cli_table_add(&t, CLI_PLAIN, cli_format_bytes(cli_number(row, "size"), size));
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "host"));
+        add_state(&t, row);
+    }
+    cli_print_table(s, &t);
+}
 
 static enum cli_colour colour_of(const char *status)
 {
@@ -269,7 +318,7 @@ int cli_app_show(struct cli_session *s)
     const json_t *volumes = json_object_get(row, "volumes");
     if (json_array_size(volumes) > 0) {
         cli_say(s, "%s", "");
-        cli_print_volumes(s, volumes);
+        print_volumes(s, volumes);
     }
     json_decref(row);
     return CLI_DONE;
@@ -299,7 +348,7 @@ int cli_app_why(struct cli_session *s)
         if (json_array_size(failures) > 0) {
             /* The newest failure comes first. */
             const char *task = cli_text(json_array_get(failures, 0), "task");
-            /* No other request may follow this one, see last_output.h. */
+            /* No other request may follow this one, see logs.h. */
             cli_say_last_output(s, task);
             cli_say(s, "All output of the last task that failed: muster task logs %s",
                     task);
@@ -344,4 +393,61 @@ int cli_app_versions(struct cli_session *s)
     }
     cli_reply_release(&r);
     return status;
+}
+
+/* ---- the table of tasks ---- */
+
+static void add_ports(struct cli_table *t, const json_t *ports)
+{
+    struct mu_buf text;
+    mu_buf_init(&text, 4096);
+    size_t i;
+    json_t *port;
+    json_array_foreach (ports, i, port) {
+        (void)mu_buf_printf(&text, "%s%" PRId64, i == 0 ? "" : ",",
+                            (int64_t)json_integer_value(port));
+    }
+    cli_table_add(t, CLI_PLAIN, mu_buf_str(&text));
+    mu_buf_release(&text);
+}
+
+static void add_task(struct cli_table *t, const json_t *row)
+{
+    char state[CLI_AMOUNT_TEXT];
+    char age[CLI_AMOUNT_TEXT];
+    const json_t *healthy = json_object_get(row, "healthy");
+    (void)cli_format_state(cli_text(row, "state"), state);
+    bool is_running = strcmp(state, "running") == 0;
+    cli_table_add(t, CLI_PLAIN, cli_text(row, "id"));
+    /* Health says more than "running", but only tasks with checks have it. */
+    if (is_running && json_is_boolean(healthy)) {
+        bool is_healthy = json_is_true(healthy);
+        cli_table_add(t, is_healthy ? CLI_GREEN : CLI_RED,
+                      is_healthy ? "healthy" : "unhealthy");
+    } else {
+        cli_table_add(t, is_running ? CLI_GREEN : CLI_YELLOW, state);
+    }
+    cli_table_add(t, CLI_PLAIN, cli_text(row, "host"));
+    add_ports(t, json_object_get(row, "ports"));
+    cli_table_add(t, CLI_PLAIN,
+                  cli_format_age(cli_text(row, "started"), rt_clock_wall_ms(), age));
+}
+
+void cli_print_tasks(struct cli_session *s, const json_t *tasks)
+{
+    static const struct cli_column columns[] = {
+        {.title = "TASK"},
+        {.title = "STATE"},
+        {.title = "HOST"},
+        {.title = "PORTS", .can_shrink = true},
+        {.title = "AGE", .is_right = true},
+    };
+    struct cli_table t;
+    cli_table_init(&t, columns, MU_COUNT_OF(columns));
+    size_t i;
+    json_t *row;
+    json_array_foreach (tasks, i, row) {
+        add_task(&t, row);
+    }
+    cli_print_table(s, &t);
 }

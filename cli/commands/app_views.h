@@ -2,11 +2,16 @@
 #ifndef MU_CLI_APP_VIEWS_H
 #define MU_CLI_APP_VIEWS_H
 
+#include <jansson.h>
+
 struct cli_session;
 
 int cli_app_list(struct cli_session *s);
 int cli_app_show(struct cli_session *s);
 int cli_app_why(struct cli_session *s);
 int cli_app_versions(struct cli_session *s);
+
+/* Print a table of tasks. `tasks` is an array in the form of /muster/tasks. */
+void cli_print_tasks(struct cli_session *s, const json_t *tasks);
 
 #endif

@@ -2,8 +2,6 @@
  * off never replaces a good backup, and a damaged file never reaches a master. */
 #include "cli/commands/backup.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -17,13 +15,12 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
-#include "cli/output_file.h"
 #include "cli/session.h"
+#include "cli/user_files.h"
 #include "system/clock.h"
 
 enum {
     PIECE_BYTES = 4 * 1024 * 1024,
-    READ_BYTES = 256 * 1024,
     /* How long to repeat a restore that has changed nothing, and the pause between. */
     REPEAT_MS = 30000,
     PAUSE_MS = 500,
@@ -86,26 +83,6 @@ int cli_backup_save(struct cli_session *s)
 }
 
 /* ---- restore ---- */
-
-static int read_whole(const char *path, struct mu_buf *out)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-    if (fd < 0) {
-        return -errno;
-    }
-    mu_auto_free char *part = mu_xalloc(READ_BYTES);
-    ssize_t n;
-    int rc = 0;
-    while (rc == 0 && (n = read(fd, part, READ_BYTES)) != 0) {
-        if (n > 0 && mu_buf_append(out, part, (size_t)n) < 0) {
-            rc = -EFBIG;
-        } else if (n < 0 && errno != EINTR) {
-            rc = -errno;
-        }
-    }
-    (void)close(fd); /* it was only read */
-    return rc;
-}
 
 /* A master ends the agent of a machine that is down, with all its tasks. */
 static void warn_of_down_machines(struct cli_session *s, const struct backup_file *file)
@@ -189,7 +166,7 @@ int cli_backup_restore(struct cli_session *s)
     struct backup_file file = {0};
     struct mu_error err;
     mu_buf_init(&bytes, MU_BACKUP_MAX);
-    int rc = read_whole(path, &bytes);
+    int rc = cli_read_bytes(path, &bytes);
     rc = rc < 0 ? mu_fail(&err, rc, "%s", mu_strerror(rc))
                 : backup_file_decode(mu_buf_str(&bytes), bytes.len, &file, &err);
     if (rc < 0) {

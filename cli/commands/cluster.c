@@ -6,8 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "cli/commands/app_views.h"
 #include "cli/commands/progress.h"
-#include "cli/commands/task_table.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
 #include "cli/connection/task_ids.h"
@@ -43,7 +44,7 @@ static void say_masters(struct cli_session *s,
         char age[CLI_AMOUNT_TEXT];
         /* A master of an older version reports no status to its leader, so it is not
          * listed. */
-        if (strcmp(cli_text(one, "status"), wanted) != 0) {
+        if (!cli_is(one, "status", wanted)) {
             continue;
         }
         cli_format_age(cli_text(one, "since"), rt_clock_wall_ms(), age);
@@ -231,7 +232,7 @@ static void say_room(struct cli_session *s, const json_t *nodes)
     json_t *node;
     json_array_foreach (nodes, i, node) {
         /* Only active agents get new tasks. */
-        if (strcmp(cli_text(node, "status"), "active") == 0 &&
+        if (cli_is(node, "status", "active") &&
             (best == NULL || free_on(node, "mem") > free_on(best, "mem"))) {
             best = node;
         }
@@ -322,8 +323,7 @@ static int check_node(struct cli_session *s, const char *wanted)
     json_t *node;
     status = CLI_NOT_FOUND;
     json_array_foreach (json_object_get(answer, "nodes"), i, node) {
-        if (strcmp(cli_text(node, "hostname"), wanted) == 0 ||
-            strcmp(cli_text(node, "id"), wanted) == 0) {
+        if (cli_is(node, "hostname", wanted) || cli_is(node, "id", wanted)) {
             status = CLI_DONE;
         }
     }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -87,8 +88,7 @@ static int tell_persistent(struct facts *f, const char *id)
         /* Leave out data that is no longer the app's. The state "kept" does not tell
          * that, because older masters use it for idle volumes. */
         if (json_object_get(row, "keptUntil") == NULL &&
-            strcmp(cli_text(row, "state"), "releasing") != 0 &&
-            strcmp(cli_text(row, "state"), "unknown") != 0) {
+            !cli_is(row, "state", "releasing") && !cli_is(row, "state", "unknown")) {
             is_kept = tell_volume(f->s, id, row, can_keep) || is_kept;
             f->has_any = true;
         }

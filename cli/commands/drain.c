@@ -10,7 +10,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "cli/commands/wait.h"
+#include "cli/commands/progress.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
 #include "cli/connection/views.h"
@@ -29,12 +30,12 @@ enum {
 
 static bool is_unreachable(const json_t *node)
 {
-    return strcmp(cli_text(node, "status"), "unreachable") == 0;
+    return cli_is(node, "status", "unreachable");
 }
 
 static bool is_connected(const json_t *node)
 {
-    return !is_unreachable(node) && strcmp(cli_text(node, "status"), "away") != 0;
+    return !is_unreachable(node) && !cli_is(node, "status", "away");
 }
 
 /* Return how many of the nodes have this host name or id. *out_found is one of them. */
@@ -44,11 +45,11 @@ static size_t count_named(const json_t *nodes, const char *wanted, json_t **out_
     size_t i;
     json_t *node;
     json_array_foreach (nodes, i, node) {
-        if (strcmp(cli_text(node, "id"), wanted) == 0) {
+        if (cli_is(node, "id", wanted)) {
             *out_found = node;
             return 1;
         }
-        if (strcmp(cli_text(node, "hostname"), wanted) == 0) {
+        if (cli_is(node, "hostname", wanted)) {
             *out_found = node;
             count++;
         }
@@ -145,7 +146,7 @@ static void show(struct drain *d, const json_t *node)
     mu_buf_init(&text, TEXT_MAX_SIZE);
     (void)mu_buf_printf(&text, "%d task%s left on %s", d->tasks, d->tasks == 1 ? "" : "s",
                         d->host);
-    if (strcmp(cli_text(node, "status"), "away") == 0) {
+    if (cli_is(node, "status", "away")) {
         (void)mu_buf_printf(&text, ". Its agent is away, and %s", cli_text(node, "why"));
     }
     put_reasons(json_object_get(node, "task_list"), &text);
@@ -319,8 +320,7 @@ static bool say_losses(struct cli_session *s, const char *id)
         size_t i;
         json_t *volume;
         json_array_foreach (json_object_get(r.json, "volumes"), i, volume) {
-            if (strcmp(cli_text(volume, "node"), id) == 0 &&
-                cli_text(volume, "app")[0] != '\0') {
+            if (cli_is(volume, "node", id) && cli_text(volume, "app")[0] != '\0') {
                 cli_hint(s, "%s has the volume '%s' on this host.",
                          cli_text(volume, "app"), cli_text(volume, "path"));
                 has_any = true;

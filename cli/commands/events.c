@@ -37,9 +37,8 @@ static bool is_about(const json_t *event, const char *app)
     /* Marathon's events name the app in different members: task events in `appId`,
      * instance events in `runSpecId`, API changes in `appDefinition`, and deployment
      * events in `plan`. */
-    if (strcmp(cli_text(event, "appId"), app) == 0 ||
-        strcmp(cli_text(event, "runSpecId"), app) == 0 ||
-        strcmp(cli_text(json_object_get(event, "appDefinition"), "id"), app) == 0) {
+    if (cli_is(event, "appId", app) || cli_is(event, "runSpecId", app) ||
+        cli_is(json_object_get(event, "appDefinition"), "id", app)) {
         return true;
     }
     const json_t *steps = json_object_get(json_object_get(event, "plan"), "steps");

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/streams.h"
 #include "cli/connection/task_ids.h"

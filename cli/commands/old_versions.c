@@ -5,11 +5,11 @@
 
 #include "base/alloc.h"
 #include "cli/collection.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
-#include "cli/connection/other_cluster.h"
+#include "cli/connection/connect.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "cli/refused.h"
 #include "cli/session.h"
 
 /* ---- finding them ---- */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -11,7 +12,7 @@
 
 static bool is_task(const json_t *orphan)
 {
-    return strcmp(cli_text(orphan, "kind"), "task") == 0;
+    return cli_is(orphan, "kind", "task");
 }
 
 static void print_orphans(struct cli_session *s, const json_t *orphans)
@@ -64,7 +65,7 @@ int cli_orphan_list(struct cli_session *s)
 static bool is_named(const json_t *orphan, const char *word)
 {
     if (word[0] != '/') {
-        return strcmp(cli_text(orphan, "id"), word) == 0;
+        return cli_is(orphan, "id", word);
     }
     mu_auto_free char *group = cli_app_id(word);
     const char *app = cli_text(orphan, "app");

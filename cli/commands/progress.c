@@ -5,8 +5,11 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "cli/commands/last_output.h"
-#include "cli/commands/wait.h"
+#include <muster/time.h>
+
+#include "base/check.h"
+#include "cli/commands/logs.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -77,7 +80,7 @@ static int read_app(struct follow *f, json_t **out)
 static const json_t *failure_of(struct follow *f, const json_t *app)
 {
     const json_t *failure = json_object_get(app, "lastTaskFailure");
-    return strcmp(cli_text(failure, "version"), f->version) == 0 ? failure : NULL;
+    return cli_is(failure, "version", f->version) ? failure : NULL;
 }
 
 /* Say what the app waits for, in the words of Muster's own API. Older masters have only
@@ -119,7 +122,7 @@ static bool has_failed(struct follow *f)
 }
 
 /* Poll the deployment. cli_wait() calls this function. */
-static int look(void *arg)
+static int look_at_deployment(void *arg)
 {
     struct follow *f = arg;
     struct cli_answer answer = {0};
@@ -349,7 +352,7 @@ int cli_follow_change(struct cli_session *s,
         }
     } else {
         cli_interrupt_open(&s->interrupt, signals);
-        status = cli_wait(&f.status, look, &f);
+        status = cli_wait(&f.status, look_at_deployment, &f);
         /* The report takes the place of the status line. */
         cli_status_line_clear(&f.status);
         status = report(&f, status);
@@ -358,4 +361,58 @@ int cli_follow_change(struct cli_session *s,
     cli_status_line_release(&f.status);
     cli_reply_release(reply);
     return status;
+}
+
+/* ---- waiting ---- */
+
+enum {
+    /* The pause between two polls doubles from the first value to the second. A native
+     * task starts in milliseconds, so the first pause is short. A long change needs few
+     * polls. */
+    FIRST_PAUSE_MS = 30,
+    LONGEST_PAUSE_MS = 500,
+    /* A failover takes seconds at most. After this time without an answer, give up. */
+    PATIENCE_MS = 60000
+};
+
+static uint64_t timeout_of(const struct cli_session *s)
+{
+    uint64_t timeout_ms = MU_NEVER_MS;
+    const char *timeout = cli_value(&s->args, CLI_TIMEOUT);
+    if (timeout != NULL) {
+        int status = mu_duration_parse(timeout, &timeout_ms, NULL);
+        MU_ASSERT(status == 0); /* the parser of the arguments has checked it */
+    }
+    return timeout_ms;
+}
+
+int cli_wait(struct cli_status_line *line, int (*look)(void *arg), void *arg)
+{
+    uint64_t timeout_ms = timeout_of(line->s);
+    uint64_t answered_ms = line->began_ms;
+    uint64_t pause_ms = FIRST_PAUSE_MS;
+    for (;;) {
+        int result = look(arg);
+        uint64_t now_ms = rt_clock_now_ms();
+        if (result >= 0) {
+            return result;
+        }
+        if (result != CLI_LOOK_NO_ANSWER) {
+            answered_ms = now_ms;
+        } else if (now_ms - answered_ms > PATIENCE_MS) {
+            return CLI_UNREACHABLE;
+        } else {
+            cli_status_line_show(line, "No master answers. Trying again.");
+        }
+        uint64_t spent_ms = now_ms - line->began_ms;
+        if (spent_ms >= timeout_ms) {
+            return CLI_TIMED_OUT;
+        }
+        uint64_t rest_ms = timeout_ms - spent_ms;
+        if (cli_interrupt_wait(&line->s->interrupt,
+                               rest_ms < pause_ms ? rest_ms : pause_ms)) {
+            return CLI_INTERRUPTED;
+        }
+        pause_ms = pause_ms * 2 < LONGEST_PAUSE_MS ? pause_ms * 2 : LONGEST_PAUSE_MS;
+    }
 }

@@ -6,6 +6,8 @@
 
 #include "cli/connection/api.h"
 
+struct cli_status_line;
+
 enum cli_goal {
     CLI_APP_RUNS,
     /* Like CLI_APP_RUNS, but the app must also keep running for a second. This detects a
@@ -22,5 +24,23 @@ int cli_follow_change(struct cli_session *s,
                       struct cli_reply *reply,
                       enum cli_goal goal,
                       const char *app);
+
+/* Waits until a change of the cluster is over.
+ *
+ * The command polls the cluster. So it does not matter if the leading master dies
+ * meanwhile, because the next leader continues the same change. */
+
+/* The callback look() polls once. It returns one of these values, or the exit status with
+ * which the wait ends. */
+enum {
+    CLI_LOOK_AGAIN = -1,    /* the change is not over */
+    CLI_LOOK_NO_ANSWER = -2 /* no master has answered */
+};
+
+/* Call look() until it returns an exit status, and return that. The wait also ends with
+ * CLI_TIMED_OUT (--timeout is over), CLI_INTERRUPTED (Ctrl-C) or CLI_UNREACHABLE (no
+ * answer for a minute). The timeout runs from the time when the status line `line` began.
+ * look() sets the text of that line. */
+int cli_wait(struct cli_status_line *line, int (*look)(void *arg), void *arg);
 
 #endif

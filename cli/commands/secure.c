@@ -3,11 +3,17 @@
 #include "cli/commands/secure.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <muster/task.h>
 
 #include "base/alloc.h"
-#include "cli/commands/host_names.h"
 #include "cli/connection/join_request.h"
 #include "cli/exit_status.h"
 #include "cli/session.h"
@@ -15,6 +21,71 @@
 #include "join/join_tokens.h"
 #include "join/secure_dir.h"
 #include "system/clock.h"
+
+enum { HOST_NAME_SIZE = 256 };
+
+static void add(struct mu_strings *out, const char *name)
+{
+    for (size_t i = 0; i < out->count; i++) {
+        if (strcmp(out->v[i], name) == 0) {
+            return;
+        }
+    }
+    mu_strings_add(out, name);
+}
+
+/* The full name comes first, because other hosts can use it everywhere. */
+static void add_own_names(struct mu_strings *out)
+{
+    char name[HOST_NAME_SIZE] = "";
+    if (gethostname(name, sizeof(name) - 1) < 0) {
+        return;
+    }
+    const struct addrinfo hints = {.ai_flags = AI_CANONNAME, .ai_family = AF_UNSPEC};
+    struct addrinfo *found = NULL;
+    if (getaddrinfo(name, NULL, &hints, &found) == 0) {
+        if (found->ai_canonname != NULL) {
+            add(out, found->ai_canonname);
+        }
+        freeaddrinfo(found);
+    }
+    add(out, name);
+}
+
+static void add_addresses(struct mu_strings *out)
+{
+    struct ifaddrs *all = NULL;
+    if (getifaddrs(&all) < 0) {
+        return;
+    }
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        int family = i->ifa_addr != NULL ? i->ifa_addr->sa_family : AF_UNSPEC;
+        socklen_t size = family == AF_INET    ? sizeof(struct sockaddr_in)
+                         : family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                              : 0;
+        char text[NI_MAXHOST];
+        if (size != 0 &&
+            getnameinfo(i->ifa_addr, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) ==
+                0 &&
+            strchr(text, '%') == NULL) { /* fe80::1%eth0 */
+            add(out, text);
+        }
+    }
+    freeifaddrs(all);
+}
+
+/* The names and addresses by which other hosts may reach this host: append the host's
+ * short and full name, localhost, and the addresses of all interfaces. IPv6 link-local
+ * addresses are left out. The first name is the one to show to others. The caller
+ * releases *out. */
+static void host_names(struct mu_strings *out)
+{
+    add_own_names(out);
+    add(out, "localhost");
+    add(out, "127.0.0.1");
+    add(out, "::1");
+    add_addresses(out);
+}
 
 static const char *config_dir(const struct cli_session *s)
 {
@@ -73,7 +144,7 @@ int cli_init(struct cli_session *s)
     struct mu_strings names = {0};
     mu_auto_free char *dir = secure_dir(s);
     mu_auto_free char *password = NULL;
-    cli_host_names(&names);
+    host_names(&names);
     for (size_t i = 0; i < s->args.words.count; i++) {
         mu_strings_add(&names, s->args.words.v[i]);
     }
@@ -140,7 +211,7 @@ static int make_token(struct cli_session *s, bool is_master)
     if (status < 0) {
         return report(s, status, &err);
     }
-    cli_host_names(&names);
+    host_names(&names);
     if (s->wants_json) {
         mu_auto_free char *url = mu_xasprintf("https://%s:5050", names.v[0]);
         cli_print_json(s, json_pack("{s:s, s:s}", "url", url, "token", token));

@@ -11,4 +11,7 @@ int cli_import(struct cli_session *s);
 /* Create the apps of a group or list without asking the user, for `muster app create`. */
 int cli_import_apps(struct cli_session *s, const json_t *json);
 
+/* muster export: writes all apps and groups to a file. */
+int cli_export(struct cli_session *s);
+
 #endif

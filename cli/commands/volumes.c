@@ -5,17 +5,13 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-
-static bool is(const json_t *row, const char *member, const char *text)
-{
-    return strcmp(cli_text(row, member), text) == 0;
-}
 
 /* ---- list ---- */
 
@@ -37,7 +33,7 @@ static void add_state(struct cli_table *t, const json_t *row)
         {"other", "of the role ", "role", CLI_PLAIN},
     };
     size_t i = 0;
-    while (i < MU_COUNT_OF(states) && !is(row, "state", states[i].state)) {
+    while (i < MU_COUNT_OF(states) && !cli_is(row, "state", states[i].state)) {
         i++;
     }
     bool is_known = i < MU_COUNT_OF(states);
@@ -114,7 +110,7 @@ int cli_volume_list(struct cli_session *s)
 static bool is_on_node(const struct cli_session *s, const json_t *row)
 {
     const char *node = cli_value(&s->args, CLI_ON_NODE);
-    return node == NULL || is(row, "host", node) || is(row, "node", node);
+    return node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node);
 }
 
 /* Collect the rows that the first word names: a volume, or else an instance, or else (if
@@ -132,11 +128,11 @@ static int find(struct cli_session *s, bool by_app, json_t **out)
     for (int way = 0; way < (by_app ? 3 : 2) && json_array_size(found) == 0; way++) {
         size_t i;
         json_array_foreach (json_object_get(answer, "volumes"), i, row) {
-            bool is_kept = is(row, "state", "kept");
-            bool is_meant = way == 0 ? is(row, "id", word)
-                            : way == 1
-                                ? !is_kept && word[0] != '\0' && is(row, "instance", word)
-                                : is_kept && is(row, "app", app);
+            bool is_kept = cli_is(row, "state", "kept");
+            bool is_meant =
+                way == 0   ? cli_is(row, "id", word)
+                : way == 1 ? !is_kept && word[0] != '\0' && cli_is(row, "instance", word)
+                           : is_kept && cli_is(row, "app", app);
             if (is_meant && is_on_node(s, row)) {
                 (void)json_array_append(found, row);
             }
@@ -162,7 +158,8 @@ static bool require_one(struct cli_session *s, const json_t *rows)
 {
     const char *instance = cli_text(json_array_get(rows, 0), "instance");
     for (size_t i = 1; i < json_array_size(rows); i++) {
-        if (instance[0] == '\0' || !is(json_array_get(rows, i), "instance", instance)) {
+        if (instance[0] == '\0' ||
+            !cli_is(json_array_get(rows, i), "instance", instance)) {
             cli_error(s,
                       "'%s' can mean several volumes. Name one by its id, or use --node.",
                       s->args.words.v[0]);
@@ -244,7 +241,7 @@ int cli_volume_delete(struct cli_session *s)
         json_decref(rows);
         return status != CLI_DONE ? status : CLI_USAGE;
     }
-    bool cancels = is(json_array_get(rows, 0), "state", "restoring");
+    bool cancels = cli_is(json_array_get(rows, 0), "state", "restoring");
     if (!cancels && !cli_has(&s->args, CLI_YES) && isatty(STDIN_FILENO) == 1) {
         if (!s->wants_json) {
             print_table(s, rows);

@@ -1,8 +1,9 @@
 /* See addresses.h. */
 #include "cli/connection/addresses.h"
 
-#include <stdio.h>
 #include <string.h>
+
+#include <muster/buf.h>
 
 /* Return the host of a URL whose scheme has been removed. For example,
  * "user:password@[::1]:8080/path" gives "::1" (RFC 3986, section 3.2). An IPv6 address
@@ -101,22 +102,33 @@ int cli_addresses_parse(const char *text, struct cli_addresses *out, struct mu_e
     return status;
 }
 
-/* Percent-encode a text (RFC 3986, section 2.1). The caller frees the result. */
-static char *encode(const char *text)
+/* Encode all characters except the unreserved ones (RFC 3986, section 2.3) and those in
+ * `kept`. The caller frees the result. */
+static char *encode(const char *text, const char *kept)
 {
-    char *out = mu_xalloc(strlen(text) * 3 + 1);
-    size_t n = 0;
-    for (; *text != '\0'; text++) {
-        bool is_plain = (*text >= 'a' && *text <= 'z') ||
-                        (*text >= 'A' && *text <= 'Z') || (*text >= '0' && *text <= '9');
-        if (is_plain) {
-            out[n++] = *text;
+    static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+                                "0123456789-._~";
+    struct mu_buf out;
+    /* Each byte becomes three at most, as in "%2F". */
+    mu_buf_init(&out, 3 * strlen(text) + 1);
+    for (const char *p = text; *p != '\0'; p++) {
+        if (strchr(plain, *p) != NULL || strchr(kept, *p) != NULL) {
+            (void)mu_buf_putc(&out, *p);
         } else {
-            n += (size_t)snprintf(out + n, 4, "%%%02X", (unsigned char)*text);
+            (void)mu_buf_printf(&out, "%%%02X", (unsigned char)*p);
         }
     }
-    out[n] = '\0';
-    return out;
+    return mu_buf_take(&out);
+}
+
+char *cli_encode(const char *text)
+{
+    return encode(text, "");
+}
+
+char *cli_encode_app(const char *id)
+{
+    return encode(id, "/");
 }
 
 void cli_addresses_sign_in(struct cli_addresses *a,
@@ -124,8 +136,8 @@ void cli_addresses_sign_in(struct cli_addresses *a,
                            const char *password)
 {
     static const char https[] = "https://";
-    mu_auto_free char *name = encode(user);
-    mu_auto_free char *secret = encode(password);
+    mu_auto_free char *name = cli_encode(user);
+    mu_auto_free char *secret = cli_encode(password);
     for (size_t i = 0; i < a->items.count; i++) {
         struct cli_address *item = &a->items.v[i];
         size_t n = sizeof(https) - 1;

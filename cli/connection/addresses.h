@@ -32,4 +32,9 @@ void cli_addresses_sign_in(struct cli_addresses *a,
                            const char *password);
 void cli_addresses_release(struct cli_addresses *a);
 
+/* Percent-encode a string for a URL. The caller frees the result. */
+char *cli_encode(const char *text);
+/* Like cli_encode(), but keeps the slashes of an app id. */
+char *cli_encode_app(const char *id);
+
 #endif

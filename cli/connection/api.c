@@ -150,7 +150,7 @@ static void print_details(struct cli_session *s, const json_t *details)
             }
             /* Marathon's message quotes a regular expression. Print the rule in words
              * instead. */
-            if (strcmp(cli_text(one, "path"), "/id") == 0 &&
+            if (cli_is(one, "path", "/id") &&
                 strncmp(text, "must fully match", strlen("must fully match")) == 0) {
                 text =
                     "use lower-case letters, digits and hyphens; a slash makes a group";
@@ -214,30 +214,6 @@ int cli_find_master(struct cli_session *s)
 
 /* ---- texts for URLs ---- */
 
-/* Encode all characters except the unreserved ones (RFC 3986, section 2.3) and those in
- * `kept`. The caller frees the result. */
-static char *encode(const char *text, const char *kept)
-{
-    static const char plain[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-                                "0123456789-._~";
-    struct mu_buf out;
-    /* Each byte becomes three at most, as in "%2F". */
-    mu_buf_init(&out, 3 * strlen(text) + 1);
-    for (const char *p = text; *p != '\0'; p++) {
-        if (strchr(plain, *p) != NULL || strchr(kept, *p) != NULL) {
-            (void)mu_buf_putc(&out, *p);
-        } else {
-            (void)mu_buf_printf(&out, "%%%02X", (unsigned char)*p);
-        }
-    }
-    return mu_buf_take(&out);
-}
-
-char *cli_encode(const char *text)
-{
-    return encode(text, "");
-}
-
 /* In the master's answers, an app id has a leading slash, but people type ids without it.
  * All ids get this one form, so that they can be compared. Hints that suggest a command
  * to the user skip the slash again (id + 1). */
@@ -248,9 +224,4 @@ char *cli_app_id(const char *text)
         len--;
     }
     return mu_xasprintf("%s%.*s", text[0] == '/' ? "" : "/", (int)len, text);
-}
-
-char *cli_encode_app(const char *id)
-{
-    return encode(id, "/");
 }

@@ -56,14 +56,8 @@ int cli_get(struct cli_session *s, const char *path, json_t **out);
 /* Like cli_get(), for an answer that is not JSON. The caller releases *out. */
 int cli_get_bytes(struct cli_session *s, const char *path, struct mu_buf *out);
 
-/* Percent-encode a string for a URL. The caller frees the result. */
-char *cli_encode(const char *text);
-
 /* Return the absolute form of an app id that the user has typed: "web/" becomes "/web".
  * The caller frees the result. */
 char *cli_app_id(const char *text);
-
-/* Like cli_encode(), but keeps the slashes of an app id. */
-char *cli_encode_app(const char *id);
 
 #endif

@@ -122,11 +122,10 @@ int cli_host_find_daemon(char **out_path, struct mu_error *err)
         }
     }
     if (access(MUSTER_DAEMON, F_OK) < 0 && errno != EACCES) {
-        return mu_fail(
-            err, MU_E_NOT_FOUND,
-            "the daemon is missing; install all of Muster, not this program alone. "
-            "It is neither '%s' nor '%s' as seen from '%s'",
-            MUSTER_DAEMON, near[0], dir != NULL ? dir : "this program");
+        return mu_fail(err, MU_E_NOT_FOUND,
+                       "the daemon is missing: neither '%s/%s' nor '%s' exists; install "
+                       "all of Muster",
+                       dir != NULL ? dir : ".", near[0], MUSTER_DAEMON);
     }
     *out_path = mu_xstrdup(MUSTER_DAEMON);
     return 0;

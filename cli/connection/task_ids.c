@@ -48,9 +48,8 @@ static bool is_of_app(const json_t *task, const char *text)
     size_t len = strcspn(text, ":");
     mu_auto_free char *name = mu_xstrndup(text, len);
     mu_auto_free char *app = cli_app_id(name);
-    return strcmp(cli_text(task, "app"), app) == 0 &&
-           (text[len] == '\0' ||
-            strcmp(cli_text(task, "container"), text + len + 1) == 0);
+    return cli_is(task, "app", app) &&
+           (text[len] == '\0' || cli_is(task, "container", text + len + 1));
 }
 
 static int

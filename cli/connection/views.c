@@ -1,13 +1,14 @@
 /* See views.h. The functions ask Muster's own API first. If the master does not have it,
- * they ask Marathon's API, and from_marathon.h converts the answer. */
+ * they ask Marathon's API, and convert the answer. */
 #include "cli/connection/views.h"
+#include "cli/connection/addresses.h"
 
+#include <stdbool.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/nearest.h"
 #include "cli/connection/api.h"
-#include "cli/connection/from_marathon.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -52,19 +53,10 @@ static json_t *take_member(json_t *answer, const char *name)
     return value != NULL ? value : json_array();
 }
 
-/* True if `id` is inside the group, or equals `group`. A slash must follow the group's
- * id, because "/shop/cart" is in the group "/shop", but "/shopping" is not. */
-static bool is_below(const char *id, const char *group)
-{
-    size_t len = strlen(group);
-    return strcmp(group, "/") == 0 ||
-           (strncmp(id, group, len) == 0 && (id[len] == '\0' || id[len] == '/'));
-}
-
 static void keep_group(json_t *rows, const char *group)
 {
     for (size_t i = json_array_size(rows); i > 0; i--) {
-        if (!is_below(cli_text(json_array_get(rows, i - 1), "id"), group)) {
+        if (!cli_is_below(cli_text(json_array_get(rows, i - 1), "id"), group)) {
             (void)json_array_remove(rows, i - 1);
         }
     }
@@ -118,7 +110,7 @@ int cli_refuse_unknown_app(struct cli_session *s, const char *id)
     }
     size_t below = 0; /* number of apps below `id`, if it names a group */
     for (size_t i = 0; i < count; i++) {
-        below += is_below(ids[i], id);
+        below += cli_is_below(ids[i], id);
     }
     const char *nearest = find_similar(id, ids, count);
     bool is_pod = false;
@@ -202,8 +194,7 @@ static int add_waiting(struct cli_session *s, const char *id, json_t *row)
     json_t *one;
     json_array_foreach (json_object_get(queue, "queue"), i, one) {
         const char *text = cli_text(one, "waitingFor");
-        if (strcmp(cli_text(json_object_get(one, "app"), "id"), id) == 0 &&
-            text[0] != '\0') {
+        if (cli_is(json_object_get(one, "app"), "id", id) && text[0] != '\0') {
             (void)json_array_append_new(waiting, json_string(text));
         }
     }
@@ -289,9 +280,8 @@ int cli_view_tasks(struct cli_session *s, const char *app, const char *node, jso
      * moves the rows after it. */
     for (size_t i = json_array_size(rows); i > 0; i--) {
         const json_t *row = json_array_get(rows, i - 1);
-        if ((app != NULL && strcmp(cli_text(row, "app"), app) != 0) ||
-            (node != NULL && strcmp(cli_text(row, "host"), node) != 0 &&
-             strcmp(cli_text(row, "node"), node) != 0)) {
+        if ((app != NULL && !cli_is(row, "app", app)) ||
+            (node != NULL && !cli_is(row, "host", node) && !cli_is(row, "node", node))) {
             (void)json_array_remove(rows, i - 1);
         }
     }
@@ -309,4 +299,98 @@ int cli_view_own(struct cli_session *s, const char *path, json_t **out)
         return CLI_FAILED;
     }
     return status;
+}
+
+/* ---- answers of Marathon's API ---- */
+
+#define MEGABYTE (1024.0 * 1024.0)
+
+/* Return an approximate status. Marathon does not report whether an instance fails or
+ * waits for resources. */
+static const char *status_of(const json_t *app)
+{
+    int64_t wanted = cli_integer(app, "instances");
+    /* Check for deployments first, because missing instances are normal during a
+     * deployment. */
+    if (json_array_size(json_object_get(app, "deployments")) > 0) {
+        return "deploying";
+    }
+    if (wanted == 0) {
+        return "suspended";
+    }
+    if (cli_integer(app, "tasksRunning") < wanted) {
+        return "waiting";
+    }
+    return cli_integer(app, "tasksUnhealthy") > 0 ? "unhealthy" : "running";
+}
+
+static void copy(json_t *row, const char *name, const json_t *from, const char *from_name)
+{
+    json_t *value = json_object_get(from, from_name);
+    /* A member that Marathon's answer lacks must stay absent, and not become null. */
+    if (value != NULL) {
+        (void)json_object_set(row, name, value);
+    }
+}
+
+json_t *cli_row_of_app(const json_t *app)
+{
+    double running = cli_number(app, "tasksRunning");
+    /* Marathon has the resources of one instance, in megabytes. The row has the resources
+     * of all running instances, in bytes. */
+    json_t *row = json_pack("{s:s, s:f, s:f}", "status", status_of(app), "cpus",
+                            running * cli_number(app, "cpus"), "mem",
+                            running * cli_number(app, "mem") * MEGABYTE);
+    static const char *const names[][2] = {
+        {"id", "id"},
+        {"instances", "instances"},
+        {"running", "tasksRunning"},
+        {"healthy", "tasksHealthy"},
+        {"unhealthy", "tasksUnhealthy"},
+        {"staged", "tasksStaged"},
+        {"labels", "labels"},
+        {"cmd", "cmd"},
+        {"version", "version"},
+    };
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        copy(row, names[i][0], app, names[i][1]);
+    }
+    const json_t *docker = json_object_get(json_object_get(app, "container"), "docker");
+    copy(row, "image", docker, "image");
+    bool has_checks = json_array_size(json_object_get(app, "healthChecks")) > 0;
+    (void)json_object_set_new(row, "has_checks", json_boolean(has_checks));
+    json_t *deployments = json_array();
+    size_t i;
+    json_t *one;
+    json_array_foreach (json_object_get(app, "deployments"), i, one) {
+        (void)json_array_append_new(deployments, json_string(cli_text(one, "id")));
+    }
+    (void)json_object_set_new(row, "deployments", deployments);
+    return row;
+}
+
+json_t *cli_row_of_task(const json_t *task)
+{
+    /* Marathon's API calls an agent a slave. */
+    static const char *const names[][2] = {
+        {"id", "id"},       {"app", "appId"},   {"node", "slaveId"},
+        {"host", "host"},   {"state", "state"}, {"started", "startedAt"},
+        {"ports", "ports"},
+    };
+    json_t *row = json_object();
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        copy(row, names[i][0], task, names[i][1]);
+    }
+    const json_t *results = json_object_get(task, "healthCheckResults");
+    if (json_array_size(results) > 0) {
+        /* As in Marathon, every check must succeed. */
+        bool is_healthy = true;
+        size_t i;
+        json_t *one;
+        json_array_foreach (results, i, one) {
+            is_healthy &= json_is_true(json_object_get(one, "alive"));
+        }
+        (void)json_object_set_new(row, "healthy", json_boolean(is_healthy));
+    }
+    return row;
 }

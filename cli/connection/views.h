@@ -32,4 +32,13 @@ int cli_ask_about_app(struct cli_session *s,
  * says that this command needs a newer master. */
 int cli_view_own(struct cli_session *s, const char *path, json_t **out);
 
+/* Converts answers of Marathon's API to the objects ("rows") that Muster's own API
+ * returns for apps and tasks. Older masters have only Marathon's API. A row lacks the
+ * members for which Marathon's answer has no data. These functions do no I/O. */
+
+/* Convert an app of /v2/apps. The caller owns the result. */
+json_t *cli_row_of_app(const json_t *app);
+/* Convert a task of /v2/tasks. The caller owns the result. */
+json_t *cli_row_of_task(const json_t *task);
+
 #endif

@@ -6,11 +6,6 @@
 #include "cli/collection.h"
 #include "cli/fields.h"
 
-static bool is_text(const json_t *object, const char *name, const char *text)
-{
-    return strcmp(cli_text(object, name), text) == 0;
-}
-
 static size_t size_of(const json_t *object, const char *name)
 {
     return json_array_size(json_object_get(object, name));
@@ -45,7 +40,7 @@ static bool is_ready(const json_t *app, const json_t *task)
     size_t i;
     json_t *result;
     json_array_foreach (json_object_get(app, "readinessCheckResults"), i, result) {
-        ready += is_text(result, "taskId", cli_text(task, "id")) &&
+        ready += cli_is(result, "taskId", cli_text(task, "id")) &&
                  json_is_true(json_object_get(result, "ready"));
     }
     return ready >= size_of(app, "readinessChecks");
@@ -94,7 +89,7 @@ static bool are_containers_healthy(const json_t *pod, const json_t *instance)
         const json_t *health =
             cli_find(json_object_get(container, "conditions"), "name", "healthy");
         if (json_is_object(json_object_get(wanted, "healthCheck")) &&
-            !is_text(health, "value", "true")) {
+            !cli_is(health, "value", "true")) {
             return false;
         }
     }
@@ -110,11 +105,11 @@ static void read_pod(const json_t *status, const json_t *pod, struct cli_census 
     size_t i;
     json_t *one;
     json_array_foreach (json_object_get(status, "instances"), i, one) {
-        if (is_text(one, "status", "TERMINAL")) {
+        if (cli_is(one, "status", "TERMINAL")) {
             continue;
         }
         c->side.active++;
-        if (is_text(one, "status", "STABLE") && are_containers_healthy(pod, one)) {
+        if (cli_is(one, "status", "STABLE") && are_containers_healthy(pod, one)) {
             /* An instance keeps its id when it starts again, but the time changes. */
             (void)json_array_append_new(
                 c->up,

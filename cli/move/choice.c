@@ -57,7 +57,7 @@ reason_to_stay(const struct cli_choice_input *in, const json_t *definition, bool
     if (has_volume(definition, "external")) {
         return "two clusters must not attach its external volume";
     }
-    if (strcmp(cli_text(labels, "MARATHON_SINGLE_INSTANCE_APP"), "true") == 0 ||
+    if (cli_is(labels, "MARATHON_SINGLE_INSTANCE_APP", "true") ||
         stops_first(definition)) {
         return "its definition forbids old and new instances at the same time";
     }

@@ -10,10 +10,11 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
-#include "cli/commands/wait.h"
+#include "cli/commands/progress.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
-#include "cli/connection/other_cluster.h"
+#include "cli/connection/connect.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/move/census.h"

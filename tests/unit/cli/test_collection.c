@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "cli/collection.h"
-#include "cli/connection/from_marathon.h"
+#include "cli/connection/views.h"
 
 /* Parse JSON in which apostrophes stand for quotation marks. */
 static json_t *parse(const char *text)

@@ -8,7 +8,7 @@
 
 #include <muster/error.h>
 
-#include "cli/connection/exec_frames.h"
+#include "cli/commands/exec.h"
 
 static void a_frame_is_read_when_its_last_byte_is_there(void **state)
 {

@@ -1,5 +1,5 @@
-/* See output_file.h. */
-#include "cli/output_file.h"
+/* See user_files.h. */
+#include "cli/user_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,9 +8,77 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <muster/text.h>
+
 #include "base/alloc.h"
 #include "cli/exit_status.h"
 #include "cli/session.h"
+
+#define FILE_MAX ((size_t)256 * 1024 * 1024)
+
+enum { PIECE = 64 * 1024 };
+
+static int read_all(int fd, struct mu_buf *out)
+{
+    mu_auto_free char *piece = mu_xalloc(PIECE);
+    for (ssize_t n; (n = read(fd, piece, PIECE)) != 0;) {
+        if (n < 0 && errno != EINTR) {
+            return -errno;
+        }
+        if (n > 0 && mu_buf_append(out, piece, (size_t)n) < 0) {
+            return -E2BIG;
+        }
+    }
+    return 0;
+}
+
+int cli_read_bytes(const char *path, struct mu_buf *out)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
+    if (fd < 0) {
+        return -errno;
+    }
+    int status = read_all(fd, out);
+    (void)close(fd); /* it was only read */
+    return status == -E2BIG ? -EFBIG : status;
+}
+
+int cli_read_file(const char *path, char **out_text, struct mu_error *err)
+{
+    bool is_input = strcmp(path, "-") == 0;
+    int fd = is_input ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return mu_fail(err, -errno, "%s: %s", path, mu_strerror(-errno));
+    }
+    /* Some editors save files as UTF-16 or with a byte-order mark. The master would
+     * accept such files, but jansson in this process would not. So convert the file to
+     * plain UTF-8. */
+    struct mu_buf raw;
+    struct mu_buf text;
+    mu_buf_init(&raw, FILE_MAX);
+    /* UTF-16 has 2 bytes for characters that take 3 in UTF-8. */
+    mu_buf_init(&text, 2 * FILE_MAX);
+    int status = read_all(fd, &raw);
+    if (status < 0) {
+        (void)mu_fail(err, status, "%s: %s", path, mu_strerror(status));
+    } else {
+        status = mu_text_decode(mu_buf_str(&raw), raw.len, &text, err);
+        if (status < 0) {
+            (void)mu_wrap(err, status, "%s", is_input ? "standard input" : path);
+        }
+    }
+    if (!is_input) {
+        (void)close(fd); /* it was only read */
+    }
+    if (status == 0) {
+        *out_text = mu_buf_take(&text);
+    }
+    mu_buf_release(&raw);
+    mu_buf_release(&text);
+    return status;
+}
+
+/* ---- writing ---- */
 
 /* Without this, a power failure could undo the rename. */
 static void sync_folder(const char *path)
