@@ -1,4 +1,4 @@
-# The executable prints the manual page from its own flag tables and from those of the plugins.
+# The daemon prints the manual page from its own flag tables and from those of the plugins.
 if get_option('docs') and not meson.is_cross_build()
     man_plugins = []
     foreach name, target : plugin_targets
