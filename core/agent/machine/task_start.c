@@ -212,7 +212,7 @@ static void go_on_prepared(struct agent *a, struct task *t)
 {
     t->is_prepared = true;
     if (t->kind == KIND_MEMBER) {
-        agent_executor_mark(a, t->executor); /* groups.c waits for the whole group */
+        agent_executor_mark(a, t->executor); /* it waits for the whole group */
     } else {
         agent_task_launch(a, t);
     }

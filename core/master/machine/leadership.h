@@ -23,4 +23,13 @@ void master_on_entry(struct master *m, const struct master_record *r);
 /* The recovery has ended. A negative status says that it failed. */
 void master_on_recovered(struct master *m, const struct master_event *ev);
 
+/* ---- the leader according to the election ---- */
+
+/* Stores which master is the leader according to the election. Every master needs this to
+ * redirect clients to the leader. */
+
+/* Store a copy of `leader`. NULL means that no leader is known. */
+void master_on_leader(struct master *m, const struct mu_member *leader);
+void master_forget_leader(struct master *m);
+
 #endif

@@ -340,7 +340,7 @@ struct leadership {
      * that have returned. `unnamed` counts returned agents that the registry did not
      * list. is_over is set when the time to return has expired. is_held is set while so
      * many agents are missing that the master marks none unreachable. has_changed makes
-     * missing_agents.c check that limit again. */
+     * timeouts.c check that limit again. */
     struct {
         uint32_t known, back, unnamed;
         bool is_over, is_held, has_changed;

@@ -1,6 +1,6 @@
 /* Starts and ends executors, and handles their calls. A "custom" executor is a program of
  * a framework that runs in a container. For groups of tasks, the agent itself acts as the
- * executor (groups.h). README.md describes the states of an executor. */
+ * executor. README.md describes the states of an executor. */
 #ifndef MU_AGENT_MACHINE_EXECUTORS_EXECUTORS_H
 #define MU_AGENT_MACHINE_EXECUTORS_EXECUTORS_H
 

@@ -1,6 +1,6 @@
 /* Counts the agents that come back after a failover of the master.
  *
- * All agents in the registry have agent_reregister_timeout to come back. missing_agents.h
+ * All agents in the registry have agent_reregister_timeout to come back. timeouts.h
  * decides what happens to agents that miss this deadline. */
 #ifndef MU_MASTER_MACHINE_AGENTS_FAILOVER_PROGRESS_H
 #define MU_MASTER_MACHINE_AGENTS_FAILOVER_PROGRESS_H

@@ -20,7 +20,7 @@
 #include "master/machine/agents/unreachable_queue.h"
 #include "master/machine/effects.h"
 #include "master/machine/executors/executor_messages.h"
-#include "master/machine/frameworks/driver_address.h"
+#include "master/machine/frameworks/frameworks.h"
 #include "master/machine/link_table.h"
 #include "master/machine/maintenance/machines.h"
 #include "master/machine/news.h"

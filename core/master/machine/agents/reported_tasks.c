@@ -5,10 +5,9 @@
 
 #include <muster/log.h>
 
-#include "master/machine/agents/reported_executors.h"
-#include "master/machine/agents/reported_frameworks.h"
 #include "master/machine/effects.h"
 #include "master/machine/executors/executors.h"
+#include "master/machine/frameworks/frameworks.h"
 #include "master/machine/news.h"
 #include "master/machine/offers/agent_resources.h"
 #include "master/machine/structs.h"
@@ -16,6 +15,92 @@
 #include "master/machine/tasks/history.h"
 #include "master/machine/tasks/status.h"
 #include "master/machine/tasks/tasks.h"
+
+/* ---- frameworks ---- */
+
+/* The frameworks of tasks and executors that a returning agent reports. After a failover
+ * the master learns of frameworks from the agents, because the registry does not store
+ * them. */
+
+/* The description of the framework in msg, or NULL. */
+static const struct mu_framework_info *master_info_in(const struct mu_msg *msg,
+                                                      const struct mu_framework_id *id)
+{
+    for (size_t i = 0; i < msg->framework_count; i++) {
+        if (strcmp(msg->frameworks[i].id.s, id->s) == 0) {
+            return &msg->frameworks[i];
+        }
+    }
+    return NULL;
+}
+
+/* Find the framework, or create it as msg describes it. Returns NULL if the master does
+ * not know the framework and msg has no valid description of it. */
+static struct master_framework *master_reported_framework(
+    struct master *m, const struct mu_msg *msg, const struct mu_framework_id *id)
+{
+    struct master_framework *f = master_framework_find(m, id);
+    if (f == NULL) {
+        f = master_framework_reopen(m, id);
+    }
+    const struct mu_framework_info *info = master_info_in(msg, id);
+    return f == NULL && info != NULL ? master_framework_recover(m, info) : f;
+}
+
+/* ---- executors ---- */
+
+/* Compares the executors that a returning agent reports with those that the master
+ * knows. The master trusts the agent, so an executor that the agent does not report has
+ * ended. */
+
+/* Return the role that the executor's resources are charged to, which is the role of its
+ * tasks. Returns NULL if no task names a role. */
+static const char *role_of(const struct mu_msg *msg, const struct mu_executor_info *info)
+{
+    for (size_t i = 0; i < msg->record_count; i++) {
+        const struct mu_task_info *t = msg->records[i].info;
+        if (t != NULL && t->role != NULL && t->executor != NULL &&
+            strcmp(t->executor->id.s, info->id.s) == 0 &&
+            strcmp(t->framework_id.s, info->framework_id.s) == 0) {
+            return t->role;
+        }
+    }
+    return NULL;
+}
+
+/* Part of master_take_reported_tasks(), which then counts the resources again. */
+static void master_take_reported_executors(struct master *m,
+                                           struct master_agent *a,
+                                           const struct mu_msg *msg)
+{
+    uint64_t number = m->leadership->reregistrations;
+    for (size_t i = 0; i < msg->executor_count; i++) {
+        const struct mu_executor_info *info = msg->executors[i];
+        struct master_framework *f =
+            master_reported_framework(m, msg, &info->framework_id);
+        if (f == NULL) {
+            master_log(m, MU_WARN,
+                       "ignoring an executor of an unknown framework: executor=%s "
+                       "framework=%s agent=%s",
+                       info->id.s, info->framework_id.s, a->info.id.s);
+            continue;
+        }
+        struct master_executor *e = master_executor_find(a, f, &info->id);
+        if (e == NULL) {
+            e = master_executor_create(m, f, a, info, role_of(msg, info));
+        }
+        e->seen = number;
+        e->has_exited = false;
+    }
+    mu_list_foreach_safe (node, &a->executors) {
+        struct master_executor *e = mu_list_entry(node, struct master_executor, on_agent);
+        if (e->seen != number) {
+            master_executor_destroy(m, e);
+        }
+    }
+}
+
+/* ---- tasks ---- */
 
 /* Use STAGING for a state that this master does not know. This is only a safeguard,
  * because message_decode() refuses a message with such a state. */

@@ -14,7 +14,6 @@
 #include "master/machine/agents/reports.h"
 #include "master/machine/counts.h"
 #include "master/machine/effects.h"
-#include "master/machine/frameworks/driver_address.h"
 #include "master/machine/frameworks/former.h"
 #include "master/machine/frameworks/frameworks.h"
 #include "master/machine/frameworks/roles.h"

@@ -1,6 +1,6 @@
 /* The rules that a task must satisfy before it is launched. The rules and their error
  * texts are the same as in Mesos, because users and tools know them. The rules for
- * executors are in executor_rules.h. */
+ * executors are in launch.c. */
 #ifndef MU_MASTER_MACHINE_LAUNCH_TASK_RULES_H
 #define MU_MASTER_MACHINE_LAUNCH_TASK_RULES_H
 

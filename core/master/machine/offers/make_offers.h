@@ -10,4 +10,11 @@ void master_make_offers(struct master *m);
 /* Return whether another framework would get the resources of o if they were free. */
 bool master_others_want(struct master *m, const struct master_offer *o);
 
+/* ---- offers that are kept too long ---- */
+
+/* The timer of offer o has fired. If other frameworks want the resources, rescind the
+ * offer and let those frameworks get them first. Otherwise rescind the offer only if
+ * --offer_timeout is set. */
+void master_offer_expire(struct master *m, struct master_offer *o);
+
 #endif

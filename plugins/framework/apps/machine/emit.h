@@ -25,4 +25,27 @@ const struct mu_app *emit_keep_app(struct scheduler *s, const struct mu_app *app
 const struct mu_deployment_step *emit_keep_steps(struct scheduler *s,
                                                  const struct planner_plan *plan);
 
+/* ---- events about tasks and deployments ---- */
+
+/* Emits the events that notify subscribers about tasks and deployments. The events borrow
+ * their data from the machine until the next step begins. */
+
+struct deployment;
+struct sched_task;
+
+/* Emit an event with a copy of the current state of t. The caller may set more members of
+ * the returned event. */
+struct mu_event *
+emit_task_news(struct scheduler *s, uint32_t type, const struct sched_task *t);
+/* Emit a status update event and an instance event about t. */
+void emit_task_event(struct scheduler *s,
+                     const struct sched_task *t,
+                     const char *message);
+/* Emit only the instance event. */
+void emit_instance_event(struct scheduler *s, const struct sched_task *t);
+void emit_deployment_event(struct scheduler *s,
+                           uint32_t type,
+                           const struct deployment *d,
+                           const char *reason);
+
 #endif

@@ -7,7 +7,6 @@
 #include "base/sm.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/homes/homes.h"
 #include "machine/homes/settle.h"
 #include "machine/launch/launches.h"

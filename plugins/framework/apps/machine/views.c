@@ -5,11 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/buf.h>
+#include <muster/kind/api.h>
+
 #include "base/alloc.h"
 #include "machine/apps/apps.h"
 #include "machine/commands/marks.h"
-#include "machine/container_rows.h"
 #include "machine/deployments/deployments.h"
+#include "machine/deployments/goals.h"
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
 #include "machine/health/verdict.h"
@@ -19,14 +22,212 @@
 #include "machine/machine.h"
 #include "machine/matching/matcher.h"
 #include "machine/matching/needs.h"
-#include "machine/moves/explain.h"
-#include "machine/orphans/rows.h"
+#include "machine/moves/plan.h"
+#include "machine/orphans/adopt.h"
 #include "machine/rows.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
+#include "machine/tasks/containers.h"
 #include "machine/tasks/tally.h"
 #include "machine/tasks/tasks.h"
 #include "machine/waiting.h"
+
+/* ---- what a leaving task waits for ---- */
+
+/* Builds the message that explains to users what a task waits for before it can leave its
+ * agent. This changes no state. */
+
+/* The operator who drains the host may not own the app whose upgradeStrategy forbids the
+ * move. So the message says how to unblock the move. */
+#define FORBIDDEN                                                                        \
+    "its app to change: upgradeStrategy allows no additional instance and no missing "   \
+    "one. Set maximumOverCapacity to 1, or restart the app"
+
+/* An instance with volumes must end before another instance can use its data. */
+static void
+explain_hold(const struct mu_app *def, const struct moves_plan *p, struct mu_buf *out)
+{
+    (void)mu_buf_printf(
+        out,
+        "the deadline of the drain, because %s has %s. %" PRIu32
+        " %s up, and minimumHealthCapacity asks for %" PRIu32
+        ". Set a lower minimumHealthCapacity, or drain the host with --force",
+        def->id,
+        def->disk_count > 0 ? "persistent volumes on this host and cannot move"
+                            : "an external volume and must stop before it moves",
+        p->up, p->up == 1 ? "instance is" : "instances are", p->min_up);
+}
+
+static void explain_replacement(const struct scheduler *s,
+                                const struct sched_app *a,
+                                uint64_t now_ms,
+                                struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, "its replacement on another host");
+    if (a->launch.want > 0) {
+        (void)mu_buf_puts(out, ": ");
+        waiting_put_launch(s, a, now_ms, out);
+    }
+    waiting_put_on_its_way(a, now_ms, out);
+    uint32_t settling = tally_both(&a->tally, CLASS_SETTLING);
+    if (settling > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " not healthy or ready yet", settling);
+        explain_put_checks(a, true, now_ms, out);
+    }
+}
+
+/* Append a message such as "its replacement on another host: no offer yet", and return
+ * true. Returns false and appends nothing if t does not have to leave, or waits for
+ * something else first. */
+static bool moves_explain(const struct scheduler *s,
+                          const struct sched_task *t,
+                          uint64_t now_ms,
+                          struct mu_buf *out)
+{
+    const struct sched_app *a = t->app;
+    if (!t->is_leaving || t->kill != KILL_NONE || !t->confirmed) {
+        return false;
+    }
+    struct goal g;
+    struct moves_plan p;
+    goal_of(a, &g);
+    moves_plan(&a->tally, g.def, g.count, &p);
+    bool is_coming = a->launch.want > 0 || waiting_is_on_its_way(a) ||
+                     tally_both(&a->tally, CLASS_SETTLING) > 0;
+    if (s->link != LINK_SUBSCRIBED) {
+        (void)mu_buf_puts(out, "the connection to a master");
+    } else if (p.is_held && (g.def->disk_count > 0 || g.mode != GOAL_RESTART)) {
+        /* A restart cannot replace an instance with persistent volumes, because the new
+         * task would need the same host. */
+        explain_hold(g.def, &p, out);
+    } else if (g.mode == GOAL_RESTART) {
+        (void)mu_buf_puts(out, "its app's running deployment to replace it");
+    } else if (p.is_forbidden) {
+        (void)mu_buf_puts(out, FORBIDDEN);
+    } else if (is_coming) {
+        explain_replacement(s, a, now_ms, out);
+    } else if (p.up <= p.min_up) {
+        (void)mu_buf_printf(out,
+                            "its turn: %" PRIu32 " %s of its app %s up, and "
+                            "minimumHealthCapacity asks for %" PRIu32,
+                            p.up, p.up == 1 ? "instance" : "instances",
+                            p.up == 1 ? "is" : "are", p.min_up);
+    } else {
+        (void)mu_buf_puts(
+            out, "its turn, because the app's instances are moved one at a time");
+    }
+    return true;
+}
+
+/* ---- orphans ---- */
+
+static void
+tell(const struct scheduler *s, const struct orphan *o, mu_row_cb cb, void *arg)
+{
+    /* This home borrows everything. It only serves to list the volumes. */
+    const struct sched_home home = {.app_id = o->app_id, .resources = o->resources};
+    struct home_row volumes;
+    home_row_make(&home, &volumes);
+    const struct mu_orphan_row row = {
+        .id = o->id,
+        .app_id = o->app_id[0] != '\0' ? o->app_id : NULL,
+        .agent_id = o->host->info.id.s,
+        .host = orphan_host_name(o->host),
+        .is_task = !o->is_home,
+        .state = o->state,
+        .staged_ms = o->staged_ms,
+        .volumes = volumes.row.volumes,
+        .volume_count = volumes.row.volume_count,
+        .why = orphan_why(s, o),
+    };
+    cb(arg, &row);
+    home_row_release(&volumes);
+}
+
+/* id is NULL for all orphans. Returns the number of rows. */
+static int
+orphans_query(const struct scheduler *s, const char *id, mu_row_cb cb, void *arg)
+{
+    if (id != NULL) {
+        const struct orphan *o = orphan_get(s, id);
+        if (o != NULL) {
+            tell(s, o, cb, arg);
+        }
+        return o != NULL;
+    }
+    mu_omap_foreach (e, &s->orphans.by_app) {
+        tell(s, e->value, cb, arg);
+    }
+    return (int)s->orphans.by_app.count;
+}
+
+/* ---- containers of pods ---- */
+
+/* Describes the containers of one pod instance for a query: one row for each
+ * container. */
+
+struct container_rows {
+    struct mu_container_row *v; /* in the order of the definition */
+    size_t count;
+    struct mu_task_id *ids; /* the rows' task_id members point into this array */
+};
+
+static void fill(const struct sched_task *t,
+                 const struct scheduler_container *c,
+                 const struct mu_pod_container *definition,
+                 struct mu_container_row *out)
+{
+    *out = (struct mu_container_row){
+        .definition = definition,
+        .state = c->state,
+        .since_ms = c->since_ms,
+        .message = c->message,
+    };
+    out->has_exited = container_exit_status(c, &out->exit_status);
+    struct check_slice slice = containers_checks_of(t->def->pod, definition);
+    /* Checks run only while the container runs. */
+    if (c->state != MU_TASK_RUNNING || slice.first + slice.count > t->results.count) {
+        return;
+    }
+    out->checks = &t->results.v[slice.first];
+    out->check_count = slice.count;
+    const struct mu_check_results own = {.v = &t->results.v[slice.first],
+                                         .count = slice.count};
+    struct verdict v = verdict_of(&definition->checks, &own);
+    out->has_healthy = v.health != HEALTH_UNKNOWN;
+    out->healthy = v.health == HEALTH_GOOD;
+}
+
+/* The rows borrow from t. There are no rows if t is not a pod instance. */
+static void container_rows_make(const struct sched_task *t, struct container_rows *out)
+{
+    const struct mu_pod *pod = t->def->pod;
+    *out = (struct container_rows){0};
+    /* The registry may have lost the definition of the pod. */
+    if (t->containers.count == 0 || pod == NULL) {
+        return;
+    }
+    out->v = mu_xcalloc(pod->container_count, sizeof(*out->v));
+    out->ids = mu_xcalloc(pod->container_count, sizeof(*out->ids));
+    for (size_t i = 0; i < pod->container_count; i++) {
+        const struct scheduler_container *c =
+            containers_find(&t->containers, pod->containers[i].name);
+        if (c != NULL) {
+            fill(t, c, &pod->containers[i], &out->v[out->count]);
+            container_task_id(t->id, c->name, &out->ids[out->count]);
+            out->v[out->count].task_id = out->ids[out->count].s;
+            out->count++;
+        }
+    }
+}
+
+static void container_rows_release(struct container_rows *r)
+{
+    free(r->v);
+    free(r->ids);
+}
+
+/* ---- queries ---- */
 
 #define WAITING_TEXT_MAX 8192u
 

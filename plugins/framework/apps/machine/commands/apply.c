@@ -12,7 +12,6 @@
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/steps.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/homes/settle.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"

@@ -11,7 +11,6 @@
 #include "machine/deployments/goals.h"
 #include "machine/deployments/planner.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
 #include "machine/states.h"
@@ -287,7 +286,7 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
         }
     }
     /* Unlock the apps at once. If a command changes one of the apps before the
-     * deployment's record is removed, commands/proposal_records.c removes the record in
+     * deployment's record is removed, commands/commands.c removes the record in
      * the commit of that command. */
     unlock(s, d);
     d->state = mu_sm_move(&deployment_sm, d->state, DEPLOYMENT_ENDING);

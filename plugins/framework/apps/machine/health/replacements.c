@@ -7,7 +7,6 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/health/replacement_counts.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"

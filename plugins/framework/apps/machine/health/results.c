@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/health/replacements.h"
 #include "machine/health/verdict.h"
 #include "machine/machine.h"

@@ -14,7 +14,6 @@
 #include "base/vec.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/homes/homes.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/restore.h"

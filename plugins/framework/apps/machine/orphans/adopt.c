@@ -11,7 +11,6 @@
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/health/results.h"
 #include "machine/homes/restore.h"
 #include "machine/machine.h"

@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/states.h"

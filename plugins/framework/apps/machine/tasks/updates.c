@@ -21,7 +21,6 @@
 #include "domain/task.h"
 #include "domain/texts.h"
 #include "machine/emit.h"
-#include "machine/emit_events.h"
 #include "machine/health/results.h"
 #include "machine/homes/restore.h"
 #include "machine/homes/settle.h"
