@@ -3,7 +3,6 @@
 
 #include "agent/driver/agent_driver.h"
 #include "agent/driver/attach/attacher.h"
-#include "agent/driver/directories.h"
 #include "agent/driver/host_resources.h"
 #include "base/check.h"
 #include "base/parse.h"
@@ -16,6 +15,7 @@
 #include "operator/agent/agent_api.h"
 #include "process/executor_tokens.h"
 #include "process/plugin_life.h"
+#include "system/file.h"
 
 /* If no leader is known, the agent keeps its last master. That master may still work
  * while only ZooKeeper is unreachable. */
@@ -63,7 +63,7 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
 {
     const struct options *o = r->runtime->options;
     /* The directory must exist before host_resources() measures its file system. */
-    int rc = directories_make(o->work_dir, 0755, err);
+    int rc = file_make_dirs(o->work_dir, 0755, err);
     if (rc < 0) {
         return mu_wrap(err, rc, "--work_dir");
     }

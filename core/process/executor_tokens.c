@@ -11,10 +11,10 @@
 
 #include "access/gate.h"
 #include "access/token.h"
-#include "agent/driver/directories.h"
 #include "base/alloc.h"
 #include "credentials/digest.h"
 #include "http/http_router.h"
+#include "system/file.h"
 
 #define KEY_BYTES 32
 
@@ -61,7 +61,7 @@ int executor_tokens_open(const struct mu_host *host,
 {
     mu_auto_free char *dir = mu_xasprintf("%s/meta", work_dir);
     mu_auto_free char *path = mu_xasprintf("%s/executor_key", dir);
-    int rc = directories_make(dir, 0755, err);
+    int rc = file_make_dirs(dir, 0755, err);
     if (rc < 0) {
         return rc;
     }

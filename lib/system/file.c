@@ -64,6 +64,28 @@ int file_read_text(const char *path, size_t max, char **out_text, struct mu_erro
     return 0;
 }
 
+int file_read_start(const char *path, char *out, size_t size)
+{
+    size_t len = 0;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int status = fd < 0 ? -errno : read_all(fd, out, size - 1, &len);
+    if (fd >= 0) {
+        (void)close(fd); /* it was only read */
+    }
+    out[len] = '\0';
+    return status;
+}
+
+int file_path_of(int fd, char out[PATH_MAX])
+{
+    char link[48];
+    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    ssize_t len = readlink(link, out, PATH_MAX);
+    int status = len < 0 ? -errno : len == PATH_MAX ? -ENAMETOOLONG : 0;
+    out[status < 0 ? 0 : len] = '\0';
+    return status;
+}
+
 static int write_all(int fd, const char *data, size_t len)
 {
     while (len > 0) {
@@ -122,27 +144,62 @@ int file_write_text(const char *path,
     return 0;
 }
 
-static int make_dirs(char *path)
+/* How often to try mkdir() again. The agent's cleaner removes empty
+ * directories, so it can remove a parent that was created a moment ago. */
+#define MAKE_TRIES 10u
+
+/* Create a directory and its missing parents. The function tries the whole path first,
+ * because most parents exist already. It changes `path` while it works, and restores it
+ * on success. After an error, `path` names the directory that could not be created, for
+ * the error text. */
+static int make_directory(char *path, mode_t mode)
 {
-    for (char *p = strchr(path + 1, '/'); p != NULL; p = strchr(p + 1, '/')) {
-        *p = '\0';
-        int status = mkdir(path, 0755);
-        *p = '/';
-        /* Most parents exist already. */
-        if (status < 0 && errno != EEXIST) {
+    for (unsigned i = 0; mkdir(path, mode) < 0 && errno != EEXIST; i++) {
+        char *slash = strrchr(path, '/');
+        if (errno != ENOENT || slash == NULL || slash == path || i == MAKE_TRIES) {
             return -errno;
         }
-    }
-    if (mkdir(path, 0755) < 0 && errno != EEXIST) {
-        return -errno;
+        *slash = '\0';
+        int rc = make_directory(path, mode); /* one level for each name in the path */
+        if (rc < 0) {
+            return rc;
+        }
+        *slash = '/';
     }
     return 0;
+}
+
+int file_make_dirs(const char *path, unsigned mode, struct mu_error *err)
+{
+    mu_auto_free char *copy = mu_xstrdup(path);
+    int rc = make_directory(copy, (mode_t)mode);
+    return rc < 0 ? mu_fail(err, rc, "make directory '%s': %s", copy, mu_strerror(rc))
+                  : 0;
+}
+
+int file_sync_parent(const char *path, struct mu_error *err)
+{
+    mu_auto_free char *above = mu_xstrndup(path, (size_t)(strrchr(path, '/') - path) + 1);
+    int fd = open(above, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* EINVAL: this file system cannot sync directories. */
+    int rc = fd < 0 || (fsync(fd) < 0 && errno != EINVAL) ? -errno : 0;
+    if (fd >= 0) {
+        (void)close(fd); /* nothing was written */
+    }
+    return rc < 0 ? mu_fail(err, rc, "sync '%s': %s", above, mu_strerror(rc)) : 0;
+}
+
+bool file_is_mount(const char *path)
+{
+    struct statx st;
+    return statx(AT_FDCWD, path, 0, STATX_BASIC_STATS, &st) == 0 &&
+           (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
 int file_prepare_dir(const char *path, struct mu_error *err)
 {
     mu_auto_free char *copy = mu_xstrdup(path);
-    int status = make_dirs(copy);
+    int status = make_directory(copy, 0755);
     if (status < 0) {
         return mu_fail(err, status, "directory '%s': %s", path, mu_strerror(status));
     }

@@ -1,7 +1,8 @@
-/* Reads and writes small files, and prepares directories at start-up. The calls block.
- * Main thread. */
+/* Reads and writes small files, and makes directories. The calls block. Any thread. */
 #ifndef MU_SYSTEM_FILE_H
 #define MU_SYSTEM_FILE_H
+
+#include <limits.h>
 
 #include <muster/error.h>
 
@@ -10,12 +11,24 @@
  * text, see <muster/text.h>). */
 MU_NODISCARD int
 file_read_text(const char *path, size_t max, char **out_text, struct mu_error *err);
+/* Read at most size - 1 bytes from the start of a file, such as one of /proc, and end
+ * them with a zero. After an error, out is empty. */
+int file_read_start(const char *path, char *out, size_t size);
+/* The absolute path of an open file, without links. Unlike realpath(), this needs no
+ * right to see the directories above the file. */
+MU_NODISCARD int file_path_of(int fd, char out[PATH_MAX]);
 /* Write a file with exactly these access rights, and sync it. A reader sees either the
  * old file or the whole new one. If root writes the file, the folder's owner becomes the
  * file's owner, so that a process of that user can read the file. Errors name the
  * file. */
 MU_NODISCARD int
 file_write_text(const char *path, const char *text, unsigned mode, struct mu_error *err);
+/* Like `mkdir -p`. */
+MU_NODISCARD int file_make_dirs(const char *path, unsigned mode, struct mu_error *err);
+/* Make the name of this file durable, by syncing the directory above it. */
+MU_NODISCARD int file_sync_parent(const char *path, struct mu_error *err);
+/* Returns whether a file system is mounted at this path. */
+bool file_is_mount(const char *path);
 /* Create the directory and its parents if they are missing, and check that files can be
  * created in it. */
 MU_NODISCARD int file_prepare_dir(const char *path, struct mu_error *err);

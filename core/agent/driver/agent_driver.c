@@ -13,31 +13,25 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <muster/time.h>
 
 #include "agent/codec/agent_json.h"
-#include "agent/driver/agent_snapshot.h"
 #include "agent/driver/attach/attacher.h"
 #include "agent/driver/channel_dialer.h"
-#include "agent/driver/directories.h"
 #include "agent/driver/disk/cleaner.h"
 #include "agent/driver/disk/keeper.h"
-#include "agent/driver/disk/mesos_dir.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/exec_calls.h"
 #include "agent/driver/launches.h"
-#include "agent/driver/limits.h"
-#include "agent/driver/link_news.h"
-#include "agent/driver/preparations.h"
 #include "agent/driver/probe/prober.h"
 #include "agent/driver/recovery.h"
-#include "agent/driver/signals.h"
+#include "agent/driver/sandbox.h"
 #include "agent/driver/task_defaults.h"
 #include "agent/driver/usage_history.h"
 #include "agent/driver/usage_reporter.h"
 #include "agent/driver/usage_sampler.h"
-#include "agent/driver/with_master.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/log_fields.h"
@@ -45,8 +39,10 @@
 #include "base/vec.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
+#include "system/file.h"
 
 #define PROGRESS_TEXT_MAX 4096u
+#define SEVERAL_TOLD_MS 60000u
 
 struct agent_driver {
     struct agent_driver_config cfg;
@@ -65,15 +61,16 @@ struct agent_driver {
     struct volumes *volumes;
     struct keeper *keeper;
     struct attacher *attacher;
-    struct prober *prober; /* NULL: not started */
-    struct preparations *preparations;
+    struct prober *prober;      /* NULL: not started */
+    struct mu_map preparations; /* container id -> struct sandbox_job */
     struct launches *launches;
     struct mu_timer *deadline;
     struct recovery *recovery;
     struct usage_sampler *usage;
     struct usage_reporter *usage_reporter;
     struct fixed_masters *masters; /* NULL: the election names the master */
-    struct link_news news;
+    char *link_problem;            /* the last reason in the log; NULL: the link works */
+    uint64_t link_problem_ms;
     bool replaying, stepping, stopping;
     int replay_status;
     struct mu_error replay_error;
@@ -234,12 +231,51 @@ static void on_record(void *arg, const void *data, size_t len)
     }
 }
 
+struct snapshot {
+    MU_VEC(struct mu_buf) records;
+};
+
+static void on_snapshot_record(void *arg, const struct agent_record *rec)
+{
+    struct snapshot *s = arg;
+    MU_VEC_PUSH_ZERO(&s->records);
+    struct mu_buf *b = &s->records.v[s->records.count - 1];
+    mu_buf_init(b, MU_JOURNAL_RECORD_MAX);
+    agent_record_encode(b, rec);
+}
+
+/* Replace the journal with the records that describe the machine's current state, so that
+ * it does not grow without limit. After an error, on_written() is not called. */
+static int write_snapshot(struct agent_driver *r, struct question *q)
+{
+    struct snapshot s = {0};
+    agent_snapshot(r->machine, on_snapshot_record, &s);
+    struct mu_slice *slices = mu_xcalloc(s.records.count + 1, sizeof(*slices));
+    int rc = 0;
+    for (size_t i = 0; i < s.records.count; i++) {
+        slices[i] = (struct mu_slice){s.records.v[i].data, s.records.v[i].len};
+        /* If a record is too long, write no snapshot at all. Without that record, the
+         * snapshot would lack a part of the state. */
+        rc = mu_buf_ok(&s.records.v[i]) ? rc : -E2BIG;
+    }
+    if (rc == 0) {
+        /* The journal copies the records, so they can be freed at once. */
+        rc = r->host->journal_rewrite(r->journal, slices, s.records.count, on_written, q);
+    }
+    for (size_t i = 0; i < s.records.count; i++) {
+        mu_buf_release(&s.records.v[i]);
+    }
+    free(s.records.v);
+    free(slices);
+    return rc;
+}
+
 static void compact(struct agent_driver *r, const struct agent_effect *fx)
 {
     struct question *q = ask(r, NULL, NULL);
     q->token = fx->token;
     q->event = AGENT_EV_COMPACTED;
-    int rc = agent_snapshot_write(r->machine, r->host, r->journal, on_written, q);
+    int rc = write_snapshot(r, q);
     /* Report the error, because the machine needs an answer to plan its next attempt. */
     if (rc < 0) {
         answer_later(q, AGENT_EV_COMPACTED, rc, "");
@@ -262,14 +298,60 @@ static void on_cleaned(void *arg,
     step(arg, &ev);
 }
 
+/* Mesos and Muster use the same paths in a work_dir, and each removes the files there
+ * that it does not recognise. This is no error, because Muster may have replaced Mesos.
+ */
+static void warn_of_mesos(const struct mu_host *host, const char *work_dir)
+{
+    /* Mesos keeps the state of its agent here. Muster has its journal instead. */
+    mu_auto_free char *path = mu_xasprintf("%s/meta/slaves", work_dir);
+    if (access(path, F_OK) == 0) {
+        host->log(host, MU_WARN,
+                  "an agent of Mesos has used this work_dir; if it still runs, choose "
+                  "another one, because each agent removes files of the other",
+                  "found=%s", path);
+    }
+}
+
 /* ---- containers ---- */
 
-static void
-on_prepared(void *arg, const struct mu_container_id *id, int status, const char *text)
+static void on_prepared(void *arg, int status, const char *text)
 {
-    struct agent_event ev = {
-        .type = AGENT_EV_PREPARED, .container_id = id, .status = status, .text = text};
-    step(arg, &ev);
+    struct question *q = arg;
+    /* The job is freed after this callback, so remove it from the map first. */
+    (void)mu_map_remove(&q->run->preparations, q->id.s);
+    struct agent_event ev = {.type = AGENT_EV_PREPARED,
+                             .container_id = &q->id,
+                             .status = status,
+                             .text = text};
+    step(q->run, &ev);
+    answered(q);
+}
+
+static void prepare(struct agent_driver *r, const struct agent_effect *fx)
+{
+    const struct mu_executor_info *group =
+        fx->task->group.s[0] != '\0' ? fx->task->executor : NULL;
+    const struct sandbox_wish wish = {.dir = fx->sandbox,
+                                      .user = fx->task->command.user,
+                                      .uris = &fx->task->command.uris,
+                                      .work_dir = r->work_dir,
+                                      .resources = &fx->task->resources,
+                                      .shared = group != NULL ? &group->resources : NULL,
+                                      .stall_ms = r->cfg.fetch_stall_ms};
+    struct sandbox_job *job =
+        sandbox_prepare(r->host, &wish, on_prepared, ask(r, &fx->container_id, NULL));
+    /* on_prepared() runs later, from the loop, so it always finds the job in the map. */
+    (void)mu_map_put(&r->preparations, fx->container_id.s, job);
+}
+
+/* on_prepared() still follows, because a worker may be in the middle of its work. */
+static void unprepare(struct agent_driver *r, const struct agent_effect *fx)
+{
+    struct sandbox_job *job = mu_map_get(&r->preparations, fx->container_id.s);
+    if (job != NULL) {
+        sandbox_cancel(job);
+    }
 }
 
 /* Check the progress of a container's start. Ask the job that prepares the sandbox, or
@@ -277,13 +359,13 @@ on_prepared(void *arg, const struct mu_container_id *id, int status, const char 
 static void look(struct agent_driver *r, const struct agent_effect *fx)
 {
     const struct agent_containerizer *c = find_containerizer(r, fx->containerizer);
+    const struct sandbox_job *job = mu_map_get(&r->preparations, fx->container_id.s);
     struct mu_buf text;
     mu_buf_init(&text, PROGRESS_TEXT_MAX);
     /* The machine only compares this number with the previous number. If both are equal,
      * the start makes no progress. */
-    uint64_t mark = 0;
-    if (preparations_look(r->preparations, &fx->container_id, &mark, &text) ||
-        launches_look(r->launches, &fx->container_id, &text) ||
+    uint64_t mark = job != NULL ? sandbox_progress(job, &text) : 0;
+    if (job != NULL || launches_look(r->launches, &fx->container_id, &text) ||
         agent_containerizer_look(c, &fx->container_id, &mark, &text)) {
         struct question *q = ask(r, &fx->container_id, NULL);
         q->token = mark;
@@ -312,6 +394,47 @@ static void launch(struct agent_driver *r, struct agent_effect *fx)
         t->environment(t->arg, &fx->container_id, fx->task, &fx->env);
     }
     launches_begin(r->launches, find_containerizer(r, fx->containerizer), fx);
+}
+
+static void send_signal(struct agent_driver *r, const struct agent_effect *fx)
+{
+    const struct agent_containerizer *by = find_containerizer(r, fx->containerizer);
+    struct mu_error err;
+    /* If the signal gets lost, the machine destroys the container when the grace period
+     * is over. */
+    if (by != NULL &&
+        by->ops->kill(by->instance, &fx->container_id, fx->signal, &err) < 0) {
+        /* Not an error: the container may have ended in the meantime. */
+        r->host->log(r->host, MU_DEBUG, "container not signalled",
+                     "container=%s error=%s", fx->container_id.s, err.text);
+    }
+}
+
+static void on_limited(void *arg, int status, const char *text)
+{
+    struct question *q = arg;
+    const struct mu_host *host = q->run->host;
+    /* The container may have ended, or the host cannot change its limits. */
+    if (status < 0) {
+        host->log(host, MU_DEBUG, "limits of a container not changed",
+                  "container=%s error=%s", q->id.s, text);
+    }
+    answered(q);
+}
+
+/* If the containerizer has no update(), the container keeps the limits of its launch. */
+static void limit(struct agent_driver *r, const struct agent_effect *fx)
+{
+    const struct agent_containerizer *by = find_containerizer(r, fx->containerizer);
+    if (by == NULL || by->ops->update == NULL) {
+        return;
+    }
+    struct question *q = ask(r, &fx->container_id, by);
+    struct mu_error err;
+    int rc = by->ops->update(by->instance, &q->id, &fx->resources, on_limited, q, &err);
+    if (rc < 0) {
+        on_limited(q, rc, err.text);
+    }
 }
 
 static void on_destroyed(void *arg, int status, const char *text)
@@ -525,13 +648,13 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
         choose(r, fx);
         break;
     case AGENT_FX_PREPARE:
-        preparations_begin(r->preparations, fx);
+        prepare(r, fx);
         break;
     case AGENT_FX_LAUNCH:
         launch(r, fx);
         break;
     case AGENT_FX_SIGNAL:
-        signals_send(r->host, find_containerizer(r, fx->containerizer), fx);
+        send_signal(r, fx);
         break;
     case AGENT_FX_DESTROY:
         destroy(r, fx);
@@ -558,7 +681,7 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
         look(r, fx);
         break;
     case AGENT_FX_UNPREPARE:
-        preparations_cancel(r->preparations, &fx->container_id);
+        unprepare(r, fx);
         break;
     case AGENT_FX_VOLUMES:
         volumes_apply(r->volumes, &fx->record.operation);
@@ -577,7 +700,7 @@ static void apply(struct agent_driver *r, struct agent_effect *fx)
         order_transports(r, fx);
         break;
     case AGENT_FX_LIMIT:
-        limits_change(r->host, find_containerizer(r, fx->containerizer), fx);
+        limit(r, fx);
         break;
     case AGENT_FX_SHUTDOWN:
         r->cfg.shutdown(r->cfg.arg, fx->text);
@@ -598,12 +721,29 @@ static void on_link_turn(void *arg)
     on_up(arg, 0);
 }
 
+/* Log a new reason as a warning, and a repeated reason at debug level. */
+static void log_link_down(struct agent_driver *r, uint64_t link, const char *why)
+{
+    uint64_t now_ms = r->host->now_ms(r->host);
+    /* With several masters the reason changes with each attempt, so log it less often. */
+    bool may_repeat = !fixed_masters_are_several(r->masters) ||
+                      now_ms - r->link_problem_ms >= SEVERAL_TOLD_MS;
+    bool is_news =
+        r->link_problem == NULL || (may_repeat && strcmp(r->link_problem, why) != 0);
+    r->link_problem_ms = is_news ? now_ms : r->link_problem_ms;
+    r->host->log(r->host, is_news ? MU_WARN : MU_DEBUG,
+                 "no link to the master, tasks keep running", "link=%" PRIu64 " why=%s",
+                 link, why);
+    free(r->link_problem);
+    r->link_problem = mu_xstrdup(why);
+}
+
 static void on_down(void *arg, uint64_t link, const char *why)
 {
     struct agent_driver *r = arg;
     /* If the agent has a list of masters, the next attempt may use another master. */
     fixed_masters_link_down(r->masters);
-    link_news_down(&r->news, r->host, link, why, fixed_masters_are_several(r->masters));
+    log_link_down(r, link, why);
     if (r->stepping) { /* the current step has ended the link: report it later */
         (void)r->host->timer_start(r->host, 0, on_link_turn, r);
         return;
@@ -614,7 +754,7 @@ static void on_down(void *arg, uint64_t link, const char *why)
 static void on_message(void *arg, uint64_t link, const struct mu_msg *msg)
 {
     struct agent_driver *r = arg;
-    link_news_up(&r->news);
+    free(mu_steal(&r->link_problem));
     fixed_masters_link_works(r->masters);
     if (msg->type == MU_MSG_RUN_TASK || msg->type == MU_MSG_RUN_GROUP) {
         /* Only the agent knows its own flags, such as --switch_user. */
@@ -684,12 +824,14 @@ struct agent_driver *agent_driver_create(const struct agent_driver_config *cfg)
                                                             sizeof(*cfg->containerizers));
     r->work_dir = mu_xstrdup(cfg->machine->work_dir);
     r->machine = agent_create(cfg->machine);
-    r->preparations =
-        preparations_create(cfg->host, r->work_dir, cfg->fetch_stall_ms, on_prepared, r);
+    /* Create the counters, so that the metrics show them from the start. sandbox.c
+     * increments them. */
+    r->host->counter_add(r->host, "containerizer/fetcher/task_fetches_failed", 0);
+    r->host->counter_add(r->host, "containerizer/fetcher/task_fetches_succeeded", 0);
     r->launches = launches_create(cfg->host, r->work_dir, cfg->secrets_dir, on_event, r);
     r->cleaner = cleaner_create(cfg->host, r->work_dir, on_cleaned, r);
     r->volumes = volumes_create(cfg->host, r->work_dir, cfg->volume_retention_ms,
-                                directories_is_mount, on_event, r);
+                                file_is_mount, on_event, r);
     r->attacher = attacher_create(&(struct attacher_config){
         .host = cfg->host,
         .work_dir = r->work_dir,
@@ -733,11 +875,11 @@ int agent_driver_start(struct agent_driver *r, struct mu_error *err)
 {
     mu_auto_free char *dir = mu_xasprintf("%s/meta", r->work_dir);
     mu_auto_free char *path = mu_xasprintf("%s/agent.journal", dir);
-    int rc = directories_make(dir, 0755, err);
+    int rc = file_make_dirs(dir, 0755, err);
     if (rc < 0) {
         return rc;
     }
-    mesos_dir_warn(r->host, r->work_dir);
+    warn_of_mesos(r->host, r->work_dir);
     const struct prober_config probes = {r->host, on_probed, r};
     r->prober = prober_create(&probes);
     while (rc == 0 && r->started_transports < r->cfg.transport_count) {
@@ -846,12 +988,12 @@ void agent_driver_destroy(struct agent_driver *r)
     volumes_destroy(r->volumes);
     keeper_destroy(r->keeper);
     attacher_destroy(r->attacher);
-    preparations_destroy(r->preparations);
+    mu_map_release(&r->preparations);
     launches_destroy(r->launches);
     recovery_destroy(r->recovery);
     usage_reporter_destroy(r->usage_reporter);
     usage_sampler_destroy(r->usage);
-    link_news_up(&r->news);
+    free(r->link_problem);
     fixed_masters_destroy(r->masters);
     free(r->transports);
     free(r->containerizers);
@@ -859,11 +1001,27 @@ void agent_driver_destroy(struct agent_driver *r)
     free(r);
 }
 
+/* The machine does not have the master's address for its row. Only the link has it. */
+struct with_master {
+    const char *master;
+    mu_row_cb cb;
+    void *arg;
+};
+
+static void add_master(void *arg, const void *data)
+{
+    const struct with_master *w = arg;
+    struct mu_agent_row row = *(const struct mu_agent_row *)data;
+    row.master = w->master;
+    w->cb(w->arg, &row);
+}
+
 int agent_driver_query(
     struct agent_driver *r, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
     if (type == MU_Q_LOCAL_AGENT) {
-        return with_master_query(r->machine, link_client_master(r->link), cb, arg);
+        struct with_master w = {link_client_master(r->link), cb, arg};
+        return agent_query(r->machine, type, NULL, add_master, &w);
     }
     return type == MU_Q_LOCAL_USAGE ? usage_sampler_query(r->usage, key, cb, arg)
                                     : agent_query(r->machine, type, key, cb, arg);

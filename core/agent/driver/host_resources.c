@@ -7,11 +7,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "base/alloc.h"
 #include "domain/reservation.h"
 #include "domain/resources_text.h"
 #include "flags/resources_json.h"
+#include "system/file.h"
 
 #define MIB ((uint64_t)1024 * 1024)
 #define GIB (1024 * MIB)
@@ -61,8 +61,8 @@ static int prepare_disks(const struct mu_resources *disks, struct mu_error *err)
             break;
         }
         if (d.source == DISK_PATH) {
-            rc = directories_make(d.root, 0755, err);
-        } else if (!directories_is_mount(d.root)) {
+            rc = file_make_dirs(d.root, 0755, err);
+        } else if (!file_is_mount(d.root)) {
             rc = mu_fail(err, MU_E_INVALID,
                          "resource 'disk': no file system is mounted at '%s'", d.root);
         }

@@ -7,8 +7,61 @@
 
 #include <stdlib.h>
 
-#include "agent/driver/takeover.h"
+#include <muster/kind/containerizer.h>
+
+#include "agent/driver/secrets.h"
 #include "base/alloc.h"
+#include "base/vec.h"
+
+/* The list of containers that a containerizer must take over after a restart of the
+ * agent. Each entry has the task's whole environment with its secrets, because programs
+ * that are started in the container later need it. */
+
+struct takeover { /* zeroed: empty */
+    struct mu_container_known *v;
+    size_t count, cap;
+    struct {
+        struct mu_pairs **v;
+        size_t count, cap;
+    } envs; /* the environments with secrets */
+};
+
+/* Add a container. k is copied, but the data that it points to must stay valid. If a
+ * secret cannot be read, the function logs the error. */
+static void takeover_add(struct takeover *t,
+                         const struct mu_host *host,
+                         const char *secrets_dir,
+                         const struct mu_container_known *k)
+{
+    struct mu_container_known known = *k;
+    const struct mu_task_info *task = k->spec.task;
+    if (task->secret_env.count > 0) {
+        /* Secrets go into a copy, and never into the state of the agent's machine. */
+        struct mu_pairs *env = MU_NEW(struct mu_pairs);
+        struct mu_error err;
+        mu_pairs_copy(env, k->spec.env);
+        MU_VEC_PUSH(&t->envs, env);
+        if (secrets_add(secrets_dir, &task->secret_env, env, &err) < 0) {
+            /* The task keeps running. Only programs that are started in its container
+             * later lack the secret. */
+            host->log(host, MU_WARN, "a running task's secret cannot be read",
+                      "task=%s error=%s", task->id.s, err.text);
+        }
+        known.spec.env = env;
+    }
+    MU_VEC_PUSH(t, known);
+}
+
+static void takeover_release(struct takeover *t)
+{
+    for (size_t i = 0; i < t->envs.count; i++) {
+        mu_pairs_release(t->envs.v[i]);
+        free(t->envs.v[i]);
+    }
+    free(t->envs.v);
+    free(t->v);
+    *t = (struct takeover){0};
+}
 
 /* The question to one containerizer. */
 struct part {

@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "agent/driver/disk/volumes.h"
 #include "agent/driver/fetch/launch.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "system/file.h"
 #include "system/log_sinks.h"
 
 struct sandbox_job {
@@ -68,7 +68,7 @@ static int make_directory(const struct sandbox_job *p,
                           const char *path,
                           struct mu_error *err)
 {
-    int rc = directories_make(path, 0755, err);
+    int rc = file_make_dirs(path, 0755, err);
     if (rc == 0 && user->must_switch && lchown(path, user->uid, user->gid) < 0) {
         rc = mu_fail(err, -errno, "give '%s' to user '%s': %s", path, p->user,
                      mu_strerror(-errno));

@@ -2,11 +2,11 @@
 #include "agent/driver/usage_host.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/parse.h"
+#include "system/file.h"
 
 /* Enough for the lines that this module needs, which are at the start of both files. */
 #define TEXT_MAX 2048u
@@ -75,26 +75,13 @@ int usage_host_parse_mem(const char *meminfo, struct mu_container_usage *out)
     return 0;
 }
 
-static int read_text(const char *path, char *text)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) {
-        return -errno;
-    }
-    ssize_t len = read(fd, text, TEXT_MAX - 1);
-    int rc = len < 0 ? -errno : 0;
-    text[len < 0 ? 0 : len] = '\0';
-    (void)close(fd); /* it was only read */
-    return rc;
-}
-
 int usage_host_read(struct mu_container_usage *out)
 {
     char text[TEXT_MAX];
     struct mu_container_usage usage = {.struct_size = sizeof(usage)};
-    int rc = read_text("/proc/stat", text);
+    int rc = file_read_start("/proc/stat", text, sizeof(text));
     rc = rc < 0 ? rc : usage_host_parse_cpu(text, &usage);
-    rc = rc < 0 ? rc : read_text("/proc/meminfo", text);
+    rc = rc < 0 ? rc : file_read_start("/proc/meminfo", text, sizeof(text));
     rc = rc < 0 ? rc : usage_host_parse_mem(text, &usage);
     if (rc == 0) {
         *out = usage;

@@ -24,7 +24,6 @@ mesos_v1_agent_sources = files(
     'operator/agent/container_id.c',
     'operator/agent/container_list.c',
     'operator/agent/containers.c',
-    'operator/agent/launch_read.c',
     'operator/agent/nested.c',
     'operator/agent/process_input.c',
     'operator/agent/process_output.c',

@@ -16,11 +16,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "agent/driver/disk/cleaner.h"
 #include "agent/driver/disk/remove_tree.h"
 #include "base/alloc.h"
 #include "lib/test_host.h"
+#include "system/file.h"
 
 enum { WAIT_MS = TEST_LIMIT_MS };
 
@@ -63,7 +63,7 @@ static void make(const struct fixture *x, const char *dir)
 {
     mu_auto_free char *full = in(x, dir);
     struct mu_error err;
-    assert_int_equal(directories_make(full, 0755, &err), 0);
+    assert_int_equal(file_make_dirs(full, 0755, &err), 0);
 }
 
 static void write_file(const struct fixture *x, const char *path)

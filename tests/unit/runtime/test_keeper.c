@@ -9,12 +9,12 @@
 #include <cmocka.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "agent/driver/disk/keeper.h"
 #include "agent/driver/disk/kept_store.h"
 #include "base/alloc.h"
 #include "codec/kept_json.h"
 #include "lib/test_host.h"
+#include "system/file.h"
 
 #define HOUR INT64_C(3600000)
 #define GB (UINT64_C(1) << 30)
@@ -78,7 +78,7 @@ static char *put(const char *work_dir, const char *id, uint64_t retention_ms)
     struct mu_error err;
     char *data = kept_store_data(work_dir, &k);
     assert_int_equal(kept_store_write(work_dir, &k, &err), 0);
-    assert_int_equal(directories_make(data, 0755, &err), 0);
+    assert_int_equal(file_make_dirs(data, 0755, &err), 0);
     kept_volume_release(&k);
     return data;
 }

@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "agent/driver/launches.h"
 #include "agent/driver/mounts/paths.h"
 #include "agent/driver/mounts/plan.h"
@@ -21,6 +20,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "lib/test_host.h"
+#include "system/file.h"
 
 #define RUNS "slaves/S/frameworks/F/executors/"
 
@@ -176,7 +176,7 @@ put(const struct test_host *th, const char *dir, const char *name, const char *t
 {
     mu_auto_free char *full = mu_xasprintf("%s/%s", th->work_dir, dir);
     mu_auto_free char *path = mu_xasprintf("%s/%s", full, name != NULL ? name : "");
-    assert_int_equal(directories_make(full, 0755, NULL), 0);
+    assert_int_equal(file_make_dirs(full, 0755, NULL), 0);
     if (name != NULL) {
         assert_int_equal(
             target != NULL ? symlink(target, path) : mknod(path, S_IFREG | 0644, 0), 0);

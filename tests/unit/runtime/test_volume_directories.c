@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "agent/driver/disk/kept_store.h"
 #include "agent/driver/disk/volumes.h"
 #include "base/alloc.h"
 #include "lib/test_host.h"
+#include "system/file.h"
 
 #define ROLE "eng/web"
 #define VOLUME ROLE " dynamic=eng/web,ops volume=data-1,ops,data,rw"
@@ -147,7 +147,7 @@ static void destroy_empties_a_mount_disk_but_keeps_lost_and_found(void **state)
     struct fixture *x = *state;
     mu_auto_free char *root = in(x, "disk");
     struct mu_error err;
-    assert_int_equal(directories_make(root, 0755, &err), 0);
+    assert_int_equal(file_make_dirs(root, 0755, &err), 0);
     mu_auto_free char *role =
         mu_xasprintf("web dynamic=web,ops mount=%s volume=data-1,ops,data,rw", root);
     apply(x, MU_OPERATION_CREATE, "a", role);
@@ -250,7 +250,7 @@ static char *role_on(const struct fixture *x, const char *kind, int number)
 {
     mu_auto_free char *root = in(x, "disk");
     struct mu_error err;
-    assert_int_equal(directories_make(root, 0755, &err), 0);
+    assert_int_equal(file_make_dirs(root, 0755, &err), 0);
     mu_auto_free char *disk = mu_xasprintf(" %s=%s", kind, root);
     return mu_xasprintf("web dynamic=web,ops%s volume=data-%d,ops,data,rw",
                         kind[0] != '\0' ? disk : "", number);

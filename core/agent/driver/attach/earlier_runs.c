@@ -13,10 +13,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "base/vec.h"
+#include "system/file.h"
 
 #define STAT_MAX 1024u
 /* The position of the start time in /proc/PID/stat, counted from the program's name. */
@@ -35,17 +35,6 @@ struct earlier_runs {
     MU_VEC(struct run) left;
 };
 
-static bool read_file(const char *path, char *out, size_t size)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
-    if (fd >= 0) {
-        close(fd);
-    }
-    out[n > 0 ? n : 0] = '\0';
-    return n > 0;
-}
-
 /* Return the number at the start of text, or 0 if there is none. */
 static uint64_t read_number(const char *text)
 {
@@ -60,7 +49,8 @@ static uint64_t start_of(int pid)
 {
     char path[64], text[STAT_MAX];
     (void)snprintf(path, sizeof(path), "/proc/%d/stat", pid);
-    const char *at = read_file(path, text, sizeof(text)) ? strrchr(text, ')') : NULL;
+    const char *at =
+        file_read_start(path, text, sizeof(text)) == 0 ? strrchr(text, ')') : NULL;
     /* A zombie has ended, too. The state is the first field after the program's name. */
     if (at == NULL || strncmp(at, ") Z", 3) == 0) {
         return 0;
@@ -122,7 +112,7 @@ static void take(struct earlier_runs *e, const char *name)
     struct stat st;
     uint64_t pid = read_number(name);
     if (pid > 1 && pid <= INT_MAX && stat(path, &st) == 0) {
-        (void)read_file(path, text, sizeof(text)); /* empty: matches no process */
+        (void)file_read_start(path, text, sizeof(text)); /* empty: matches no process */
         uint64_t start = read_number(text);
         struct run r = {(int)pid, start != 0 ? start : UINT64_MAX,
                         (int64_t)st.st_mtim.tv_sec * 1000};
@@ -138,7 +128,7 @@ earlier_runs_open(const struct mu_host *host, const char *work_dir, uint64_t lim
     e->limit_ms = limit_ms;
     e->dir = mu_xasprintf("%s/meta/volume-program", work_dir);
     struct mu_error err;
-    if (directories_make(e->dir, 0700, &err) < 0) {
+    if (file_make_dirs(e->dir, 0700, &err) < 0) {
         host->log(host, MU_WARN, "runs of the volume program cannot be recorded",
                   "error=%s", err.text);
     }

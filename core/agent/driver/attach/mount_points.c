@@ -10,8 +10,8 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "base/alloc.h"
+#include "system/file.h"
 
 /* ---- names ---- */
 
@@ -66,17 +66,17 @@ int mount_point_make(const char *work_dir, const char *path, struct mu_error *er
 {
     mu_auto_free char *base = base_of(work_dir);
     /* Only root may look inside, because tasks of other users can see this path. */
-    int rc = directories_make(base, 0700, err);
+    int rc = file_make_dirs(base, 0700, err);
     if (rc < 0) {
         return rc;
     }
     /* Make base a shared mount (see mount_points.h). Ignore errors. If the agent lacks
      * the permission to mount, its containers get no copies of the host's mounts, so no
      * shared mount is needed. */
-    if (directories_is_mount(base) || mount(base, base, "none", MS_BIND, NULL) == 0) {
+    if (file_is_mount(base) || mount(base, base, "none", MS_BIND, NULL) == 0) {
         (void)mount("none", base, "none", MS_SHARED, NULL);
     }
-    return directories_make(path, 0700, err);
+    return file_make_dirs(path, 0700, err);
 }
 
 static bool is_empty(const char *path)
@@ -98,7 +98,7 @@ void mount_point_remove(const char *work_dir, const char *path)
 {
     mu_auto_free char *base = base_of(work_dir);
     (void)rmdir(path); /* refuses a directory that has data, or a mount */
-    if (is_empty(base) && directories_is_mount(base)) {
+    if (is_empty(base) && file_is_mount(base)) {
         (void)umount2(base, UMOUNT_NOFOLLOW);
         (void)rmdir(base);
     }

@@ -53,7 +53,7 @@ static void measure(const char *dir, struct agent_room *out)
 }
 
 /* Remove the empty directories above a sandbox. A launch may create a directory in one of
- * them at the same time. That is safe, because directories_make() creates the removed
+ * them at the same time. That is safe, because file_make_dirs() creates the removed
  * parents again. */
 static void remove_empty_parents(const struct cleaner *c, const char *sandbox)
 {

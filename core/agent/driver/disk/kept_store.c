@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "agent/driver/disk/remove_tree.h"
 #include "base/alloc.h"
 #include "codec/kept_json.h"
@@ -29,7 +28,7 @@ char *kept_store_disk(const char *work_dir, const struct kept_volume *k)
     /* rename() crosses no mount point, not even within one file system. */
     bool is_apart = k->source != DISK_MOUNT && stat(base, &outer) == 0 &&
                     stat(volumes, &inner) == 0 &&
-                    (outer.st_dev != inner.st_dev || directories_is_mount(volumes));
+                    (outer.st_dev != inner.st_dev || file_is_mount(volumes));
     return mu_xstrdup(is_apart ? volumes : base);
 }
 
@@ -51,11 +50,11 @@ int kept_store_write(const char *work_dir,
     mu_buf_init(&text, KEPT_RECORD_MAX);
     mu_jw_init(&w, &text);
     kept_volume_encode(&w, k);
-    int rc = directories_make(dir, 0700, err);
-    rc = rc < 0 ? rc : directories_sync_parent(dir, err);
+    int rc = file_make_dirs(dir, 0700, err);
+    rc = rc < 0 ? rc : file_sync_parent(dir, err);
     rc = rc < 0 ? rc : file_write_text(path, mu_buf_str(&text), 0600, err);
     mu_buf_release(&text);
-    return rc < 0 ? rc : directories_sync_parent(path, err);
+    return rc < 0 ? rc : file_sync_parent(path, err);
 }
 
 static void list_names(const char *path, struct mu_strings *out)
@@ -192,7 +191,7 @@ int kept_store_condemn(const char *work_dir, const char *id, struct mu_error *er
     if (rename(from, to) < 0) {
         return mu_fail(err, -errno, "rename '%s': %s", from, mu_strerror(-errno));
     }
-    return directories_sync_parent(to, err);
+    return file_sync_parent(to, err);
 }
 
 int kept_store_remove(const char *work_dir,
@@ -209,8 +208,7 @@ int kept_store_remove(const char *work_dir,
     }
     mu_auto_free char *data = kept_store_data(work_dir, &k);
     /* Without its record, the data of an absent disk would stay there for ever. */
-    if (k.source == DISK_MOUNT && access(data, F_OK) < 0 &&
-        !directories_is_mount(k.root)) {
+    if (k.source == DISK_MOUNT && access(data, F_OK) < 0 && !file_is_mount(k.root)) {
         rc = mu_fail(err, MU_E_UNAVAILABLE, "no file system is mounted at '%s'", k.root);
     }
     kept_volume_release(&k);

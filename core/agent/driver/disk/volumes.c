@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/driver/directories.h"
 #include "agent/driver/disk/kept_store.h"
 #include "agent/driver/disk/remove_tree.h"
 #include "base/alloc.h"
@@ -22,6 +21,7 @@
 #include "base/omap.h"
 #include "base/vec.h"
 #include "domain/reservation.h"
+#include "system/file.h"
 
 struct volumes {
     const struct mu_host *host;
@@ -81,7 +81,7 @@ static char *directory_of(const char *work_dir, const struct resource_details *d
 static int make_parent(const char *path, unsigned mode, struct mu_error *err)
 {
     mu_auto_free char *above = mu_xstrndup(path, (size_t)(strrchr(path, '/') - path));
-    return directories_make(above, mode, err);
+    return file_make_dirs(above, mode, err);
 }
 
 /* The place to which DESTROY moves the data. It is on the same disk. */
@@ -126,7 +126,7 @@ static int
 check_directory(const struct resource_details *d, const char *path, struct mu_error *err)
 {
     struct stat st;
-    if (d->source == DISK_MOUNT && !directories_is_mount(d->root)) {
+    if (d->source == DISK_MOUNT && !file_is_mount(d->root)) {
         return mu_fail(
             err, MU_E_UNAVAILABLE,
             "no file system is mounted at '%s', which has the persistent volume '%s'",
@@ -213,7 +213,7 @@ static int step_aside(const struct volumes *v,
     if (status == 0 && symlink(inner, link) < 0 && errno != EEXIST) {
         status = mu_fail(err, -errno, "make '%s': %s", link, mu_strerror(-errno));
     }
-    return status == 0 ? directories_sync_parent(link, err) : status;
+    return status == 0 ? file_sync_parent(link, err) : status;
 }
 
 /* The three passes of a CREATE. Data moves only if all kept volumes exist, and their
@@ -239,7 +239,7 @@ static int make_one(const struct volumes *v,
     }
     mu_auto_free char *path = directory_of(v->work_dir, d);
     if (kept == NULL) {
-        return pass == PASS_MAKE ? directories_make(path, 0755, err) : 0;
+        return pass == PASS_MAKE ? file_make_dirs(path, 0755, err) : 0;
     }
     if (pass == PASS_FINISH) {
         kept_store_forget(v->work_dir, kept);
@@ -261,7 +261,7 @@ static int make_one(const struct volumes *v,
         status = mu_fail(err, -errno, "move '%s' to '%s': %s", data, path,
                          mu_strerror(-errno));
     }
-    return status == 0 ? directories_sync_parent(path, err) : status;
+    return status == 0 ? file_sync_parent(path, err) : status;
 }
 
 /* A CREATE has failed. Move the data that it has restored back to the kept volumes. */
@@ -396,7 +396,7 @@ static int keep(struct volumes *v,
     mu_auto_free char *data = kept_store_data(v->work_dir, &k);
     status = kept_store_write(v->work_dir, &k, err);
     status = status == 0 ? move_away(v, d, data, err) : status;
-    status = status == 0 ? directories_sync_parent(data, err) : status;
+    status = status == 0 ? file_sync_parent(data, err) : status;
     /* The next task's user must be able to pass the root of a MOUNT disk, and the last
      * task's user must not be able to move the kept data. */
     if (status == 0 && d->source == DISK_MOUNT && geteuid() == 0 &&

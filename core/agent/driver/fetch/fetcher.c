@@ -2,7 +2,10 @@
 #include "agent/driver/fetch/fetcher.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -11,12 +14,172 @@
 
 #include <uv.h>
 
-#include <grp.h>
+#include <muster/error.h>
+#include <muster/task.h>
 
 #include "agent/driver/fetch/board.h"
-#include "agent/driver/fetch/copy.h"
 #include "agent/driver/fetch/download.h"
-#include "agent/driver/fetch/target.h"
+#include "base/alloc.h"
+#include "system/file.h"
+
+/* ---- the file for a URI ---- */
+
+/* Chooses the file for a URI. The fetcher's working directory is the sandbox, and all
+ * names are relative to it. */
+
+/* Get the absolute path of a file, without links. Returns NULL if there is no such file.
+ */
+static char *real_path(const char *path)
+{
+    char target[PATH_MAX];
+    int fd = open(path, O_PATH | O_CLOEXEC);
+    int rc = fd < 0 ? -errno : file_path_of(fd, target);
+    if (fd >= 0) {
+        close(fd);
+    }
+    return rc < 0 ? NULL : mu_xstrdup(target);
+}
+
+static bool is_in_sandbox(const char *path)
+{
+    mu_auto_free char *root = real_path(".");
+    mu_auto_free char *target = real_path(path);
+    size_t len = root == NULL ? 0 : strlen(root);
+    return target != NULL && root != NULL && strncmp(target, root, len) == 0 &&
+           (target[len] == '/' || target[len] == '\0');
+}
+
+/* An earlier archive may have put symbolic links into the sandbox. Refuse a file name
+ * that leads out of the sandbox through one of them. No task runs here yet, so no process
+ * can add a link after this check. */
+static int check_links(const char *name, struct mu_error *err)
+{
+    mu_auto_free char *path = mu_xstrdup(name);
+    struct stat st;
+    for (char *part = path; part != NULL;) {
+        char *slash = strchr(part, '/');
+        if (slash != NULL) {
+            *slash = '\0';
+        }
+        if (lstat(path, &st) < 0) {
+            return 0; /* it does not exist yet, and so there is nothing below it */
+        }
+        if (S_ISLNK(st.st_mode) && !is_in_sandbox(path)) {
+            return mu_fail(err, MU_E_INVALID,
+                           "'%s' is a link that leads out of the sandbox", path);
+        }
+        if (slash != NULL) {
+            *slash = '/';
+        }
+        part = slash == NULL ? NULL : slash + 1;
+    }
+    return 0;
+}
+
+static bool ends_with(const char *s, const char *end)
+{
+    size_t n = strlen(s), m = strlen(end);
+    return n >= m && strcmp(s + n - m, end) == 0;
+}
+
+/* Choose the file name: the URI's output_file, or else the last part of the URI's path.
+ * Create the directories in that name. Fails if the file would not be below the sandbox.
+ * The caller frees *out. */
+static int target_choose(const struct mu_uri *u, char **out, struct mu_error *err)
+{
+    const char *slash = strrchr(u->uri, '/');
+    const char *base = slash == NULL ? u->uri : slash + 1;
+    mu_auto_free char *name = u->output_file != NULL
+                                  ? mu_xstrdup(u->output_file)
+                                  : mu_xstrndup(base, strcspn(base, "?#"));
+    /* If a task names no user, its files are fetched as the agent's user, which is often
+     * root. A name that leads out of the sandbox could then overwrite any file of the
+     * host. */
+    if (name[0] == '\0' || name[0] == '/' || strcmp(name, "..") == 0 ||
+        strncmp(name, "../", 3) == 0 || strstr(name, "/../") != NULL ||
+        ends_with(name, "/..")) {
+        return mu_fail(err, MU_E_INVALID, "'%s' is not a file name inside the sandbox",
+                       name);
+    }
+    int rc = check_links(name, err);
+    char *last = strrchr(name, '/');
+    if (rc == 0 && last != NULL) {
+        *last = '\0';
+        /* output_file may contain directories, such as "conf/app.json". */
+        rc = file_make_dirs(name, 0755, err);
+        *last = '/';
+    }
+    if (rc == 0) {
+        *out = mu_steal(&name);
+    }
+    return rc;
+}
+
+/* ---- local files ---- */
+
+/* The path that a URI such as file:///etc/hosts names, or NULL if the URI is not a local
+ * file. The result points into uri. */
+static const char *copy_local_path(const char *uri)
+{
+    if (strncmp(uri, "file://", 7) == 0) {
+        return uri + 7;
+    }
+    return uri[0] == '/' ? uri : NULL;
+}
+
+static int copy_bytes(
+    struct fetch_board *b, int from, int to, const char *name, struct mu_error *err)
+{
+    static char buf[65536]; /* only the main thread copies */
+    for (;;) {
+        ssize_t n = read(from, buf, sizeof(buf));
+        if (n == 0) {
+            return 0;
+        }
+        for (ssize_t done = 0; done < n;) {
+            ssize_t w = write(to, buf + done, (size_t)(n - done));
+            if (w < 0 && errno != EINTR) {
+                return mu_fail(err, -errno, "write '%s': %s", name, mu_strerror(-errno));
+            }
+            done += w > 0 ? w : 0;
+        }
+        /* The agent reads this number to see whether the copy makes progress. */
+        atomic_fetch_add(&b->bytes, n > 0 ? (unsigned long long)n : 0);
+        if (n < 0 && errno != EINTR) {
+            return mu_fail(err, -errno, "read: %s", mu_strerror(-errno));
+        }
+    }
+}
+
+static int
+copy_file(struct fetch_board *b, const char *path, const char *name, struct mu_error *err)
+{
+    struct stat st;
+    /* O_NONBLOCK: a named pipe without a writer would block for ever. */
+    int from = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (from < 0) {
+        int rc = -errno;
+        return b->user.must_switch && rc == -EACCES
+                   ? mu_fail(err, rc, "open '%s': the task's user may not read it", path)
+                   : mu_fail(err, rc, "open '%s': %s", path, mu_strerror(rc));
+    }
+    if (fstat(from, &st) == 0 && S_ISFIFO(st.st_mode)) {
+        close(from);
+        return mu_fail(err, MU_E_INVALID, "'%s' is a named pipe", path);
+    }
+    int rc;
+    int to = open(name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (to < 0) {
+        rc = mu_fail(err, -errno, "make '%s': %s", name, mu_strerror(-errno));
+    } else {
+        rc = copy_bytes(b, from, to, name, err);
+        close(to);
+    }
+    close(from);
+    return rc;
+}
+
+/* ---- the process ---- */
 
 bool fetcher_is_called(int argc, char *const *argv)
 {

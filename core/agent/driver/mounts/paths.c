@@ -13,6 +13,7 @@
 #include "agent/driver/fetch/launch.h"
 #include "agent/driver/mounts/plan.h"
 #include "base/alloc.h"
+#include "system/file.h"
 
 enum making { MAKE_NOTHING, MAKE_DIRECTORY, MAKE_FILE };
 
@@ -23,15 +24,6 @@ struct walk {
     char *base, *at;  /* both without links */
     const char *rest; /* the components that do not exist */
 };
-
-static int real_path(int fd, char out[PATH_MAX])
-{
-    char link[48];
-    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-    ssize_t len = readlink(link, out, PATH_MAX - 1);
-    out[len < 0 ? 0 : len] = '\0';
-    return len < 0 ? -errno : 0;
-}
 
 static int make(int dir, const char *name, enum making what, const struct fetch_user *u)
 {
@@ -58,7 +50,7 @@ static int step(struct walk *w, const char *name)
     }
     close(w->fd);
     w->fd = fd;
-    int rc = real_path(fd, w->at);
+    int rc = file_path_of(fd, w->at);
     return rc == 0 && mount_path_below(w->at, w->base) == NULL ? -EXDEV : rc;
 }
 
@@ -72,7 +64,7 @@ static int walk_to(struct walk *w,
     *w = (struct walk){
         .base = mu_xcalloc(PATH_MAX, 1), .at = mu_xalloc(PATH_MAX), .rest = p->below};
     w->fd = open(p->base, O_PATH | O_CLOEXEC);
-    int rc = w->fd < 0 ? -errno : real_path(w->fd, w->base);
+    int rc = w->fd < 0 ? -errno : file_path_of(w->fd, w->base);
     memcpy(w->at, w->base, PATH_MAX);
     while (rc == 0 && w->rest[0] != '\0') {
         size_t len = strcspn(w->rest, "/");

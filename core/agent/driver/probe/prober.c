@@ -7,15 +7,249 @@
 #include "agent/driver/probe/prober.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sched.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/driver/probe/exec_probe.h"
+#include <muster/host.h>
+
 #include "agent/driver/probe/net_probe.h"
-#include "agent/driver/probe/netns.h"
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/list.h"
+#include "base/utf8.h"
+
+/* ---- sockets in other networks ---- */
+
+/* Opens sockets in the network of another process, for checks that connect from inside of
+ * a container. A socket stays in the network namespace in which it was opened, whichever
+ * thread uses it. */
+
+/* fd is a TCP socket that is not connected. The receiver closes it. After an error, fd is
+ * a negative errno code. */
+typedef void (*netns_socket_cb)(void *arg, int fd);
+
+#define OWN_PATH "/proc/thread-self/ns/net"
+
+struct opening {
+    int64_t pid;
+    bool is_ipv6;
+    int fd;
+    netns_socket_cb cb;
+    void *arg;
+};
+
+static void path_of(int64_t pid, char *out, size_t size)
+{
+    (void)snprintf(out, size, "/proc/%" PRId64 "/ns/net", pid);
+}
+
+/* Returns 1 if the process is in the agent's own network namespace, so that an ordinary
+ * socket is enough. Returns 0 if it is in another namespace. After an error, returns a
+ * negative errno code (-ENOENT: there is no such process). */
+static int netns_is_own(int64_t pid)
+{
+    char path[64];
+    path_of(pid, path, sizeof(path));
+    struct stat own, theirs;
+    if (stat(OWN_PATH, &own) != 0 || stat(path, &theirs) != 0) {
+        return -errno;
+    }
+    /* namespaces(7): processes with the same device and inode number here share a
+     * namespace. */
+    return own.st_dev == theirs.st_dev && own.st_ino == theirs.st_ino;
+}
+
+static int open_between(int own, int theirs, bool is_ipv6)
+{
+    if (setns(theirs, CLONE_NEWNET) != 0) {
+        return -errno;
+    }
+    /* A socket stays in the network in which it was created, whichever thread uses it
+     * later. */
+    int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int rc = fd < 0 ? -errno : fd;
+    /* This thread does other work for the agent later, which must not run in the
+     * container's network. Switching back cannot fail, because the first setns() was
+     * allowed. */
+    int back = setns(own, CLONE_NEWNET);
+    MU_ASSERT(back == 0);
+    return rc;
+}
+
+static void work(void *arg)
+{
+    struct opening *o = arg;
+    char path[64];
+    path_of(o->pid, path, sizeof(path));
+    /* Open our own namespace first, because it is the only way back. */
+    int own = open(OWN_PATH, O_RDONLY | O_CLOEXEC);
+    int theirs = own < 0 ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+    o->fd = theirs < 0 ? -errno : open_between(own, theirs, o->is_ipv6);
+    if (theirs >= 0) {
+        (void)close(theirs); /* nothing was written */
+    }
+    if (own >= 0) {
+        (void)close(own);
+    }
+}
+
+static void done(void *arg)
+{
+    struct opening *o = arg;
+    netns_socket_cb cb = o->cb;
+    void *cb_arg = o->arg;
+    int fd = o->fd;
+    free(o);
+    cb(cb_arg, fd);
+}
+
+/* A worker thread opens the socket. cb runs once, from the loop. If this returns an
+ * error, cb never runs. */
+static int netns_open_socket(
+    const struct mu_host *host, int64_t pid, bool is_ipv6, netns_socket_cb cb, void *arg)
+{
+    struct opening *o = MU_NEW(struct opening);
+    *o = (struct opening){
+        .pid = pid, .is_ipv6 = is_ipv6, .fd = -EIO, .cb = cb, .arg = arg};
+    /* setns() changes only the thread that calls it. The loop thread must stay in the
+     * host's network. */
+    int rc = host->work(host, work, done, o);
+    if (rc < 0) {
+        free(o);
+    }
+    return rc;
+}
+
+/* ---- commands ---- */
+
+/* Runs the attempts of COMMAND checks: the containerizer runs a program in the task's
+ * container. */
+
+#define LINE_MAX_LEN 200u
+
+struct exec_probe {
+    const struct mu_containerizer_ops *ops;
+    struct mu_exec *exec;
+    void (*ended)(void *arg, const struct mu_probe_outcome *outcome);
+    void *arg;
+    /* The last line that was not blank, and the line that is being written. */
+    char last[LINE_MAX_LEN + 1], line[LINE_MAX_LEN + 1];
+    size_t line_len;
+};
+
+static void end_line(struct exec_probe *p)
+{
+    /* A long line may have been cut in the middle of a character. */
+    size_t len = mu_utf8_whole(p->line, p->line_len);
+    while (len > 0 && (p->line[len - 1] == ' ' || p->line[len - 1] == '\r')) {
+        len--;
+    }
+    p->line[len] = '\0';
+    /* Skip empty lines. Many programs print one after the line that says why they have
+     * failed. */
+    if (len > 0) {
+        memcpy(p->last, p->line, len + 1);
+    }
+    p->line_len = 0;
+}
+
+/* Use both stdout and stderr, because programs report the reason of a failure on either
+ * of them. */
+static void on_output(void *arg, int fd, const char *data, size_t len)
+{
+    struct exec_probe *p = arg;
+    (void)fd;
+    for (size_t i = 0; i < len; i++) {
+        unsigned char c = (unsigned char)data[i];
+        if (c == '\n') {
+            end_line(p);
+        } else if (p->line_len < LINE_MAX_LEN) {
+            /* Replace control characters, because they could disturb the terminal of a
+             * user who reads this line. */
+            p->line[p->line_len++] = c < ' ' || c == 0x7f ? ' ' : data[i];
+        }
+    }
+}
+
+static void on_program_ended(void *arg, const struct mu_exec_exit *how)
+{
+    struct exec_probe *p = arg;
+    end_line(p);
+    /* Most programs say in their last line why they fail. */
+    struct mu_probe_outcome o = {.end = MU_PROBE_ANSWERED,
+                                 .text = p->last[0] != '\0' ? p->last : how->message};
+    if (how->engine_failed) {
+        /* The container engine has a problem, which says nothing about the health of the
+         * task. */
+        o.end = MU_PROBE_NOT_MADE;
+        o.text = how->message;
+    } else if (how->timed_out) {
+        o.end = MU_PROBE_TIMED_OUT;
+    } else if (!how->has_status) {
+        o.end = MU_PROBE_FAILED;
+        o.text = how->message;
+    } else { /* like the exit status $? of a shell */
+        o.status = WIFEXITED(how->wait_status) ? WEXITSTATUS(how->wait_status)
+                                               : 128 + WTERMSIG(how->wait_status);
+    }
+    p->ended(p->arg, &o);
+    free(p);
+}
+
+static const struct mu_exec_events events = {.output = on_output,
+                                             .ended = on_program_ended};
+
+/* ended(arg, outcome) is called once, from the loop. Do not use the attempt afterwards.
+ * After an error, ended() is never called, and err gives the reason for users. */
+static int exec_probe_start(const struct agent_containerizer *by,
+                            const struct mu_probe *what,
+                            void (*ended)(void *arg,
+                                          const struct mu_probe_outcome *outcome),
+                            void *arg,
+                            struct exec_probe **out,
+                            struct mu_error *err)
+{
+    /* Plugins of ABI 0.1 have a shorter table, without exec. */
+    if (!MU_HAS(struct mu_containerizer_ops, by->ops, exec_pause) ||
+        by->ops->exec == NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED,
+                       "containerizer %s cannot run commands in its containers",
+                       by->name);
+    }
+    /* Mesos also gives the command of a check to a shell. */
+    const char *const argv[] = {"/bin/sh", "-c", what->target == NULL ? "" : what->target,
+                                NULL};
+    const struct mu_exec_spec spec = {
+        .struct_size = sizeof(spec), .argv = argv, .timeout_ms = what->timeout_ms};
+    struct exec_probe *p = MU_NEW(struct exec_probe);
+    p->ops = by->ops;
+    p->ended = ended;
+    p->arg = arg;
+    int rc = by->ops->exec(by->instance, &what->container_id, &spec, &events, p, &p->exec,
+                           err);
+    if (rc < 0) {
+        free(p);
+        return rc;
+    }
+    *out = p;
+    return 0;
+}
+
+/* Kill the program. ended() still follows. */
+static void exec_probe_kill(struct exec_probe *p)
+{
+    p->ops->exec_kill(p->exec);
+}
+
+/* ---- the queue ---- */
 
 struct prober {
     struct prober_config cfg;
