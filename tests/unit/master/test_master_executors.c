@@ -303,6 +303,19 @@ static void an_older_agent_gets_no_executor(void **state)
     end(&s);
 }
 
+static void an_agent_without_a_plugin_for_executors_gets_no_custom_executor(void **state)
+{
+    (void)state;
+    struct scenery s;
+    begin_with(&s, MU_CAN_GROUP);
+    launch(&s, custom_task("t1"));
+    const struct mu_task_status *u = kit_status(&s.k, s.link, "t1");
+    assert_int_equal(u->state, MU_TASK_ERROR);
+    assert_non_null(strstr(u->message, "has no plugin for executors"));
+    assert_int_equal(kit_count(&s.k, s.agent, MU_MSG_RUN_TASK), 0);
+    end(&s);
+}
+
 static void limits_below_requests_or_without_agent_support_are_refused(void **state)
 {
     (void)state;
@@ -736,6 +749,7 @@ int main(void)
         cmocka_unit_test(an_exited_executor_is_removed_when_its_last_task_ends),
         cmocka_unit_test(a_task_with_an_invalid_executor_is_refused),
         cmocka_unit_test(an_older_agent_gets_no_executor),
+        cmocka_unit_test(an_agent_without_a_plugin_for_executors_gets_no_custom_executor),
         cmocka_unit_test(limits_below_requests_or_without_agent_support_are_refused),
         cmocka_unit_test(
             data_is_forwarded_between_framework_and_executor_in_both_directions),
