@@ -51,4 +51,4 @@ cli_sources = files(
 inc_cli = include_directories('..') # "cli/session.h"
 mu_cli = static_library('mu_cli', cli_sources, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
-    link_with: [mu_join, mu_backup, mu_system], dependencies: [loaded_deps, dep_jansson, dep_m])
+    link_with: [mu_join, mu_backup, mu_system], dependencies: [loaded_deps, dep_http_wire, dep_jansson, dep_m])

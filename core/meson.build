@@ -34,7 +34,7 @@ outside_libraries = [
     mu_mesos,
 ]
 
-runtime_deps = [loaded_deps, dep_build_id, dep_uv, dep_zlib, dep_llhttp, dep_jansson, dep_ltdl, dep_dl, dep_threads, dep_m]
+runtime_deps = [loaded_deps, dep_build_id, dep_uv, dep_zlib, dep_http_wire, dep_jansson, dep_ltdl, dep_dl, dep_threads, dep_m]
 mu_runtime = static_library('mu_runtime', runtime_sources, outside_sources, include_directories: [inc_public, inc_core, outside_includes],
     pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DMUSTER_PAGE_API="@0@"'.format(has_ui ? ',ui' : ''),

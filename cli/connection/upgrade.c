@@ -8,17 +8,17 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 
 #include <curl/curl.h>
 #include <jansson.h>
 
 #include "base/alloc.h"
+#include "base/base64.h"
 #include "base/check.h"
-#include "base/parse.h"
 #include "cli/connection/client.h"
 #include "cli/fields.h"
+#include "common/http_wire.h"
 #include "system/clock.h"
 #include "system/tcp_peer.h"
 
@@ -70,24 +70,6 @@ static int connect_to(const struct cli_client *client,
     return 0;
 }
 
-/* Append the text in Base64 (RFC 4648, section 4). */
-static void put_base64(const char *text, struct mu_buf *out)
-{
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-                                 "0123456789+/";
-    size_t len = strlen(text);
-    for (size_t i = 0; i < len; i += 3) {
-        size_t count = len - i < 3 ? len - i : 3;
-        uint32_t bits = 0;
-        for (size_t k = 0; k < 3; k++) {
-            bits = bits << 8 | (k < count ? (unsigned char)text[i + k] : 0);
-        }
-        for (size_t k = 0; k < 4; k++) {
-            (void)mu_buf_putc(out, k <= count ? digits[bits >> (18 - 6 * k) & 63] : '=');
-        }
-    }
-}
-
 /* Write the header with the user and the password of the URL (RFC 7617). libcurl does
  * this for all other requests. */
 static void put_credentials(CURLU *parts, struct mu_buf *out)
@@ -101,7 +83,7 @@ static void put_credentials(CURLU *parts, struct mu_buf *out)
         mu_auto_free char *both = mu_xasprintf("%s:%s", user == NULL ? "" : user,
                                                password == NULL ? "" : password);
         (void)mu_buf_puts(out, "Authorization: Basic ");
-        put_base64(both, out);
+        base64_append(out, both, strlen(both), BASE64_PADDED);
         (void)mu_buf_puts(out, "\r\n");
     }
     curl_free(user);
@@ -126,16 +108,16 @@ static int put_request(struct cli_upgraded *u, const char *protocol, struct mu_e
         curl_url_get(parts, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == CURLUE_OK &&
         curl_url_get(parts, CURLUPART_PATH, &path, 0) == CURLUE_OK;
     (void)curl_url_get(parts, CURLUPART_QUERY, &query, 0); /* may have none */
-    /* HTTP/1.1 demands the header Host (RFC 9112, section 3.2). */
     if (is_good) {
-        (void)mu_buf_printf(&u->out,
-                            "GET %s%s%s HTTP/1.1\r\nHost: %s:%s\r\n"
-                            "User-Agent: muster/%s\r\nAccept: application/json\r\n"
-                            "Connection: Upgrade\r\nUpgrade: %s\r\n",
-                            path, query == NULL ? "" : "?", query == NULL ? "" : query,
-                            host, port, MUSTER_VERSION, protocol);
+        mu_auto_free char *address = mu_xasprintf("%s:%s", host, port);
+        mu_auto_free char *target = mu_xasprintf("%s%s%s", path, query == NULL ? "" : "?",
+                                                 query == NULL ? "" : query);
+        plug_request_begin(&u->out, "GET", target, address);
+        plug_request_header(&u->out, "User-Agent", "muster/" MUSTER_VERSION);
+        plug_request_header(&u->out, "Accept", "application/json");
+        plug_request_upgrade(&u->out, protocol);
         put_credentials(parts, &u->out);
-        (void)mu_buf_puts(&u->out, "\r\n");
+        plug_request_end(&u->out, NULL, 0);
     }
     curl_free(host);
     curl_free(port);
@@ -188,22 +170,12 @@ int cli_upgrade_move(struct cli_upgraded *u)
     return 0;
 }
 
-/* The number that a text begins with, or 0. */
-static uint64_t leading_number(const char *text)
+/* Turn an answer other than 101 into an error. The body may be incomplete. */
+static int refuse(const struct plug_answer *a, struct mu_error *err)
 {
-    mu_auto_free char *digits = mu_xstrndup(text, strspn(text, "0123456789"));
-    uint64_t number;
-    return mu_parse_u64(digits, &number, NULL) < 0 ? 0 : number;
-}
-
-/* Turn an answer other than 101 into an error. The body may be incomplete, because
- * find_answer() waits for at most HEAD_MAX bytes of it. Without the header
- * Content-Length, find_answer() does not wait for a body at all. */
-static int refuse(const struct mu_buf *in, size_t head_len, struct mu_error *err)
-{
-    uint64_t status = leading_number(in->data + strlen("HTTP/1.1 "));
+    int status = a->status;
     json_t *json =
-        json_loadb(in->data + head_len, in->len - head_len, JSON_DISABLE_EOF_CHECK, NULL);
+        json_loadb(mu_buf_str(&a->body), a->body.len, JSON_DISABLE_EOF_CHECK, NULL);
     const char *message = cli_text(json, "message");
     int code = status == 404   ? MU_E_NOT_FOUND
                : status >= 500 ? MU_E_UNAVAILABLE
@@ -211,62 +183,30 @@ static int refuse(const struct mu_buf *in, size_t head_len, struct mu_error *err
     if (message[0] != '\0') {
         (void)mu_fail(err, code, "%s", message);
     } else {
-        (void)mu_fail(err, code, "the master answers with status %u", (unsigned)status);
+        (void)mu_fail(err, code, "the master answers with status %d", status);
     }
     json_decref(json);
     return code;
 }
 
-/* Length of the body that the head announces. */
-static size_t body_len(const char *head, size_t len)
-{
-    static const char name[] = "\r\ncontent-length:";
-    for (size_t i = 0; i + strlen(name) < len; i++) {
-        if (strncasecmp(head + i, name, strlen(name)) == 0) {
-            const char *value = head + i + strlen(name);
-            uint64_t n = leading_number(value + strspn(value, " "));
-            return n < HEAD_MAX ? (size_t)n : HEAD_MAX;
-        }
-    }
-    return 0;
-}
-
-/* Return the length of the answer's head, or 0 if more bytes are needed. For a refusal,
- * the body must have arrived too. */
-static size_t find_answer(const struct cli_upgraded *u)
-{
-    /* An empty line ends the head (RFC 9112, section 2.1). */
-    const char *end =
-        u->in.len == 0 ? NULL : memmem(u->in.data, u->in.len, "\r\n\r\n", 4);
-    if (end == NULL) {
-        return 0;
-    }
-    size_t len = (size_t)(end - u->in.data) + 4;
-    /* The bytes after the head of a 101 belong to the new protocol, and are not a body
-     * (RFC 9110, section 15.2.2). */
-    bool is_switched = strncmp(u->in.data, "HTTP/1.1 101", 12) == 0;
-    return is_switched || u->is_over || u->in.len >= len + body_len(u->in.data, len) ? len
-                                                                                     : 0;
-}
-
-static int read_answer(struct cli_upgraded *u, struct mu_error *err)
+static int
+read_answer(struct cli_upgraded *u, struct plug_answer *a, struct mu_error *err)
 {
     for (;;) {
         if (cli_upgrade_move(u) < 0) {
             return mu_fail(err, MU_E_UNAVAILABLE, "the connection is lost");
         }
-        size_t head_len = find_answer(u);
-        if (head_len > 0) {
-            if (strncmp(u->in.data, "HTTP/1.1 101", 12) != 0) {
-                return refuse(&u->in, head_len, err);
-            }
-            mu_buf_consume(&u->in, head_len);
+        const char *data = mu_buf_str(&u->in);
+        size_t len = u->in.len;
+        enum plug_answer_step step = plug_answer_read_upgrade(a, &data, &len);
+        mu_buf_consume(&u->in, u->in.len - len);
+        if (step == PLUG_ANSWER_HEAD) {
             return 0;
         }
-        /* If this much data has arrived without a complete answer, the server does not
-         * speak HTTP. */
-        if (u->is_over || u->in.len > 2 * HEAD_MAX) {
-            return mu_fail(err, MU_E_UNAVAILABLE, "the master has closed the connection");
+        if (step != PLUG_ANSWER_MORE || u->is_over) {
+            return a->status != 0 ? refuse(a, err)
+                                  : mu_fail(err, MU_E_UNAVAILABLE,
+                                            "the master has closed the connection");
         }
         struct pollfd p = {.fd = u->fd,
                            .events = (short)(POLLIN | (u->out.len > 0 ? POLLOUT : 0))};
@@ -289,7 +229,11 @@ int cli_upgrade_open(const struct cli_client *client,
     if (status == 0) {
         status = put_request(out, protocol, err);
     }
-    return status < 0 ? status : read_answer(out, err);
+    struct plug_answer answer;
+    plug_answer_init(&answer, HEAD_MAX);
+    status = status < 0 ? status : read_answer(out, &answer, err);
+    plug_answer_release(&answer);
+    return status;
 }
 
 void cli_upgrade_close(struct cli_upgraded *u)

@@ -4,9 +4,7 @@
  * yet), OPENING (the request for the stream was sent), OPEN (the stream's id is known)
  * and WAITING (the pause before the next OFFERED).
  *
- * There are at most two HTTP calls, one for the stream and one that posts messages. Both
- * are cancelled when the link is dropped. The on_done callback of a cancelled call still
- * runs later. It finds that its call is not the current one, and only frees the call. */
+ * There are two HTTP connections, one for the stream and one that posts messages. */
 #include "link/link_client.h"
 
 #include <errno.h>
@@ -30,20 +28,10 @@
  * that is too short to matter. */
 #define SPREAD_MS 10u
 
-#define REFUSAL_MAX 1024u
-
 enum link_state { LINK_IDLE, LINK_OFFERED, LINK_OPENING, LINK_OPEN, LINK_WAITING };
-
-/* One HTTP call to the master. */
-struct call {
-    struct link_client *client;
-    struct link_call *http;
-    struct mu_buf refusal; /* body of an error answer */
-};
 
 struct link_client {
     const struct mu_host *host;
-    struct link_http *http;
     const struct link_client_events *events;
     const struct link_dialect *dialect;
     void *arg;
@@ -55,8 +43,7 @@ struct link_client {
     uint64_t link;  /* the current number */
     uint64_t backoff_ms;
     struct mu_timer *timer;
-    struct call *stream, *post; /* NULL: no such call for the current link */
-    size_t calls;               /* all unfinished calls, also cancelled ones */
+    struct link_http *stream, *post;
     char stream_id[64];
     struct recordio_decoder decoder;
     struct mu_buf queue; /* encoded messages for the next calls */
@@ -88,36 +75,6 @@ static const struct link_dialect of_agents = {
 
 static void post_queue(struct link_client *c);
 static void offer(struct link_client *c);
-
-/* Keep the start of the body of an error answer, up to REFUSAL_MAX bytes. */
-static void keep_refusal(struct call *call, const char *data, size_t len)
-{
-    size_t space = REFUSAL_MAX - call->refusal.len;
-    (void)mu_buf_append(&call->refusal, data, len < space ? len : space); /* it fits */
-}
-
-static void call_free(struct call *call)
-{
-    mu_buf_release(&call->refusal);
-    free(call);
-}
-
-static void maybe_stopped(struct link_client *c)
-{
-    if (c->stopping && c->calls == 0 && c->stopped_cb != NULL) {
-        mu_cb cb = c->stopped_cb;
-        c->stopped_cb = NULL;
-        cb(c->stopped_arg);
-    }
-}
-
-static void cancel(struct call **slot)
-{
-    if (*slot != NULL) {
-        link_http_cancel((*slot)->http);
-        *slot = NULL;
-    }
-}
 
 static void on_backoff(void *arg)
 {
@@ -157,20 +114,23 @@ static void try_after_backoff(struct link_client *c)
  * stay idle if no master is known. */
 static void drop(struct link_client *c, const char *why)
 {
+    if (c->stopping) {
+        return; /* the timer belongs to link_client_stop() */
+    }
     bool was_up =
         c->state == LINK_OFFERED || c->state == LINK_OPENING || c->state == LINK_OPEN;
     uint64_t link = c->link;
-    cancel(&c->stream);
-    cancel(&c->post);
+    /* After a refusal, the next attempt can use the same connection. */
+    if (link_http_is_busy(c->stream)) {
+        link_http_close(c->stream);
+    }
+    link_http_close(c->post);
     clear_timer(c);
     mu_buf_clear(&c->queue);
     c->queue_at = 0;
     c->sent = c->queued;
     c->stream_id[0] = '\0';
     c->state = LINK_IDLE;
-    if (c->stopping) {
-        return;
-    }
     if (c->master != NULL) {
         bool follows = c->redirect != NULL && c->backoff_ms == BACKOFF_MIN_MS;
         c->state = LINK_WAITING;
@@ -244,18 +204,12 @@ static int on_record(void *arg, const char *data, size_t len)
     return c->link == link && c->state == LINK_OPEN ? 0 : -ECANCELED;
 }
 
-static void on_stream_headers(void *arg,
-                              int status,
-                              const struct mu_http_header *headers,
-                              size_t count)
+static bool on_stream_head(void *arg, const struct plug_answer *answer)
 {
-    struct call *call = arg;
-    struct link_client *c = call->client;
-    if (call != c->stream) {
-        return;
-    }
-    const char *id = mu_http_header_get(headers, count, "Mesos-Stream-Id");
-    const char *location = mu_http_header_get(headers, count, "Location");
+    struct link_client *c = arg;
+    int status = answer->status;
+    const char *id = plug_answer_header(answer, "Mesos-Stream-Id");
+    const char *location = plug_answer_header(answer, "Location");
     /* A master that does not lead answers 307 and names the leader. */
     if (status == 200 && id != NULL && strlen(id) < sizeof(c->stream_id)) {
         memcpy(c->stream_id, id, strlen(id) + 1);
@@ -266,90 +220,43 @@ static void on_stream_headers(void *arg,
     } else if (status == 307 && location != NULL) {
         take_redirect(c, location);
     }
+    return c->state == LINK_OPEN;
 }
 
 static void on_stream_data(void *arg, const char *data, size_t len)
 {
-    struct call *call = arg;
-    struct link_client *c = call->client;
-    if (call == c->stream && c->state == LINK_OPENING) {
-        keep_refusal(call, data, len);
-    }
-    if (call != c->stream || c->state != LINK_OPEN) {
-        return; /* the body of an error answer, or a link that was dropped */
-    }
+    struct link_client *c = arg;
     struct mu_error err;
     int rc = recordio_decoder_feed(&c->decoder, data, len, on_record, c, &err);
-    if (rc < 0 && rc != -ECANCELED && call == c->stream) {
+    if (rc < 0 && rc != -ECANCELED && c->state == LINK_OPEN) {
         drop(c, err.text);
     }
 }
 
-static void on_stream_done(void *arg, const struct mu_http_answer *answer)
+static void on_stream_done(void *arg, int status, const char *text)
 {
-    struct call *call = arg;
-    struct link_client *c = call->client;
-    c->calls--;
-    if (call == c->stream) {
-        c->stream = NULL;
-        struct mu_buf why;
-        mu_buf_init(&why, 512 + REFUSAL_MAX);
-        if (answer->status < 0) {
-            mu_buf_printf(&why, "%s",
-                          answer->error_text == NULL ? mu_strerror(answer->status)
-                                                     : answer->error_text);
-        } else if (c->state == LINK_OPEN) {
-            mu_buf_puts(&why, "the master ended the stream");
-        } else {
-            mu_buf_printf(&why, "the master answered %d%s%s", answer->status,
-                          call->refusal.len > 0 ? ": " : "", mu_buf_str(&call->refusal));
-        }
-        drop(c, mu_buf_str(&why));
-        mu_buf_release(&why);
-    }
-    call_free(call);
-    maybe_stopped(c);
+    struct link_client *c = arg;
+    mu_auto_free char *refusal = mu_xasprintf("the master answered %d%s%s", status,
+                                              text[0] != '\0' ? ": " : "", text);
+    drop(c, status < 0              ? text
+            : c->state == LINK_OPEN ? "the master ended the stream"
+                                    : refusal);
 }
 
-static void on_post_data(void *arg, const char *data, size_t len)
+static void on_post_done(void *arg, int status, const char *text)
 {
-    keep_refusal(arg, data, len);
-}
-
-/* True if the next message can follow on this link. */
-static bool can_go_on(const struct link_client *c, const struct call *call, int status)
-{
+    struct link_client *c = arg;
     const struct link_dialect *d = c->dialect;
-    return status == 202 ||
-           (status > 0 && d->is_only_refused != NULL &&
-            d->is_only_refused(d->arg, status, mu_buf_str(&call->refusal)));
-}
-
-static void on_post_done(void *arg, const struct mu_http_answer *answer)
-{
-    struct call *call = arg;
-    struct link_client *c = call->client;
-    c->calls--;
-    if (call == c->post) {
-        c->post = NULL;
-        if (can_go_on(c, call, answer->status)) {
-            post_queue(c);
-        } else {
-            /* A message may be lost. On a new link, the agent registers again and both
-             * sides compare their states. */
-            struct mu_buf why;
-            mu_buf_init(&why, 512 + REFUSAL_MAX);
-            mu_buf_puts(&why, answer->status < 0 && answer->error_text != NULL
-                                  ? answer->error_text
-                                  : "the master refused a message");
-            mu_buf_printf(&why, "%s%s", call->refusal.len > 0 ? ": " : "",
-                          mu_buf_str(&call->refusal));
-            drop(c, mu_buf_str(&why));
-            mu_buf_release(&why);
-        }
+    if (status == 202 || (status > 0 && d->is_only_refused != NULL &&
+                          d->is_only_refused(d->arg, status, text))) {
+        post_queue(c);
+        return;
     }
-    call_free(call);
-    maybe_stopped(c);
+    /* A message may be lost. On a new link, the agent registers again and both sides
+     * compare their states. */
+    mu_auto_free char *refusal = mu_xasprintf("the master refused a message%s%s",
+                                              text[0] != '\0' ? ": " : "", text);
+    drop(c, status < 0 ? text : refusal);
 }
 
 /* Return the body of the next call: all waiting messages, or with has_single_calls only
@@ -396,63 +303,39 @@ static void start_call(struct link_client *c, bool is_stream)
         free(c->target);
         c->target = c->redirect != NULL ? mu_steal(&c->redirect) : mu_xstrdup(c->master);
     }
-    struct mu_buf url;
-    mu_buf_init(&url, 1024);
-    mu_buf_printf(&url, "http://%s%s", c->target, c->dialect->path);
-    struct call *call = MU_NEW(struct call);
-    *call = (struct call){.client = c};
-    mu_buf_init(&call->refusal, REFUSAL_MAX);
-    const struct mu_http_header headers[] = {
-        {"Content-Type", "application/json"},
-        {"Accept", "application/json"},
-        {"Mesos-Stream-Id", c->stream_id},
-    };
     const struct mu_buf body = next_body(c); /* a part of the queue */
-    struct mu_http_ask ask = {
-        .struct_size = sizeof(ask),
-        .method = "POST",
-        .url = mu_buf_str(&url),
-        .headers = headers,
-        .header_count = is_stream ? 2 : 3,
-        .body = body.data,
-        .body_len = body.len,
-        /* The stream stays open as long as the link, so it has no time limit. */
-        .timeout_ms = is_stream ? 0 : POST_TIMEOUT_MS,
-        .on_headers = is_stream ? on_stream_headers : NULL,
-        .on_data = is_stream ? on_stream_data : on_post_data,
-        .on_done = is_stream ? on_stream_done : on_post_done,
-        .arg = call,
-        .bits = MU_HTTP_AS_MEMBER,
-        /* A reused connection can break before the answer arrives. The HTTP client then
-         * sends the call a second time, unless we forbid it. */
-        .at_most_once = c->sent <= c->last_once,
-    };
+    struct mu_buf request;
+    mu_buf_init(&request, SIZE_MAX / 4); /* the queue limits the body */
+    plug_request_begin(&request, "POST", c->dialect->path, c->target);
+    plug_request_header(&request, "User-Agent", "muster");
+    plug_request_header(&request, "Content-Type", "application/json");
+    plug_request_header(&request, "Accept", "application/json");
+    plug_request_header(&request, "Mesos-Stream-Id", is_stream ? NULL : c->stream_id);
+    plug_request_header(&request, "Authorization",
+                        c->host->member_authorization(c->host));
+    plug_request_end(&request, body.data, body.len);
     struct mu_error err;
-    int rc = link_http_post(c->http, &ask, &call->http, &err);
-    mu_buf_release(&url);
-    if (rc < 0) {
-        call_free(call);
+    /* The stream stays open as long as the link, so it has no time limit. */
+    if (link_http_send(is_stream ? c->stream : c->post, c->target, &request,
+                       is_stream ? 0 : POST_TIMEOUT_MS, c->sent <= c->last_once,
+                       &err) < 0) {
         drop(c, err.text);
         return;
     }
     forget_sent(c);
-    c->calls++;
     if (is_stream) {
-        c->stream = call;
         c->state = LINK_OPENING;
         recordio_decoder_release(&c->decoder);
         recordio_decoder_init(&c->decoder, MU_MESSAGE_MAX);
         if (!is_at(c->target, c->master)) {
             set_timer(c, FOLLOW_TIMEOUT_MS, on_silence);
         }
-    } else {
-        c->post = call;
     }
 }
 
 static void post_queue(struct link_client *c)
 {
-    if (c->state == LINK_OPEN && c->post == NULL && c->queue.len > 0) {
+    if (c->state == LINK_OPEN && !link_http_is_busy(c->post) && c->queue.len > 0) {
         start_call(c, false);
     }
 }
@@ -461,9 +344,13 @@ struct link_client *link_client_create(const struct mu_host *host,
                                        const struct link_client_events *events,
                                        void *arg)
 {
+    static const struct link_http_events of_stream = {
+        .head = on_stream_head, .data = on_stream_data, .done = on_stream_done};
+    static const struct link_http_events of_post = {.done = on_post_done};
     struct link_client *c = MU_NEW(struct link_client);
     *c = (struct link_client){.host = host,
-                              .http = link_http_create(host),
+                              .stream = link_http_create(host, &of_stream, c),
+                              .post = link_http_create(host, &of_post, c),
                               .events = events,
                               .arg = arg,
                               .backoff_ms = BACKOFF_MIN_MS,
@@ -563,7 +450,7 @@ static void on_stop_turn(void *arg)
 {
     struct link_client *c = arg;
     c->timer = NULL;
-    maybe_stopped(c);
+    c->stopped_cb(c->stopped_arg);
 }
 
 void link_client_stop(struct link_client *c, mu_cb cb, void *arg)
@@ -572,10 +459,10 @@ void link_client_stop(struct link_client *c, mu_cb cb, void *arg)
     c->stopping = true;
     c->stopped_cb = cb;
     c->stopped_arg = arg;
-    drop(c, "stopping");
-    if (c->calls == 0) { /* cb must not run inside this call */
-        c->timer = c->host->timer_start(c->host, 0, on_stop_turn, c);
-    }
+    c->state = LINK_IDLE;
+    link_http_close(c->stream);
+    link_http_close(c->post);
+    set_timer(c, 0, on_stop_turn); /* cb must not run inside this call */
 }
 
 void link_client_destroy(struct link_client *c)
@@ -583,8 +470,8 @@ void link_client_destroy(struct link_client *c)
     if (c == NULL) {
         return;
     }
-    MU_PRE(c->calls == 0);
-    link_http_destroy(c->http);
+    link_http_destroy(c->stream);
+    link_http_destroy(c->post);
     recordio_decoder_release(&c->decoder);
     mu_buf_release(&c->queue);
     free(c->master);

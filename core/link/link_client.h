@@ -71,7 +71,7 @@ void link_client_send(struct link_client *c, uint64_t link, const struct mu_msg 
 void link_client_on_welcome(struct link_client *c);
 /* Close this link. `up` follows with a new link after the pause. */
 void link_client_reconnect(struct link_client *c, uint64_t link);
-/* No event follows this call. cb runs when all HTTP calls have ended. */
+/* No event follows this call. cb runs from the loop. */
 void link_client_stop(struct link_client *c, mu_cb cb, void *arg);
 void link_client_destroy(struct link_client *c);
 

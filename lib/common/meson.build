@@ -9,3 +9,7 @@ dep_common = declare_dependency(link_with: plug_common)
 plug_images = static_library('plug_images', 'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c',
     include_directories: inc_plugins, dependencies: dep_jansson, gnu_symbol_visibility: 'hidden', pic: true)
 dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_common, dep_jansson])
+
+# The client's side of HTTP on a connection of one's own. The core and the command line link it too.
+plug_http_wire = static_library('plug_http_wire', 'http_wire.c', kwargs: lib_kwargs, dependencies: dep_llhttp)
+dep_http_wire = declare_dependency(link_with: plug_http_wire, dependencies: dep_llhttp)

@@ -2,7 +2,8 @@
  * answer goes over a Unix socket. This makes the target slower than the others.
  *
  * The first byte chooses the method, whether the client streams or collects the answer,
- * and where the answer is cut in two. */
+ * and where the answer is cut in two. The reader of common/http_wire.h gets the same two
+ * pieces. */
 #include <assert.h>
 #include <errno.h>
 #include <stdint.h>
@@ -15,6 +16,7 @@
 
 #include <uv.h>
 
+#include "common/http_wire.h"
 #include "http/http_client.h"
 
 struct world {
@@ -86,6 +88,31 @@ static int until_accepted(struct world *w)
     }
 }
 
+/* Returns false if the piece is invalid. */
+static bool read_piece(struct plug_answer *a, const char *data, size_t len)
+{
+    enum plug_answer_step step;
+    while ((step = plug_answer_read(a, &data, &len)) == PLUG_ANSWER_HEAD ||
+           step == PLUG_ANSWER_END) {
+        const char *value =
+            step == PLUG_ANSWER_HEAD ? plug_answer_header(a, "Location") : NULL;
+        assert(a->status >= 101 && a->body.len <= 4096);
+        assert(value == NULL || (strlen(value) < 4096 && strpbrk(value, "\r\n") == NULL));
+    }
+    assert(step == PLUG_ANSWER_MORE ? len == 0 : a->why != NULL);
+    return step == PLUG_ANSWER_MORE;
+}
+
+static void read_wire(const char *data, size_t len, size_t first)
+{
+    struct plug_answer a;
+    plug_answer_init(&a, 4096);
+    if (read_piece(&a, data, first) && read_piece(&a, data + first, len - first)) {
+        (void)plug_answer_finish(&a);
+    }
+    plug_answer_release(&a);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -117,6 +144,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(status == 0);
     int fd = until_accepted(w);
     size_t first = (size - 1) * (data[0] >> 2) / 64;
+    read_wire((const char *)data + 1, size - 1, first);
     (void)send(fd, data + 1, first, MSG_NOSIGNAL | MSG_DONTWAIT);
     uv_run(&w->loop, UV_RUN_NOWAIT);
     (void)send(fd, data + 1 + first, size - 1 - first, MSG_NOSIGNAL | MSG_DONTWAIT);

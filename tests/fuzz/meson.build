@@ -4,7 +4,7 @@
 if get_option('fuzz')
     fuzz_kwargs = {'include_directories': [test_inc, inc_plugins, include_directories('../../plugins/containerizer/docker', '../../plugins/api/marathon')], 'c_args': [busy_args, '-fsanitize=fuzzer'],
         'link_args': '-fsanitize=fuzzer',
-        'dependencies': [dep_common, dep_uv, dep_llhttp, dep_jansson, dep_mesos]}
+        'dependencies': [dep_common, dep_uv, dep_http_wire, dep_jansson, dep_mesos]}
     fuzz_targets = { # target: the plugin whose code it calls
         'access': '',
         'docker': 'containerizer_docker',

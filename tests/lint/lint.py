@@ -42,7 +42,7 @@ ARROWS = {
     "lib/backup": "base",
     "lib/store": f"{PURE} backup",
 
-    "lib/common": "",
+    "lib/common": "llhttp.h",
     "lib/definitions": "common",
     "lib/zk": "common uv.h",
 
@@ -58,7 +58,7 @@ ARROWS = {
     "core/agent": f"locked {PURE} codec system http flags link uv.h curl/",
 
     "core/remote": f"{PURE} election agent link",
-    "core/link": f"{PURE} codec llhttp.h",
+    "core/link": f"{PURE} codec common",
     "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
     "core/access": "base codec tls credentials join http jansson.h",
     "core/journal": "base system uv.h",
@@ -69,7 +69,7 @@ ARROWS = {
     "core/process": f"locked {PURE} system tls credentials access http journal host files flags loader election/driver master/driver master/backup "
                     "agent/driver remote uv.h",
 
-    "cli": "base system join backup curl/ jansson.h",
+    "cli": "base common system join backup curl/ jansson.h",
 
     # Plugins on the stable ABI use only libraries that hold none of the core's types. A plugin that is not named here may include `common`.
     "plugins/election/zk": "common zk",

@@ -12,11 +12,11 @@
 #include "base/check.h"
 #include "base/list.h"
 #include "http/http_server.h"
+#include "link/link_http.h"
 
 enum {
     /* The master waits no longer than this. */
     DIAL_TIMEOUT_MS = 5000,
-    ANSWER_MAX = 8 * 1024,
     HEAD_MAX = 64 * 1024, /* of the request, with its credential */
     /* The limit of open channels, including channels that are still connecting. It is
      * higher than a master's limit for one agent (CHANNELS_PER_AGENT), because channels
@@ -37,18 +37,15 @@ struct channel_dialer {
 struct dial {
     struct mu_list node;
     struct channel_dialer *dialer;
-    struct mu_stream *stream;
-    struct mu_timer *timeout;
+    struct link_http *http;
     char *master;
-    struct mu_buf answer;
 };
 
 static void dial_free(struct dial *l)
 {
-    l->dialer->host->timer_cancel(l->dialer->host, l->timeout);
     mu_list_remove(&l->node);
     l->dialer->dial_count--;
-    mu_buf_release(&l->answer);
+    link_http_destroy(l->http);
     free(l->master);
     free(l);
 }
@@ -67,108 +64,39 @@ static void tell(struct channel_dialer *d, const char *master, const char *why)
                  "master=%s why=%s", master, why);
 }
 
-static void give_up(struct dial *l, const char *why)
-{
-    tell(l->dialer, l->master, why);
-    l->dialer->host->stream_close(l->stream);
-    dial_free(l);
-}
-
-/* Check the complete head of the answer. Returns NULL if the master accepts the
- * connection, or the reason why not. */
-static const char *check_answer(char *head)
-{
-    static const char upgrade[] = "\r\nupgrade: muster-channel\r\n";
-    if (strncmp(head, "HTTP/1.1 101 ", 13) != 0) {
-        /* The status line is enough as the reason, for example "HTTP/1.1 404 Not
-         * Found". */
-        head[strcspn(head, "\r\n")] = '\0';
-        return head;
-    }
-    /* RFC 9110, section 5.1: names of headers may be in upper or lower case. */
-    return strcasestr(head, upgrade) != NULL ? NULL : "the answer names another protocol";
-}
-
-static void on_data(void *arg, const char *data, size_t len)
+static void on_answer(void *arg,
+                      const struct plug_answer *answer,
+                      struct mu_stream *stream,
+                      const char *data,
+                      size_t len)
 {
     struct dial *l = arg;
     struct channel_dialer *d = l->dialer;
-    size_t before = l->answer.len;
-    size_t room = ANSWER_MAX - before;
-    (void)mu_buf_append(&l->answer, data, len < room ? len : room); /* fits */
-    const char *end = memmem(l->answer.data, l->answer.len, "\r\n\r\n", 4);
-    if (end == NULL && len < room) {
-        return;
-    }
-    if (end == NULL) {
-        give_up(l, "the answer is too long");
-        return;
-    }
-    /* The master's first request may follow the head directly, and may not fit into
-     * l->answer. So take the bytes after the head from `data`, and pass them to the
-     * agent's HTTP server. In the copy of the head, keep the line end that check_answer()
-     * looks for. */
-    size_t head_len = (size_t)(end + 4 - l->answer.data);
-    size_t used = head_len - before;
-    char *head = mu_xstrndup(l->answer.data, head_len - 2);
-    const char *why = check_answer(head);
-    if (why != NULL) {
-        give_up(l, why);
+    const char *protocol = plug_answer_header(answer, "Upgrade");
+    int status = answer->status;
+    if (status != 101 || protocol == NULL ||
+        strcasecmp(protocol, "muster-channel") != 0) {
+        mu_auto_free char *line =
+            mu_xasprintf("HTTP/1.1 %d %s", status, mu_http_status_text(status));
+        tell(d, l->master, status != 101 ? line : "the answer names another protocol");
+        d->host->stream_close(stream);
     } else {
+        /* The master's first request may follow the head directly. The server owns the
+         * stream from here on, and closes it after an error. */
         mu_auto_free char *peer = mu_xasprintf("master %s", l->master);
-        int rc =
-            http_server_adopt(d->http, "agent", l->stream, peer, data + used, len - used);
-        /* The server owns the stream now. After an error, it has already closed the
-         * stream. */
+        int rc = http_server_adopt(d->http, "agent", stream, peer, data, len);
         if (rc < 0) {
             tell(d, l->master, mu_strerror(rc));
         }
-        dial_free(l);
     }
-    free(head);
-}
-
-static void on_closed(void *arg, int status, const char *why)
-{
-    struct dial *l = arg;
-    (void)status;
-    tell(l->dialer, l->master, why);
     dial_free(l);
 }
 
-static void on_timeout(void *arg)
+static void on_failure(void *arg, int status, const char *why)
 {
     struct dial *l = arg;
-    l->timeout = NULL;
-    give_up(l, "the master does not answer");
-}
-
-static const struct mu_stream_events stream_events = {
-    .struct_size = sizeof(stream_events),
-    .data = on_data,
-    .closed = on_closed,
-};
-
-static void ask(const struct dial *l, const char *secret)
-{
-    const struct mu_host *h = l->dialer->host;
-    const char *authorization = h->member_authorization(h);
-    struct mu_buf head;
-    mu_buf_init(&head, HEAD_MAX);
-    mu_buf_printf(&head,
-                  "GET /api/v1/agent-channel?id=%s HTTP/1.1\r\n"
-                  "Host: %s\r\n"
-                  "Connection: Upgrade\r\n"
-                  "Upgrade: muster-channel\r\n",
-                  secret, l->master);
-    if (authorization != NULL) {
-        mu_buf_printf(&head, "Authorization: %s\r\n", authorization);
-    }
-    mu_buf_puts(&head, "\r\n");
-    /* The stream buffers the request until it is connected. A write to a new stream
-     * cannot fail. */
-    (void)l->dialer->host->stream_write(l->stream, head.data, head.len);
-    mu_buf_release(&head);
+    tell(l->dialer, l->master, status == -ETIMEDOUT ? "the master does not answer" : why);
+    dial_free(l);
 }
 
 void channel_dialer_dial(struct channel_dialer *d, const char *master, const char *secret)
@@ -185,24 +113,25 @@ void channel_dialer_dial(struct channel_dialer *d, const char *master, const cha
         tell(d, master, "too many connections for logs and files are open");
         return;
     }
+    static const struct link_http_events events = {.take = on_answer, .done = on_failure};
     struct dial *l = MU_NEW(struct dial);
-    struct mu_error err;
     l->dialer = d;
     l->master = mu_xstrdup(master);
-    mu_buf_init(&l->answer, ANSWER_MAX);
+    l->http = link_http_create(d->host, &events, l);
     mu_list_append(&d->dials, &l->node);
     d->dial_count++;
-    int rc = d->host->stream_connect(d->host, master, DIAL_TIMEOUT_MS, &stream_events, l,
-                                     &l->stream, &err);
+    mu_auto_free char *target = mu_xasprintf("/api/v1/agent-channel?id=%s", secret);
+    struct mu_buf head;
+    struct mu_error err;
+    mu_buf_init(&head, HEAD_MAX);
+    plug_request_begin(&head, "GET", target, master);
+    plug_request_upgrade(&head, "muster-channel");
+    plug_request_header(&head, "Authorization", d->host->member_authorization(d->host));
+    plug_request_end(&head, NULL, 0);
+    int rc = link_http_send(l->http, master, &head, DIAL_TIMEOUT_MS, true, &err);
     if (rc < 0) {
-        tell(d, master, err.text);
-        dial_free(l);
-        return;
+        on_failure(l, rc, err.text);
     }
-    /* stream_connect() limits only the time until the connection exists. This timer
-     * includes the master's answer. */
-    l->timeout = d->host->timer_start(d->host, DIAL_TIMEOUT_MS, on_timeout, l);
-    ask(l, secret);
 }
 
 struct channel_dialer *channel_dialer_create(const struct mu_host *host,
@@ -220,9 +149,7 @@ void channel_dialer_stop(struct channel_dialer *d)
      * The HTTP server ends the accepted connections. */
     struct mu_list *node;
     while ((node = mu_list_first(&d->dials)) != NULL) {
-        struct dial *l = mu_list_entry(node, struct dial, node);
-        d->host->stream_close(l->stream);
-        dial_free(l);
+        dial_free(mu_list_entry(node, struct dial, node));
     }
 }
 

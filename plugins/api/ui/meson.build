@@ -4,5 +4,5 @@ if has_ui
         command: [find_program('build-page.sh'), esbuild, '@OUTPUT@', '@DEPFILE@'])
     # The generated file includes page_files.h, which is in this folder.
     plugin_list += {'api_ui': {'sources': [files('news.c', 'plugin.c', 'terminals.c', 'websocket.c'), ui_page],
-        'deps': [declare_dependency(include_directories: include_directories('.')), dep_common, dep_wslay]}}
+        'deps': [declare_dependency(include_directories: include_directories('.')), dep_common, dep_http_wire, dep_wslay]}}
 endif

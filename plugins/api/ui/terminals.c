@@ -9,6 +9,7 @@
 #include <muster/buf.h>
 
 #include "common/alloc.h"
+#include "common/http_wire.h"
 #include "common/task_place.h"
 #include "websocket.h"
 
@@ -22,8 +23,7 @@ struct terminal {
     struct terminals *all;
     struct websocket *page;
     struct mu_stream *program; /* the connection to the agent */
-    /* Collects the agent's answer until its head is complete. */
-    struct mu_buf head;
+    struct plug_answer answer; /* of the agent */
     bool is_open;
 };
 
@@ -42,7 +42,7 @@ static void release(struct terminal *t)
     }
     *at = t->next;
     t->all->count--;
-    mu_buf_release(&t->head);
+    plug_answer_release(&t->answer);
     free(t);
 }
 
@@ -64,7 +64,7 @@ static void refuse(struct terminal *t, const char *fallback)
 {
     static const char key[] = "\"message\":\"";
     char reason[512]; /* websocket_close() cuts it */
-    const char *text = strstr(mu_buf_str(&t->head), key);
+    const char *text = strstr(mu_buf_str(&t->answer.body), key);
     text = text != NULL ? text + sizeof(key) - 1 : fallback;
     (void)snprintf(reason, sizeof(reason), "%.*s", (int)strcspn(text, "\"\\"), text);
     end_terminal(t, WEBSOCKET_REFUSED, reason);
@@ -82,19 +82,14 @@ static void pass_output(struct terminal *t, const char *data, size_t len)
  * output can be long. */
 static void read_head(struct terminal *t, const char *data, size_t len)
 {
-    size_t before = t->head.len;
-    size_t room = HEAD_MAX - before;
-    (void)mu_buf_append(&t->head, data, len < room ? len : room); /* fits */
-    const char *text = mu_buf_str(&t->head);
-    const char *end = strstr(text, "\r\n\r\n");
-    if (end != NULL && strncmp(text, "HTTP/1.1 101", 12) == 0) {
-        size_t used = (size_t)(end + 4 - text) - before;
-        t->is_open = true;
-        mu_buf_release(&t->head);
-        if (len > used) {
-            pass_output(t, data + used, len - used);
+    enum plug_answer_step step = plug_answer_read_upgrade(&t->answer, &data, &len);
+    t->is_open = step == PLUG_ANSWER_HEAD;
+    if (t->is_open) {
+        if (len > 0) {
+            pass_output(t, data, len);
         }
-    } else if (len >= room || (end != NULL && strchr(end, '}') != NULL)) {
+    } else if (step != PLUG_ANSWER_MORE ||
+               strchr(mu_buf_str(&t->answer.body), '}') != NULL) {
         refuse(t, "The program could not be started.");
     }
 }
@@ -171,15 +166,14 @@ static const struct websocket_events page_events = {
 
 /* ---- the request ---- */
 
-/* Write the request for the agent. The path and the query can be copied safely, because
- * they come from the page's own request line and cannot contain blanks or line ends. */
 static void put_request(const struct mu_http_request *req, struct mu_buf *out)
 {
-    const char *task = strrchr(req->path, '/') + 1;
-    (void)mu_buf_printf(out,
-                        "GET /muster/tasks/%s/exec?%s HTTP/1.1\r\nHost: agent\r\n"
-                        "Connection: Upgrade\r\nUpgrade: muster-exec\r\n\r\n",
-                        task, req->query);
+    char *target =
+        plug_format("/muster/tasks/%s/exec?%s", strrchr(req->path, '/') + 1, req->query);
+    plug_request_begin(out, "GET", target, "agent");
+    plug_request_upgrade(out, "muster-exec");
+    plug_request_end(out, NULL, 0);
+    free(target);
 }
 
 /* Connect to the page and to the agent that has the task. */
@@ -192,7 +186,7 @@ static void begin(struct terminals *all,
     struct mu_buf request;
     struct terminal *t = PLUG_NEW(struct terminal);
     t->all = all;
-    mu_buf_init(&t->head, HEAD_MAX);
+    plug_answer_init(&t->answer, HEAD_MAX);
     mu_buf_init(&request, HEAD_MAX);
     put_request(req, &request);
     t->page = websocket_accept(all->host, x, req, &page_events, t);

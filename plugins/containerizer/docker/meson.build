@@ -44,5 +44,5 @@ dkr_driver_sources = dkr_log_files + files(
 )
 plugin_list += {'containerizer_docker': {
     'sources': dkr_pure_sources + dkr_codec_sources + dkr_driver_sources,
-    'deps': [dep_images, dep_common, dep_jansson, dep_uv, declare_dependency(include_directories: '.')],
+    'deps': [dep_images, dep_http_wire, dep_common, dep_jansson, dep_uv, declare_dependency(include_directories: '.')],
 }}

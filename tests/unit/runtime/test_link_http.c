@@ -26,16 +26,16 @@ struct fixture {
     struct test_host *th;
     struct link_http *http;
     uv_tcp_t listener;
-    char url[64];
+    char address[64];
     const char *const *answers; /* ends with NULL; "" closes the connection */
     bool closes;                /* close the connection after each answer */
     size_t connections, requests;
     char seen[1024]; /* the last request */
     /* the client's side */
-    struct link_call *call;
     const char *long_body; /* ends with REQUEST_END; NULL: send BODY */
     size_t memory;         /* in use when the body of the answer arrived */
-    bool cancels, is_done;
+    bool cancels, is_cancelled, is_done, collects;
+    size_t text_len;
     int header_status, status;
     char id[16], body[64], error[256];
 };
@@ -116,42 +116,13 @@ static void on_connection(uv_stream_t *listener, int status)
     assert_int_equal(uv_read_start((uv_stream_t *)&p->tcp, on_alloc, on_read), 0);
 }
 
-static struct fixture *open_fixture(const char *const *answers)
-{
-    struct fixture *x = MU_NEW(struct fixture);
-    struct sockaddr_in at;
-    int len = sizeof(at);
-    x->answers = answers;
-    x->th = test_host_open();
-    x->http = link_http_create(x->th->host);
-    uv_tcp_init(x->th->loop, &x->listener);
-    x->listener.data = x;
-    assert_int_equal(uv_ip4_addr("127.0.0.1", 0, &at), 0);
-    assert_int_equal(uv_tcp_bind(&x->listener, (const struct sockaddr *)&at, 0), 0);
-    assert_int_equal(uv_listen((uv_stream_t *)&x->listener, 8, on_connection), 0);
-    assert_int_equal(uv_tcp_getsockname(&x->listener, (struct sockaddr *)&at, &len), 0);
-    snprintf(x->url, sizeof(x->url), "http://127.0.0.1:%u/link", ntohs(at.sin_port));
-    return x;
-}
-
-static void close_fixture(struct fixture *x)
-{
-    link_http_destroy(x->http);
-    if (!uv_is_closing((uv_handle_t *)&x->listener)) {
-        uv_close((uv_handle_t *)&x->listener, NULL);
-    }
-    test_host_turn(x->th, 20); /* the server sees that the client has gone */
-    test_host_close(x->th);
-    free(x);
-}
-
-static void
-on_headers(void *arg, int status, const struct mu_http_header *headers, size_t count)
+static bool on_head(void *arg, const struct plug_answer *answer)
 {
     struct fixture *x = arg;
-    const char *id = mu_http_header_get(headers, count, "mesos-stream-id");
-    x->header_status = status;
+    const char *id = plug_answer_header(answer, "mesos-stream-id");
+    x->header_status = answer->status;
     snprintf(x->id, sizeof(x->id), "%s", id != NULL ? id : "");
+    return !x->collects;
 }
 
 static size_t memory_in_use(void)
@@ -167,41 +138,65 @@ static void on_data(void *arg, const char *data, size_t len)
     size_t has = strlen(x->body);
     snprintf(x->body + has, sizeof(x->body) - has, "%.*s", (int)len, data);
     if (x->cancels) {
-        link_http_cancel(x->call);
-        assert_false(x->is_done); /* never inside the call */
+        link_http_close(x->http);
+        x->is_cancelled = true;
     }
 }
 
-static void on_done(void *arg, const struct mu_http_answer *a)
+static void on_done(void *arg, int status, const char *text)
 {
     struct fixture *x = arg;
     assert_false(x->is_done);
     x->is_done = true;
-    x->status = a->status;
-    snprintf(x->error, sizeof(x->error), "%s",
-             a->error_text != NULL ? a->error_text : "");
+    x->status = status;
+    x->text_len = strlen(text);
+    snprintf(x->error, sizeof(x->error), "%s", text);
+}
+
+static const struct link_http_events events = {
+    .head = on_head, .data = on_data, .done = on_done};
+
+static struct fixture *open_fixture(const char *const *answers)
+{
+    struct fixture *x = MU_NEW(struct fixture);
+    struct sockaddr_in at;
+    int len = sizeof(at);
+    x->answers = answers;
+    x->th = test_host_open();
+    x->http = link_http_create(x->th->host, &events, x);
+    uv_tcp_init(x->th->loop, &x->listener);
+    x->listener.data = x;
+    assert_int_equal(uv_ip4_addr("127.0.0.1", 0, &at), 0);
+    assert_int_equal(uv_tcp_bind(&x->listener, (const struct sockaddr *)&at, 0), 0);
+    assert_int_equal(uv_listen((uv_stream_t *)&x->listener, 8, on_connection), 0);
+    assert_int_equal(uv_tcp_getsockname(&x->listener, (struct sockaddr *)&at, &len), 0);
+    snprintf(x->address, sizeof(x->address), "127.0.0.1:%u", ntohs(at.sin_port));
+    return x;
+}
+
+static void close_fixture(struct fixture *x)
+{
+    link_http_destroy(x->http);
+    if (!uv_is_closing((uv_handle_t *)&x->listener)) {
+        uv_close((uv_handle_t *)&x->listener, NULL);
+    }
+    test_host_turn(x->th, 20); /* the server sees that the client has gone */
+    test_host_close(x->th);
+    free(x);
 }
 
 static void begin(struct fixture *x, bool at_most_once)
 {
-    static const struct mu_http_header headers[] = {{"Accept", "application/json"}};
-    const struct mu_http_ask ask = {
-        .struct_size = sizeof(ask),
-        .url = x->url,
-        .headers = headers,
-        .header_count = 1,
-        .body = x->long_body != NULL ? x->long_body : BODY,
-        .body_len = strlen(x->long_body != NULL ? x->long_body : BODY),
-        .timeout_ms = 5000,
-        .on_headers = on_headers,
-        .on_data = on_data,
-        .on_done = on_done,
-        .arg = x,
-        .at_most_once = at_most_once,
-    };
+    const char *body = x->long_body != NULL ? x->long_body : BODY;
+    struct mu_buf request;
+    mu_buf_init(&request, SIZE_MAX / 4);
+    plug_request_begin(&request, "POST", "/link", x->address);
+    plug_request_header(&request, "Accept", "application/json");
+    plug_request_end(&request, body, strlen(body));
     x->is_done = false;
     x->body[0] = '\0';
-    assert_int_equal(link_http_post(x->http, &ask, &x->call, NULL), 0);
+    assert_int_equal(
+        link_http_send(x->http, x->address, &request, 5000, at_most_once, NULL), 0);
     assert_false(x->is_done);
 }
 
@@ -335,13 +330,31 @@ static void a_call_can_be_cancelled_at_any_time(void **state)
     static const char *const answers[] = {OK "Content-Length: 9\r\n\r\npart", NULL};
     struct fixture *x = open_fixture(answers);
     begin(x, false); /* before there is a connection */
-    link_http_cancel(x->call);
-    assert_true(test_host_run_until(x->th, &x->is_done, 5000));
-    assert_int_equal(x->status, -ECANCELED);
+    link_http_close(x->http);
     x->cancels = true; /* cancel inside on_data() */
-    post(x);
-    assert_int_equal(x->status, -ECANCELED);
+    begin(x, false);
+    assert_true(test_host_run_until(x->th, &x->is_cancelled, 5000));
+    test_host_turn(x->th, 20);
+    assert_false(x->is_done);
     assert_string_equal(x->body, "part");
+    close_fixture(x);
+}
+
+static void only_the_start_of_a_long_refusal_is_kept(void **state)
+{
+    (void)state;
+    mu_auto_free char *answer =
+        mu_xasprintf("HTTP/1.1 503 No\r\nContent-Length: 3000\r\n\r\n%-3000s", "full");
+    const char *const answers[] = {answer, OK "Content-Length: 2\r\n\r\nok", NULL};
+    struct fixture *x = open_fixture(answers);
+    x->collects = true;
+    post(x);
+    assert_int_equal(x->status, 503);
+    assert_int_equal(x->text_len, 1024);
+    assert_memory_equal(x->error, "full ", 5);
+    post(x);
+    assert_string_equal(x->error, "ok");
+    assert_int_equal(x->connections, 1);
     close_fixture(x);
 }
 
@@ -367,6 +380,7 @@ int main(void)
         cmocka_unit_test(an_at_most_once_request_gets_a_new_connection),
         cmocka_unit_test(the_request_body_is_freed_before_the_answer_ends),
         cmocka_unit_test(a_call_can_be_cancelled_at_any_time),
+        cmocka_unit_test(only_the_start_of_a_long_refusal_is_kept),
         cmocka_unit_test(a_refused_connection_is_reported_with_the_address),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

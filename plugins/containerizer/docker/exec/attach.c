@@ -1,7 +1,6 @@
 #include "attach.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,16 +9,12 @@
 #include <muster/buf.h>
 
 #include "common/alloc.h"
+#include "common/http_wire.h"
 #include "engine/codec_answers.h"
-#include "settings/values.h"
-#include "text.h"
 
 enum {
     READ_SIZE = 64 * 1024,
-    /* Space for an incomplete HTTP head and one more read. */
-    ANSWER_MAX = 2 * READ_SIZE,
-    /* The position of the status in "HTTP/1.1 101 UPGRADED". */
-    STATUS_AT = 9,
+    MESSAGE_MAX = 128 * 1024, /* of the request, and of the answer before the streams */
 };
 
 struct dkr_attach {
@@ -27,10 +22,10 @@ struct dkr_attach {
     uv_connect_t connect;
     const struct dkr_attach_events *events; /* NULL: no more callbacks */
     void *arg;
-    char *request;
-    struct mu_buf answer; /* received before the streams began */
-    struct mu_buf input;  /* written before the streams began */
-    bool is_streaming, has_input_end, is_paused;
+    struct mu_buf request;
+    struct plug_answer answer;
+    struct mu_buf input; /* written before the streams began */
+    bool is_answering, is_streaming, has_input_end, is_paused;
     /* The size of the write that was refused with -EAGAIN. 0: there is none. */
     size_t refused;
     mu_cb closed_cb;
@@ -166,11 +161,8 @@ void dkr_attach_pause(struct dkr_attach *a, bool is_paused)
 /* The head of the answer is complete: the streams begin. The engine drops input that
  * arrives before it has answered, so the input waited until now. Output may follow
  * directly after the head. */
-static void begin_streams(struct dkr_attach *a, size_t head_len)
+static void begin_streams(struct dkr_attach *a, const char *data, size_t len)
 {
-    struct mu_buf answer = a->answer;
-
-    mu_buf_init(&a->answer, ANSWER_MAX);
     a->is_streaming = true;
     if (a->input.len > 0) {
         send_bytes(a, a->input.data, a->input.len);
@@ -181,71 +173,41 @@ static void begin_streams(struct dkr_attach *a, size_t head_len)
     }
     a->events->opened(a->arg);
     (void)update_reading(a); /* the owner may have paused already */
-    if (a->events != NULL && answer.len > head_len) {
-        a->events->data(a->arg, answer.data + head_len, answer.len - head_len);
+    if (a->events != NULL && len > 0) {
+        a->events->data(a->arg, data, len);
     }
-    mu_buf_release(&answer);
 }
 
-/* Return the length of the body. -1: the head has no Content-Length, so the body ends
- * with the connection. */
-static int64_t body_length(const char *head)
+/* The answer is over, and no streams have begun. The body of a refusal has the reason. */
+static void refuse(struct dkr_attach *a)
 {
-    static const char name[] = "\r\nContent-Length:";
-    char text[24];
-    int64_t length = -1;
-    const char *at = strcasestr(head, name);
-    const char *body = strstr(head, "\r\n\r\n");
-
-    if (at == NULL || at > body) {
-        /* There is no such header. A match after the end of the head is part of the
-         * body. */
-        return -1;
-    }
-    at += strlen(name);
-    at += strspn(at, " ");
-    (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(at, "\r "), at); /* cut */
-    return dkr_parse_int(text, &length, NULL) == 0 ? length : -1;
-}
-
-static void refuse(struct dkr_attach *a, int status, size_t head_len)
-{
+    const struct plug_answer *answer = &a->answer;
     char text[DKR_TEXT_SIZE];
-    dkr_decode_error(status, a->answer.data + head_len, a->answer.len - head_len, text);
+    if (answer->status == 0) {
+        end(a, DKR_UNKNOWN,
+            a->is_answering ? "the answer to the start request is not valid"
+                            : "the docker engine closed the connection");
+        return;
+    }
+    dkr_decode_error(answer->status, mu_buf_str(&answer->body), answer->body.len, text);
     end(a, DKR_REFUSED, text);
 }
 
-static void take_answer(struct dkr_attach *a, bool is_end)
+static void take_answer(struct dkr_attach *a, const char *data, size_t len)
 {
-    const char *head = mu_buf_str(&a->answer);
-    const char *body = strstr(head, "\r\n\r\n");
-    int64_t status = 0;
-    char number[4] = "";
-
-    if (body == NULL || body - head < STATUS_AT + 3 ||
-        !dkr_starts_with(head, "HTTP/1.")) {
-        /* Wait for the rest of the head, unless no more can arrive or the head is
-         * malformed. */
-        if (is_end || body != NULL || !mu_buf_ok(&a->answer)) {
-            end(a, DKR_UNKNOWN, "the answer to the start request is not valid");
-        }
-        return;
-    }
-    memcpy(number, head + STATUS_AT, 3);
-    size_t head_len = (size_t)(body - head) + 4;
-    if (dkr_parse_int(number, &status, NULL) < 0) {
-        end(a, DKR_UNKNOWN, "the answer to the start request is not valid");
-    } else if (status == 101 || status == 200) {
+    a->is_answering = true;
+    enum plug_answer_step step = plug_answer_read(&a->answer, &data, &len);
+    if (step == PLUG_ANSWER_HEAD) {
         /* 101 is the answer to "Connection: Upgrade". An engine that does not upgrade
          * answers with 200, and then sends the same stream. */
-        begin_streams(a, head_len);
-    } else {
-        /* The body has the reason, so wait until it is complete. */
-        int64_t length = body_length(head);
-        bool is_whole = length >= 0 && a->answer.len - head_len >= (uint64_t)length;
-        if (is_whole || is_end || !mu_buf_ok(&a->answer)) {
-            refuse(a, (int)status, head_len);
+        if (a->answer.status == 101 || a->answer.status == 200) {
+            begin_streams(a, data, len);
+            return;
         }
+        step = plug_answer_read(&a->answer, &data, &len);
+    }
+    if (step != PLUG_ANSWER_MORE) {
+        refuse(a);
     }
 }
 
@@ -256,15 +218,12 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n < 0 && a->is_streaming) {
         /* The engine closes the connection when the program's output ends. */
         end(a, DKR_OK, "");
-    } else if (n < 0 && a->answer.len == 0) {
-        end(a, DKR_UNKNOWN, "the docker engine closed the connection");
     } else if (n < 0) {
-        take_answer(a, true);
+        refuse(a);
     } else if (n > 0 && a->is_streaming) {
         a->events->data(a->arg, buf->base, (size_t)n);
     } else if (n > 0) {
-        (void)mu_buf_append(&a->answer, buf->base, (size_t)n); /* take_answer checks it */
-        take_answer(a, false);
+        take_answer(a, buf->base, (size_t)n);
     }
     free(buf->base);
 }
@@ -277,13 +236,13 @@ static void on_connected(uv_connect_t *req, int status)
         return; /* closed by its owner */
     }
     if (status == 0) {
-        status = update_reading(a);
+        status = mu_buf_ok(&a->request) ? update_reading(a) : -EINVAL;
     }
     if (status < 0) {
         end(a, DKR_UNREACHED, mu_strerror(status));
         return;
     }
-    send_bytes(a, a->request, strlen(a->request));
+    send_bytes(a, a->request.data, a->request.len);
 }
 
 /* ---- life ---- */
@@ -296,7 +255,8 @@ struct dkr_attach *dkr_attach_create(const struct mu_host *host,
 
     a->events = events;
     a->arg = arg;
-    mu_buf_init(&a->answer, ANSWER_MAX);
+    mu_buf_init(&a->request, MESSAGE_MAX);
+    plug_answer_init(&a->answer, MESSAGE_MAX);
     mu_buf_init(&a->input, MU_EXEC_UNREAD_MAX);
     (void)uv_pipe_init(host->loop(host), &a->pipe, 0); /* always 0 */
     a->pipe.data = a;
@@ -309,23 +269,15 @@ void dkr_attach_start(struct dkr_attach *a,
                       const char *path,
                       bool has_terminal)
 {
-    /* HTTP/1.1 requires a Host header, even on a unix socket. */
-    static const char form[] = "POST %s HTTP/1.1\r\n"
-                               "Host: localhost\r\n"
-                               "Connection: Upgrade\r\n"
-                               "Upgrade: tcp\r\n"
-                               "Content-Type: application/json\r\n"
-                               "Content-Length: %zu\r\n"
-                               "\r\n"
-                               "%s";
     /* Without a terminal, the engine sends stdout and stderr in frames. So they can be
      * told apart. */
     const char *body = has_terminal ? "{\"Detach\":false,\"Tty\":true}"
                                     : "{\"Detach\":false,\"Tty\":false}";
-    size_t size = sizeof(form) + strlen(path) + strlen(body) + 20;
-
-    a->request = plug_alloc(size);
-    (void)snprintf(a->request, size, form, path, strlen(body), body); /* fits */
+    /* HTTP/1.1 requires a Host header, even on a unix socket. */
+    plug_request_begin(&a->request, "POST", path, "localhost");
+    plug_request_upgrade(&a->request, "tcp");
+    plug_request_header(&a->request, "Content-Type", "application/json");
+    plug_request_end(&a->request, body, strlen(body));
     uv_pipe_connect(&a->connect, &a->pipe, socket, on_connected);
 }
 
@@ -335,9 +287,9 @@ static void on_closed(uv_handle_t *handle)
     mu_cb closed_cb = a->closed_cb;
     void *arg = a->closed_arg;
 
-    mu_buf_release(&a->answer);
+    plug_answer_release(&a->answer);
     mu_buf_release(&a->input);
-    free(a->request);
+    mu_buf_release(&a->request);
     free(a);
     closed_cb(arg);
 }
