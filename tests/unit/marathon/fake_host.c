@@ -463,7 +463,7 @@ struct mu_http_exchange *fake_ask_with(struct fake *f,
         http_router_match(f->router, method, x->text, strlen(x->text), &match),
         HTTP_ROUTE_FOUND);
     decode_params(x, &match);
-    match.handler(match.arg, x, &x->req);
+    match.target.handler(match.target.arg, x, &x->req);
     return x;
 }
 

@@ -254,7 +254,7 @@ static void metrics_need_the_permission_for_endpoints(void **state)
         assert_int_equal(
             http_router_match(w->router, "GET", paths[i], strlen(paths[i]), &match),
             HTTP_ROUTE_FOUND);
-        assert_int_equal(match.action, MU_ACTION_GET_ENDPOINTS);
+        assert_int_equal(match.target.action, MU_ACTION_GET_ENDPOINTS);
     }
     world_close(w);
 }

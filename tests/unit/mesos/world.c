@@ -383,7 +383,7 @@ world_ask(struct world *w, const char *method, const char *target)
     w->is_cut = false;
     switch (http_router_match(w->router, method, path, strlen(path), &match)) {
     case HTTP_ROUTE_FOUND:
-        match.handler(match.arg, &x, &req);
+        match.target.handler(match.target.arg, &x, &req);
         while (w->work != NULL) {
             mu_cb work = w->work;
             w->work = NULL;

@@ -454,7 +454,7 @@ static int ask(struct world *w, const char *target, const char *text, bool *out_
         pointers[i] = params[i];
     }
     x.req.param_count = match.hole_count;
-    match.handler(match.arg, &x, &x.req);
+    match.target.handler(match.target.arg, &x, &x.req);
     assert_int_not_equal(x.status, 0);
     if (text != NULL) {
         *out_has = strstr(mu_buf_str(&x.body), text) != NULL;
@@ -647,7 +647,7 @@ static void every_exec_route_has_the_action_run_in_containers(void **state)
         assert_int_equal(
             http_router_match(w->router, "GET", targets[i], strlen(targets[i]), &match),
             HTTP_ROUTE_FOUND);
-        assert_int_equal(match.action, MU_ACTION_RUN_IN_CONTAINERS);
+        assert_int_equal(match.target.action, MU_ACTION_RUN_IN_CONTAINERS);
     }
     close_world(w);
 }
