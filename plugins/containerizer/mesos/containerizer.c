@@ -7,7 +7,6 @@
 
 #include "cgroups/cgroups.h"
 #include "cgroups/limits.h"
-#include "cgroups/usage.h"
 #include "common/alloc.h"
 #include "common/jobs.h"
 #include "container/container.h"

@@ -75,7 +75,7 @@ struct nat_instance {
      * the read callback. */
     char scratch[NAT_SCRATCH];
     uv_signal_t child_ended;
-    /* Children that have ended or will end soon. See reap.c. */
+    /* Children that have ended or will end soon. See spawn.h. */
     pid_t *unreaped;
     size_t unreaped_count, unreaped_cap;
 

@@ -1,6 +1,6 @@
 # The supervisor, built as build/muster-container by the top-level meson.build. It depends only on libc. It is linked
 # statically if possible, because each running container has one such process. A static process needs only about 100 kB of private memory.
-muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/confine.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inside.c', 'helper/main.c', 'helper/network.c', 'helper/nursery.c',
+muster_container_sources = files('helper/channel.c', 'helper/child.c', 'helper/clean.c', 'helper/enter.c', 'helper/exec.c', 'helper/fault.c', 'helper/groups.c', 'helper/inside.c', 'helper/main.c', 'helper/network.c', 'helper/nursery.c',
     'helper/outputs.c', 'helper/procs.c', 'helper/root.c', 'helper/siblings.c', 'helper/spec.c', 'helper/state_dir.c', 'helper/supervise.c', 'helper/task.c', 'helper/tree.c', 'helper/volumes.c', 'helper/wire.c')
 muster_container_link_args = []
 if not sanitizing and cc.links('int main(void) { return 0; }', args: '-static', name: 'static linking')
@@ -12,30 +12,23 @@ native_shared_sources = files('helper/fault.c', 'helper/inside.c', 'helper/procs
 native_sources = native_shared_sources + files(
     'cgroups/cgroups.c',
     'cgroups/limits.c',
-    'cgroups/usage.c',
     'codec.c',
     'confine/capabilities.c',
     'confine/codec_confine.c',
     'confine/confine.c',
     'confine/filter.c',
-    'confine/wishes.c',
-    'container/cleanup.c',
     'container/container.c',
     'container/driver.c',
     'container/exit_status.c',
-    'container/image.c',
-    'container/lost.c',
     'container/machine.c',
     'container/network.c',
     'container/recovery.c',
-    'container/report.c',
     'container/start.c',
     'container/supervisor.c',
     'containerizer.c',
     'exec/exec.c',
     'exec/exec_end.c',
     'exec/pipes.c',
-    'exec/terminal.c',
     'images/codec_image.c',
     'images/collector.c',
     'images/images.c',
@@ -48,19 +41,14 @@ native_sources = native_shared_sources + files(
     'network/codec_record.c',
     'network/config_dir.c',
     'network/directory.c',
-    'network/namespace.c',
     'network/networks.c',
-    'network/plugin_call.c',
     'nursery_client.c',
     'plugin.c',
-    'reap.c',
     'rights.c',
-    'rootfs/command.c',
     'rootfs/passwd.c',
     'rootfs/rootfs.c',
     'spawn.c',
     'tool.c',
-    'tool_text.c',
     'user.c',
 )
 native_dep = declare_dependency(include_directories: '.', compile_args: '-DNAT_LIBEXECDIR="@0@"'.format(libexecdir))

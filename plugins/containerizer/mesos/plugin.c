@@ -15,12 +15,11 @@
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/machine.h"
-#include "container/report.h"
 #include "containerizer.h"
 #include "exec/exec.h"
 #include "images/images.h"
 #include "network/networks.h"
-#include "reap.h"
+#include "spawn.h"
 #include "user.h"
 
 #ifndef NAT_LIBEXECDIR

@@ -7,6 +7,8 @@
 #ifndef NAT_TOOL_H
 #define NAT_TOOL_H
 
+#include <stddef.h>
+
 #include "instance.h"
 
 struct nat_tool;
@@ -47,5 +49,13 @@ void nat_tool_kill(struct nat_tool *t);
 /* How many bytes the program has written so far, to files or elsewhere. Returns false if
  * the kernel does not report this number. */
 bool nat_tool_written(const struct nat_tool *t, uint64_t *out_bytes);
+
+/* Finds the reason of a failure in the output of skopeo, umoci and other programs. Does
+ * no I/O. */
+
+/* Copy the last non-empty line of the output to `out`, without the prefix that the
+ * program puts before each message. The result is one line of printable text, or "" if
+ * the output has no such line. */
+void nat_tool_reason(const char *output, char *out, size_t size);
 
 #endif

@@ -14,7 +14,7 @@
 #include "images/name.h"
 #include "images/shelf.h"
 #include "images/stock.h"
-#include "tool_text.h"
+#include "tool.h"
 
 #define D64 "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define DIGEST "sha256:" D64

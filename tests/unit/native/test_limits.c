@@ -17,7 +17,6 @@
 
 #include "base/alloc.h"
 #include "cgroups/cgroups.h"
-#include "cgroups/usage.h"
 #include "helper/procs.h"
 #include "lib/test_host.h"
 

@@ -18,8 +18,8 @@
 #include "helper/inside.h"
 #include "helper/tree.h"
 #include "lib/test_host.h"
-#include "rootfs/command.h"
 #include "rootfs/passwd.h"
+#include "rootfs/rootfs.h"
 
 /* ---- the command ---- */
 

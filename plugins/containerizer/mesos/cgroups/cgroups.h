@@ -51,4 +51,14 @@ void nat_cgroups_of(const struct nat_layout *layout,
 /* Write the settings in order, and stop at the first failure. A memory limit below the
  * current usage is refused. */
 int nat_cgroups_apply(const struct mu_pairs *settings, struct mu_error *err);
+/* Reads how much CPU time and memory a container uses. */
+
+/* Read the usage of a container from its cgroups. Without cgroups, add up the values in
+ * /proc for all descendants of the container's supervisor. Returns -ESRCH if there are
+ * neither cgroups nor such processes. Call it on a worker thread. */
+int nat_usage_read(const struct nat_layout *layout,
+                   const char *id,
+                   int64_t supervisor_pid,
+                   struct mu_container_usage *out);
+
 #endif

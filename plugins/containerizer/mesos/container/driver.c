@@ -1,21 +1,23 @@
 #include "driver.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
-#include "cleanup.h"
+#include "codec.h"
 #include "common/alloc.h"
 #include "common/jobs.h"
-#include "image.h"
+#include "container.h"
+#include "helper/state_dir.h"
 #include "images/images.h"
 #include "link.h"
 #include "machine.h"
 #include "network.h"
 #include "network/networks.h"
-#include "reap.h"
-#include "report.h"
 #include "rights.h"
 #include "rootfs/passwd.h"
 #include "rootfs/rootfs.h"
+#include "spawn.h"
 #include "start.h"
 #include "supervisor.h"
 
@@ -120,14 +122,180 @@ static void forget(struct nat_container *c)
     }
 }
 
+/* Removes the remains of a container: processes, cgroups and the state directory.
+ *
+ * `muster-container clean` does this (helper/clean.c). If only the state directory is
+ * left, a worker thread removes it. Call these functions on the loop thread only. */
+
+static void report(struct nat_container *c)
+{
+    struct nat_instance *n = c->n;
+    if (c->cleaned.code < 0) {
+        n->host->log(n->host, MU_WARN, "clean-up of a native container failed",
+                     "container=%s error=%s", c->id.s, c->cleaned.text);
+    }
+    const struct nat_event ev = {.type = NAT_EV_CLEANED,
+                                 .code = c->cleaned.code,
+                                 .text = c->cleaned.text,
+                                 .status = &c->cleaned.status};
+    /* If the agent is stopping, drop the event. The next recovery examines the container
+     * again. */
+    if (!n->is_stopping) {
+        c->handle(c, &ev);
+    }
+}
+
+static void report_cleaned(void *arg)
+{
+    struct nat_container *c = arg;
+    if (c->cleaned.code < 0 || c->n->is_stopping) {
+        report(c); /* keep the network: processes may still use it */
+    } else {
+        nat_container_disconnect(c, report);
+    }
+}
+
+/* On a worker thread: remove the state directory. */
+static void remove_directory(void *arg)
+{
+    /* The container is not freed before the machine gets NAT_EV_CLEANED. */
+    struct nat_container *c = arg;
+    c->cleaned = (struct nat_message){.type = NAT_CLEANED};
+    int rc = nat_state_remove(c->state_dir);
+    if (rc < 0) {
+        c->cleaned.code = rc;
+        snprintf(c->cleaned.text, sizeof(c->cleaned.text), "remove '%s': %s",
+                 c->state_dir, mu_strerror(rc));
+    }
+}
+
+static void on_cleaner_message(void *arg, const struct nat_message *m)
+{
+    struct nat_container *c = arg;
+    if (m->type == NAT_CLEANED) {
+        c->cleaned = *m;
+    }
+}
+
+static void on_cleaner_ended(void *arg)
+{
+    struct nat_container *c = arg;
+    /* The clean-up is over when its connection ends, with or without an answer. */
+    nat_link_close(c->cleaner);
+    c->cleaner = NULL;
+    nat_reap(c->n, c->cleaner_pid);
+    report_cleaned(c);
+}
+
+/* Start `muster-container clean`, and connect to it. */
+static int spawn_cleaner(struct nat_container *c, struct mu_error *err)
+{
+    struct nat_instance *n = c->n;
+    struct nat_spawn s = {.helper = n->helper, .mode = "clean", .id = c->id.s};
+    int rc = nat_spawn(&s, err);
+    if (rc < 0) {
+        return rc;
+    }
+    c->cleaner_pid = s.pid;
+    rc = nat_link_open(n, s.fd, &c->cleaner, err);
+    if (rc < 0) {
+        /* The helper ends by itself when its connection ends. */
+        nat_reap(n, s.pid);
+    }
+    return rc;
+}
+
+/* Carry out the effect NAT_FX_CLEAN (machine.h). NAT_EV_CLEANED follows, unless the agent
+ * stops. */
+static void cleanup_start(struct nat_container *c, const struct nat_effect *fx)
+{
+    static const struct nat_link_events events = {on_cleaner_message, on_cleaner_ended};
+    struct nat_instance *n = c->n;
+    if (fx->is_simple) {
+        /* This is the usual case. It does not need a process of its own. */
+        plug_jobs_work(&n->jobs, remove_directory, report_cleaned, c);
+        return;
+    }
+    uint32_t flags = (fx->is_removing ? (uint32_t)NAT_REMOVE : 0u) |
+                     (fx->is_forced ? (uint32_t)NAT_FORCE : 0u);
+    struct nat_out out = {0};
+    struct mu_error err;
+    /* This is the result if the helper dies before it answers. */
+    c->cleaned = (struct nat_message){
+        .type = NAT_CLEANED, .code = MU_E_UNKNOWN_OUTCOME, .text = "clean-up failed"};
+    int rc = spawn_cleaner(c, &err);
+    if (rc < 0) {
+        c->cleaned.code = rc;
+        snprintf(c->cleaned.text, sizeof(c->cleaned.text), "%s", err.text);
+        plug_jobs_later(&n->jobs, report_cleaned, c);
+        return;
+    }
+    nat_link_listen(c->cleaner, &events, c);
+    if (nat_codec_clean(c->state_dir, flags, n->destroy_timeout_ms, &out)) {
+        nat_link_send(c->cleaner, &out);
+    }
+    nat_out_release(&out);
+}
+
+/* Asks the store (../images) for a container's image. Call these functions on the loop
+ * thread only. */
+
+static void report_image(struct nat_container *c, int code, const char *text)
+{
+    c->image_wait = NULL;
+    if (!c->n->is_stopping) {
+        c->handle(c,
+                  &(struct nat_event){.type = NAT_EV_IMAGE, .code = code, .text = text});
+    }
+}
+
+static void
+on_image(void *arg, int status, const char *text, const struct nat_image *image)
+{
+    struct nat_container *c = arg;
+    struct mu_error err;
+    if (status == 0) {
+        status = nat_rootfs_create(image, &c->task->command, &c->rootfs, &err);
+        text = status < 0 ? err.text : "";
+    }
+    report_image(c, status, text);
+}
+
+/* Request the image. The container's state machine (machine.h) gets NAT_EV_IMAGE later,
+ * unless the agent stops. On success, c->rootfs is set. */
+static void image_begin(struct nat_container *c)
+{
+    const struct mu_container_info *info = &c->task->container;
+    const struct nat_image_ask ask = {.name = info->image,
+                                      .force = info->force_pull,
+                                      .sandbox = c->sandbox,
+                                      .container = &c->id};
+    c->image_wait = nat_images_get(c->n->images, &ask, on_image, c);
+}
+
+static void on_cancelled(void *arg)
+{
+    report_image(arg, -ECANCELED, "destroyed before it was started");
+}
+
+/* Cancel the request. NAT_EV_IMAGE still follows, because the machine waits for it. */
+static void image_cancel(struct nat_container *c)
+{
+    nat_images_cancel(c->image_wait);
+    c->image_wait = NULL;
+    /* The machine is in the middle of a step, so deliver the event in the next loop
+     * iteration. The container exists until then. */
+    plug_jobs_later(&c->n->jobs, on_cancelled, c);
+}
+
 static void apply(struct nat_container *c, const struct nat_effect *fx)
 {
     switch (fx->type) {
     case NAT_FX_GET_IMAGE:
-        nat_image_begin(c);
+        image_begin(c);
         break;
     case NAT_FX_CANCEL_IMAGE:
-        nat_image_cancel(c);
+        image_cancel(c);
         break;
     case NAT_FX_FIND_USER:
         start_find_rights(c);
@@ -141,7 +309,7 @@ static void apply(struct nat_container *c, const struct nat_effect *fx)
         }
         break;
     case NAT_FX_CLEAN:
-        nat_cleanup_start(c, fx);
+        cleanup_start(c, fx);
         break;
     case NAT_FX_TIMER:
         stop_timer(c);

@@ -4,7 +4,7 @@
  * - The container is known and its supervisor lives: connect to the supervisor again.
  * - The container is known and its supervisor is dead: find out how the container ended.
  * - A directory is not known: destroy this orphan. It is in our work_dir, so it is ours.
- * - A directory was deleted: end the container (lost.h).
+ * - A directory was deleted: end the container.
  *
  * Call these functions on the loop thread only. */
 #ifndef NAT_CONTAINER_RECOVERY_H

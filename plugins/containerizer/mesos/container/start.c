@@ -8,8 +8,8 @@
 #include "common/alloc.h"
 #include "common/jobs.h"
 #include "helper/state_dir.h"
-#include "reap.h"
 #include "rootfs/rootfs.h"
+#include "spawn.h"
 
 static void start_free(struct nat_start *st)
 {

@@ -13,7 +13,6 @@
 #include "machine.h"
 #include "network.h"
 #include "network/networks.h"
-#include "reap.h"
 #include "rootfs/rootfs.h"
 #include "spawn.h"
 #include "start.h"

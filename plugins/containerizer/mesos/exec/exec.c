@@ -16,7 +16,6 @@
 #include "exec_end.h"
 #include "link.h"
 #include "pipes.h"
-#include "reap.h"
 #include "rights.h"
 #include "rootfs/rootfs.h"
 #include "spawn.h"

@@ -18,7 +18,7 @@ int nat_child_go(const struct nat_spec *spec, struct nat_fault *fault);
 /* Let the kernel kill this child when its parent ends. Call this function after switching
  * the user, because the switch clears this setting. */
 int nat_child_die_with(pid_t parent, struct nat_fault *fault);
-/* Confine the child (confine.h), and execute the program. The program is searched for in
+/* Confine the child, and execute the program. The program is searched for in
  * the PATH of spec->envp. */
 _Noreturn void nat_child_exec(const struct nat_spec *spec, int fault_fd);
 /* Report the failure to the parent, and exit. The fault is sent as one message. */

@@ -2,7 +2,7 @@
  *
  *   record       the plugins' configuration and result (codec_record.h). It is written
  *                before the first plugin runs, and again after the last one.
- *   ns           the network namespace (namespace.h)
+ *   ns           the network namespace
  *   hosts, hostname, resolv.conf
  *                the containers see these files in /etc
  *
@@ -11,6 +11,10 @@
  */
 #ifndef NAT_NETWORK_DIRECTORY_H
 #define NAT_NETWORK_DIRECTORY_H
+
+#include <stdbool.h>
+
+#include <muster/error.h>
 
 #include "codec_record.h"
 
@@ -29,5 +33,19 @@ int nat_net_dir_finish(const char *dir,
 struct nat_record *nat_net_dir_load(const char *dir);
 /* It is no error if there is no such directory. */
 int nat_net_dir_remove(const char *dir, struct mu_error *err);
+
+/* Creates network namespaces that exist until nat_namespace_remove() is called.
+ *
+ * Normally, the kernel removes a namespace when its last process exits. The CNI plugins
+ * could then no longer find out what to remove on the host. So a bind mount keeps the
+ * namespace alive. Worker threads call these functions. */
+
+/* Create a namespace in which only `lo` is up, and mount it on a new file. */
+int nat_namespace_make(const char *path, struct mu_error *err);
+/* Return true if a namespace is mounted on the file. After a reboot of the host, only the
+ * file is left, so the result is false. */
+bool nat_namespace_is_there(const char *path);
+/* Remove the file and the mount. It is no error if there is none. */
+int nat_namespace_remove(const char *path);
 
 #endif

@@ -8,6 +8,7 @@
 #ifndef NAT_ROOTFS_ROOTFS_H
 #define NAT_ROOTFS_ROOTFS_H
 
+#include <muster/error.h>
 #include <muster/task.h>
 
 #include "helper/wire.h"
@@ -41,5 +42,17 @@ bool nat_rootfs_encode(const struct nat_rootfs *r,
 /* Read the encoded settings from the file "image" in the state directory. Returns NULL if
  * there is no such file, or if it is damaged. Blocks. */
 struct nat_rootfs *nat_rootfs_load(const char *state_dir, struct nat_user *out_user);
+
+/* Combines the task's command with the image's Entrypoint and Cmd into the command of the
+ * container. Does no I/O. */
+
+/* The rules are those of Mesos' isolator docker/runtime. On success, the caller frees
+ * *out_program and releases *out_argv, which begins with argv[0]. */
+MU_NODISCARD int nat_command_make(const struct mu_command *task,
+                                  const struct mu_strings *entrypoint,
+                                  const struct mu_strings *cmd,
+                                  char **out_program,
+                                  struct mu_strings *out_argv,
+                                  struct mu_error *err);
 
 #endif
