@@ -20,7 +20,7 @@
 #include "base/prng.h"
 #include "base/vec.h"
 #include "disk.h"
-#include "replicated_log/paxos/explain.h"
+#include "replicated_log/paxos/health.h"
 #include "replicated_log/paxos/machine.h"
 
 #define NODES_MAX 7

@@ -7,7 +7,6 @@
 
 #include <muster/time.h>
 
-#include "paxos/explain.h"
 #include "paxos/health.h"
 
 static void gauge(const struct rlog_driver *d, const char *what, double value)

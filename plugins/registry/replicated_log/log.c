@@ -40,12 +40,77 @@ static void answer_later(struct rlog_log *log)
     }
 }
 
+static void requests_init(struct rlog_requests *q)
+{
+    *q = (struct rlog_requests){0};
+    q->end = &q->first;
+}
+
+static struct rlog_request *requests_add(struct rlog_requests *q,
+                                         enum rlog_request_kind kind,
+                                         struct mu_registry_store *store,
+                                         void *arg)
+{
+    struct rlog_request *r = plug_alloc(sizeof(*r));
+    *r = (struct rlog_request){
+        .kind = kind, .store = store, .arg = arg, .token = ++q->last_token};
+    *q->end = r;
+    q->end = &r->next;
+    return r;
+}
+
+/* Record the result of the request with this token, if that request exists. text may be
+ * NULL. */
+static void
+requests_finish(struct rlog_requests *q, uint64_t token, int status, const char *text)
+{
+    struct rlog_request *r = q->first;
+    while (r != NULL && r->token != token) {
+        r = r->next;
+    }
+    if (r != NULL) {
+        r->is_ready = true;
+        r->status = status;
+        r->text = plug_strdup(text);
+    }
+}
+
+/* The log has failed. Fail all recoveries and commits that have no result yet. */
+static void requests_fail(struct rlog_requests *q, int status)
+{
+    for (struct rlog_request *r = q->first; r != NULL; r = r->next) {
+        /* Skip close requests, because a store can be closed although its log has failed.
+         * Also skip requests that have their result already. */
+        if (r->kind != RLOG_REQUEST_CLOSE && !r->is_ready) {
+            r->is_ready = true;
+            r->status = status;
+        }
+    }
+}
+
+/* Remove the first request. The caller frees it with request_free(). */
+static struct rlog_request *requests_take(struct rlog_requests *q)
+{
+    struct rlog_request *r = q->first;
+    q->first = r->next;
+    if (q->first == NULL) {
+        q->end = &q->first;
+    }
+    return r;
+}
+
+static void request_free(struct rlog_request *r)
+{
+    free(r->text);
+    free(r);
+}
+
 /* ---- the driver's events ---- */
 
 static void on_finished(void *arg, uint64_t token, int status, const char *text)
 {
     struct rlog_log *log = arg;
-    rlog_requests_finish(&log->requests, token, status, text);
+    requests_finish(&log->requests, token, status, text);
 }
 
 static void on_fenced(void *arg)
@@ -113,7 +178,7 @@ int rlog_log_open(struct rlog_log *log, const struct mu_host *host, struct mu_er
                                            .is_replicated = log->is_replicated,
                                            .events = &driver_events,
                                            .arg = log};
-    rlog_requests_init(&log->requests);
+    requests_init(&log->requests);
     int rc = rlog_driver_open(&log->driver, &cfg, err);
     /* Closing a journal takes some time, so the caller cannot destroy the log at once. */
     if (rc < 0 && log->driver.journal != NULL) {
@@ -231,7 +296,7 @@ static void answer(struct rlog_log *log, struct rlog_request *r)
         answer_close(log, r);
         break;
     }
-    rlog_request_free(r);
+    request_free(r);
 }
 
 /* This master cannot write, but another master may be able to. So fence the writer: this
@@ -260,7 +325,7 @@ static void drain(struct rlog_log *log)
     while (r != NULL && r->is_ready) {
         bool is_last = &r->next == end;
         bool is_end = r->kind == RLOG_REQUEST_CLOSE;
-        (void)rlog_requests_take(&log->requests); /* this is r */
+        (void)requests_take(&log->requests); /* this is r */
         answer(log, r);
         /* The last store is closed, and the log is closing with it. No request is
          * left. */
@@ -299,7 +364,7 @@ static void on_turn(void *arg)
     log->turn = NULL;
     if (log->driver.status < 0) {
         /* Requests that the machine has not answered would wait for ever. */
-        rlog_requests_fail(&log->requests, log->driver.status);
+        requests_fail(&log->requests, log->driver.status);
     }
     drain(log);
 }
@@ -357,8 +422,7 @@ int rlog_store_recover(struct mu_registry_store *s,
     if (s->is_closing) {
         return mu_fail(err, -ECANCELED, "registry replicated_log: the store is closing");
     }
-    struct rlog_request *r =
-        rlog_requests_add(&log->requests, RLOG_REQUEST_RECOVER, s, arg);
+    struct rlog_request *r = requests_add(&log->requests, RLOG_REQUEST_RECOVER, s, arg);
     r->on_entry = on_entry;
     r->done = cb;
     s->is_refused = false;
@@ -433,7 +497,7 @@ int rlog_store_commit(struct mu_registry_store *s,
     int rc = encode(&b, s->epoch, ops, count, err);
     if (rc == 0) {
         struct rlog_request *r =
-            rlog_requests_add(&log->requests, RLOG_REQUEST_COMMIT, s, arg);
+            requests_add(&log->requests, RLOG_REQUEST_COMMIT, s, arg);
         r->done = cb;
         if (log->driver.status < 0 || log->writer != s) {
             answer_at_once(log, r,
@@ -481,8 +545,7 @@ void rlog_store_close(struct mu_registry_store *s, mu_cb closed_cb, void *arg)
     if (log->writer == s && log->quorum > 1) { /* its commits might wait for ever */
         rlog_driver_resign(&log->driver);
     }
-    struct rlog_request *r =
-        rlog_requests_add(&log->requests, RLOG_REQUEST_CLOSE, s, arg);
+    struct rlog_request *r = requests_add(&log->requests, RLOG_REQUEST_CLOSE, s, arg);
     r->closed = closed_cb;
     answer_at_once(log, r, 0);
 }

@@ -15,7 +15,34 @@
 #include <muster/kind/registry.h>
 
 #include "driver.h"
-#include "requests.h"
+
+/* The requests of the stores of one log. They are answered in the order in which they
+ * arrived, so a request that has its result may wait for earlier ones. */
+enum rlog_request_kind {
+    RLOG_REQUEST_RECOVER,
+    RLOG_REQUEST_COMMIT,
+    RLOG_REQUEST_CLOSE,
+};
+
+struct rlog_request {
+    struct rlog_request *next;
+    enum rlog_request_kind kind;
+    struct mu_registry_store *store;
+    /* Identifies the request in the driver's answers. */
+    uint64_t token;
+    bool is_started, is_ready;
+    int status;
+    char *text; /* NULL: the text of status */
+    mu_registry_entry_cb on_entry;
+    mu_registry_done_cb done;
+    mu_cb closed;
+    void *arg;
+};
+
+struct rlog_requests {
+    struct rlog_request *first, **end;
+    uint64_t last_token;
+};
 
 struct rlog_log {
     struct rlog_log *next; /* the owner's list */

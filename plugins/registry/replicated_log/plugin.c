@@ -17,7 +17,6 @@
 #include "log.h"
 #include "log_paths.h"
 #include "log_tool/inspect.h"
-#include "log_tool/search.h"
 #include "masters/outgoing.h"
 #include "masters/zk_members.h"
 #include "paxos/types.h"

@@ -21,7 +21,6 @@
 
 #include "base/vec.h"
 #include "replicated_log/map/codec.h"
-#include "replicated_log/paxos/explain.h"
 #include "replicated_log/paxos/health.h"
 #include "replicated_log/paxos/machine.h"
 

@@ -8,4 +8,11 @@
 /* See struct mu_registry_ops. */
 int rlog_inspect(const struct mu_registry_inspection *what, struct mu_error *err);
 
+/* Lists the keys of a log in the work_dir, for a master that uses another registry. See
+ * search() in <muster/kind/registry.h>. */
+
+int rlog_search(const struct mu_registry_search *what,
+                void **out_search,
+                struct mu_error *err);
+
 #endif

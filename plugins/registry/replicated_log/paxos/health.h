@@ -37,4 +37,10 @@ struct paxos_health {
  * replicas. The result is valid until the next step. */
 void paxos_health(const struct paxos *p, struct paxos_health *out);
 
+/* Tells operators what a replica waits for. The code does no I/O. */
+
+/* Append a text for operators that says what this replica waits for. Append nothing if it
+ * does not wait. */
+void paxos_explain(const struct paxos *p, struct mu_buf *out);
+
 #endif

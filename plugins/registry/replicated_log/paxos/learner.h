@@ -1,7 +1,7 @@
 /* Commits chosen values: this replica applies them, and the coordinator answers its
  * clients. A replica learns that a value is chosen from the votes that its own
  * coordinator has counted, from another coordinator, or from a replica that has committed
- * more (catchup.c). The code does no I/O. */
+ * more. The code does no I/O. */
 #ifndef PAXOS_LEARNER_H
 #define PAXOS_LEARNER_H
 
@@ -18,5 +18,11 @@ void learner_on_committed(struct paxos *p,
                           uint64_t committed);
 /* Commit the values for which the coordinator has the votes. */
 void learner_commit_voted(struct paxos *p);
+
+/* Applies the chosen values, or the snapshot of the map, that another replica has sent.
+ * replica/fetch.c requests this data, and answers such requests. */
+
+void catchup_on_values(struct paxos *p, uint64_t from, const struct paxos_message *m);
+void catchup_on_snapshot(struct paxos *p, uint64_t from, const struct paxos_message *m);
 
 #endif

@@ -166,7 +166,7 @@ struct paxos {
     /* When paxos_explain() began to report a reason for waiting. 0: it reports none. */
     uint64_t waits_since_ms;
     uint64_t warned_ms;
-    uint64_t random; /* random.c */
+    uint64_t random; /* types.c */
 
     /* join.c: told_status is the last durable status. The replica reports only
      * told_status to other replicas. It votes only when both status and told_status are
@@ -214,14 +214,14 @@ struct paxos {
         uint64_t to, peer, asked_ms;
         uint64_t position; /* of the last FETCH; 0: it was answered */
     } fetch;
-    /* catchup.c: the snapshot that this replica receives */
+    /* learner.c: the snapshot that this replica receives */
     struct {
         uint64_t position;
         uint32_t next, parts;
         struct paxos_members members;
         struct rlog_state state;
     } in;
-    /* serve.c: the snapshot that this replica sends */
+    /* fetch.c: the snapshot that this replica sends */
     struct {
         uint64_t position, used_ms;
         struct paxos_members members;

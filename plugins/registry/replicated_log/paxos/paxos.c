@@ -9,10 +9,9 @@
 #include <muster/log.h>
 
 #include "../map/codec.h"
-#include "catchup.h"
 #include "common/alloc.h"
 #include "coordinator/coordinator.h"
-#include "explain.h"
+#include "health.h"
 #include "learner.h"
 #include "messages/peer_status.h"
 #include "messages/peers.h"
@@ -22,7 +21,6 @@
 #include "replica/join.h"
 #include "replica/journal.h"
 #include "replica/replay.h"
-#include "replica/serve.h"
 #include "replica/votes.h"
 
 #define WAITS_LONG_MS 3000u /* after this wait, a replica logs the reason */

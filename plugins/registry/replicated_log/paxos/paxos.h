@@ -13,7 +13,7 @@
 #include "../map/store_state.h"
 #include "effects.h"
 #include "messages/wire.h"
-#include "replica/snapshot.h"
+#include "replica/replay.h"
 #include "ring.h"
 
 struct paxos;

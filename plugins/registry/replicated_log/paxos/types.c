@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "machine.h"
 
 static int compare(uint64_t a, uint64_t b)
 {
@@ -113,4 +114,13 @@ bool paxos_members_same_ids(const struct paxos_members *a, const struct paxos_me
         }
     }
     return true;
+}
+
+/* xorshift64* (Vigna 2016) */
+uint64_t paxos_random(struct paxos *p, uint64_t low, uint64_t high)
+{
+    p->random ^= p->random >> 12;
+    p->random ^= p->random << 25;
+    p->random ^= p->random >> 27;
+    return low + (p->random * 2685821657736338717u) % (high - low + 1);
 }

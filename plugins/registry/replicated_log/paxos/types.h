@@ -6,6 +6,8 @@
 #ifndef PAXOS_TYPES_H
 #define PAXOS_TYPES_H
 
+#include <stdint.h>
+
 #include <muster/buf.h>
 #include <muster/error.h>
 
@@ -70,5 +72,14 @@ uint32_t paxos_count_bits(uint32_t votes);
 bool paxos_members_add(struct paxos_members *m, uint64_t id, const char *address);
 void paxos_members_remove(struct paxos_members *m, uint64_t id);
 bool paxos_members_same_ids(const struct paxos_members *a, const struct paxos_members *b);
+
+/* Random numbers from the seed of the machine. The machine uses them only to vary the
+ * delays of retries, and to choose peers and the rounds of ballots. So the numbers need
+ * not be cryptographically secure. The code does no I/O. */
+
+struct paxos;
+
+/* Return a number from low to high, both included. */
+uint64_t paxos_random(struct paxos *p, uint64_t low, uint64_t high);
 
 #endif

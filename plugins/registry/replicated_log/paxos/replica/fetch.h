@@ -1,5 +1,5 @@
 /* A replica that is behind asks another replica for the chosen values that it has missed.
- * catchup.c handles the answers. The code does no I/O. */
+ * learner.c handles the answers. The code does no I/O. */
 #ifndef PAXOS_FETCH_H
 #define PAXOS_FETCH_H
 
@@ -19,5 +19,12 @@ void fetch_go_on(struct paxos *p);
 void fetch_tick(struct paxos *p);
 /* Forget the parts of a map that have arrived. */
 void fetch_forget_map(struct paxos *p);
+
+/* Gives chosen values to replicas that are behind: the missing values, or a snapshot of
+ * the map if this replica no longer keeps all of these values. The code does no I/O. */
+
+void serve_on_fetch(struct paxos *p, uint64_t from, const struct paxos_message *m);
+/* Free a snapshot that no replica asks for any more. */
+void serve_tick(struct paxos *p);
 
 #endif

@@ -166,7 +166,7 @@ static void decide(struct paxos *p)
     struct census c = count(p);
     uint32_t all = 2 * p->quorum - 1;
     if (c.has_two_logs) {
-        return; /* an operator must choose; explain.c tells what to do */
+        return; /* an operator must choose; health.c tells what to do */
     }
     /* Use the quorum of the existing log, which may differ from this master's
      * --quorum. */
