@@ -10,7 +10,6 @@
 
 #include "common/alloc.h"
 #include "common/app_of_task.h"
-#include "common/deployment_part.h"
 #include "common/metric_name.h"
 
 void plug_viewer_init(struct plug_viewer *v,
@@ -268,12 +267,90 @@ static void on_group(void *arg, const void *row)
     show(arg, sees_app(arg, ((const struct mu_group_row *)row)->id), row);
 }
 
+/* The part of a deployment that concerns some of its apps. */
+
+struct plug_deployment_part {
+    struct mu_deployment_row row;
+    /* Memory that the row points to. */
+    const char **affected;
+    struct mu_deployment_step *steps;
+    struct mu_deployment_action *actions;
+};
+
+static bool deployment_part(const struct mu_deployment_row *d,
+                            bool (*is_wanted)(void *arg, const char *app_id),
+                            void *arg,
+                            struct plug_deployment_part *out);
+
+/* Return true if the text begins with the name of an app that is not in the part. The
+ * core begins such a text with the app that the deployment waits for, as in "/shop/web: 1
+ * of 2 running". */
+static bool names_other(const struct plug_deployment_part *p, const char *text)
+{
+    size_t len = text != NULL && text[0] == '/' ? strcspn(text, ": ") : 0;
+    for (size_t i = 0; i < p->row.affected_count; i++) {
+        if (strlen(p->affected[i]) == len && strncmp(p->affected[i], text, len) == 0) {
+            return false;
+        }
+    }
+    return len > 0;
+}
+
+/* Copy d without the apps that is_wanted refuses. The steps keep their numbers, so a step
+ * may become empty. The strings are borrowed from d. Returns false if no app is left.
+ * The caller must release *out in either case. */
+static bool deployment_part(const struct mu_deployment_row *d,
+                            bool (*is_wanted)(void *arg, const char *app_id),
+                            void *arg,
+                            struct plug_deployment_part *out)
+{
+    size_t actions = 0;
+    for (size_t i = 0; i < d->step_count; i++) {
+        actions += d->steps[i].count;
+    }
+    *out = (struct plug_deployment_part){
+        .row = *d,
+        .affected = plug_alloc_array(d->affected_count, sizeof(*out->affected)),
+        .steps = plug_alloc_array(d->step_count, sizeof(*out->steps)),
+        .actions = plug_alloc_array(actions, sizeof(*out->actions)),
+    };
+    out->row.affected = out->affected;
+    out->row.steps = out->steps;
+    out->row.affected_count = 0;
+    for (size_t i = 0; i < d->affected_count; i++) {
+        if (is_wanted(arg, d->affected[i])) {
+            out->affected[out->row.affected_count++] = d->affected[i];
+        }
+    }
+    struct mu_deployment_action *at = out->actions;
+    for (size_t i = 0; i < d->step_count; i++) {
+        out->steps[i].actions = at;
+        for (size_t k = 0; k < d->steps[i].count; k++) {
+            if (is_wanted(arg, d->steps[i].actions[k].app_id)) {
+                *at++ = d->steps[i].actions[k];
+            }
+        }
+        out->steps[i].count = (size_t)(at - out->steps[i].actions);
+    }
+    if (names_other(out, d->waiting_for)) {
+        out->row.waiting_for = "other apps of this deployment";
+    }
+    return out->row.affected_count > 0;
+}
+
+static void deployment_part_release(struct plug_deployment_part *p)
+{
+    free(p->affected);
+    free(p->steps);
+    free(p->actions);
+}
+
 static void on_deployment(void *arg, const void *row)
 {
     struct plug_deployment_part part;
-    bool is_visible = plug_deployment_part(row, is_app_wanted, arg, &part);
+    bool is_visible = deployment_part(row, is_app_wanted, arg, &part);
     show(arg, is_visible, &part.row);
-    plug_deployment_part_release(&part);
+    deployment_part_release(&part);
 }
 
 static void on_framework(void *arg, const void *row)
@@ -615,12 +692,12 @@ void plug_view_event(const struct plug_viewer *v,
         cb(arg, ev);
     } else if (ev->deployment != NULL) {
         struct plug_deployment_part part;
-        if (plug_deployment_part(ev->deployment, is_app_wanted, &f, &part)) {
+        if (deployment_part(ev->deployment, is_app_wanted, &f, &part)) {
             struct mu_event visible = *ev;
             visible.deployment = &part.row;
             cb(arg, &visible);
         }
-        plug_deployment_part_release(&part);
+        deployment_part_release(&part);
     } else if (sees_event(&f, ev)) {
         cb(arg, ev);
     }

@@ -4,13 +4,13 @@
  * counts, ...) are ignored, because clients send back what they received. */
 #include "definitions/codec_app.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include <muster/json_writer.h>
 
 #include "definitions/app_id.h"
 #include "definitions/codec_checks.h"
-#include "definitions/codec_command.h"
 #include "definitions/codec_constraints.h"
 #include "definitions/codec_container.h"
 #include "definitions/codec_dependencies.h"
@@ -96,6 +96,83 @@ static void decode_network(const struct mrt_at *at,
     mrt_ports_decode(&n, body);
 }
 
+/* The program of an app: the members `cmd`, `args`, `user` and `executor`. */
+
+struct json_t;
+struct mrt_at;
+
+static void
+command_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
+{
+    bool has_cmd = mrt_read_text(at, body, "cmd", &app->cmd);
+    bool has_args = mrt_read_strings(at, body, "args", &app->args);
+    if (has_args) {
+        app->has_args = true;
+    }
+    /* An app has either `cmd` or `args`. A partial update that gives one of them removes
+     * the other. */
+    if (has_cmd && !has_args) {
+        app->has_args = false;
+        mu_strings_release(&app->args);
+    } else if (has_args && !has_cmd) {
+        mu_text_set(&app->cmd, NULL);
+    }
+    (void)mrt_read_word(at, body, "user", &app->user);
+}
+
+/* Check the command of the complete definition. Add a problem if it has both `cmd` and
+ * `args`, or if `cmd` is empty. A definition without an image must have either `cmd` or
+ * `args`. */
+static void command_settle(const struct mrt_at *at, const struct mu_app *app)
+{
+    bool has_cmd = app->cmd != NULL, has_args = app->has_args && app->args.count > 0;
+    /* Without a command, the image's own command runs. So an app needs `cmd` or `args`
+     * only if it has no image. */
+    if ((has_cmd && has_args) ||
+        (!has_cmd && !has_args && !(app->has_container && app->image != NULL))) {
+        mrt_problem_add(at->problems, MRT_MODEL, at->path,
+                        "AppDefinition must either contain one of 'cmd' or 'args', "
+                        "and/or a 'container'.");
+    }
+    if (has_cmd && app->cmd[0] == '\0') {
+        mrt_refuse(at, "cmd", "must not be an empty string");
+    }
+}
+
+/* Refuse custom executors, which Muster does not support.
+ *
+ * A custom executor is refused, not ignored. Otherwise an app that relies on it would run
+ * differently from what its author expects, without any error. */
+static void executor_decode(const struct mrt_at *at, const json_t *body)
+{
+    char *executor = NULL;
+    if (mrt_read_word(at, body, "executor", &executor) && executor[0] != '\0' &&
+        strcmp(executor, "//cmd") != 0) {
+        mrt_refuse(
+            at, "executor",
+            "custom executors are not supported by this version; use \"\" or \"//cmd\"");
+    }
+    free(executor);
+}
+
+static void command_write(struct mu_jw *w, const struct mu_app *app)
+{
+    if (app->cmd != NULL) {
+        mu_jw_kv_string(w, "cmd", app->cmd);
+    }
+    if (app->has_args) {
+        mrt_strings_write(w, "args", &app->args);
+    }
+    if (app->user != NULL) {
+        mu_jw_kv_string(w, "user", app->user);
+    }
+}
+
+static void executor_write(struct mu_jw *w, const struct mu_app *app)
+{
+    mu_jw_kv_string(w, "executor", app->executor == NULL ? "" : app->executor);
+}
+
 struct mu_app *mrt_app_decode(const struct mrt_at *at,
                               const json_t *body,
                               const struct mrt_app_source *source)
@@ -107,7 +184,7 @@ struct mu_app *mrt_app_decode(const struct mrt_at *at,
         return app;
     }
     mrt_id_decode(at, body, source, app);
-    mrt_command_decode(at, body, app);
+    command_decode(at, body, app);
     mrt_labels_decode(at, body, app);
     mrt_resources_decode(at, body, app);
     mrt_env_decode(at, body, app);
@@ -118,7 +195,7 @@ struct mu_app *mrt_app_decode(const struct mrt_at *at,
     mrt_dependencies_decode(at, body, app);
     mrt_strategies_decode(at, body, app);
     mrt_checks_decode(at, body, app);
-    mrt_executor_decode(at, body);
+    executor_decode(at, body);
     mrt_kept_decode(at, body, app);
     /* Members of answers, and members that have no effect in Marathon either. */
     MRT_ALLOW(at, body, "version", "versionInfo", "deployments", "tasks", "tasksStaged",
@@ -133,7 +210,7 @@ struct mu_app *mrt_app_decode(const struct mrt_at *at,
      * member could not be read. The functions check the merged app, because Marathon also
      * validates a partial update together with the stored definition. */
     if (!mrt_problems_shape(at->problems)) {
-        mrt_command_settle(at, app);
+        command_settle(at, app);
         mrt_external_settle(at, app);
         mrt_single_instance_settle(at, app);
         mrt_disks_settle(at, app);
@@ -160,10 +237,10 @@ static void version_write(struct mu_jw *w, const struct mu_app *app)
 void mrt_definition_write(struct mu_jw *w, const struct mu_app *app)
 {
     mu_jw_kv_string(w, "id", app->id);
-    mrt_command_write(w, app);
+    command_write(w, app);
     mrt_env_write(w, app);
     mrt_resources_write(w, app);
-    mrt_executor_write(w, app);
+    executor_write(w, app);
     mrt_constraints_write(w, app);
     mrt_fetch_write(w, app);
     mrt_container_write(w, app);

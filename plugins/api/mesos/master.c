@@ -2,12 +2,20 @@
 #include "master.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+
+#include <muster/json_writer.h>
 
 #include "answers.h"
+#include "common/alloc.h"
+#include "common/leadership.h"
+#include "common/pieces.h"
+#include "frameworks.h"
 #include "leader.h"
-#include "long_answer.h"
 #include "objects.h"
 #include "query.h"
+#include "resources.h"
+#include "slaves.h"
 
 static void pid_text(const char *ip, uint32_t port, char *out, size_t size)
 {
@@ -86,6 +94,103 @@ static void write_registry(const struct plug_viewer *v, struct mu_jw *w)
     mu_jw_object_end(w);
 }
 
+/* A master's answer that lists all agents, or all frameworks and their tasks. Such an
+ * answer can have 100 MB, so it is written in pieces (common/pieces.h). The tasks may
+ * change between two pieces. Each task appears once, in the state that it has when it is
+ * written. */
+
+struct mso_long;
+
+struct mso_long {
+    struct plug_pieces pieces;
+    struct mso *m;
+    struct plug_viewer viewer;
+    struct plug_leadership leadership;
+    struct mu_jw w; /* keeps its state from one piece to the next */
+    struct mso_slaves slaves;
+    struct mso_frameworks frameworks;
+    const char *const *empty;
+    struct mso_script script;
+};
+
+static void destroy(struct plug_pieces *p)
+{
+    struct mso_long *l = (struct mso_long *)p;
+    mso_slaves_release(&l->slaves);
+    mso_frameworks_release(&l->frameworks);
+    plug_pieces_release(p);
+    free(l);
+}
+
+static int write_some(struct plug_pieces *p)
+{
+    struct mso_long *l = (struct mso_long *)p;
+    int rc = plug_leadership_check(&l->leadership, l->viewer.core);
+    rc = rc != 0 ? rc : mso_slaves_write(&l->slaves);
+    rc = rc != 0 ? rc : mso_frameworks_write(&l->frameworks);
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; l->empty[i] != NULL; i++) {
+        mso_write_empty(&l->w, l->empty[i]);
+    }
+    mu_jw_object_end(&l->w);
+    (void)mu_buf_puts(&p->out, l->script.end);
+    return 0;
+}
+
+/* Begin an answer with a JSON object. The caller writes its first members with
+ * long_writer(), and chooses the lists that follow with the two mso_long_add
+ * functions. */
+static struct mso_long *long_begin(const struct mso_route *r,
+                                   struct mu_http_exchange *x,
+                                   const struct mu_http_request *req)
+{
+    struct mso_long *l = PLUG_NEW(struct mso_long);
+    plug_pieces_init(&l->pieces, r->mso->host, x, MSO_JSON_MAX);
+    l->pieces.write = write_some;
+    l->pieces.destroy = destroy;
+    l->m = r->mso;
+    mso_viewer_init(r, req, &l->viewer);
+    plug_leadership_note(&l->leadership, l->viewer.core);
+    mso_script_of(req, &l->script);
+    (void)mu_buf_puts(&l->pieces.out, l->script.begin);
+    mu_jw_init(&l->w, &l->pieces.out);
+    mu_jw_object_begin(&l->w);
+    return l;
+}
+
+static struct mu_jw *long_writer(struct mso_long *l)
+{
+    return &l->w;
+}
+
+static const struct plug_viewer *long_viewer(const struct mso_long *l)
+{
+    return &l->viewer;
+}
+
+/* id selects one agent or framework, and NULL selects all. If is_full is true, the answer
+ * also lists each reservation and volume. */
+static void long_add_slaves(struct mso_long *l, const char *id, bool is_full)
+{
+    mso_slaves_begin(&l->slaves, &l->viewer, &l->w, id, is_full);
+}
+
+static void long_add_frameworks(struct mso_long *l, const char *id)
+{
+    mso_frameworks_begin(&l->frameworks, &l->viewer, &l->w, id);
+}
+
+/* Write the chosen lists, then an empty list for each key in `empty`, and send the
+ * answer. `empty` ends with NULL. It is not copied, so it must stay valid until the
+ * answer is complete. */
+static void long_send(struct mso_long *l, const char *const *empty)
+{
+    l->empty = empty;
+    mso_send_pieces(l->m, &l->pieces, l->script.type);
+}
+
 void mso_on_master_state(void *arg,
                          struct mu_http_exchange *x,
                          const struct mu_http_request *req)
@@ -95,18 +200,18 @@ void mso_on_master_state(void *arg,
         return;
     }
     static const char *const empty[] = {"orphan_tasks", "unregistered_frameworks", NULL};
-    struct mso_long *l = mso_long_begin(r, x, req);
-    const struct plug_viewer *v = mso_long_viewer(l);
-    struct mu_jw *w = mso_long_writer(l);
+    struct mso_long *l = long_begin(r, x, req);
+    const struct plug_viewer *v = long_viewer(l);
+    struct mu_jw *w = long_writer(l);
     mso_write_build(w);
     (void)plug_view(v, MU_Q_MASTER, NULL, write_master, w);
     mso_write_flag(v, w, "cluster");
     mso_write_flag(v, w, "log_dir");
     mso_write_flags(v, w);
     write_registry(v, w);
-    mso_long_add_slaves(l, NULL, false);
-    mso_long_add_frameworks(l, NULL);
-    mso_long_send(l, empty);
+    long_add_slaves(l, NULL, false);
+    long_add_frameworks(l, NULL);
+    long_send(l, empty);
 }
 
 void mso_on_frameworks(void *arg,
@@ -117,9 +222,9 @@ void mso_on_frameworks(void *arg,
     const struct mso_route *r = arg;
     char only[MU_ID_MAX];
     if (mso_lead_or_redirect(r, x, req)) {
-        struct mso_long *l = mso_long_begin(r, x, req);
-        mso_long_add_frameworks(l, mso_query_id(req, "framework_id", only));
-        mso_long_send(l, empty);
+        struct mso_long *l = long_begin(r, x, req);
+        long_add_frameworks(l, mso_query_id(req, "framework_id", only));
+        long_send(l, empty);
     }
 }
 
@@ -131,9 +236,9 @@ void mso_on_slaves(void *arg,
     const struct mso_route *r = arg;
     char only[MU_ID_MAX];
     if (mso_lead_or_redirect(r, x, req)) {
-        struct mso_long *l = mso_long_begin(r, x, req);
-        mso_long_add_slaves(l, mso_query_id(req, "slave_id", only), true);
-        mso_long_send(l, empty);
+        struct mso_long *l = long_begin(r, x, req);
+        long_add_slaves(l, mso_query_id(req, "slave_id", only), true);
+        long_send(l, empty);
     }
 }
 
@@ -150,5 +255,127 @@ void mso_on_master_registry(void *arg,
     mso_object_begin(&o);
     (void)plug_view(&v, MU_Q_MASTER, NULL, write_master, &o.w);
     write_registry(&v, &o.w);
+    mso_object_reply(&o, r->mso, x);
+}
+
+static void write_id(struct mu_jw *w, const char *id)
+{
+    mu_jw_key(w, "id");
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "value", id);
+    mu_jw_object_end(w);
+}
+
+static void write_master_info(void *arg, const void *row)
+{
+    struct mu_jw *w = arg;
+    const struct mu_master_row *m = row;
+    mu_jw_key(w, "info");
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", m->id);
+    mu_jw_kv_string(w, "hostname", m->hostname);
+    mu_jw_kv_int(w, "port", m->port);
+    mu_jw_kv_string(w, "version", m->version);
+    mu_jw_object_end(w);
+}
+
+static void write_agent(void *arg, const void *row)
+{
+    struct mu_jw *w = arg;
+    const struct mu_agent_row *a = row;
+    mu_jw_object_begin(w);
+    mu_jw_key(w, "info");
+    mu_jw_object_begin(w);
+    write_id(w, a->id);
+    mu_jw_kv_string(w, "hostname", a->hostname);
+    mu_jw_kv_int(w, "port", a->port);
+    mso_write_full(w, "resources", a->total_detailed);
+    mu_jw_object_end(w);
+    if (a->deactivated) {
+        mu_jw_kv_bool(w, "deactivated", true);
+    }
+    mu_jw_object_end(w);
+}
+
+/* Mesos keeps only the weights that differ from 1. */
+static void write_weight(void *arg, const void *row)
+{
+    struct mu_jw *w = arg;
+    const struct mu_role_row *r = row;
+    if (r->weight_milli != 1000) {
+        mu_jw_object_begin(w);
+        mu_jw_key(w, "info");
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "role", r->name);
+        mu_jw_key(w, "weight");
+        mu_jw_milli_double(w, (int64_t)r->weight_milli);
+        mu_jw_object_end(w);
+        mu_jw_object_end(w);
+    }
+}
+
+static void
+write_quantities(struct mu_jw *w, const char *key, const struct mu_resources *r)
+{
+    mu_jw_key(w, key);
+    mu_jw_object_begin(w);
+    for (size_t i = 0; i < r->count; i++) {
+        mu_jw_key(w, r->v[i].name);
+        mu_jw_object_begin(w);
+        mu_jw_key(w, "value");
+        mu_jw_milli_double(w, r->v[i].scalar_milli);
+        mu_jw_object_end(w);
+    }
+    mu_jw_object_end(w);
+}
+
+static void write_quota(void *arg, const void *row)
+{
+    struct mu_jw *w = arg;
+    const struct mu_role_row *r = row;
+    if (r->guarantee != NULL) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "role", r->name);
+        write_quantities(w, "guarantees", r->guarantee);
+        write_quantities(w, "limits", r->limit);
+        mu_jw_object_end(w);
+    }
+}
+
+static void write_list(const struct plug_viewer *v,
+                       struct mu_jw *w,
+                       const char *key,
+                       uint32_t type,
+                       mu_row_cb write)
+{
+    mu_jw_key(w, key);
+    mu_jw_array_begin(w);
+    (void)plug_view(v, type, NULL, write, w);
+    mu_jw_array_end(w);
+}
+
+void mso_on_registrar(void *arg,
+                      struct mu_http_exchange *x,
+                      const struct mu_http_request *req)
+{
+    const struct mso_route *r = arg;
+    struct plug_viewer v;
+    struct mso_object o;
+    /* Only the leader knows the cluster. */
+    if (!mso_lead_or_redirect(r, x, req)) {
+        return;
+    }
+    mso_viewer_init(r, req, &v);
+    mso_object_begin(&o);
+    mu_jw_key(&o.w, "master");
+    mu_jw_object_begin(&o.w);
+    (void)plug_view(&v, MU_Q_MASTER, NULL, write_master_info, &o.w);
+    mu_jw_object_end(&o.w);
+    mu_jw_key(&o.w, "slaves");
+    mu_jw_object_begin(&o.w);
+    write_list(&v, &o.w, "slaves", MU_Q_AGENTS, write_agent);
+    mu_jw_object_end(&o.w);
+    write_list(&v, &o.w, "weights", MU_Q_ROLES, write_weight);
+    write_list(&v, &o.w, "quota_configs", MU_Q_ROLES, write_quota);
     mso_object_reply(&o, r->mso, x);
 }

@@ -20,7 +20,7 @@ struct mst {
     struct plug_relays relays;        /* master/agents.c: requests for agents */
     struct mst_changes *changes;      /* master/changes.c; NULL while unused */
     struct plug_pieces *long_answers; /* answers being sent in pieces */
-    struct mst_upload *upload;        /* backup/restore.c; NULL: none */
+    struct mst_upload *upload;        /* backup/backup.c; NULL: none */
     /* agent/transfer.c */
     struct mst_transfer *transfers;
     size_t transfer_count;

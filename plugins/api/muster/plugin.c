@@ -6,7 +6,7 @@
 
 #include "agent/exec.h"
 #include "agent/transfer.h"
-#include "backup/restore.h"
+#include "backup/backup.h"
 #include "common/alloc.h"
 #include "instance.h"
 #include "master/agents.h"

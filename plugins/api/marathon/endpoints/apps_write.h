@@ -21,4 +21,10 @@ void mrt_submit_new_app(struct mrt_call *c,
                         void (*done)(struct mrt_call *c,
                                      const struct mu_command_result *r));
 
+/* POST of older versions to /v2/apps/{id}/versions. Marathon has no such request. */
+
+struct mrt_call;
+
+void mrt_app_versions_add(struct mrt_call *c);
+
 #endif

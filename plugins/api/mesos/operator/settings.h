@@ -37,4 +37,12 @@ void mso_on_machine_up(void *arg,
                        struct mu_http_exchange *x,
                        const struct mu_http_request *req);
 
+/* /logging/toggle reports the logging level of this process, or raises it for a while.
+ * Loop thread. */
+
+/* arg is a struct mso_route. */
+void mso_on_logging(void *arg,
+                    struct mu_http_exchange *x,
+                    const struct mu_http_request *req);
+
 #endif

@@ -11,4 +11,11 @@ void mst_on_task_usage(void *arg,
                        struct mu_http_exchange *x,
                        const struct mu_http_request *req);
 
+/* GET /metrics/prometheus of agents: the metrics of the process, and the measured usage
+ * of its host. */
+
+void mst_on_agent_metrics(void *arg,
+                          struct mu_http_exchange *x,
+                          const struct mu_http_request *req);
+
 #endif

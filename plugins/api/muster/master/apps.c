@@ -1,13 +1,16 @@
 /* See apps.h. */
 #include "master/apps.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+#include <muster/json_writer.h>
+#include <muster/task.h>
 
 #include "common/alloc.h"
 #include "master/app_row.h"
 #include "master/changes.h"
 #include "master/cluster.h"
-#include "master/groups.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
@@ -45,6 +48,45 @@ static bool is_found(const struct mu_app *app, const char *part)
     return is_found;
 }
 
+/* Collects the ids of app groups, and writes them as a JSON array without duplicates. */
+
+/* Add all groups above the app or group `id`. For "/a/b/c", these are "/a/b" and "/a".
+ * The list may contain duplicates afterwards. */
+static void groups_add_parents(struct mu_strings *groups, const char *id)
+{
+    char *parent = plug_strdup(id);
+    char *slash;
+    /* Remove one segment after the other, and stop at the leading slash. The root is not
+     * in the list, because it always exists. */
+    while ((slash = strrchr(parent, '/')) != NULL && slash != parent) {
+        *slash = '\0';
+        mu_strings_add(groups, parent);
+    }
+    free(parent);
+}
+
+static int compare(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Sort the groups, and write them as one array without duplicates. */
+static void groups_write(struct mu_jw *w, struct mu_strings *groups)
+{
+    if (groups->count > 1) {
+        qsort(groups->v, groups->count, sizeof(*groups->v), compare);
+    }
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < groups->count; i++) {
+        /* A group is in the list once for each app or group below it. After sorting, the
+         * duplicates are neighbours, so skip an id that equals the previous id. */
+        if (i == 0 || strcmp(groups->v[i], groups->v[i - 1]) != 0) {
+            mu_jw_string(w, groups->v[i]);
+        }
+    }
+    mu_jw_array_end(w);
+}
+
 static void write_row(void *arg, const void *row)
 {
     struct list *l = arg;
@@ -52,7 +94,7 @@ static void write_row(void *arg, const void *row)
     struct mst_app_facts facts;
     /* MU_Q_GROUPS lists only the groups that exist even without apps. All other groups
      * follow from the ids of their apps. */
-    mst_groups_add_parents(&l->groups, r->app->id);
+    groups_add_parents(&l->groups, r->app->id);
     if (is_found(r->app, l->search)) {
         mst_cluster_facts(&l->cluster, r, &facts);
         mu_jw_object_begin(&l->o.w);
@@ -103,7 +145,7 @@ static void on_group(void *arg, const void *row)
     /* The core answers with all groups, so select those below the wanted group. */
     if (strcmp(g->id, "/") != 0 && is_in_group(l, g->id)) {
         mu_strings_add(&l->groups, g->id);
-        mst_groups_add_parents(&l->groups, g->id);
+        groups_add_parents(&l->groups, g->id);
     }
 }
 
@@ -124,7 +166,7 @@ static int write_list(struct list *l, const struct plug_viewer *v)
     mu_jw_array_end(w);
     rc = rc < 0 ? rc : plug_view(v, MU_Q_GROUPS, NULL, on_group, l);
     mu_jw_key(w, "groups");
-    mst_groups_write(w, &l->groups);
+    groups_write(w, &l->groups);
     return rc;
 }
 

@@ -5,7 +5,7 @@
 
 #include "master/leader.h"
 #include "requests/answers.h"
-#include "volumes/pending.h"
+#include "volumes/inventory.h"
 
 /* The sentence in the status names at most this many apps. */
 #define NAMES_MAX 3

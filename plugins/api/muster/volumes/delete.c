@@ -9,7 +9,6 @@
 #include "master/leader.h"
 #include "master/operator.h"
 #include "volumes/inventory.h"
-#include "volumes/pending.h"
 
 /* The volumes of an app's instance can only go together. */
 static void wipe(struct mst *m,

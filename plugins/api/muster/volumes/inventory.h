@@ -4,6 +4,7 @@
 #define MST_VOLUMES_INVENTORY_H
 
 #include "instance.h"
+#include "requests/answers.h"
 
 /* docs/muster-api.md explains the states. The first six belong to homes of apps. */
 enum mst_volume_state {
@@ -55,5 +56,13 @@ bool mst_may_change(struct mst *m,
                     struct mu_http_exchange *x,
                     const struct plug_viewer *viewer,
                     const char *app_id);
+
+/* A request about volumes that waits for the core. */
+
+/* Submit the command. If it succeeds, answer with `answer`. Takes over `answer`. */
+void mst_submit(struct mst *m,
+                struct mu_http_exchange *x,
+                struct mu_command_request *cmd,
+                struct mst_object *answer);
 
 #endif

@@ -9,7 +9,6 @@
 #include "master/leader.h"
 #include "requests/arguments.h"
 #include "volumes/inventory.h"
-#include "volumes/pending.h"
 
 struct restore {
     struct mst *m;

@@ -1,12 +1,13 @@
-/* See restore.h. */
-#include "backup/restore.h"
+/* See backup.h. */
+#include "backup/backup.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/admission.h"
 #include "common/alloc.h"
+#include "common/leadership.h"
+#include "master/leader.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 
@@ -225,13 +226,39 @@ add_piece(struct mst *m, struct mu_http_exchange *x, const struct mu_http_reques
     return u;
 }
 
+/* Return true if an administrator has sent the request, and this master leads. Otherwise
+ * the request is refused, or handled as by mst_lead(). */
+static bool admit(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb again)
+{
+    struct plug_leadership leadership;
+    plug_leadership_note(&leadership, m->core);
+    /* mst_lead() waits until the leader has loaded its state. A leader that waits for a
+     * restore never does that. */
+    if (!leadership.leads && !mst_lead(m, x, again)) {
+        return false;
+    }
+    struct plug_viewer viewer;
+    mst_viewer_init(m, m->host->http_request_of(x), &viewer);
+    if (!plug_is_administrator(&viewer)) {
+        mst_refuse(m, x, 403,
+                   "A backup holds all apps and their passwords, so it is only for "
+                   "administrators: --acls does not allow it.");
+        return false;
+    }
+    if (m->is_stopping) {
+        mst_refuse(m, x, 503, "This master is stopping.");
+        return false;
+    }
+    return true;
+}
+
 void mst_on_backup_restore(void *arg,
                            struct mu_http_exchange *x,
                            const struct mu_http_request *req)
 {
     struct mst *m = arg;
     bool may_replace = false;
-    if (!mst_backup_admit(m, x, mst_on_backup_restore) ||
+    if (!admit(m, x, mst_on_backup_restore) ||
         !mst_get_flag(m, x, "replace", &may_replace)) {
         return;
     }
@@ -253,4 +280,69 @@ void mst_on_backup_restore(void *arg,
     u->may_replace = may_replace;
     (void)m->core->query(m->core, MU_Q_MASTERS, NULL, ask_master, u);
     restore_if_all_have_answered(u);
+}
+
+struct download {
+    struct plug_pieces pieces; /* first, for destroy() */
+    struct mst *m;
+};
+
+static int write_nothing(struct plug_pieces *p)
+{
+    (void)p; /* the first piece is the whole file */
+    return 0;
+}
+
+static void destroy(struct plug_pieces *p)
+{
+    plug_pieces_release(p);
+    free(p);
+}
+
+static void refuse(struct mst *m, struct mu_http_exchange *x, int code, const char *text)
+{
+    mst_refuse(m, x, code == MU_E_UNAVAILABLE ? 503 : 409, "No backup was made: %s.",
+               text);
+}
+
+static void on_saved(void *arg, int status, const char *text, struct mu_buf *file)
+{
+    static const struct mu_http_header headers[] = {
+        {"Content-Type", "application/octet-stream"}, {"Cache-Control", "no-store"}};
+    struct download *d = arg;
+    struct mst *m = d->m;
+    if (status < 0 || m->is_stopping) {
+        refuse(m, d->pieces.x, status < 0 ? status : MU_E_UNAVAILABLE,
+               status < 0 ? text : "this master is stopping");
+        destroy(&d->pieces);
+    } else {
+        d->pieces.out = *file;
+        *file = (struct mu_buf){0};
+        plug_pieces_send(&d->pieces, &m->long_answers, headers, PLUG_COUNT_OF(headers));
+    }
+    plug_jobs_end(&m->jobs);
+}
+
+void mst_on_backup_save(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    (void)req;
+    if (!admit(m, x, mst_on_backup_save)) {
+        return;
+    }
+    struct download *d = PLUG_NEW(struct download);
+    d->m = m;
+    plug_pieces_init(&d->pieces, m->host, x, MU_BACKUP_MAX);
+    d->pieces.write = write_nothing;
+    d->pieces.destroy = destroy;
+    struct mu_error err;
+    int rc = m->core->backup_save(m->core, on_saved, d, &err);
+    if (rc < 0) {
+        refuse(m, x, rc, err.text);
+        destroy(&d->pieces);
+    } else {
+        plug_jobs_begin(&m->jobs);
+    }
 }

@@ -1,6 +1,6 @@
-/* POST, PUT and DELETE of pods, and of their instances. */
-#ifndef MRT_PODS_WRITE_H
-#define MRT_PODS_WRITE_H
+/* Pods and their instances: first POST, PUT and DELETE, then GET. */
+#ifndef MRT_PODS_H
+#define MRT_PODS_H
 
 struct mrt_call;
 
@@ -14,5 +14,16 @@ void mrt_pod_scale(struct mrt_call *c);
 void mrt_pod_restart(struct mrt_call *c);
 void mrt_pod_instances_kill(struct mrt_call *c);
 void mrt_pod_instance_kill(struct mrt_call *c);
+
+/* GET of pods: definitions, versions, and the status of their instances. */
+
+struct mrt_request;
+
+void mrt_pods_list(struct mrt_request *rq);
+void mrt_pod_get(struct mrt_request *rq);
+void mrt_pods_status(struct mrt_request *rq);
+void mrt_pod_status(struct mrt_request *rq);
+void mrt_pod_versions(struct mrt_request *rq);
+void mrt_pod_version(struct mrt_request *rq);
 
 #endif
