@@ -42,8 +42,6 @@ dep_jansson = dependency('jansson', version: '>= 2.14')
 dep_curl = dependency('libcurl', version: '>= 7.84')
 dep_ssl = dependency('openssl', version: '>= 3.0')
 dep_zlib = dependency('zlib')
-dep_protobuf_c = dependency('libprotobuf-c', version: '>= 1.4')
-protoc_c = find_program('protoc-c')
 dep_seccomp = dependency('libseccomp', version: '>= 2.5', required: false) # for --seccomp_profile_name
 dep_threads = dependency('threads')
 dep_ltdl = cc.find_library('ltdl', has_headers: 'ltdl.h')
@@ -95,6 +93,7 @@ has_ui = esbuild.found() and has_react and dep_wslay.found() and (
     'all' in get_option('plugins') or 'api_ui' in get_option('plugins'))
 # If the plugin for libmesos is not built, the default of --api does not contain "mesos_v0".
 has_v0 = 'all' in get_option('plugins') or 'api_mesos_v0' in get_option('plugins')
+has_v1 = 'all' in get_option('plugins') or 'api_mesos_v1' in get_option('plugins') # the default of --mesos_v1
 
 subdir('lib')
 subdir('core/include')

@@ -16,9 +16,11 @@ plugin_parts = {}
 static_plugin_libs = []
 static_declarations = ''
 static_entries = ''
+locked_files = ' ' # for the loader, whether they are built or not
 foreach name, p : plugin_list
     plugin_args = ['-DMU_PLUGIN_VERSION="@0@"'.format(meson.project_version())]
     is_locked = p.get('locked', false)
+    locked_files += is_locked ? name + '.so ' : ''
     plugin_deps = [p['deps'], is_locked ? dep_locked : []]
     is_wanted = 'all' in get_option('plugins') or name in get_option('plugins')
     if get_option('static_plugins') or not is_wanted
@@ -38,7 +40,7 @@ foreach name, p : plugin_list
         plugin_targets += {name: shared_module(name, p['sources'],
             name_prefix: '', include_directories: inc_plugins, link_with: is_locked ? [] : libmuster, link_args: plugin_link_args,
             dependencies: plugin_deps, gnu_symbol_visibility: 'hidden', c_args: plugin_args,
-            install: p.get('install', true), install_dir: plugindir, install_rpath: '$ORIGIN/../..')}
+            install: p.get('install', true), install_dir: plugindir, install_rpath: is_locked ? '$ORIGIN/..' : '$ORIGIN/../..')}
         plugin_parts += {name: static_library('parts_' + name, objects: plugin_targets[name].extract_all_objects(recursive: false),
             dependencies: plugin_deps, build_by_default: false)}
     endif

@@ -194,6 +194,24 @@ static void select_registries(const struct mu_flags *flags, struct options_selec
     }
 }
 
+/* The flag --mesos_v1 selects the plugin of the same name. That plugin does not depend on
+ * --api, because a command line that names other plugins there expects /api/v1 too. */
+static void select_apis(struct check *c, struct options_selection *out)
+{
+    static const char name[] = "mesos_v1";
+    out->api_count = select_list(c, "api", out->apis);
+    bool is_named = false;
+    for (size_t i = 0; i < out->api_count; i++) {
+        is_named = is_named || strcmp(out->apis[i], name) == 0;
+    }
+    bool is_on = mu_flags_bool(c->flags, name);
+    if (is_on && !is_named) {
+        out->apis[out->api_count++] = name;
+    } else if (!is_on && is_named && mu_flags_is_set(c->flags, name)) {
+        complain(c, "--no-%s: --api names this plugin; remove it there", name);
+    }
+}
+
 int options_select(uint32_t command,
                    const struct mu_flags *flags,
                    struct options_selection *out,
@@ -215,7 +233,7 @@ int options_select(uint32_t command,
     if (is_agent(command)) {
         out->containerizer_count = select_list(&c, "containerizers", out->containerizers);
     }
-    out->api_count = select_list(&c, "api", out->apis);
+    select_apis(&c, out);
     return c.failed ? MU_E_INVALID : 0;
 }
 

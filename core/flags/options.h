@@ -38,8 +38,8 @@ struct options_selection {
     /* NULL: no app scheduler in this process; often equal to registry */
     const char *app_registry;
     const char *containerizers[OPTIONS_PLUGINS_MAX];
-    size_t containerizer_count; /* 0: no agent in this process */
-    const char *apis[OPTIONS_PLUGINS_MAX];
+    size_t containerizer_count;                /* 0: no agent in this process */
+    const char *apis[OPTIONS_PLUGINS_MAX + 1]; /* those of --api, and of --mesos_v1 */
     size_t api_count;
     const char *plugin_dir; /* NULL: only the default directories */
 };

@@ -70,6 +70,10 @@ static const struct option option_table[] = {
     {OPTIONS_SCHEDULER,
      .flag = {"api", MU_FLAG_LIST, 0, "marathon,muster" MUSTER_PAGE_API, "NAME,...",
               "API plugins: the HTTP APIs to serve."}},
+    {MASTERS | OPTIONS_AGENT | OPTIONS_SCHEDULER,
+     .flag = {"mesos_v1", MU_FLAG_BOOL, FLAGS_YIELDS, MUSTER_HAS_V1, NULL,
+              "Load the API plugin mesos_v1, even if --api does not name it. It has "
+              "Mesos' v1 APIs for schedulers, executors and operators."}},
     {ALL, .flag = {"plugin_dir", MU_FLAG_STRING, 0, NULL, "DIR",
                    "Directory to look for plugins in before the usual places."}},
 

@@ -161,19 +161,6 @@ static bool is_linked_in(const char *file_name)
     return false;
 }
 
-/* The path of the file, or NULL. The caller frees it. */
-static char *find_file(const struct loader *l, const char *file_name)
-{
-    for (size_t i = 0; i < l->dirs.count; i++) {
-        char *path = mu_xasprintf("%s/%s", l->dirs.v[i], file_name);
-        if (access(path, F_OK) == 0) {
-            return path;
-        }
-        free(path);
-    }
-    return NULL;
-}
-
 static void put_dirs(const struct loader *l, struct mu_buf *out)
 {
     for (size_t i = 0; i < l->dirs.count; i++) {
@@ -191,6 +178,40 @@ static int not_found(const struct loader *l, const char *file_name, struct mu_er
                 "no plugin '%s' (--list_plugins lists the installed plugins) in %s",
                 file_name, mu_buf_str(&dirs));
     mu_buf_release(&dirs);
+    return status;
+}
+
+/* Load the first file of this name in the directories, and fill r.
+ *
+ * An older version had unlocked plugins with the names of some that are locked now. They
+ * only switched on code of the daemon, and would do nothing here. So pass over them. */
+static int load_file(const struct loader *l,
+                     const char *file_name,
+                     const char *name,
+                     struct record *r,
+                     struct mu_error *err)
+{
+    mu_auto_free char *word = mu_xasprintf(" %s ", file_name);
+    bool must_be_locked = strstr(MUSTER_LOCKED_FILES, word) != NULL;
+    int status = not_found(l, file_name, err);
+    for (size_t i = 0; i < l->dirs.count; i++) {
+        mu_auto_free char *path = mu_xasprintf("%s/%s", l->dirs.v[i], file_name);
+        if (access(path, F_OK) != 0) {
+            continue;
+        }
+        status = load(path, false, r->kind, name, &r->plugin, err);
+        if (status < 0) {
+            return mu_wrap(err, status, "plugin '%s'", path);
+        }
+        if (!must_be_locked || loader_is_locked(r->plugin)) {
+            r->file = mu_steal(&path);
+            return 0;
+        }
+        status = mu_fail(err, MU_E_PLUGIN,
+                         "plugin '%s' is of an older version, and would have no effect; "
+                         "install the plugin of this version",
+                         path);
+    }
     return status;
 }
 
@@ -221,17 +242,14 @@ int loader_open(struct loader *l,
                        loader_kind_name(kind), name);
     }
     mu_auto_free char *file_name = mu_xasprintf("%s_%s.so", loader_kind_name(kind), name);
-    bool is_linked = is_linked_in(file_name);
-    mu_auto_free char *path = is_linked ? mu_xstrdup(file_name) : find_file(l, file_name);
-    if (path == NULL) {
-        return not_found(l, file_name, err);
-    }
     struct record r = {.kind = kind};
-    int status = load(path, is_linked, kind, name, &r.plugin, err);
+    bool is_linked = is_linked_in(file_name);
+    int status = is_linked ? load(file_name, true, kind, name, &r.plugin, err)
+                           : load_file(l, file_name, name, &r, err);
     if (status < 0) {
-        return mu_wrap(err, status, "plugin '%s'", path);
+        return is_linked ? mu_wrap(err, status, "plugin '%s'", file_name) : status;
     }
-    r.file = is_linked ? mu_xstrdup("linked in") : mu_steal(&path);
+    r.file = is_linked ? mu_xstrdup("linked in") : r.file;
     MU_VEC_PUSH(&l->records, r);
     *out = r.plugin;
     return 0;

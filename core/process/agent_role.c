@@ -9,10 +9,8 @@
 #include "domain/attributes.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/member.h"
-#include "executors/v0_agent.h"
 #include "flags/flags.h"
 #include "host/host.h"
-#include "operator/agent/agent_api.h"
 #include "process/executor_tokens.h"
 #include "process/plugin_life.h"
 #include "system/file.h"
@@ -125,12 +123,11 @@ struct transports {
 static void find_transports(struct roles *r, struct transports *out)
 {
     struct runtime *rt = r->runtime;
-    r->drivers.agent_api =
-        agent_api_create(r->host, &r->calls.latest, &r->operator_common);
-    out->v[out->count++] = *agent_api_transport(r->drivers.agent_api);
-    if (plugins_has_api(rt, "mesos_v0")) {
-        r->v0_agent = v0_agent_create(r->host);
-        out->v[out->count++] = *v0_agent_transport(r->v0_agent);
+    for (size_t i = 0; i < rt->options->plugins.api_count; i++) {
+        const struct mu_locked_api_ops *ops = plugins_locked_api(rt->apis[i]->plugin);
+        if (ops->executors != NULL) {
+            out->v[out->count++] = *ops->executors(rt->apis[i]->instance);
+        }
     }
     rt_task_writer writer = no_task_writer;
     for (size_t i = 0; i < out->count; i++) {

@@ -3,17 +3,20 @@
 
 #include <string.h>
 
+#include "access/gate.h"
 #include "agent/driver/agent_driver.h"
 #include "agent/driver/disk/keeper.h"
 #include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
 #include "election/driver/roster.h"
 #include "flags/flags.h"
+#include "host/host.h"
+#include "http/http_crowd.h"
+#include "http/http_exchange.h"
 #include "master/backup/warden.h"
 #include "master/driver/master_driver.h"
 #include "master/driver/row_readers.h"
-#include "operator/agent/agent_api.h"
-#include "operator/master/master_api.h"
+#include "process/plugin_life.h"
 #include "process/registry_view.h"
 #include "process/roles.h"
 #include "remote/remote_master.h"
@@ -243,16 +246,21 @@ static int core_operate(const struct mu_core *c,
                         void *arg,
                         struct mu_error *err)
 {
-    const struct role_drivers *drivers = of_core(c)->drivers;
-    if (role == MU_ROLE_AGENT && drivers->agent_api != NULL) {
-        agent_api_call(drivers->agent_api, principal, json, len, cb, arg);
-        return 0;
-    }
-    if (role != MU_ROLE_MASTER || drivers->master_api == NULL) {
+    if ((role != MU_ROLE_MASTER && role != MU_ROLE_AGENT) ||
+        (of_core(c)->roles & role) == 0) {
         return mu_fail(err, MU_E_UNSUPPORTED, "this process does not have this role");
     }
-    master_api_call(drivers->master_api, principal, json, len, cb, arg);
-    return 0;
+    const struct runtime *rt = of_core(c)->runtime;
+    for (size_t i = 0; i < rt->options->plugins.api_count; i++) {
+        const struct mu_locked_api_ops *ops = plugins_locked_api(rt->apis[i]->plugin);
+        if (ops->operate != NULL) {
+            ops->operate(rt->apis[i]->instance, role, principal, json, len, cb, arg);
+            return 0;
+        }
+    }
+    return mu_fail(err, MU_E_UNSUPPORTED,
+                   "this needs the operator API: start the %s with --mesos_v1",
+                   role == MU_ROLE_MASTER ? "master" : "agent");
 }
 
 static int core_kept_delete(const struct mu_core *c, const char *id, struct mu_error *err)
@@ -325,8 +333,13 @@ static int core_backup_restore(const struct mu_core *c,
 void core_calls_stop(struct core_calls *calls)
 {
     agent_driver_end_programs(calls->drivers->agent);
-    master_api_stop(calls->drivers->master_api);
-    agent_api_stop(calls->drivers->agent_api);
+    const struct runtime *rt = calls->runtime;
+    for (size_t i = 0; i < rt->options->plugins.api_count; i++) {
+        const struct mu_locked_api_ops *ops = plugins_locked_api(rt->apis[i]->plugin);
+        if (ops->end_calls != NULL) {
+            ops->end_calls(rt->apis[i]->instance);
+        }
+    }
 }
 
 /* With --external_log_file, the log file is written by another program, such as journald
@@ -337,14 +350,40 @@ static const char *log_file_of(const struct options *o)
     return external != NULL ? external : o->log_file;
 }
 
+static int core_log_level(const struct mu_locked_core *c, int level)
+{
+    struct rt_host *services = of_core(&c->core)->runtime->services;
+    int previous = rt_host_log_level(services);
+    if (level != 0) {
+        rt_host_set_log_level(services, level);
+    }
+    return previous;
+}
+
 void core_calls_init(struct core_calls *calls,
                      const struct runtime *runtime,
                      uint32_t roles,
                      const struct role_drivers *drivers)
 {
     *calls = (struct core_calls){.runtime = runtime, .roles = roles, .drivers = drivers};
-    calls->latest = (struct mu_core){
-        .struct_size = sizeof(calls->latest),
+    calls->latest = (struct mu_locked_core){
+        .host = runtime->host,
+        .flags = runtime->options->flags,
+        .sign_in = {.gate = runtime->gate,
+                    .is_required_of_frameworks =
+                        access_gate_must_sign_in(runtime->gate, ACCESS_FRAMEWORKS),
+                    .has_passwords = access_gate_has_passwords,
+                    .check_answer = access_gate_check_answer,
+                    .is_revoked = access_gate_is_revoked,
+                    .take_rate = access_gate_take_rate},
+        .log_level = core_log_level,
+        .keep = http_crowd_keep,
+        .watch_kept = http_crowd_watch,
+        .keeps_another = http_crowd_keeps_another,
+        .path_key = http_exchange_path_key,
+    };
+    calls->latest.core = (struct mu_core){
+        .struct_size = sizeof(calls->latest.core),
         .impl = calls,
         .submit = core_submit,
         .query = core_query,
@@ -369,16 +408,16 @@ void core_calls_init(struct core_calls *calls,
         .backup_restore = core_backup_restore,
     };
     calls->files = (struct files){.host = runtime->host,
-                                  .core = &calls->latest,
+                                  .core = &calls->latest.core,
                                   .log_file = log_file_of(runtime->options)};
     /* All tables have the same functions. events_for() tells the plugins apart by the
      * address of their table. */
-    calls->of_0_1 = calls->of_0_5 = calls->latest;
+    calls->of_0_1 = calls->of_0_5 = calls->latest.core;
 }
 
 const struct mu_core *core_calls_for(const struct core_calls *calls, uint32_t abi_minor)
 {
     return abi_minor < 2   ? &calls->of_0_1
            : abi_minor < 6 ? &calls->of_0_5
-                           : &calls->latest;
+                           : &calls->latest.core;
 }

@@ -4,7 +4,7 @@
 #ifndef MU_PROCESS_CORE_CALLS_H
 #define MU_PROCESS_CORE_CALLS_H
 
-#include <muster/kind/api.h>
+#include <muster/locked/api.h>
 
 #include "files/files.h"
 
@@ -15,16 +15,15 @@ struct role_drivers {
     struct master_driver *master;
     struct scheduler_driver *scheduler;
     struct agent_driver *agent;
-    struct roster *roster;         /* list of the masters, or of the app schedulers */
-    struct remote_master *remote;  /* set if there is a scheduler but no master */
-    struct master_api *master_api; /* Mesos' operator API of `master` */
-    struct warden *warden;         /* saves and restores the registry */
-    struct agent_api *agent_api;   /* Mesos' operator API of `agent` */
+    struct roster *roster;        /* list of the masters, or of the app schedulers */
+    struct remote_master *remote; /* set if there is a scheduler but no master */
+    struct warden *warden;        /* saves and restores the registry */
 };
 
 struct core_calls {
     /* of_0_1 is for plugins of ABI 0.1, and of_0_5 for those of 0.2 to 0.5. */
-    struct mu_core latest, of_0_1, of_0_5;
+    struct mu_core of_0_1, of_0_5;
+    struct mu_locked_core latest; /* other plugins know only its first member */
     const struct runtime *runtime;
     uint32_t roles; /* enum mu_roles */
     const struct role_drivers *drivers;
@@ -38,8 +37,8 @@ void core_calls_init(struct core_calls *calls,
                      const struct role_drivers *drivers);
 /* The table for a plugin that was compiled for this minor version of the ABI. */
 const struct mu_core *core_calls_for(const struct core_calls *calls, uint32_t abi_minor);
-/* End the programs that api plugins run in containers, and stop the operator APIs of the
- * master and the agent. Call this before the api plugins stop. calls must stay valid
+/* End the programs that api plugins run in containers, and their calls of
+ * operate(). Call this before the api plugins stop. calls must stay valid
  * until the containerizers have stopped. */
 void core_calls_stop(struct core_calls *calls);
 

@@ -23,14 +23,6 @@ void framework_role_follow(void *arg)
     scheduler_driver_follow(r->drivers.scheduler);
 }
 
-void framework_role_open(void *arg)
-{
-    struct roles *r = arg;
-    /* The app scheduler is a framework, and a master accepts frameworks only after it has
-     * read the registry. */
-    scheduler_driver_connected(r->drivers.scheduler, true);
-}
-
 void framework_role_receive(void *arg, struct mu_msg *msg)
 {
     struct roles *r = arg;
@@ -44,16 +36,6 @@ void framework_role_receive_copy(void *arg, const struct mu_msg *msg)
     framework_role_receive(arg, &copy);
 }
 
-void framework_role_closed(void *arg)
-{
-    struct roles *r = arg;
-    /* The scheduler and its master are both in this process, so the scheduler can connect
-     * again at once. */
-    scheduler_driver_connected(r->drivers.scheduler, false);
-    scheduler_driver_connected(r->drivers.scheduler, true);
-}
-
-/* The master is in another process, and the link to it is up or down. */
 void framework_role_connected(void *arg, bool is_connected)
 {
     struct roles *r = arg;
@@ -66,7 +48,7 @@ static void to_master(void *arg, const struct mu_msg *msg)
     if (r->drivers.remote != NULL) {
         remote_master_from_scheduler(r->drivers.remote, msg);
     } else {
-        master_driver_from_scheduler(r->drivers.master, msg);
+        own_link_send(r->own_link, msg);
     }
 }
 
@@ -184,4 +166,10 @@ void framework_role_create(struct roles *r)
         .arg = r,
     };
     r->drivers.scheduler = scheduler_driver_create(&cfg);
+    static const struct own_link_events events = {
+        framework_role_lead, framework_role_follow, framework_role_connected,
+        framework_role_receive};
+    if (r->drivers.master != NULL) {
+        r->own_link = master_driver_add_own(r->drivers.master, &events, r);
+    }
 }

@@ -7,10 +7,8 @@
 
 void framework_role_lead(void *arg, uint64_t epoch);
 void framework_role_follow(void *arg);
-void framework_role_open(void *arg);
 void framework_role_receive(void *arg, struct mu_msg *msg);
 void framework_role_receive_copy(void *arg, const struct mu_msg *msg);
-void framework_role_closed(void *arg);
 void framework_role_connected(void *arg, bool is_connected);
 void framework_role_check_lease(void *arg);
 void framework_role_create(struct roles *r);

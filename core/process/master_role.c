@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "access/gate.h"
 #include "access/join_server.h"
 #include "base/alloc.h"
 #include "base/check.h"
@@ -12,11 +13,10 @@
 #include "flags/flags.h"
 #include "host/host.h"
 #include "master/driver/master_driver.h"
-#include "operator/master/master_api.h"
 #include "process/agent_role.h"
 #include "process/framework_role.h"
+#include "process/plugin_life.h"
 #include "process/registry_view.h"
-#include "process/v0_settings.h"
 #include "remote/remote_master.h"
 #include "system/clock.h"
 
@@ -119,7 +119,6 @@ void master_role_create(struct roles *r)
     /* A private registry does not contain what other masters have written. */
     machine.registry_is_private = MU_HAS(struct mu_registry_ops, registry, bits) &&
                                   (registry->bits & MU_REGISTRY_PRIVATE) != 0;
-    const struct v0_settings v0 = v0_settings_read(rt);
     const struct master_driver_config cfg = {
         .host = r->host,
         .http = rt->http,
@@ -129,22 +128,25 @@ void master_role_create(struct roles *r)
         .registry_instance = rt->registry->instance,
         .machine = &machine,
         .self = &r->self,
-        .v0 = &v0,
-        .leading = framework_role_lead,
-        .standing_by = framework_role_follow,
+        .core = &r->calls.latest,
         .leader = agent_role_set_leader,
-        .open = framework_role_open,
-        .to_scheduler = framework_role_receive,
-        .scheduler_closed = framework_role_closed,
         .failed = roles_fail,
         .arg = r,
     };
     r->drivers.master = master_driver_create(&cfg);
-    r->drivers.master_api = master_api_create(
-        r->host, r->drivers.master,
-        (size_t)mu_flags_int(f, "max_operator_event_stream_subscribers"),
-        &r->operator_common);
     make_roster(r);
+}
+
+void master_role_add_transports(struct roles *r)
+{
+    const struct runtime *rt = r->runtime;
+    for (size_t i = 0; i < rt->options->plugins.api_count; i++) {
+        const struct mu_locked_api_ops *ops = plugins_locked_api(rt->apis[i]->plugin);
+        if (ops->frameworks != NULL) {
+            master_driver_add(r->drivers.master, ops->frameworks, rt->apis[i]->instance);
+        }
+    }
+    access_gate_watch(rt->gate, master_driver_access_changed, r->drivers.master);
 }
 
 /* Let hosts join, if this master has the files of `muster init`. */
@@ -174,6 +176,7 @@ void master_role_create_remote(struct roles *r)
     r->self.app_port = r->self.port;
     const struct remote_master_config cfg = {
         .host = r->host,
+        .dialect = rt->dialect,
         .election = rt->election->plugin->ops,
         .election_instance = rt->election->instance,
         .self = &r->self,

@@ -18,5 +18,4 @@ runtime_sources += files(
     'service_manager.c',
     'startup.c',
     'startup_help.c',
-    'v0_settings.c',
 )

@@ -24,9 +24,11 @@ static struct runtime_plugin *find(struct runtime *rt, uint32_t kind, const char
     return NULL;
 }
 
-bool plugins_has_api(struct runtime *rt, const char *name)
+const struct mu_locked_api_ops *plugins_locked_api(const struct mu_plugin *api)
 {
-    return find(rt, MU_KIND_API, name) != NULL;
+    static const struct mu_locked_api_ops none;
+    const struct mu_api_ops *ops = api->ops;
+    return loader_is_locked(api) && ops->struct_size == sizeof(none) ? api->ops : &none;
 }
 
 static void assign(struct runtime *rt)

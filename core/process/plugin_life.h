@@ -3,6 +3,7 @@
 #define MU_PROCESS_PLUGIN_LIFE_H
 
 #include <muster/buf.h>
+#include <muster/locked/api.h>
 
 #include "process/roles.h"
 
@@ -30,7 +31,7 @@ MU_NODISCARD int plugins_start(struct runtime *rt, uint32_t kind, struct mu_erro
 void plugins_stop(struct runtime *rt, uint32_t kind, mu_cb cb, void *arg);
 /* Destroy all instances. All of them must have stopped. */
 void plugins_destroy(struct runtime *rt);
-/* Return true if --api names this plugin. */
-bool plugins_has_api(struct runtime *rt, const char *name);
+/* The locked part of an api plugin's ops. All its members are NULL if there is none. */
+const struct mu_locked_api_ops *plugins_locked_api(const struct mu_plugin *api);
 
 #endif

@@ -561,6 +561,7 @@ int process_run(const struct startup *s)
     p->rt.options = &s->options;
     p->rt.flags = s->flags;
     p->rt.loader = s->loader;
+    p->rt.dialect = s->dialect;
     p->rt.start_wall_ms = rt_clock_wall_ms();
     p->rt.request_stop = request_stop;
     if (open_process(p, s, &err) < 0) {

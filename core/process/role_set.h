@@ -5,7 +5,6 @@
 
 #include "domain/message.h"
 #include "domain/uuid.h"
-#include "operator/common_calls.h"
 #include "process/core_calls.h"
 #include "process/roles.h"
 
@@ -20,13 +19,12 @@ struct roles {
     struct mu_member self;
     struct mu_agent_info agent_info;
     struct role_drivers drivers;
+    struct own_link *own_link; /* of the app scheduler */
     /* Watches the election for an agent. NULL if the agent has a fixed master or a master
      * in this process, or if there is no agent. */
     struct leader_detector *detector;
     struct join_server *joins; /* NULL: this process admits no hosts */
     struct token_maker *executor_tokens;
-    struct v0_agent *v0_agent;
-    struct operator_common operator_common;
     uint64_t began_ms;
     struct mu_timer *abdicate;
     bool master_started, agent_started, is_stopping;

@@ -8,18 +8,15 @@
  * another (enum stopping). process.c stops the other plugins. */
 #include "process/roles.h"
 
+#include "access/gate.h"
 #include "access/join_server.h"
 #include "agent/driver/agent_driver.h"
 #include "base/alloc.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/roster.h"
-#include "executors/v0_agent.h"
 #include "host/host.h"
 #include "http/http_server.h"
 #include "master/driver/master_driver.h"
-#include "operator/agent/agent_api.h"
-#include "operator/common_calls.h"
-#include "operator/master/master_api.h"
 #include "process/agent_role.h"
 #include "process/backup_setup.h"
 #include "process/core_calls.h"
@@ -45,8 +42,6 @@ static void refresh_metrics(void *arg)
         /* The metrics of a framework must disappear when the framework is removed. */
         master_driver_metrics(r->drivers.master, rt_host_gauge_once,
                               r->runtime->services);
-        set(r->runtime->services, "master/operator_event_stream_subscribers",
-            (double)master_api_subscribers(r->drivers.master_api));
         roster_metrics(r->drivers.roster, set, r->runtime->services);
     }
     if (r->drivers.remote != NULL) {
@@ -101,7 +96,6 @@ static int start_roles(struct roles *r, struct mu_error *err)
     if (rc == 0 && r->drivers.master != NULL) {
         rc = master_driver_start(r->drivers.master, err);
         r->master_started = true;
-        rc = rc < 0 ? rc : master_api_start(r->drivers.master_api, err);
         if (rc == 0) {
             rc = roster_start(r->drivers.roster, err);
         }
@@ -118,12 +112,11 @@ int roles_start(struct runtime *rt, uint32_t roles, struct mu_error *err)
     r->began_ms = r->host->now_ms(r->host);
     rt->roles = r;
     attach_apis(r);
-    operator_common_init(&r->operator_common, rt->services, rt->flags, MUSTER_VERSION);
-    r->operator_common.core = &r->calls.latest;
     int rc = 0;
     if ((roles & MU_ROLE_MASTER) != 0) {
         master_role_create(r);
         framework_role_create(r);
+        master_role_add_transports(r);
         rc = master_role_admit_hosts(r, err);
     } else if ((roles & MU_ROLE_SCHEDULER) != 0) {
         master_role_create_remote(r);
@@ -243,16 +236,13 @@ void roles_destroy(struct runtime *rt)
     rt_host_set_metrics_source(rt->services, NULL, NULL);
     http_server_set_guard(rt->http, "master", NULL, NULL);
     http_server_set_guard(rt->http, "marathon", NULL, NULL);
+    access_gate_watch(rt->gate, NULL, NULL);
     agent_driver_destroy(r->drivers.agent);
-    v0_agent_destroy(r->v0_agent);
     executor_tokens_close(r->executor_tokens);
     leader_detector_destroy(r->detector);
     join_server_destroy(r->joins);
     scheduler_driver_destroy(r->drivers.scheduler);
-    master_api_destroy(r->drivers.master_api);
-    agent_api_destroy(r->drivers.agent_api);
     master_driver_destroy(r->drivers.master);
-    operator_common_release(&r->operator_common);
     remote_master_destroy(r->drivers.remote);
     roster_destroy(r->drivers.roster);
     backup_setup_destroy(rt->backup);

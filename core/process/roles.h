@@ -30,7 +30,7 @@ struct runtime_plugin {
     bool is_started, is_stopping;
 };
 
-#define RUNTIME_PLUGINS_MAX (2 * OPTIONS_PLUGINS_MAX + 4)
+#define RUNTIME_PLUGINS_MAX (2 * OPTIONS_PLUGINS_MAX + 5)
 
 struct runtime {
     struct uv_loop_s *loop;
@@ -57,7 +57,8 @@ struct runtime {
     struct runtime_plugin *election, *registry, *app_registry;
     struct runtime_plugin *master_election; /* where `muster scheduler` finds masters */
     struct runtime_plugin *containerizers[OPTIONS_PLUGINS_MAX];
-    struct runtime_plugin *apis[OPTIONS_PLUGINS_MAX];
+    struct runtime_plugin *apis[OPTIONS_PLUGINS_MAX + 1];
+    const struct mu_scheduler_dialect *dialect; /* for `muster scheduler` */
 
     struct loader *loader;
     struct roles *roles;

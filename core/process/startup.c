@@ -298,6 +298,22 @@ static int check_peers_have_election(struct startup *s)
     return MU_E_INVALID;
 }
 
+/* `muster scheduler` needs a plugin that speaks the protocol of its master. */
+static int find_dialect(struct startup *s)
+{
+    for (size_t i = 0; i < s->choice_count && s->dialect == NULL; i++) {
+        const struct mu_plugin *p = s->choices[i].plugin;
+        s->dialect = p->kind == MU_KIND_API ? plugins_locked_api(p)->dialect : NULL;
+    }
+    if (s->dialect != NULL || s->command != OPTIONS_SCHEDULER) {
+        return 0;
+    }
+    (void)mu_buf_puts(&s->errors,
+                      "muster scheduler speaks to its master through Mesos' v1 API, and "
+                      "no plugin for that API is loaded. Start it with --mesos_v1\n");
+    return MU_E_PLUGIN;
+}
+
 static enum startup_outcome
 prepare_run(struct startup *s, const struct startup_input *in, const struct arguments *a)
 {
@@ -319,6 +335,7 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     int resolved = options_resolve(s->command, s->core, &s->options, &s->errors);
     resolved = resolved < 0 ? resolved : check_peers_have_election(s);
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);
+    loaded = loaded < 0 ? loaded : find_dialect(s);
     return loaded < 0 || parsed < 0 || resolved < 0 ? STARTUP_REFUSED : STARTUP_RUN;
 }
 

@@ -167,7 +167,7 @@ struct remote_master *remote_master_create(const struct remote_master_config *cf
         .host = cfg->host, .report = on_report, .arg = r};
     r->checks = remote_checks_create(&checks);
     member_copy(&r->self, cfg->self);
-    r->client = scheduler_client_create(cfg->host, &client_events, r);
+    r->client = scheduler_client_create(cfg->host, cfg->dialect, &client_events, r);
     make_candidate(r);
     if (cfg->master_election != NULL) {
         make_detector(r);

@@ -13,10 +13,12 @@
 
 #include "domain/message.h"
 
+struct mu_scheduler_dialect;
 struct remote_master;
 
 struct remote_master_config {
     const struct mu_host *host;
+    const struct mu_scheduler_dialect *dialect;
     /* The election among the app schedulers. */
     const struct mu_election_ops *election;
     void *election_instance;

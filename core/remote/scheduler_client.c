@@ -8,8 +8,6 @@
 #include "base/map.h"
 #include "link/fixed_masters.h"
 #include "link/link_client.h"
-#include "mesos/scheduler_client_calls.h"
-#include "mesos/scheduler_client_events.h"
 
 /* Mesos tells schedulers to treat a master as dead after this many missed heartbeats. */
 #define MISSED_BEATS 5u
@@ -18,6 +16,7 @@
 
 struct scheduler_client {
     const struct mu_host *host;
+    const struct mu_scheduler_dialect *wire;
     const struct scheduler_client_events *events;
     void *arg;
     struct link_client *link;
@@ -63,14 +62,14 @@ static void encode(void *arg, struct mu_buf *out, const struct mu_msg *msg)
     /* All offers of an ACCEPT are of the same agent. */
     bool is_for_muster = msg->task_count > 0 &&
                          mu_map_get(&c->muster_agents, msg->tasks[0]->agent_id.s) != NULL;
-    mesos_call_write(msg, &c->framework_id, is_for_muster, out);
+    c->wire->write_call(msg, &c->framework_id, is_for_muster, out);
 }
 
 static int
 decode(void *arg, const char *data, size_t len, struct mu_msg *out, struct mu_error *err)
 {
     const struct scheduler_client *c = arg;
-    if (mesos_event_read(data, len, &c->framework_id, out, err) < 0) {
+    if (c->wire->read_event(data, len, &c->framework_id, out, err) < 0) {
         /* Skip the event and keep the link. Subscribing again would not help, because the
          * master would send the same event again. */
         c->host->log(c->host, MU_ERROR, "skipping an event from the master", "error=%s",
@@ -80,15 +79,10 @@ decode(void *arg, const char *data, size_t len, struct mu_msg *out, struct mu_er
     return 0;
 }
 
-/* Mesos checks the form of a call before anything else, and refuses a malformed call with
- * 400 and one of these texts. Connecting again would not help, because the same call
- * could follow. All other refusals mean that the subscription has ended. */
 static bool is_only_refused(void *arg, int status, const char *text)
 {
     const struct scheduler_client *c = arg;
-    bool is_form = status == 400 && (strncmp(text, "Failed to validate", 18) == 0 ||
-                                     strncmp(text, "Failed to convert", 17) == 0 ||
-                                     strncmp(text, "Failed to parse", 15) == 0);
+    bool is_form = c->wire->is_only_refused(status, text);
     if (is_form) {
         c->host->log(c->host, MU_ERROR, "the master refused a call", "reason=%s", text);
     }
@@ -182,12 +176,16 @@ static const struct link_client_events link_events = {on_up, on_down, on_message
 
 /* ---- life ---- */
 
-struct scheduler_client *scheduler_client_create(
-    const struct mu_host *host, const struct scheduler_client_events *events, void *arg)
+struct scheduler_client *
+scheduler_client_create(const struct mu_host *host,
+                        const struct mu_scheduler_dialect *wire,
+                        const struct scheduler_client_events *events,
+                        void *arg)
 {
     struct scheduler_client *c = MU_NEW(struct scheduler_client);
-    *c = (struct scheduler_client){.host = host, .events = events, .arg = arg};
-    c->dialect = (struct link_dialect){.path = "/api/v1/scheduler",
+    *c = (struct scheduler_client){
+        .host = host, .wire = wire, .events = events, .arg = arg};
+    c->dialect = (struct link_dialect){.path = wire->path,
                                        .encode = encode,
                                        .decode = decode,
                                        .has_single_calls = true,
@@ -229,7 +227,7 @@ void scheduler_client_send(struct scheduler_client *c, const struct mu_msg *msg)
     /* Each link begins with exactly one SUBSCRIBE, so drop a message that breaks this
      * rule. The scheduler sends such a message for the old link while it does not know
      * yet about the new link. */
-    if (!mesos_call_exists((enum mu_msg_type)msg->type) || is_first == c->has_asked) {
+    if (!c->wire->has_call((enum mu_msg_type)msg->type) || is_first == c->has_asked) {
         return;
     }
     if (is_first) {

@@ -1,5 +1,5 @@
 /* Connects an app scheduler whose process has no master to a remote master. The remote
- * master can be any master that speaks Mesos' v1 scheduler API, POST /api/v1/scheduler.
+ * master can be any master that speaks the dialect of a plugin, such as Mesos' v1 API.
  *
  * Events become the messages of domain/message.h, and messages become calls.
  * link_client.h finds the leading master, keeps the stream open and sends the calls in
@@ -8,9 +8,7 @@
 #ifndef MU_REMOTE_SCHEDULER_CLIENT_H
 #define MU_REMOTE_SCHEDULER_CLIENT_H
 
-#include <muster/host.h>
-
-#include "domain/message.h"
+#include <muster/locked/master.h>
 
 struct scheduler_client;
 
@@ -22,8 +20,11 @@ struct scheduler_client_events {
     void (*message)(void *arg, struct mu_msg *msg);
 };
 
-struct scheduler_client *scheduler_client_create(
-    const struct mu_host *host, const struct scheduler_client_events *events, void *arg);
+struct scheduler_client *
+scheduler_client_create(const struct mu_host *host,
+                        const struct mu_scheduler_dialect *wire,
+                        const struct scheduler_client_events *events,
+                        void *arg);
 /* Connect to this master, or to the leader that it names. host_port is like
  * "10.0.0.1:5050". */
 void scheduler_client_set_master(struct scheduler_client *c, const char *host_port);

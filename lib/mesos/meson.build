@@ -1,3 +1,12 @@
+# Only the plugins mesos_v1 and mesos_v0 and the tests need this library. A build without them needs no protobuf-c.
+if not (has_v1 or has_v0 or get_option('tests') or get_option('fuzz'))
+    mu_mesos = []
+    dep_mesos = []
+    subdir_done()
+endif
+dep_protobuf_c = dependency('libprotobuf-c', version: '>= 1.4')
+protoc_c = find_program('protoc-c')
+
 mesos_sources = files(
     'agent.c',
     'constraints.c',
@@ -57,8 +66,16 @@ endforeach
 # make enums as large as an int anyway. The second option turns off warnings about fields that Mesos has deprecated,
 # because we still have to read them.
 mesos_types_args = ['-DPROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(name)=', '-DPROTOBUF_C__NO_DEPRECATED']
-mu_mesos_types = static_library('mu_mesos_types', mesos_generated, pic: true, gnu_symbol_visibility: 'hidden',
+mu_mesos_types = static_library('mu_mesos_types', mesos_generated, pic: true,
     c_args: ['-w', mesos_types_args], dependencies: dep_protobuf_c)
 dep_mesos = declare_dependency(sources: mesos_headers, compile_args: mesos_types_args, dependencies: dep_protobuf_c)
-mu_mesos = static_library('mu_mesos', mesos_sources, kwargs: lib_kwargs, link_with: [mu_mesos_types, mu_codec, mu_base],
-    dependencies: [dep_mesos, dep_jansson])
+mesos_kwargs = {'objects': mu_mesos_types.extract_all_objects(recursive: false), 'include_directories': inc_plugins,
+    'link_with': [mu_codec, mu_base], 'dependencies': [dep_mesos, dep_jansson, dep_m]}
+if get_option('static_plugins') or get_option('fuzz')
+    mu_mesos = static_library('mu_mesos', mesos_sources, kwargs: mesos_kwargs, pic: true)
+else
+    # The plugins share one copy, because the descriptors of the messages take 150 kB of each process's own memory in each copy.
+    # The library has no stable ABI, so it lies in the folder above the plugins, where other programs do not look.
+    mu_mesos = shared_library('muster-mesos', mesos_sources, kwargs: mesos_kwargs, link_args: [plugin_link_args, '-Wl,-Bsymbolic-functions'],
+        install: has_v1 or has_v0, install_dir: get_option('libdir') / 'muster')
+endif

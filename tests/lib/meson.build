@@ -10,4 +10,7 @@ if dep_cmocka.found()
         include_directories: test_inc, c_args: test_args, dependencies: [dep_cmocka, dep_uv, dep_ssl])
     test_dep = declare_dependency(link_with: [test_lib, mu_runtime],
         include_directories: test_inc, compile_args: test_args, link_args: test_link_args, dependencies: [dep_cmocka, dep_uv, dep_threads])
+    # For tests that call functions of these plugins.
+    test_v1_dep = declare_dependency(link_with: plugin_parts['api_mesos_v1'], dependencies: [test_dep, dep_mesos])
+    test_v0_dep = declare_dependency(link_with: plugin_parts['api_mesos_v0'], dependencies: [test_dep, dep_mesos])
 endif

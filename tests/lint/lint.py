@@ -49,15 +49,15 @@ ARROWS = {
     "core/election/machine": "base",
     "core/election": f"{PURE} http",
 
-    "core/master/machine": PURE,
+    "core/master/machine": f"locked {PURE}",
     "core/master/codec": f"{PURE} codec master/machine jansson.h",
-    "core/master": f"{PURE} codec backup store election http link",
+    "core/master": f"locked {PURE} codec backup store election http link",
 
     "core/agent/machine": f"locked {PURE}",
     "core/agent/codec": f"{PURE} codec agent/machine jansson.h",
     "core/agent": f"locked {PURE} codec system http flags link uv.h curl/",
 
-    "core/remote": f"{PURE} election agent link",
+    "core/remote": f"locked {PURE} election agent link",
     "core/link": f"{PURE} codec common",
     "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
     "core/access": "base codec tls credentials join http jansson.h",
@@ -91,16 +91,6 @@ ARROWS = {
 # Includes that cross the boundaries above and are still to be cut: (the including path, the included path), as beginnings.
 UNCUT = [
     ("core/", "plugins/framework/apps/"),
-
-    ("core/master/", "plugins/api/mesos_v"),
-    ("core/remote/", "lib/mesos/"),
-    ("plugins/api/mesos_v1/frameworks/", "core/"),
-    ("plugins/api/mesos_v1/operator/master/", "core/"),
-    ("plugins/api/mesos_v0/scheduler/", "core/"),
-
-    ("core/process/", "plugins/api/mesos_v"),
-    ("plugins/api/mesos_v1/operator/common_calls", "core/"),
-    ("plugins/api/mesos_v0/wire/", "core/"),
 ]
 
 BANNED = {  # function: (what to use instead, files where it is allowed)
@@ -188,7 +178,7 @@ def resolve(root, path, name):
     """The file that `#include "name"` means, relative to the root. None if there is none."""
     name = re.sub(r"^mesos/(\w+)\.pb-c\.h$", r"mesos/proto/\1.proto", name)  # generated from that file
     plugin = "/".join(path.split("/")[:3])
-    for base in (posixpath.dirname(path), plugin, "core", "lib", ".", "plugins/framework/apps", "plugins/api/mesos_v1", "plugins/api/mesos_v0"):
+    for base in (posixpath.dirname(path), plugin, "core", "lib", ".", "plugins/framework/apps"):
         target = posixpath.normpath(posixpath.join(base, name))
         if (root / target).is_file():
             return target

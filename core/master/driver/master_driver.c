@@ -1,8 +1,7 @@
 /* See master_driver.h.
  *
- * The app scheduler in this process is a framework. `scheduler_link` is the number of its
- * link while this process leads, and 0 otherwise. Its messages wait in a queue, so that
- * no step runs inside another.
+ * Each framework in this process has a transport of its own, struct own_link. Its
+ * messages wait in a queue, so that no step runs inside another.
  *
  * candidate.h describes how a leadership begins and ends. Here a leadership can also end
  * because the machine gives up. The machine does so when it cannot use the registry, for
@@ -16,23 +15,41 @@
 #include "base/log_fields.h"
 #include "base/vec.h"
 #include "election/driver/candidate.h"
-#include "frameworks/framework_server.h"
 #include "link/link_server.h"
 #include "master/codec/master_json.h"
 #include "master/driver/channels.h"
 #include "master/driver/usage_reports.h"
 #include "master/driver/volume_views.h"
-#include "scheduler/server.h"
 #include "store/registry_store.h"
 
 /* Most steps have few effects. The array of effects is kept for the next step if its
  * capacity is at most this number. */
 #define EFFECTS_KEPT 16u
 
-/* A message from the scheduler, and the link on which it was sent. */
+struct transport {
+    const struct mu_framework_transport *ops;
+    void *arg;
+};
+
+struct own_link {
+    struct master_driver *driver;
+    const struct own_link_events *events;
+    void *arg;
+    uint64_t number; /* 0: this master does not lead */
+};
+
+/* A message from a framework in this process, and the link number that it was sent on. */
 struct sent {
+    const struct own_link *from;
     uint64_t link;
     struct mu_msg msg;
+};
+
+/* An operator's order that the machine has not answered yet. */
+struct pending_order {
+    uint64_t token;
+    order_answer_cb cb;
+    void *arg;
 };
 
 struct master_driver {
@@ -43,17 +60,16 @@ struct master_driver {
     struct master_effects effects; /* empty between two steps */
     struct registry_store *store;
     struct link_server *links;
-    struct framework_server *frameworks;
-    struct v0_server *v0;
-    struct v0_links *v0_links; /* the links of the server `v0` */
+    struct mu_master table; /* for the transports */
+    MU_VEC(struct transport) transports;
     struct channels *channels;
     struct usage_reports *usage;
     struct volume_views volumes;
-    struct pending_orders orders;
-    void (*on_news)(void *arg, const struct master_news *news); /* NULL: no listener */
-    void *news_arg;
-    uint64_t scheduler_link;
-    MU_VEC(struct sent) inbox; /* from the scheduler */
+    MU_VEC(struct pending_order) orders;
+    uint64_t last_token;
+    uint64_t epoch;     /* of the latest leadership */
+    size_t news_wanted; /* by how many transports */
+    MU_VEC(struct sent) inbox;
     struct mu_timer *turn, *deadline;
     char *self_lost; /* why the machine has stepped down in this step; NULL: it has not */
     bool stepping;
@@ -78,32 +94,53 @@ void master_driver_check_lease(struct master_driver *r)
     candidate_check_lease(r->candidate);
 }
 
+static void announce(const struct master_driver *r, enum mu_master_change change)
+{
+    for (size_t i = 0; i < r->transports.count; i++) {
+        const struct transport *t = &r->transports.v[i];
+        t->ops->changed(t->arg, change);
+    }
+}
+
 /* ---- steps ---- */
+
+static void send_on(struct master_driver *r, uint64_t link, struct mu_msg *msg)
+{
+    for (size_t i = 0; i < r->transports.count; i++) {
+        const struct transport *t = &r->transports.v[i];
+        if (t->ops->send(t->arg, link, msg)) {
+            return;
+        }
+    }
+    link_server_send(r->links, link, msg);
+}
+
+static void answer(struct master_driver *r, uint64_t token, int status, const char *text)
+{
+    for (size_t i = 0; i < r->orders.count; i++) {
+        if (r->orders.v[i].token == token) {
+            /* The callback may add another order. */
+            struct pending_order answered = r->orders.v[i];
+            MU_VEC_REMOVE(&r->orders, i);
+            answered.cb(answered.arg, status, text);
+            return;
+        }
+    }
+}
 
 static void apply(struct master_driver *r, struct master_effect *fx)
 {
     switch ((enum master_effect_type)fx->type) {
     case MASTER_FX_SEND:
-        if (fx->link == r->scheduler_link && fx->link != 0) {
-            r->cfg.to_scheduler(r->cfg.arg, &fx->msg);
-        } else if (!framework_server_send(r->frameworks, fx->link, &fx->msg) &&
-                   !v0_links_send(r->v0_links, fx->link, &fx->msg)) {
-            link_server_send(r->links, fx->link, &fx->msg);
-        }
+        send_on(r, fx->link, &fx->msg);
         break;
     case MASTER_FX_CLOSE:
-        if (fx->link == r->scheduler_link && fx->link != 0) {
-            /* The scheduler lives in this process, so it can subscribe again at once. The
-             * new link number makes on_turn() drop the messages that the scheduler sent
-             * on the old link. */
-            r->scheduler_link = link_server_new_number(r->links);
-            r->cfg.scheduler_closed(r->cfg.arg);
-        } else {
-            channels_end(r->channels, fx->link, "the master has closed the agent's link");
-            framework_server_close(r->frameworks, fx->link);
-            v0_links_close(r->v0_links, fx->link);
-            link_server_close(r->links, fx->link);
+        channels_end(r->channels, fx->link, "the master has closed the agent's link");
+        for (size_t i = 0; i < r->transports.count; i++) {
+            const struct transport *t = &r->transports.v[i];
+            t->ops->close(t->arg, fx->link);
         }
+        link_server_close(r->links, fx->link);
         break;
     case MASTER_FX_RECOVER:
         registry_store_recover(r->store, fx->epoch);
@@ -125,11 +162,14 @@ static void apply(struct master_driver *r, struct master_effect *fx)
         break;
     }
     case MASTER_FX_ANSWER:
-        pending_orders_answer(&r->orders, fx->token, fx->status, fx->text);
+        answer(r, fx->token, fx->status, fx->text);
         break;
     case MASTER_FX_NEWS:
-        if (r->on_news != NULL) {
-            r->on_news(r->news_arg, fx->news);
+        for (size_t i = 0; i < r->transports.count; i++) {
+            const struct transport *t = &r->transports.v[i];
+            if (t->ops->news != NULL) {
+                t->ops->news(t->arg, fx->news);
+            }
         }
         break;
     case MASTER_FX_ABDICATE:
@@ -199,7 +239,7 @@ static void arm(struct master_driver *r)
     }
 }
 
-/* ---- the scheduler in this process ---- */
+/* ---- frameworks in this process ---- */
 
 /* Messages on a link that has been closed in the meantime are dropped. */
 static void on_turn(void *arg)
@@ -212,9 +252,9 @@ static void on_turn(void *arg)
     r->inbox.v = NULL;
     r->inbox.count = r->inbox.cap = 0;
     for (size_t i = 0; i < count; i++) {
-        if (batch[i].link != 0 && batch[i].link == r->scheduler_link) {
+        if (batch[i].link == batch[i].from->number) {
             struct master_event ev = {.type = MASTER_EV_MESSAGE,
-                                      .link = r->scheduler_link,
+                                      .link = batch[i].link,
                                       .msg = &batch[i].msg,
                                       .is_own = true};
             step(r, &ev);
@@ -224,18 +264,70 @@ static void on_turn(void *arg)
     free(batch);
 }
 
-void master_driver_from_scheduler(struct master_driver *r, const struct mu_msg *msg)
+void own_link_send(struct own_link *l, const struct mu_msg *msg)
 {
-    if (r->scheduler_link == 0) {
+    struct master_driver *r = l->driver;
+    if (l->number == 0) {
         return;
     }
     MU_VEC_PUSH_ZERO(&r->inbox);
     struct sent *s = &r->inbox.v[r->inbox.count - 1];
-    s->link = r->scheduler_link;
+    s->from = l;
+    s->link = l->number;
     mu_msg_copy(&s->msg, msg);
     if (r->turn == NULL) {
         r->turn = r->host->timer_start(r->host, 0, on_turn, r);
     }
+}
+
+static bool own_deliver(void *arg, uint64_t link, struct mu_msg *msg)
+{
+    const struct own_link *l = arg;
+    bool is_mine = link != 0 && link == l->number;
+    if (is_mine) {
+        l->events->receive(l->arg, msg);
+    }
+    return is_mine;
+}
+
+/* The framework can subscribe again at once. The new number makes on_turn() drop the
+ * messages that the framework sent on the old link. */
+static void own_close(void *arg, uint64_t link)
+{
+    struct own_link *l = arg;
+    if (link != 0 && link == l->number) {
+        l->number = link_server_new_number(l->driver->links);
+        l->events->connected(l->arg, false);
+        l->events->connected(l->arg, true);
+    }
+}
+
+static void own_changed(void *arg, enum mu_master_change change)
+{
+    struct own_link *l = arg;
+    /* A framework that was told before this one may have ended the leadership. */
+    bool leads = candidate_leads(l->driver->candidate);
+    if (change == MU_MASTER_ELECTED && leads) {
+        l->number = link_server_new_number(l->driver->links);
+        l->events->lead(l->arg, l->driver->epoch);
+    } else if (change == MU_MASTER_OPEN && leads) {
+        l->events->connected(l->arg, true);
+    } else if (change == MU_MASTER_STANDING_BY) {
+        l->number = 0;
+        l->events->follow(l->arg);
+    }
+}
+
+struct own_link *master_driver_add_own(struct master_driver *r,
+                                       const struct own_link_events *events,
+                                       void *arg)
+{
+    static const struct mu_framework_transport ops = {
+        .send = own_deliver, .close = own_close, .changed = own_changed, .destroy = free};
+    struct own_link *l = MU_NEW(struct own_link);
+    *l = (struct own_link){.driver = r, .events = events, .arg = arg};
+    MU_VEC_PUSH(&r->transports, ((struct transport){&ops, l}));
+    return l;
 }
 
 /* ---- agent links ---- */
@@ -348,65 +440,121 @@ static void on_link_closed(void *arg, uint64_t link)
     step(r, &ev);
 }
 
-/* ---- frameworks ---- */
-
-/* As in Mesos, the URL of the redirect has no scheme, so a client keeps the scheme that
- * it used (http or https). */
-bool master_driver_gate(const struct master_driver *r,
-                        struct mu_http_exchange *x,
-                        const struct mu_http_request *req)
-{
-    return may_enter(r, x, req, "", "Master has not finished recovery");
-}
-
-static bool
-gate_frameworks(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
-{
-    return master_driver_gate(arg, x, req);
-}
-
-static bool
-find_framework(void *arg, const char *framework_id, struct framework_contact *out)
-{
-    const struct master_driver *r = arg;
-    return master_framework_contact(r->machine, framework_id, &out->link,
-                                    &out->principal);
-}
-
-static int check_update(void *arg, const struct mu_msg *msg, struct mu_error *err)
-{
-    const struct master_driver *r = arg;
-    return master_framework_check(r->machine, msg, err);
-}
-
-static const struct framework_server_events framework_events = {
-    gate_frameworks, find_framework, check_update, on_link_message, on_link_closed};
-
 static const struct link_server_events link_events = {gate, on_link_message,
                                                       on_link_closed};
 
-/* ---- schedulers that use Mesos' driver library ---- */
+/* ---- struct mu_master, for the transports of plugins ---- */
 
-static bool is_open(void *arg)
+static struct master *machine_of(const struct mu_master *m)
 {
-    const struct master_driver *r = arg;
+    return ((const struct master_driver *)m->impl)->machine;
+}
+
+static bool table_may_act(const struct mu_master *m)
+{
+    return master_driver_may_act(m->impl);
+}
+
+static bool table_is_open(const struct mu_master *m)
+{
+    const struct master_driver *r = m->impl;
     return candidate_leads(r->candidate) && master_is_open(r->machine);
 }
 
-static uint64_t new_link(void *arg)
+/* As in Mesos, the URL of the redirect has no scheme, so a client keeps the scheme that
+ * it used (http or https). */
+static bool table_gate(const struct mu_master *m,
+                       struct mu_http_exchange *x,
+                       const struct mu_http_request *req)
 {
-    const struct master_driver *r = arg;
-    return link_server_new_number(r->links);
+    return may_enter(m->impl, x, req, "", "Master has not finished recovery");
 }
 
-static uint64_t link_of(void *arg, const char *framework_id)
+static uint64_t table_new_link(const struct mu_master *m)
 {
-    struct framework_contact contact = {0};
-    return find_framework(arg, framework_id, &contact) ? contact.link : 0;
+    return link_server_new_number(((const struct master_driver *)m->impl)->links);
 }
 
-static const struct v0_master_calls v0_calls = {
-    is_open, new_link, link_of, check_update, on_link_message, on_link_closed};
+static void
+table_message(const struct mu_master *m, uint64_t link, const struct mu_msg *msg)
+{
+    on_link_message(m->impl, link, msg);
+}
+
+static void table_closed(const struct mu_master *m, uint64_t link)
+{
+    on_link_closed(m->impl, link);
+}
+
+static bool table_find_framework(const struct mu_master *m,
+                                 const char *framework_id,
+                                 uint64_t *out_link,
+                                 const char **out_principal)
+{
+    return master_framework_contact(machine_of(m), framework_id, out_link, out_principal);
+}
+
+static int table_check_update(const struct mu_master *m,
+                              const struct mu_msg *msg,
+                              struct mu_error *err)
+{
+    return master_framework_check(machine_of(m), msg, err);
+}
+
+static void table_order(const struct mu_master *m,
+                        const struct mu_order *order,
+                        order_answer_cb cb,
+                        void *arg)
+{
+    struct master_driver *r = m->impl;
+    struct master_event ev = {
+        .type = MASTER_EV_ORDER, .token = ++r->last_token, .order = order};
+    MU_VEC_PUSH(&r->orders, ((struct pending_order){ev.token, cb, arg}));
+    step(r, &ev);
+}
+
+static void table_want_news(const struct mu_master *m, bool is_wanted)
+{
+    struct master_driver *r = m->impl;
+    MU_PRE(is_wanted || r->news_wanted > 0);
+    r->news_wanted = is_wanted ? r->news_wanted + 1 : r->news_wanted - 1;
+    master_listen(r->machine, r->news_wanted > 0);
+}
+
+static const struct master_settings *table_settings(const struct mu_master *m)
+{
+    return master_get_settings(machine_of(m));
+}
+
+static const struct mu_resources *table_offer_resources(const struct mu_master *m,
+                                                        const char *id)
+{
+    return master_offer_resources(machine_of(m), id);
+}
+
+static void table_operations(const struct mu_master *m, master_operation_cb cb, void *arg)
+{
+    master_operations_each(machine_of(m), cb, arg);
+}
+
+static void
+table_inverse_statuses(const struct mu_master *m, master_inverse_status_cb cb, void *arg)
+{
+    master_inverse_statuses(machine_of(m), cb, arg);
+}
+
+void master_driver_add(struct master_driver *r,
+                       const struct mu_framework_transport *ops,
+                       void *instance)
+{
+    struct transport t = {ops, ops->create(instance, &r->table)};
+    MU_VEC_PUSH(&r->transports, t);
+}
+
+void master_driver_access_changed(void *arg)
+{
+    announce(arg, MU_MASTER_ACCESS);
+}
 
 /* ---- the registry ---- */
 
@@ -442,8 +590,7 @@ static void on_recovered(void *arg, int status, const char *text)
     } else if (status < 0 && !registry_store_is_away(status)) {
         r->cfg.failed(r->cfg.arg, text);
     } else if (candidate_leads(r->candidate)) {
-        r->cfg.open(r->cfg.arg);
-        v0_links_resume(r->v0_links);
+        announce(r, MU_MASTER_OPEN);
     }
 }
 
@@ -467,17 +614,16 @@ static const struct registry_store_events store_events = {on_entry, on_recovered
 
 /* ---- who leads ---- */
 
-/* If another master leads, forget the schedulers that use Mesos' driver library (v0). The
- * election can report the new leader before or after the end of our leadership. Compare
+/* The election can report a new leader before or after the end of our leadership. Compare
  * addresses and not ids, because the election can still show the previous process of this
  * master. */
-static void forget_drivers_of_others(const struct master_driver *r)
+static void announce_other_leader(const struct master_driver *r)
 {
     const struct mu_member *leader = candidate_leader(r->candidate);
     const struct mu_member *self = r->cfg.self;
     if (leader != NULL && (leader->port != self->port || leader->ip == NULL ||
                            strcmp(leader->ip, self->ip) != 0)) {
-        v0_links_forget(r->v0_links);
+        announce(r, MU_MASTER_OTHER_LEADS);
     }
 }
 
@@ -486,41 +632,38 @@ static void on_leader(void *arg, const struct mu_member *leader)
     struct master_driver *r = arg;
     struct master_event ev = {.type = MASTER_EV_LEADER, .leader = leader};
     step_already_logged(r, &ev);
-    forget_drivers_of_others(r);
+    announce_other_leader(r);
     r->cfg.leader(r->cfg.arg, leader);
 }
 
 static void on_elected(void *arg, uint64_t epoch)
 {
     struct master_driver *r = arg;
-    r->scheduler_link = link_server_new_number(r->links);
+    r->epoch = epoch;
     struct master_event ev = {.type = MASTER_EV_ELECTED, .epoch = epoch};
     step_already_logged(r, &ev);
     /* The step can end the leadership again, for example because the lease has
      * expired. */
     if (candidate_leads(r->candidate)) {
-        r->cfg.leading(r->cfg.arg, epoch);
+        announce(r, MU_MASTER_ELECTED);
     }
 }
 
-/* First stop serving: drop the scheduler's state and close the links. Then tell the
- * machine to stand by. */
+/* First stop serving: close the links of frameworks and agents. Then tell the machine
+ * to stand by. */
 static void on_standing_by(void *arg, const char *why)
 {
     struct master_driver *r = arg;
-    r->scheduler_link = 0;
-    r->cfg.standing_by(r->cfg.arg);
+    announce(r, MU_MASTER_STANDING_BY);
     channels_end(r->channels, 0, "this master does not lead any more");
     usage_reports_clear(r->usage);
     volume_views_release(&r->volumes);
-    framework_server_close_all(r->frameworks);
-    v0_links_stand_by(r->v0_links);
-    forget_drivers_of_others(r);
+    announce_other_leader(r);
     link_server_close_all(r->links);
     registry_store_drop(r->store);
-    pending_orders_fail(&r->orders, "this master does not lead any more");
-    if (r->on_news != NULL) {
-        r->on_news(r->news_arg, NULL);
+    while (r->orders.count > 0) {
+        answer(r, r->orders.v[0].token, MU_E_UNKNOWN_OUTCOME,
+               "this master does not lead any more");
     }
     struct master_event ev = {.type = MASTER_EV_LOST, .text = why};
     step_already_logged(r, &ev);
@@ -577,10 +720,25 @@ struct master_driver *master_driver_create(const struct master_driver_config *cf
                                      "master", &store_events, r);
     registry_store_set_election(r->store, cfg->election, cfg->election_instance);
     r->links = link_server_create(cfg->host, &link_events, r);
-    r->frameworks =
-        framework_server_create(cfg->host, r->links, cfg->self, &framework_events, r);
-    r->v0 = v0_server_create(cfg->host, cfg->self, cfg->v0, &v0_calls, r);
-    r->v0_links = v0_server_links(r->v0);
+    r->table = (struct mu_master){
+        .impl = r,
+        .core = cfg->core,
+        .self = cfg->self,
+        .may_act = table_may_act,
+        .is_open = table_is_open,
+        .gate = table_gate,
+        .new_link = table_new_link,
+        .message = table_message,
+        .closed = table_closed,
+        .find_framework = table_find_framework,
+        .check_update = table_check_update,
+        .order = table_order,
+        .want_news = table_want_news,
+        .settings = table_settings,
+        .offer_resources = table_offer_resources,
+        .operations = table_operations,
+        .inverse_statuses = table_inverse_statuses,
+    };
     const struct channels_config channels = {cfg->host, cfg->http, r->machine, r->links};
     r->channels = channels_create(&channels);
     const struct usage_reports_config usage = {cfg->host, r->machine, r->links};
@@ -602,11 +760,11 @@ struct master_driver *master_driver_create(const struct master_driver_config *cf
 int master_driver_start(struct master_driver *r, struct mu_error *err)
 {
     int rc = link_server_start(r->links, err);
-    if (rc == 0) {
-        rc = framework_server_start(r->frameworks, err);
-    }
-    if (rc == 0) {
-        rc = v0_server_start(r->v0, err);
+    for (size_t i = 0; i < r->transports.count && rc == 0; i++) {
+        const struct transport *t = &r->transports.v[i];
+        if (t->ops->start != NULL) {
+            rc = t->ops->start(t->arg, err);
+        }
     }
     if (rc == 0) {
         rc = channels_start(r->channels, err);
@@ -626,17 +784,13 @@ void master_driver_resign(struct master_driver *r)
     r->deadline = r->turn = NULL;
 }
 
-static void stopped_one(struct master_driver *r)
+static void on_part_stopped(void *arg)
 {
+    struct master_driver *r = arg;
     r->waits--;
     if (r->waits == 0) {
         r->stopped_cb(r->stopped_arg);
     }
-}
-
-static void on_part_stopped(void *arg)
-{
-    stopped_one(arg);
 }
 
 void master_driver_stop(struct master_driver *r, mu_cb cb, void *arg)
@@ -644,8 +798,14 @@ void master_driver_stop(struct master_driver *r, mu_cb cb, void *arg)
     master_driver_resign(r);
     r->stopped_cb = cb;
     r->stopped_arg = arg;
-    r->waits = 3;
-    v0_links_stop(r->v0_links, on_part_stopped, r);
+    r->waits = 2;
+    for (size_t i = 0; i < r->transports.count; i++) {
+        const struct transport *t = &r->transports.v[i];
+        if (t->ops->stop != NULL) {
+            r->waits++;
+            t->ops->stop(t->arg, on_part_stopped, r);
+        }
+    }
     candidate_stop(r->candidate, on_part_stopped, r);
     registry_store_stop(r->store, on_part_stopped, r);
 }
@@ -659,30 +819,22 @@ void master_driver_destroy(struct master_driver *r)
         mu_msg_release(&r->inbox.v[i].msg);
     }
     free(r->inbox.v);
+    for (size_t i = 0; i < r->transports.count; i++) {
+        const struct transport *t = &r->transports.v[i];
+        t->ops->destroy(t->arg);
+    }
+    MU_VEC_RELEASE(&r->transports);
     master_effects_release(&r->effects);
     master_destroy(r->machine);
     registry_store_destroy(r->store);
     channels_destroy(r->channels);
     usage_reports_destroy(r->usage);
     volume_views_release(&r->volumes);
-    framework_server_destroy(r->frameworks);
-    v0_server_destroy(r->v0);
     link_server_destroy(r->links);
     candidate_destroy(r->candidate);
-    pending_orders_release(&r->orders);
+    MU_VEC_RELEASE(&r->orders);
     free(r->self_lost);
     free(r);
-}
-
-void master_driver_order(struct master_driver *r,
-                         const struct mu_order *order,
-                         order_answer_cb cb,
-                         void *arg)
-{
-    struct master_event ev = {.type = MASTER_EV_ORDER,
-                              .token = pending_orders_add(&r->orders, cb, arg),
-                              .order = order};
-    step(r, &ev);
 }
 
 int master_driver_agent_connect(struct master_driver *r,
@@ -721,40 +873,6 @@ const struct master *master_driver_machine(const struct master_driver *r)
     return r->machine;
 }
 
-void master_driver_listen(struct master_driver *r,
-                          void (*on_news)(void *arg, const struct master_news *news),
-                          void *arg)
-{
-    r->on_news = on_news;
-    r->news_arg = arg;
-    master_listen(r->machine, on_news != NULL);
-}
-
-const struct mu_resources *master_driver_offer_resources(const struct master_driver *r,
-                                                         const char *id)
-{
-    return master_offer_resources(r->machine, id);
-}
-
-void master_driver_operations(const struct master_driver *r,
-                              master_operation_cb cb,
-                              void *arg)
-{
-    master_operations_each(r->machine, cb, arg);
-}
-
-void master_driver_inverse_statuses(const struct master_driver *r,
-                                    master_inverse_status_cb cb,
-                                    void *arg)
-{
-    master_inverse_statuses(r->machine, cb, arg);
-}
-
-const struct master_settings *master_driver_settings(const struct master_driver *r)
-{
-    return master_get_settings(r->machine);
-}
-
 void master_driver_metrics(struct master_driver *r,
                            void (*cb)(void *arg, const char *name, double value),
                            void *arg)
@@ -762,6 +880,12 @@ void master_driver_metrics(struct master_driver *r,
     master_metrics(r->machine, cb, arg);
     cb(arg, "master/agent_channels", (double)channels_count(r->channels));
     candidate_metrics(r->candidate, cb, arg);
+    for (size_t i = 0; i < r->transports.count; i++) {
+        const struct transport *t = &r->transports.v[i];
+        if (t->ops->metrics != NULL) {
+            t->ops->metrics(t->arg, cb, arg);
+        }
+    }
 }
 
 void master_driver_unwell(const struct master_driver *r, struct mu_buf *out)

@@ -17,7 +17,7 @@
 #ifndef MU_MASTER_MACHINE_MASTER_H
 #define MU_MASTER_MACHINE_MASTER_H
 
-#include <muster/kind/api.h>
+#include <muster/locked/master.h>
 
 #include "domain/message.h"
 #include "domain/now.h"
@@ -117,12 +117,6 @@ struct master_drain {
      * a master of an older version has written the record. */
     int64_t deadline_ms;
 };
-/* The settings that operators have chosen for the whole cluster. */
-struct master_settings {
-    struct role_weights weights;
-    struct role_quotas quotas;
-    struct maintenance maintenance;
-};
 void master_settings_release(struct master_settings *s);
 /* The old content of dst is freed. */
 void master_settings_copy(struct master_settings *dst, const struct master_settings *src);
@@ -192,25 +186,6 @@ enum master_effect_type {
     MASTER_FX_NEWS, /* news: only after master_listen() */
 };
 
-enum master_news_type {
-    MASTER_AGENT_ADDED = 1, /* agent_id */
-    MASTER_AGENT_REMOVED,
-    MASTER_FRAMEWORK_ADDED, /* framework_id */
-    MASTER_FRAMEWORK_UPDATED,
-    MASTER_FRAMEWORK_REMOVED,
-    MASTER_TASK_ADDED,   /* framework_id, task, state */
-    MASTER_TASK_UPDATED, /* framework_id, task, state, status */
-};
-/* A notification that an agent, a framework or a task has changed, for clients that
- * subscribe to events. Ask master_query() for the other details. */
-struct master_news {
-    uint32_t type; /* enum master_news_type */
-    struct mu_agent_id agent_id;
-    struct mu_framework_id framework_id;
-    const struct mu_task_info *task;
-    uint32_t state; /* the latest state of the task */
-    struct mu_task_status status;
-};
 void master_news_destroy(struct master_news *n);
 
 struct master_effect {
@@ -269,24 +244,10 @@ void master_task_reader_destroy(struct master_task_reader *r);
 const struct mu_resources *master_offer_resources(const struct master *m, const char *id);
 /* Call cb for each operation, until the framework has acknowledged that the operation has
  * ended. type is 0 if the master has learned of the operation after a failover. */
-typedef void (*master_operation_cb)(void *arg,
-                                    const struct mu_framework_id *framework_id,
-                                    uint32_t type,
-                                    const struct mu_operation_status *status);
 void master_operations_each(const struct master *m, master_operation_cb cb, void *arg);
 /* The settings of operators. NULL: this master does not lead. */
 const struct master_settings *master_get_settings(const struct master *m);
-/* A framework's last answer to an inverse offer, which is the master's request to leave
- * an agent. */
-struct master_inverse_status {
-    const char *framework_id, *agent_id;
-    const char *hostname, *ip; /* of the agent: they name its machine */
-    bool accepts;
-    int64_t answered_ms; /* wall clock */
-};
 /* Call cb once for each answer. This iterates over all agents. */
-typedef void (*master_inverse_status_cb)(void *arg,
-                                         const struct master_inverse_status *s);
 void master_inverse_statuses(const struct master *m,
                              master_inverse_status_cb cb,
                              void *arg);

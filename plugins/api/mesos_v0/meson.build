@@ -1,10 +1,9 @@
 inc_mesos_v0 = include_directories('.')
-mesos_v0_wire_sources = files(
-    'wire/address.c',
-    'wire/inbox.c',
-    'wire/outbox.c',
-)
-mesos_v0_master_sources = files(
+mesos_v0_sources = files(
+    'executors/executor_links.c',
+    'executors/reach.c',
+    'executors/v0_agent.c',
+    'plugin.c',
     'scheduler/address_book.c',
     'scheduler/calls.c',
     'scheduler/dial_rules.c',
@@ -12,10 +11,9 @@ mesos_v0_master_sources = files(
     'scheduler/links.c',
     'scheduler/server.c',
     'scheduler/sign_in.c',
+    'wire/address.c',
+    'wire/inbox.c',
+    'wire/outbox.c',
 )
-mesos_v0_agent_sources = files(
-    'executors/executor_links.c',
-    'executors/reach.c',
-    'executors/v0_agent.c',
-)
-plugin_list += {'api_mesos_v0': {'sources': files('plugin.c'), 'deps': []}}
+plugin_list += {'api_mesos_v0': {'sources': mesos_v0_sources, 'locked': true,
+    'deps': [declare_dependency(include_directories: inc_mesos_v0, link_with: [mu_mesos, mu_codec]), dep_mesos, dep_common, dep_uv, dep_llhttp]}}

@@ -1,12 +1,18 @@
-/* The api plugin `mesos_v0`. The core speaks the protocol of Mesos' driver library if
- * this plugin is loaded: see README.md. */
+/* The api plugin `mesos_v0`: the protocol of Mesos' driver library. The master and the
+ * agent start and stop their sides of this plugin themselves. */
 #include <stdlib.h>
 
-#include <muster/kind/api.h>
-#include <muster/plugin.h>
+#include <muster/locked/api.h>
+#include <muster/locked/plugin.h>
+
+#include "base/alloc.h"
+#include "executors/v0_agent.h"
+#include "scheduler/server.h"
 
 struct instance {
     const struct mu_host *host;
+    const struct mu_locked_core *core;
+    struct v0_agent *agent; /* NULL: this process runs no agent */
 };
 
 static int mv0_create(const struct mu_host *host,
@@ -15,10 +21,8 @@ static int mv0_create(const struct mu_host *host,
                       struct mu_error *err)
 {
     (void)values;
-    struct instance *i = calloc(1, sizeof(*i));
-    if (i == NULL) {
-        return mu_fail(err, MU_E_UNAVAILABLE, "out of memory");
-    }
+    (void)err;
+    struct instance *i = MU_NEW(struct instance);
     i->host = host;
     *out = i;
     return 0;
@@ -26,9 +30,9 @@ static int mv0_create(const struct mu_host *host,
 
 static void mv0_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
-    (void)instance;
+    struct instance *i = instance;
     (void)roles;
-    (void)core;
+    i->core = mu_locked_core_of(core);
 }
 
 /* Create the protocol's counters, so that the metrics show them before the first
@@ -51,14 +55,26 @@ static void mv0_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static void mv0_destroy(void *instance)
 {
-    free(instance);
+    struct instance *i = instance;
+    v0_agent_destroy(i->agent);
+    free(i);
 }
 
-static const struct mu_api_ops mv0_ops = {.struct_size = sizeof(mv0_ops),
-                                          .attach = mv0_attach};
+static const struct mu_executor_transport *mv0_executors(void *instance)
+{
+    struct instance *i = instance;
+    i->agent = v0_agent_create(i->core);
+    return v0_agent_transport(i->agent);
+}
+
+static const struct mu_locked_api_ops mv0_ops = {
+    .api = {.struct_size = sizeof(mv0_ops), .attach = mv0_attach},
+    .frameworks = &v0_server_transport,
+    .executors = mv0_executors,
+};
 
 MU_PLUGIN_DEFINE(api_mesos_v0) = {
-    MU_PLUGIN_HEAD,
+    MU_LOCKED_HEAD,
     .kind = MU_KIND_API,
     .name = "mesos_v0",
     .version = MU_PLUGIN_VERSION,

@@ -9,7 +9,6 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "flags/flags.h"
 #include "host/host.h"
 #include "lib/test_host.h"
 #include "mesos/master.pb-c.h"
@@ -17,7 +16,7 @@
 
 struct world {
     struct test_host *th;
-    struct flags *flags;
+    struct mu_locked_core core;
     struct operator_common common;
     struct operator_api *api;
     bool leads;
@@ -42,13 +41,21 @@ static bool leads(void *arg)
 
 static const struct operator_entry entries[] = {{"TEARDOWN", MU_ACTION_OPEN, keep}};
 
+static int log_level(const struct mu_locked_core *c, int level)
+{
+    int previous = rt_host_log_level(c->core.impl);
+    rt_host_set_log_level(c->core.impl, level != 0 ? level : previous);
+    return previous;
+}
+
 static struct world *open_world(void)
 {
     struct world *w = MU_NEW(struct world);
     w->th = test_host_open();
-    w->flags = flags_create();
+    w->core = (struct mu_locked_core){
+        .core.impl = w->th->rt, .host = w->th->host, .log_level = log_level};
     w->leads = true;
-    operator_common_init(&w->common, w->th->rt, w->flags, "1.2.3");
+    operator_common_init(&w->common, &w->core);
     const struct operator_api_config cfg = {
         .host = w->th->host,
         .listener = "master",
@@ -70,7 +77,6 @@ static void close_world(struct world *w)
 {
     operator_api_destroy(w->api);
     operator_common_release(&w->common);
-    flags_destroy(w->flags);
     test_host_close(w->th);
     free(w);
 }
@@ -112,7 +118,8 @@ static void each_call_gets_the_expected_status_and_body(void **state)
          "{\"type\":\"GET_HEALTH\",\"get_health\":{\"healthy\":true}}"},
         {"{\"type\":\"GET_VERSION\"}", 200,
          "{\"type\":\"GET_VERSION\",\"get_version\":{\"version_info\":{\"version\":"
-         "\"1.2.3\",\"build_date\":\"\",\"build_time\":0.0,\"build_user\":\"\"}}}"},
+         "\"" MUSTER_VERSION
+         "\",\"build_date\":\"\",\"build_time\":0.0,\"build_user\":\"\"}}}"},
         {"{", 400, "Failed to parse body into JSON: syntax error at line 1 near: "},
         {"[]", 400, "Failed to convert JSON into Call protobuf: Expecting a JSON object"},
         {"{\"type\":\"DANCE\"}", 400,
@@ -194,7 +201,7 @@ static void a_file_that_is_being_read_is_closed_when_the_api_is_destroyed(void *
     /* The worker has not answered, or its answer is on the way to the plugin. */
     for (int has_answer = 0; has_answer < 2; has_answer++) {
         struct world *w = open_world();
-        w->common.core = &core;
+        w->core.core = core;
         call(w, json);
         if (has_answer) {
             file.cb(file.arg, &part);

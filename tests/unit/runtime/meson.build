@@ -2,7 +2,8 @@
 if dep_cmocka.found()
     foreach name : ['timers', 'inbox', 'log', 'host_services', 'flags', 'options', 'leader_watch', 'permit_server', 'link_client', 'link_http', 'link_queue', 'scheduler_link', 'sandbox', 'cleaner', 'mounts', 'attacher',
         'clock_watch', 'detector', 'registry_store', 'backup', 'secrets', 'settings', 'workers', 'default_dir', 'exec_calls', 'roster', 'channel_table', 'usage', 'task_defaults', 'framework_request', 'event_stream', 'volume_directories', 'keeper', 'nested', 'chunks']
-        program = executable('test_' + name, 'test_' + name + '.c', dependencies: [test_dep, dep_llhttp])
+        is_of_mesos = name in ['scheduler_link', 'framework_request', 'event_stream', 'nested', 'chunks']
+        program = executable('test_' + name, 'test_' + name + '.c', dependencies: [is_of_mesos ? test_v1_dep : test_dep, dep_llhttp])
         test(name, program, suite: 'unit', timeout: 60)
         if name == 'link_client'
             test(name + '_tls', program, env: ['MUSTER_TEST_TLS=1'], suite: 'unit', timeout: 60)
@@ -44,12 +45,12 @@ if dep_cmocka.found()
 
     # A whole master. All its plugins are real, except the election.
     reign_plugins = []
-    foreach name : ['registry_in_memory', 'api_mesos', 'api_marathon']
+    foreach name : ['registry_in_memory', 'api_mesos', 'api_mesos_v1', 'api_marathon']
         if name in plugin_targets
             reign_plugins += plugin_targets[name]
         endif
     endforeach
-    if reign_plugins.length() == 3
+    if reign_plugins.length() == 4
         test('reign', executable('test_reign', 'test_reign.c', 'reign_kit.c', dependencies: [test_dep, dep_ltdl],
                 c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins')),
             suite: 'unit', timeout: 120, depends: reign_plugins)

@@ -224,6 +224,7 @@ static void prepare(struct kit *k)
     choose_file(k, MU_KIND_API, "mesos");
     choose_file(k, MU_KIND_API, "marathon");
     choose(k, &probe);
+    choose_file(k, MU_KIND_API, "mesos_v1");
     const struct flags_input in = {.argc = MU_COUNT_OF(argv), .argv = argv};
     if (flags_parse(k->s.flags, &in, &k->s.errors, &k->s.warnings) < 0 ||
         options_resolve(OPTIONS_MASTER, k->s.core, &k->s.options, &k->s.errors) < 0) {

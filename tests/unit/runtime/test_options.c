@@ -136,7 +136,8 @@ static void agent_has_a_fixed_master_or_follows_an_election(void **state)
     assert_null(x.o.plugins.election);
     assert_null(x.o.plugins.registry);
     assert_int_equal(x.o.agent_port, 5051);
-    assert_int_equal(x.o.plugins.api_count, 3);
+    assert_int_equal(x.o.plugins.api_count, 4);
+    assert_string_equal(x.o.plugins.apis[3], "mesos_v1");
     end(&x);
     x = RESOLVE(OPTIONS_AGENT, "--master=zk://h:2181/mesos", "--work_dir=%D");
     assert_int_equal(x.status, 0);
@@ -522,6 +523,7 @@ static void missing_plugins_and_bad_values_are_reported_together(void **state)
         "no plugin 'election_in_memory.so'",
         "no plugin 'registry_in_memory.so'",
         "no plugin 'api_mesos.so'",
+        "no plugin 'api_mesos_v1.so'",
         "--port: ",
         "--marathon_port: 99999",
     };

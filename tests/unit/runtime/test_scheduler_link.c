@@ -9,9 +9,14 @@
 
 #include <cmocka.h>
 
+#include <muster/locked/api.h>
+#include <muster/plugin.h>
+
 #include "base/alloc.h"
 #include "lib/test_host.h"
 #include "remote/scheduler_client.h"
+
+extern const struct mu_plugin mu_plugin; /* api_mesos_v1 */
 
 struct fixture {
     struct test_host *th;
@@ -87,7 +92,8 @@ static void calls_that_must_not_be_repeated_get_a_new_connection(void **state)
     char address[32];
     (void)snprintf(address, sizeof(address), "127.0.0.1:%u",
                    (unsigned)test_host_listen(x.th, "master"));
-    x.client = scheduler_client_create(h, &events, &x);
+    const struct mu_locked_api_ops *mesos_v1 = mu_plugin.ops;
+    x.client = scheduler_client_create(h, mesos_v1->dialect, &events, &x);
     scheduler_client_set_master(x.client, address);
     while (x.answered < 4) {
         x.happened = false;

@@ -9,6 +9,8 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
+#include "http/http_crowd.h"
+#include "http/http_exchange.h"
 #include "http/http_server.h"
 #include "lib/test_host.h"
 #include "mesos/fields.h"
@@ -18,6 +20,7 @@
 
 struct world {
     struct test_host *th;
+    struct mu_locked_core core;
     struct v0_inbox *inbox;
     struct v0_outbox *outbox;
     struct v0_address from, to;
@@ -64,7 +67,12 @@ static int open_world(void **state)
     struct world *w = MU_NEW(struct world);
     w->th = test_host_open();
     uint16_t port = test_host_listen(w->th, "agent");
-    w->inbox = v0_inbox_create(&(struct v0_inbox_config){.host = w->th->host,
+    w->core = (struct mu_locked_core){.host = w->th->host,
+                                      .keep = http_crowd_keep,
+                                      .watch_kept = http_crowd_watch,
+                                      .keeps_another = http_crowd_keeps_another,
+                                      .path_key = http_exchange_path_key};
+    w->inbox = v0_inbox_create(&(struct v0_inbox_config){.core = &w->core,
                                                          .listener = "agent",
                                                          .name = V0_AGENT_NAME,
                                                          .types = types,

@@ -12,6 +12,7 @@
 #include "mesos/fields.h"
 
 struct v0_agent {
+    const struct mu_locked_core *process;
     const struct mu_host *host;
     const struct mu_agent_core *core;
     struct v0_inbox *inbox; /* NULL: the agent has not started */
@@ -334,7 +335,7 @@ static int start(void *arg, const struct mu_agent_core *core, struct mu_error *e
     struct v0_agent *v = arg;
     v->core = core;
     v->inbox = v0_inbox_create(&(struct v0_inbox_config){
-        .host = v->host,
+        .core = v->process,
         .listener = "agent",
         .name = V0_AGENT_NAME,
         .types = types,
@@ -370,10 +371,11 @@ const struct mu_executor_transport *v0_agent_transport(struct v0_agent *v)
     return &v->transport;
 }
 
-struct v0_agent *v0_agent_create(const struct mu_host *host)
+struct v0_agent *v0_agent_create(const struct mu_locked_core *process)
 {
     struct v0_agent *v = MU_NEW(struct v0_agent);
-    v->host = host;
+    v->process = process;
+    v->host = process->host;
     return v;
 }
 

@@ -12,12 +12,12 @@
 #ifndef MU_MESOS_V0_EXECUTORS_V0_AGENT_H
 #define MU_MESOS_V0_EXECUTORS_V0_AGENT_H
 
-#include <muster/host.h>
 #include <muster/locked/agent.h>
+#include <muster/locked/api.h>
 
 struct v0_agent;
 
-struct v0_agent *v0_agent_create(const struct mu_host *host);
+struct v0_agent *v0_agent_create(const struct mu_locked_core *process);
 const struct mu_executor_transport *v0_agent_transport(struct v0_agent *v);
 /* Call this after the HTTP server has stopped. NULL is accepted. */
 void v0_agent_destroy(struct v0_agent *v);

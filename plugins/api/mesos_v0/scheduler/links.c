@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access/gate.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/sm.h"
@@ -282,7 +281,7 @@ static void make_orphan(struct driver *d)
 static void tell_closed(const struct v0_links *l, uint64_t link)
 {
     if (link != 0) {
-        l->cfg.master->closed(l->cfg.arg, link);
+        l->cfg.master->closed(l->cfg.master, link);
     }
 }
 
@@ -292,7 +291,11 @@ static void tell_closed(const struct v0_links *l, uint64_t link)
 static bool is_replaced(const struct driver *d)
 {
     const struct v0_links *l = d->links;
-    uint64_t link = l->cfg.master->link_of(l->cfg.arg, framework_of(d)->id.s);
+    uint64_t link = 0;
+    const char *principal = NULL;
+    /* An unknown framework has no link. */
+    (void)l->cfg.master->find_framework(l->cfg.master, framework_of(d)->id.s, &link,
+                                        &principal);
     const struct driver *other = find_link(l, link);
     /* The driver of a resumed link may have been replaced already. So a resumed link
      * yields to a driver that has sent a SUBSCRIBE itself. */
@@ -313,10 +316,10 @@ static void begin_link(struct driver *d)
         if (d->state != LINKED) {
             move(d, LINKED);
         }
-        (void)set_link(d, l->cfg.master->new_link(l->cfg.arg));
+        (void)set_link(d, l->cfg.master->new_link(l->cfg.master));
         struct mu_msg msg;
         mu_msg_copy(&msg, &d->subscribe.msg); /* the step can free d */
-        l->cfg.master->message(l->cfg.arg, d->link, &msg);
+        l->cfg.master->message(l->cfg.master, d->link, &msg);
         mu_msg_release(&msg);
     }
     tell_closed(l, old);
@@ -408,7 +411,7 @@ static void subscribe_linked(struct driver *d, struct v0_call *call)
     bool is_repeated = (id[0] == '\0' || (is_same && call->is_forced)) &&
                        !d->is_resumed && !d->is_leaving;
     if (is_repeated) {
-        l->cfg.master->message(l->cfg.arg, d->link, &call->msg);
+        l->cfg.master->message(l->cfg.master, d->link, &call->msg);
         return;
     }
     /* The driver has ignored offers while it looked for its master, and may still hold
@@ -417,7 +420,7 @@ static void subscribe_linked(struct driver *d, struct v0_call *call)
     bool was_registered = is_same && !call->is_forced && !d->is_resumed;
     struct mu_msg deactivate;
     mu_msg_init(&deactivate, MU_MSG_DEACTIVATE);
-    l->cfg.master->message(l->cfg.arg, link, &deactivate);
+    l->cfg.master->message(l->cfg.master, link, &deactivate);
     d = find_link(l, link);
     if (d != NULL) {
         store_subscribe(d, call);
@@ -488,7 +491,7 @@ static int update(struct driver *d, struct v0_call *call, struct mu_error *err)
 {
     const struct v0_links *l = d->links;
     add_address(d, call->msg.framework);
-    int status = l->cfg.master->check_update(l->cfg.arg, &call->msg, err);
+    int status = l->cfg.master->check_update(l->cfg.master, &call->msg, err);
     if (status < 0) {
         send_error(d, err->text); /* v0 has no way to refuse only this call */
         return status;
@@ -517,17 +520,18 @@ int v0_links_call(struct v0_links *l,
         mark_leaving(d);
     }
     if (status == 0 && type != MU_MSG_NONE) {
-        l->cfg.master->message(l->cfg.arg, d->link, &call->msg);
+        l->cfg.master->message(l->cfg.master, d->link, &call->msg);
     }
     return status;
 }
 
-void v0_links_revoke(struct v0_links *l, const struct access_gate *gate)
+void v0_links_revoke(struct v0_links *l)
 {
+    const struct mu_sign_in *sign_in = &l->cfg.master->core->sign_in;
     MU_VEC(uint64_t) ended = {0};
     mu_map_foreach_safe (e, &l->by_address) {
         struct driver *d = e->value;
-        if (access_gate_is_revoked(gate, d->principal)) {
+        if (sign_in->is_revoked(sign_in->gate, d->principal)) {
             MU_VEC_PUSH(&ended, d->link);
             send_error(d, "The credential of this framework is not valid any more");
             forget(d);
@@ -605,7 +609,7 @@ void v0_links_close(struct v0_links *l, uint64_t link)
     if (d == NULL) {
         return;
     }
-    if (!l->cfg.master->is_open(l->cfg.arg)) {
+    if (!l->cfg.master->is_open(l->cfg.master)) {
         stand_by(d);
         return;
     }

@@ -18,27 +18,14 @@
 #ifndef MU_MESOS_V0_SCHEDULER_LINKS_H
 #define MU_MESOS_V0_SCHEDULER_LINKS_H
 
-#include <muster/kind/election.h>
+#include <muster/locked/master.h>
 
 #include "scheduler/calls.h"
 #include "wire/inbox.h"
 
-struct access_gate;
 struct v0_dial_rules;
 struct v0_links;
 struct v0_outbox;
-
-/* The functions of the master that this module calls. */
-struct v0_master_calls {
-    bool (*is_open)(void *arg); /* it leads, and has loaded the registry */
-    uint64_t (*new_link)(void *arg);
-    uint64_t (*link_of)(void *arg, const char *framework_id); /* 0: not connected */
-    /* Check an UPDATE_FRAMEWORK. */
-    int (*check_update)(void *arg, const struct mu_msg *msg, struct mu_error *err);
-    /* Each of the next two functions runs a step of the master's machine. */
-    void (*message)(void *arg, uint64_t link, const struct mu_msg *msg);
-    void (*closed)(void *arg, uint64_t link);
-};
 
 /* Everything is borrowed, and must outlive the struct v0_links. */
 struct v0_links_config {
@@ -50,8 +37,7 @@ struct v0_links_config {
     uint64_t reregister_ms;
     struct v0_outbox *outbox;
     struct v0_dial_rules *rules;
-    const struct v0_master_calls *master;
-    void *arg;
+    const struct mu_master *master;
 };
 
 struct v0_links *v0_links_create(const struct v0_links_config *cfg);
@@ -97,7 +83,7 @@ MU_NODISCARD int v0_links_refuse(struct v0_links *l,
                                  struct mu_error *err);
 
 /* End the links of drivers whose password is gone. These drivers get an error. */
-void v0_links_revoke(struct v0_links *l, const struct access_gate *gate);
+void v0_links_revoke(struct v0_links *l);
 
 /* ---- from the master ---- */
 

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "access/gate.h"
 #include "base/alloc.h"
 #include "mesos/fields.h"
 #include "scheduler/dial_rules.h"
+#include "scheduler/links.h"
 #include "scheduler/sign_in.h"
 #include "wire/outbox.h"
 
@@ -23,10 +23,9 @@ enum {
 };
 
 struct v0_server {
-    const struct mu_host *host;
-    struct v0_settings settings;
-    const struct v0_master_calls *master;
-    void *arg;
+    const struct mu_master *master;
+    const struct mu_sign_in *access;
+    bool must_sign_in;
     struct v0_dial_rules rules;
     struct v0_outbox *outbox;
     struct v0_inbox *inbox;
@@ -40,7 +39,7 @@ static bool is_suspect(const struct v0_server *s,
                        const struct v0_message *m,
                        const struct v0_contact *c)
 {
-    return s->settings.must_sign_in && c->principal != NULL &&
+    return s->must_sign_in && c->principal != NULL &&
            (strcmp(c->source, m->source) != 0 || v0_inbox_has_rival(s->inbox, m));
 }
 
@@ -51,16 +50,15 @@ static uint64_t on_wait(void *arg, const struct v0_message *m)
 {
     const struct v0_server *s = arg;
     struct v0_contact c = v0_links_contact(s->links, &m->sender);
-    bool is_trusted =
-        !is_suspect(s, m, &c) && (!s->settings.must_sign_in || c.principal != NULL);
+    bool is_trusted = !is_suspect(s, m, &c) && (!s->must_sign_in || c.principal != NULL);
     if (is_trusted && c.is_expected) {
         return EXPECT_MS;
     }
-    if (!is_trusted || !c.is_linked || s->settings.gate == NULL) {
+    if (!is_trusted || !c.is_linked || s->access->gate == NULL) {
         return 0;
     }
-    return access_gate_take_rate(s->settings.gate,
-                                 s->settings.must_sign_in ? c.principal : NULL, m->peer);
+    return s->access->take_rate(s->access->gate, s->must_sign_in ? c.principal : NULL,
+                                m->peer);
 }
 
 /* The principal of a SUBSCRIBE. A link keeps the principal with which it began. */
@@ -69,15 +67,9 @@ static const char *principal_of(const struct v0_server *s,
                                 const struct v0_contact *c)
 {
     const char *passed = c->is_linked ? NULL : v0_sign_in_principal(s->sign_in, m);
-    return passed != NULL && !access_gate_is_revoked(s->settings.gate, passed)
+    return passed != NULL && !s->access->is_revoked(s->access->gate, passed)
                ? passed
                : c->principal;
-}
-
-static void on_credentials_changed(void *arg)
-{
-    const struct v0_server *s = arg;
-    v0_links_revoke(s->links, s->settings.gate);
 }
 
 /* `status` is the result of v0_call_read() for this call. */
@@ -88,7 +80,7 @@ static int subscribe(struct v0_server *s,
                      int status,
                      struct mu_error *err)
 {
-    if (principal == NULL && s->settings.must_sign_in) {
+    if (principal == NULL && s->must_sign_in) {
         /* Use only the endpoint, because this text is also logged, and the log must not
          * show the names of drivers (see v0_inbox_drop()). */
         status = mu_fail(err, -EACCES, "Framework at %s is not authenticated",
@@ -128,7 +120,7 @@ static const char *find_fault(const struct v0_server *s,
                               const struct v0_message *m,
                               const struct v0_contact *c)
 {
-    if (!s->master->is_open(s->arg)) {
+    if (!s->master->is_open(s->master)) {
         return "this master does not lead, or has not loaded the registry yet: a driver "
                "finds the leader if it is given zk://...";
     }
@@ -162,20 +154,34 @@ static bool on_message(void *arg, const struct v0_message *m)
     return status == 0;
 }
 
-struct v0_server *v0_server_create(const struct mu_host *host,
-                                   const struct mu_member *self,
-                                   const struct v0_settings *settings,
-                                   const struct v0_master_calls *master,
-                                   void *arg)
+/* ---- the transport ---- */
+
+static void *create(void *instance, const struct mu_master *master)
 {
+    (void)instance;
+    const struct mu_locked_core *core = master->core;
+    const struct mu_host *host = core->host;
+    const struct mu_member *self = master->self;
+    const struct mu_flags *f = core->flags;
     struct v0_server *s = MU_NEW(struct v0_server);
-    *s = (struct v0_server){.host = host,
-                            .settings = *settings,
-                            .master = master,
-                            .arg = arg,
-                            .rules = {.wants_own_ip = settings->wants_own_ip},
-                            .outbox = v0_outbox_create(host)};
-    s->inbox = v0_inbox_create(&(struct v0_inbox_config){.host = host,
+    *s = (struct v0_server){
+        .master = master, .access = &core->sign_in, .outbox = v0_outbox_create(host)};
+    /* If the v1 API requires frameworks to sign in, the v0 protocol does too. Otherwise a
+     * framework could use v0 to avoid the sign-in. */
+    s->must_sign_in = mu_flags_bool(f, "authenticate_frameworks") ||
+                      s->access->is_required_of_frameworks;
+    s->rules.wants_own_ip = mu_flags_is_set(f, "require_peer_address_ip_match")
+                                ? mu_flags_bool(f, "require_peer_address_ip_match")
+                                : s->must_sign_in;
+    /* With these flags, no scheduler that uses libmesos can sign in. This is not an
+     * error, because Mesos also starts with this combination of flags. */
+    if (s->must_sign_in && !s->access->has_passwords(s->access->gate)) {
+        host->log(host, MU_INFO,
+                  "schedulers that use libmesos cannot register: they must sign in, "
+                  "and --credentials names no file",
+                  NULL);
+    }
+    s->inbox = v0_inbox_create(&(struct v0_inbox_config){.core = core,
                                                          .listener = "master",
                                                          .name = V0_MASTER_NAME,
                                                          .ip = self->ip,
@@ -185,42 +191,72 @@ struct v0_server *v0_server_create(const struct mu_host *host,
                                                          .wait_ms = on_wait,
                                                          .message = on_message,
                                                          .arg = s});
-    s->sign_in = v0_sign_in_create(
-        &(struct v0_sign_in_config){.host = host,
-                                    .gate = settings->gate,
-                                    .must_sign_in = settings->must_sign_in,
-                                    .outbox = s->outbox,
-                                    .rules = &s->rules,
-                                    .self = self});
-    s->links = v0_links_create(
-        &(struct v0_links_config){.host = host,
-                                  .self = self,
-                                  .must_sign_in = settings->must_sign_in,
-                                  .reregister_ms = settings->reregister_ms,
-                                  .outbox = s->outbox,
-                                  .rules = &s->rules,
-                                  .master = master,
-                                  .arg = arg});
+    s->sign_in =
+        v0_sign_in_create(&(struct v0_sign_in_config){.host = host,
+                                                      .core = core,
+                                                      .must_sign_in = s->must_sign_in,
+                                                      .outbox = s->outbox,
+                                                      .rules = &s->rules,
+                                                      .self = self});
+    s->links = v0_links_create(&(struct v0_links_config){
+        .host = host,
+        .self = self,
+        .must_sign_in = s->must_sign_in,
+        .reregister_ms = mu_flags_duration_ms(f, "driver_reregister_timeout"),
+        .outbox = s->outbox,
+        .rules = &s->rules,
+        .master = master});
     return s;
 }
 
-int v0_server_start(struct v0_server *s, struct mu_error *err)
+/* This also reads the address book with the drivers of the master's previous run. */
+static int start(void *arg, struct mu_error *err)
 {
-    if (!s->settings.is_on) {
-        return 0;
-    }
+    const struct v0_server *s = arg;
     v0_links_start(s->links);
-    access_gate_watch(s->settings.gate, on_credentials_changed, s);
     int status = v0_inbox_start(s->inbox, err);
     return status < 0 ? status : v0_sign_in_start(s->sign_in, err);
 }
 
-void v0_server_destroy(struct v0_server *s)
+static bool send_event(void *arg, uint64_t link, struct mu_msg *msg)
 {
-    if (s == NULL) {
-        return;
+    return v0_links_send(((struct v0_server *)arg)->links, link, msg);
+}
+
+static void close_link(void *arg, uint64_t link)
+{
+    v0_links_close(((struct v0_server *)arg)->links, link);
+}
+
+static void on_changed(void *arg, enum mu_master_change change)
+{
+    const struct v0_server *s = arg;
+    switch (change) {
+    case MU_MASTER_ELECTED:
+        break;
+    case MU_MASTER_OPEN:
+        v0_links_resume(s->links);
+        break;
+    case MU_MASTER_STANDING_BY:
+        v0_links_stand_by(s->links);
+        break;
+    case MU_MASTER_OTHER_LEADS:
+        v0_links_forget(s->links);
+        break;
+    case MU_MASTER_ACCESS:
+        v0_links_revoke(s->links);
+        break;
     }
-    access_gate_watch(s->settings.gate, NULL, NULL);
+}
+
+static void stop(void *arg, mu_cb cb, void *cb_arg)
+{
+    v0_links_stop(((struct v0_server *)arg)->links, cb, cb_arg);
+}
+
+static void destroy(void *arg)
+{
+    struct v0_server *s = arg;
     v0_links_destroy(s->links);
     v0_sign_in_destroy(s->sign_in);
     v0_inbox_destroy(s->inbox);
@@ -229,7 +265,12 @@ void v0_server_destroy(struct v0_server *s)
     free(s);
 }
 
-struct v0_links *v0_server_links(const struct v0_server *s)
-{
-    return s->links;
-}
+const struct mu_framework_transport v0_server_transport = {
+    .create = create,
+    .send = send_event,
+    .close = close_link,
+    .changed = on_changed,
+    .destroy = destroy,
+    .start = start,
+    .stop = stop,
+};

@@ -9,7 +9,6 @@
 
 #include <muster/kind/election.h>
 
-#include "access/gate.h"
 #include "base/alloc.h"
 #include "base/list.h"
 #include "base/sm.h"
@@ -226,10 +225,11 @@ static void pass(struct attempt *a, const char *principal)
 static void judge(struct attempt *a, const char *peer, const ProtobufCBinaryData *data)
 {
     const struct v0_sign_in_config *cfg = &a->owner->cfg;
+    const struct mu_sign_in *access = &cfg->core->sign_in;
     /* A driver with a credential always signs in. If the cluster has no credentials,
      * Mesos refuses such a driver, although it would accept the same driver without a
      * credential. Muster lets the driver pass without a principal. */
-    if (!cfg->must_sign_in && !access_gate_has_passwords(cfg->gate)) {
+    if (!cfg->must_sign_in && !access->has_passwords(access->gate)) {
         pass(a, NULL);
         return;
     }
@@ -237,10 +237,10 @@ static void judge(struct attempt *a, const char *peer, const ProtobufCBinaryData
         mu_xstrndup(data->len > 0 ? (const char *)data->data : "", data->len);
     const char *principal = NULL;
     struct mu_error err;
-    int status = cfg->gate == NULL
+    int status = access->gate == NULL
                      ? MU_E_INVALID
-                     : access_gate_check_answer(cfg->gate, peer, a->challenge, answer,
-                                                &principal, &err);
+                     : access->check_answer(access->gate, peer, a->challenge, answer,
+                                            &principal, &err);
     if (status == 0) {
         pass(a, principal);
     } else if (status == MU_E_LIMIT) {
@@ -294,7 +294,7 @@ struct v0_sign_in *v0_sign_in_create(const struct v0_sign_in_config *cfg)
     struct v0_sign_in *s = MU_NEW(struct v0_sign_in);
     s->cfg = *cfg;
     mu_list_init(&s->attempts);
-    struct v0_inbox_config inbox = {.host = cfg->host,
+    struct v0_inbox_config inbox = {.core = cfg->core,
                                     .listener = "master",
                                     .name = V0_MASTER_NAME,
                                     .ip = cfg->self->ip,

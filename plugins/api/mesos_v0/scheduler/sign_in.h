@@ -13,7 +13,6 @@
 
 #include "wire/inbox.h"
 
-struct access_gate;
 struct mu_member;
 struct v0_dial_rules;
 struct v0_outbox;
@@ -22,7 +21,7 @@ struct v0_sign_in;
 /* Everything is borrowed, and must outlive the struct v0_sign_in. */
 struct v0_sign_in_config {
     const struct mu_host *host;
-    struct access_gate *gate; /* NULL: the cluster has no credentials */
+    const struct mu_locked_core *core;
     bool must_sign_in;
     struct v0_outbox *outbox;
     struct v0_dial_rules *rules;

@@ -6,8 +6,6 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "http/http_crowd.h"
-#include "http/http_exchange.h"
 #include "mesos/wire.h"
 
 enum { WARNINGS_MAX = 20, WARNINGS_PERIOD_MS = 60 * 1000 };
@@ -31,7 +29,7 @@ struct v0_inbox {
 
 void v0_inbox_drop(struct v0_inbox *in, const struct v0_message *m, const char *why)
 {
-    const struct mu_host *h = in->cfg.host;
+    const struct mu_host *h = in->cfg.core->host;
     uint64_t now_ms = h->now_ms(h);
     if (now_ms >= in->period_end_ms) {
         in->period_end_ms = now_ms + WARNINGS_PERIOD_MS;
@@ -93,7 +91,7 @@ static void read_receiver(const struct v0_inbox *in,
 
 bool v0_inbox_has_rival(const struct v0_inbox *in, const struct v0_message *m)
 {
-    return http_crowd_keeps_another(m->exchange, v0_inbox_peer_id(in, &m->sender));
+    return in->cfg.core->keeps_another(m->exchange, v0_inbox_peer_id(in, &m->sender));
 }
 
 /* ---- delivery of a message ---- */
@@ -111,21 +109,21 @@ static void deliver(struct v0_inbox *in, const struct v0_message *m);
 static void on_waited(void *arg)
 {
     mu_auto_free struct waiting *w = arg;
-    w->inbox->cfg.host->http_on_close(w->message.exchange, NULL, NULL);
+    w->inbox->cfg.core->host->http_on_close(w->message.exchange, NULL, NULL);
     deliver(w->inbox, &w->message);
 }
 
 static void on_sender_gone(void *arg)
 {
     mu_auto_free struct waiting *w = arg;
-    const struct mu_host *h = w->inbox->cfg.host;
+    const struct mu_host *h = w->inbox->cfg.core->host;
     h->timer_cancel(h, w->timer);
     h->counter_add(h, "v0/messages_dropped", 1);
 }
 
 static void deliver(struct v0_inbox *in, const struct v0_message *m)
 {
-    const struct mu_host *h = in->cfg.host;
+    const struct mu_host *h = in->cfg.core->host;
     uint64_t wait_ms = in->cfg.wait_ms != NULL ? in->cfg.wait_ms(in->cfg.arg, m) : 0;
     if (wait_ms > 0) {
         struct waiting *w = MU_NEW(struct waiting);
@@ -134,8 +132,8 @@ static void deliver(struct v0_inbox *in, const struct v0_message *m)
         return;
     }
     if (in->cfg.message(in->cfg.arg, m)) {
-        http_crowd_keep(m->exchange, v0_inbox_peer_id(in, &m->sender));
-        http_crowd_watch(m->exchange, in->cfg.lost, in->cfg.arg);
+        in->cfg.core->keep(m->exchange, v0_inbox_peer_id(in, &m->sender));
+        in->cfg.core->watch_kept(m->exchange, in->cfg.lost, in->cfg.arg);
     }
     h->http_reply(m->exchange, 202, NULL, 0, NULL, 0);
 }
@@ -147,7 +145,7 @@ on_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
         {"Content-Type", "text/plain; charset=utf-8"}};
     const struct route *route = arg;
     struct v0_inbox *in = route->inbox;
-    const struct mu_host *h = in->cfg.host;
+    const struct mu_host *h = in->cfg.core->host;
     struct v0_message m = {.type = route->type,
                            .body = request->body,
                            .body_len = request->body_len,
@@ -155,7 +153,7 @@ on_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
                            .exchange = x};
     struct mu_error err;
     v0_ip_of(request->peer, m.source);
-    m.key = http_exchange_path_key(x);
+    m.key = in->cfg.core->path_key(x);
     h->counter_add(h, "v0/messages_received", 1);
     if (read_sender(request, &m.sender, &err) < 0) {
         v0_inbox_drop(in, &m, err.text);
@@ -177,13 +175,13 @@ struct v0_inbox *v0_inbox_create(const struct v0_inbox_config *cfg)
         v0_address_make(cfg->name, cfg->ip, cfg->port, &in->self, NULL) < 0) {
         in->self = (struct v0_address){0};
     }
-    in->seed = cfg->host->random(cfg->host);
+    in->seed = cfg->core->host->random(cfg->core->host);
     return in;
 }
 
 int v0_inbox_start(struct v0_inbox *in, struct mu_error *err)
 {
-    const struct mu_host *h = in->cfg.host;
+    const struct mu_host *h = in->cfg.core->host;
     int status = 0;
     /* One route for each type, because the same name also begins the paths of other APIs,
      * as in /master/state. */

@@ -13,7 +13,7 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-#include <muster/host.h>
+#include <muster/locked/api.h>
 
 #include "wire/address.h"
 
@@ -22,7 +22,7 @@ struct v0_inbox;
 struct v0_message {
     struct v0_address sender; /* as the sender claims it */
     char source[V0_IP_MAX];   /* the connection's source IP; "": not over IP */
-    const char *key;          /* secret key in the path (http_router.h); "": none */
+    const char *key;          /* secret key in the path; "": none */
     const ProtobufCMessageDescriptor *type;
     /* Not decoded, so that the owner can refuse unknown senders cheaply. */
     const char *body;
@@ -35,7 +35,7 @@ struct v0_message {
 };
 
 struct v0_inbox_config {
-    const struct mu_host *host;
+    const struct mu_locked_core *core;
     const char *listener; /* "master" or "agent" */
     const char *name;     /* such as V0_MASTER_NAME */
     /* The address of this process, for messages whose Host header does not contain a
@@ -52,7 +52,7 @@ struct v0_inbox_config {
     uint64_t (*wait_ms)(void *arg, const struct v0_message *m);
     /* Handle a message, which is valid during the call. Return true if the sender is a
      * known peer. The sender's connection then stays open while it is idle
-     * (http_crowd_keep()). */
+     * (keep() of struct mu_locked_core). */
     bool (*message)(void *arg, const struct v0_message *m);
     /* The connection of a known peer has ended, and all its messages have been delivered.
      * See v0_inbox_peer_id(). May be NULL. */

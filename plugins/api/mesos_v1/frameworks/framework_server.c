@@ -8,11 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/locked/api.h>
+
 #include "base/alloc.h"
 #include "base/map.h"
 #include "frameworks/event_stream.h"
 #include "frameworks/framework_request.h"
-#include "link/link_server.h"
 #include "mesos/scheduler/call.h"
 #include "mesos/scheduler/event.h"
 
@@ -28,10 +29,7 @@ struct framework_link {
 
 struct framework_server {
     const struct mu_host *host;
-    struct link_server *links;
-    const struct mu_member *self;
-    const struct framework_server_events *events;
-    void *arg;
+    const struct mu_master *master;
     struct mu_map by_number; /* struct framework_link */
 };
 
@@ -64,7 +62,7 @@ static void on_gone(void *arg)
     struct framework_server *s = l->server;
     uint64_t number = l->number;
     free_link(l);
-    s->events->closed(s->arg, number);
+    s->master->closed(s->master, number);
 }
 
 /* ---- answers ---- */
@@ -88,13 +86,13 @@ static void subscribe(struct framework_server *s,
 {
     struct framework_link *l = MU_NEW(struct framework_link);
     l->server = s;
-    l->number = link_server_new_number(s->links);
+    l->number = s->master->new_link(s->master);
     l->capabilities = msg->framework->capabilities;
     mu_uuid_make(s->host->random(s->host), s->host->random(s->host), &l->id);
     (void)mu_map_put(&s->by_number, key_of(l->number).s, l);
     uint64_t number = l->number; /* the message can close the link and free l */
     l->stream = event_stream_open(s->host, x, l->id.s, r->wants_protobuf, on_gone, l);
-    s->events->message(s->arg, number, msg);
+    s->master->message(s->master, number, msg);
 }
 
 /* Find the link of the framework that sends this call. NULL: the call was refused. */
@@ -104,21 +102,22 @@ static struct framework_link *find_sender(const struct framework_server *s,
                                           const struct framework_request *r)
 {
     const char *id = r->call->framework_id->value;
-    struct framework_contact contact = {0};
-    if (!s->events->find(s->arg, id, &contact)) {
+    uint64_t link = 0;
+    const char *principal = NULL;
+    if (!s->master->find_framework(s->master, id, &link, &principal)) {
         refuse(s, x, 400, "Framework cannot be found");
         return NULL;
     }
-    if (request->principal != NULL && contact.principal != NULL &&
-        strcmp(request->principal, contact.principal) != 0) {
+    if (request->principal != NULL && principal != NULL &&
+        strcmp(request->principal, principal) != 0) {
         refuse(s, x, 400, "The authenticated principal is not that of the framework");
         return NULL;
     }
-    if (contact.link == 0) {
+    if (link == 0) {
         refuse(s, x, 403, "Framework is not subscribed");
         return NULL;
     }
-    struct framework_link *l = find_link(s, contact.link);
+    struct framework_link *l = find_link(s, link);
     if (l == NULL) {
         refuse(s, x, 403, "Framework is not connected via HTTP");
         return NULL;
@@ -145,7 +144,7 @@ static bool
 update(struct framework_server *s, struct mu_http_exchange *x, const struct mu_msg *msg)
 {
     struct mu_error err;
-    int status = s->events->check_update(s->arg, msg, &err);
+    int status = s->master->check_update(s->master, msg, &err);
     if (status < 0) {
         refuse(s, x, status == -EACCES ? 403 : 400, err.text);
         return false;
@@ -169,7 +168,7 @@ static void pass_on(struct framework_server *s,
         s->host->http_reply(x, 202, NULL, 0, NULL, 0);
     }
     if (msg->type != MU_MSG_NONE) {
-        s->events->message(s->arg, number, msg);
+        s->master->message(s->master, number, msg);
     }
 }
 
@@ -179,7 +178,7 @@ on_call(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     struct framework_server *s = arg;
     struct framework_request r;
     struct mesos_refusal refusal;
-    if (!s->events->gate(s->arg, x, request)) {
+    if (!s->master->gate(s->master, x, request)) {
         return;
     }
     if (!framework_request_read(request, &r, &refusal)) {
@@ -210,7 +209,7 @@ static void on_other_method(void *arg,
     struct framework_server *s = arg;
     static const struct mu_http_header headers[] = {
         {"Allow", "POST"}, {"Content-Type", "text/plain; charset=utf-8"}};
-    if (s->events->gate(s->arg, x, request)) {
+    if (s->master->gate(s->master, x, request)) {
         mu_auto_free char *text = mu_xasprintf(
             "405 Method Not Allowed. Expecting one of { 'POST' }, but received '%s'.",
             request->method);
@@ -220,16 +219,11 @@ static void on_other_method(void *arg,
 
 /* ---- for the master ---- */
 
-struct framework_server *
-framework_server_create(const struct mu_host *host,
-                        struct link_server *links,
-                        const struct mu_member *self,
-                        const struct framework_server_events *events,
-                        void *arg)
+struct framework_server *framework_server_create(const struct mu_master *master)
 {
+    const struct mu_host *host = master->core->host;
     struct framework_server *s = MU_NEW(struct framework_server);
-    *s = (struct framework_server){
-        .host = host, .links = links, .self = self, .events = events, .arg = arg};
+    *s = (struct framework_server){.host = host, .master = master};
     mu_map_init(&s->by_number, host->random(host));
     return s;
 }
@@ -267,7 +261,7 @@ bool framework_server_send(struct framework_server *s,
 {
     const struct framework_link *l = find_link(s, link);
     if (l != NULL) {
-        const struct scheduler_recipient recipient = {s->self, l->capabilities};
+        const struct scheduler_recipient recipient = {s->master->self, l->capabilities};
         scheduler_events_each(msg, &recipient, on_event, l->stream);
     }
     return l != NULL;

@@ -7,8 +7,6 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "common/viewer.h"
-#include "flags/flags.h"
-#include "host/host.h"
 #include "mesos/fields.h"
 #include "mesos/operator.pb-c.h"
 #include "mesos/times.h"
@@ -31,22 +29,22 @@ struct flag_list {
     size_t count, cap;
 };
 
-static void add_flag(void *arg, const char *name, const char *value)
+static void add_flag(void *arg, const void *data)
 {
     struct flag_list *list = arg;
-    if (value != NULL) {
-        Mesos__V1__Flag *m = CREATE(flag);
-        m->name = mu_xstrdup(name);
-        m->value = mu_xstrdup(value);
-        MU_VEC_PUSH(list, m);
-    }
+    const struct mu_flag_row *row = data;
+    Mesos__V1__Flag *m = CREATE(flag);
+    m->name = mu_xstrdup(row->name);
+    m->value = mu_xstrdup(row->value);
+    MU_VEC_PUSH(list, m);
 }
 
 static void on_flags(void *arg, struct operator_call *c)
 {
     const struct operator_common *common = arg;
     struct flag_list list = {0};
-    flags_each(common->flags, add_flag, &list);
+    const struct mu_core *core = &common->core->core;
+    (void)core->query(core, MU_Q_FLAGS, NULL, add_flag, &list); /* cannot fail */
     Mesos__V1__Operator__Flags *m = CREATE(operator__flags);
     m->flags = list.v;
     m->n_flags = list.count;
@@ -55,10 +53,10 @@ static void on_flags(void *arg, struct operator_call *c)
 
 static void on_version(void *arg, struct operator_call *c)
 {
-    const struct operator_common *common = arg;
+    (void)arg;
     Mesos__V1__Operator__Version *m = CREATE(operator__version);
     m->version_info = CREATE(version_info);
-    m->version_info->version = mu_xstrdup(common->version);
+    m->version_info->version = mu_xstrdup(MUSTER_VERSION);
     /* Builds are reproducible, so they do not contain the time. */
     m->version_info->build_date = mu_xstrdup("");
     m->version_info->build_user = mu_xstrdup("");
@@ -93,7 +91,7 @@ static void on_metrics(void *arg, struct operator_call *c)
         return;
     }
     struct plug_viewer v;
-    plug_viewer_init_person(&v, common->host, common->core, c->principal);
+    plug_viewer_init_person(&v, common->host, &common->core->core, c->principal);
     plug_view_metrics(&v, add_metric, &list);
     Mesos__V1__Operator__Metrics *m = CREATE(operator__metrics);
     m->metrics = list.v;
@@ -110,7 +108,7 @@ static void set_verbosity(struct operator_common *common, uint32_t verbosity)
         level++;
     }
     common->verbosity = verbosity;
-    rt_host_set_log_level(common->services, level);
+    (void)common->core->log_level(common->core, level);
 }
 
 static void on_normal(void *arg)
@@ -161,12 +159,12 @@ static void on_set_level(void *arg, struct operator_call *c)
 
 static void on_list_files(void *arg, struct operator_call *c)
 {
-    operator_list_files(((const struct operator_common *)arg)->core, c);
+    operator_list_files(&((const struct operator_common *)arg)->core->core, c);
 }
 
 static void on_read_file(void *arg, struct operator_call *c)
 {
-    operator_read_file(((const struct operator_common *)arg)->core, c);
+    operator_read_file(&((const struct operator_common *)arg)->core->core, c);
 }
 
 const struct operator_entry operator_common_entries[OPERATOR_COMMON_COUNT] = {
@@ -180,18 +178,10 @@ const struct operator_entry operator_common_entries[OPERATOR_COMMON_COUNT] = {
     {"READ_FILE", MU_ACTION_OPEN, on_read_file},
 };
 
-void operator_common_init(struct operator_common *c,
-                          struct rt_host *services,
-                          struct flags *flags,
-                          const char *version)
+void operator_common_init(struct operator_common *c, const struct mu_locked_core *core)
 {
     *c = (struct operator_common){
-        .host = rt_host_get(services),
-        .services = services,
-        .flags = flags,
-        .version = version,
-        .normal_level = rt_host_log_level(services),
-    };
+        .host = core->host, .core = core, .normal_level = core->log_level(core, 0)};
 }
 
 void operator_common_release(struct operator_common *c)

@@ -4,17 +4,13 @@
 #ifndef MU_OPERATOR_COMMON_CALLS_H
 #define MU_OPERATOR_COMMON_CALLS_H
 
-#include "operator/operator_api.h"
+#include <muster/locked/api.h>
 
-struct flags;
-struct rt_host;
+#include "operator/operator_api.h"
 
 struct operator_common {
     const struct mu_host *host;
-    struct rt_host *services;
-    struct flags *flags;
-    const char *version;
-    const struct mu_core *core; /* reads files; set after operator_common_init() */
+    const struct mu_locked_core *core;
     /* The state of SET_LOGGING_LEVEL, which raises the log level for a limited time. */
     uint32_t verbosity;      /* 0: use normal_level */
     int normal_level;        /* enum mu_log_level, as at the start */
@@ -26,10 +22,7 @@ enum { OPERATOR_COMMON_COUNT = 8 };
  * argument. */
 extern const struct operator_entry operator_common_entries[OPERATOR_COMMON_COUNT];
 
-void operator_common_init(struct operator_common *c,
-                          struct rt_host *services,
-                          struct flags *flags,
-                          const char *version);
+void operator_common_init(struct operator_common *c, const struct mu_locked_core *core);
 void operator_common_release(struct operator_common *c);
 
 #endif

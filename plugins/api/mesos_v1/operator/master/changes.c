@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "master/driver/master_driver.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/operator/agent_write.h"
@@ -75,7 +74,7 @@ static void write_task(struct change *c)
 }
 
 void change_init(struct change *c,
-                 struct master_driver *driver,
+                 const struct mu_master *master,
                  const struct master_news *news)
 {
     *c = (struct change){.news = news};
@@ -90,13 +89,14 @@ void change_init(struct change *c,
     case MASTER_FRAMEWORK_ADDED:
     case MASTER_FRAMEWORK_UPDATED:
     case MASTER_FRAMEWORK_REMOVED:
-        (void)master_driver_query(driver, MU_Q_FRAMEWORKS, news->framework_id.s,
-                                  write_framework, c);
+        (void)master->core->core.query(&master->core->core, MU_Q_FRAMEWORKS,
+                                       news->framework_id.s, write_framework, c);
         break;
     case MASTER_TASK_ADDED:
     case MASTER_TASK_UPDATED:
-        (void)master_driver_query(driver, MU_Q_FRAMEWORKS, news->framework_id.s,
-                                  take_user, &c->framework_user);
+        (void)master->core->core.query(&master->core->core, MU_Q_FRAMEWORKS,
+                                       news->framework_id.s, take_user,
+                                       &c->framework_user);
         write_task(c);
         break;
     }

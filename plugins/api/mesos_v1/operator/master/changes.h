@@ -3,11 +3,11 @@
 #ifndef MU_OPERATOR_MASTER_CHANGES_H
 #define MU_OPERATOR_MASTER_CHANGES_H
 
-#include "common/viewer.h"
-#include "master/machine/master.h"
-#include "mesos/master.pb-c.h"
+#include <muster/locked/api.h>
+#include <muster/locked/master.h>
 
-struct master_driver;
+#include "common/viewer.h"
+#include "mesos/master.pb-c.h"
 
 /* One change, with the data that is needed to check who may see it. */
 struct change {
@@ -18,7 +18,7 @@ struct change {
 
 Mesos__V1__Master__Event *event_create(Mesos__V1__Master__Event__Type type);
 void change_init(struct change *c,
-                 struct master_driver *driver,
+                 const struct mu_master *master,
                  const struct master_news *news);
 void change_release(struct change *c);
 /* Return the event for this viewer, without the parts that the viewer may not see. The

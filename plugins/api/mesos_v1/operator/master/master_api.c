@@ -1,19 +1,22 @@
 /* See master_api.h. */
 #include "operator/master/master_api.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "master/driver/master_driver.h"
+#include "frameworks/framework_server.h"
 #include "mesos/master.pb-c.h"
+#include "mesos/operator/order_read.h"
+#include "operator/common_calls.h"
 #include "operator/master/reads.h"
 #include "operator/master/settings.h"
 #include "operator/master/subscribers.h"
 #include "operator/master/task_answers.h"
-#include "operator/master/writes.h"
 
 struct master_api {
-    struct master_driver *driver;
+    const struct mu_master *master;
+    struct framework_server *frameworks;
     struct operator_api *api;
     struct subscribers *subscribers;
     struct plug_pieces *long_answers; /* the answers that are being sent in pieces */
@@ -22,18 +25,76 @@ struct master_api {
 static bool gate(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     const struct master_api *m = arg;
-    return master_driver_gate(m->driver, x, req);
+    return m->master->gate(m->master, x, req);
 }
 
 static bool leads(void *arg)
 {
     const struct master_api *m = arg;
-    return master_driver_may_act(m->driver);
+    return m->master->may_act(m->master);
 }
 
-/* These functions need only the driver. DEFINE_RUN creates a wrapper run_<name>() for
+#define TYPE(name) MESOS__V1__MASTER__CALL__TYPE__##name
+
+static int http_status(int status)
+{
+    switch (status) {
+    case MU_E_INVALID:
+    case MU_E_LIMIT:
+        return 400;
+    case -EACCES:
+        return 403;
+    case MU_E_NOT_FOUND:
+        return 404;
+    case MU_E_CONFLICT:
+        return 409;
+    case MU_E_UNSUPPORTED:
+        return 501;
+    case MU_E_UNAVAILABLE:
+        return 503;
+    default: /* for example, the leadership has ended before the answer */
+        return 500;
+    }
+}
+
+static void on_answer(void *arg, int status, const char *text)
+{
+    struct operator_call *c = arg;
+    if (status < 0) {
+        operator_call_refuse(c, http_status(status), text);
+        return;
+    }
+    /* As in Mesos, answer an operation with 202, because it is sent on to the agent and
+     * may still fail there. */
+    const Mesos__V1__Master__Call *call = (const Mesos__V1__Master__Call *)c->message;
+    bool is_operation =
+        call->type == TYPE(RESERVE_RESOURCES) ||
+        call->type == TYPE(UNRESERVE_RESOURCES) || call->type == TYPE(CREATE_VOLUMES) ||
+        call->type == TYPE(DESTROY_VOLUMES) || call->type == TYPE(GROW_VOLUME) ||
+        call->type == TYPE(SHRINK_VOLUME);
+    operator_call_done(c, is_operation ? 202 : 200);
+}
+
+/* A call that changes the cluster becomes an order for the master's state machine, which
+ * also checks the caller's permission. */
+static void master_write(const struct mu_master *master, struct operator_call *c)
+{
+    struct mu_order order;
+    struct mu_error err;
+    int status =
+        mesos_order_read((const Mesos__V1__Master__Call *)c->message, &order, &err);
+    if (status < 0) {
+        operator_call_refuse(c, http_status(status), err.text);
+        return;
+    }
+    order.principal = c->principal != NULL ? mu_xstrdup(c->principal) : NULL;
+    master->order(master, &order, on_answer, c);
+    mu_order_release(&order);
+}
+
+/* These functions need only the master. DEFINE_RUN creates a wrapper run_<name>() for
  * each of them, for the table of calls. */
-#define WITH_DRIVER(X)                                                                   \
+#define WITH_MASTER(X)                                                                   \
     X(master_read_agents)                                                                \
     X(master_read_frameworks)                                                            \
     X(master_read_executors)                                                             \
@@ -49,9 +110,9 @@ static bool leads(void *arg)
     static void run_##function(void *arg, struct operator_call *c)                       \
     {                                                                                    \
         const struct master_api *m = arg;                                                \
-        function(m->driver, c);                                                          \
+        function(m->master, c);                                                          \
     }
-WITH_DRIVER(DEFINE_RUN)
+WITH_MASTER(DEFINE_RUN)
 #undef DEFINE_RUN
 
 static void on_subscribe(void *arg, struct operator_call *c)
@@ -63,13 +124,13 @@ static void on_subscribe(void *arg, struct operator_call *c)
 static void on_get_tasks(void *arg, struct operator_call *c)
 {
     struct master_api *m = arg;
-    master_answer_tasks(m->driver, &m->long_answers, c);
+    master_answer_tasks(m->master, &m->long_answers, c);
 }
 
 static void on_get_state(void *arg, struct operator_call *c)
 {
     struct master_api *m = arg;
-    master_answer_state(m->driver, &m->long_answers, c);
+    master_answer_state(m->master, &m->long_answers, c);
 }
 
 /* Most calls have MU_ACTION_OPEN, so no permission is checked before they run. Their
@@ -109,14 +170,16 @@ static const struct operator_entry entries[] = {
     {"REACTIVATE_AGENT", MU_ACTION_OPEN, run_master_write},
 };
 
-struct master_api *master_api_create(const struct mu_host *host,
-                                     struct master_driver *driver,
-                                     size_t max_subscribers,
+struct master_api *master_api_create(const struct mu_master *master,
                                      struct operator_common *common)
 {
+    const struct mu_host *host = master->core->host;
+    int64_t max =
+        mu_flags_int(master->core->flags, "max_operator_event_stream_subscribers");
     struct master_api *m = MU_NEW(struct master_api);
-    m->driver = driver;
-    m->subscribers = subscribers_create(host, driver, max_subscribers);
+    m->master = master;
+    m->frameworks = framework_server_create(master);
+    m->subscribers = subscribers_create(master, (size_t)max);
     const struct operator_api_config cfg = {
         .host = host,
         .role = MU_ROLE_MASTER,
@@ -136,9 +199,35 @@ struct master_api *master_api_create(const struct mu_host *host,
     return m;
 }
 
-int master_api_start(struct master_api *m, struct mu_error *err)
+int master_api_start(void *arg, struct mu_error *err)
 {
-    return operator_api_start(m->api, err);
+    const struct master_api *m = arg;
+    int status = framework_server_start(m->frameworks, err);
+    return status < 0 ? status : operator_api_start(m->api, err);
+}
+
+bool master_api_send(void *arg, uint64_t link, struct mu_msg *msg)
+{
+    return framework_server_send(((struct master_api *)arg)->frameworks, link, msg);
+}
+
+void master_api_close(void *arg, uint64_t link)
+{
+    framework_server_close(((struct master_api *)arg)->frameworks, link);
+}
+
+void master_api_changed(void *arg, enum mu_master_change change)
+{
+    const struct master_api *m = arg;
+    if (change == MU_MASTER_STANDING_BY) {
+        framework_server_close_all(m->frameworks);
+        subscribers_end_all(m->subscribers);
+    }
+}
+
+void master_api_news(void *arg, const struct master_news *news)
+{
+    subscribers_tell(((struct master_api *)arg)->subscribers, news);
 }
 
 void master_api_call(struct master_api *m,
@@ -151,9 +240,13 @@ void master_api_call(struct master_api *m,
     operator_api_call(m->api, principal, json, len, cb, arg);
 }
 
-size_t master_api_subscribers(const struct master_api *m)
+void master_api_metrics(void *arg,
+                        void (*cb)(void *arg, const char *name, double value),
+                        void *cb_arg)
 {
-    return subscribers_count(m->subscribers);
+    const struct master_api *m = arg;
+    cb(cb_arg, "master/operator_event_stream_subscribers",
+       (double)subscribers_count(m->subscribers));
 }
 
 void master_api_stop(struct master_api *m)
@@ -164,11 +257,11 @@ void master_api_stop(struct master_api *m)
     }
 }
 
-void master_api_destroy(struct master_api *m)
+void master_api_destroy(void *arg)
 {
-    if (m != NULL) {
-        subscribers_destroy(m->subscribers);
-        operator_api_destroy(m->api);
-        free(m);
-    }
+    struct master_api *m = arg;
+    subscribers_destroy(m->subscribers);
+    operator_api_destroy(m->api);
+    framework_server_destroy(m->frameworks);
+    free(m);
 }

@@ -3,8 +3,6 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "master/driver/master_driver.h"
-#include "master/driver/row_readers.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/operator/agent_write.h"
@@ -23,32 +21,13 @@ typedef Mesos__V1__Master__Response__GetExecutors get_executors;
 typedef Mesos__V1__Master__Response__GetTasks get_tasks;
 typedef Mesos__V1__Master__Response__GetRoles get_roles;
 
-static int
-query(const struct mu_core *core, uint32_t type, const char *key, mu_row_cb cb, void *arg)
-{
-    return master_driver_query(core->impl, type, key, cb, arg);
-}
-
-static struct mu_reader *
-read_begin(const struct mu_core *core, uint32_t type, const char *key)
-{
-    return type == MU_Q_TASKS && key != NULL ? row_reader_of_master(core->impl, key)
-                                             : row_reader_whole(core, type, key);
-}
-
 void master_viewer_init(struct master_viewer *v,
-                        struct master_driver *driver,
-                        const struct mu_host *host,
+                        const struct mu_master *master,
                         const char *principal)
 {
     const struct mu_http_request by = {.struct_size = sizeof(by), .principal = principal};
-    v->core = (struct mu_core){.struct_size = sizeof(v->core),
-                               .impl = driver,
-                               .query = query,
-                               .read_begin = read_begin,
-                               .read_next = row_reader_next,
-                               .read_end = row_reader_end};
-    plug_viewer_init(&v->see, host, &v->core, &by);
+    v->master = master;
+    plug_viewer_init(&v->see, master->core->host, &master->core->core, &by);
 }
 
 /* A growing list of messages. The enclosing message takes over its memory. */
@@ -91,6 +70,7 @@ static get_agents *create_agents(const struct plug_viewer *v)
 /* ---- frameworks ---- */
 
 struct framework_lists {
+    const struct mu_master *master;
     const struct plug_viewer *v;
     struct messages live, completed;
     struct messages offers; /* of the framework whose row is read */
@@ -109,8 +89,8 @@ static void add_offer(void *arg, const void *data)
     (void)plug_view(lists->v, MU_Q_AGENTS, row->agent_id, take_hostname, &hostname);
     struct mu_offer_row detailed = *row;
     struct mu_resources visible;
-    plug_view_resources(
-        lists->v, master_driver_offer_resources(lists->v->core->impl, row->id), &visible);
+    plug_view_resources(lists->v, lists->master->offer_resources(lists->master, row->id),
+                        &visible);
     detailed.resources = &visible;
     MU_VEC_PUSH(&lists->offers, (void *)mesos_offer_row_create(&detailed, hostname));
     free(visible.v);
@@ -133,11 +113,11 @@ static void add_framework(void *arg, const void *data)
     MU_VEC_PUSH(&lists->live, (void *)m);
 }
 
-static get_frameworks *create_frameworks(const struct plug_viewer *v)
+static get_frameworks *create_frameworks(const struct master_viewer *v)
 {
-    struct framework_lists lists = {.v = v};
+    struct framework_lists lists = {.master = v->master, .v = &v->see};
     get_frameworks *m = CREATE(get_frameworks);
-    (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, add_framework, &lists);
+    (void)plug_view(&v->see, MU_Q_FRAMEWORKS, NULL, add_framework, &lists);
     m->frameworks = (void *)lists.live.v;
     m->n_frameworks = lists.live.count;
     m->completed_frameworks = (void *)lists.completed.v;
@@ -209,14 +189,14 @@ static get_tasks *create_tasks(const struct plug_viewer *v)
     return m;
 }
 
-Mesos__V1__Master__Response__GetState *master_state_create(const struct plug_viewer *v,
+Mesos__V1__Master__Response__GetState *master_state_create(const struct master_viewer *v,
                                                            bool with_tasks)
 {
     Mesos__V1__Master__Response__GetState *m = CREATE(get_state);
-    m->get_tasks = with_tasks ? create_tasks(v) : CREATE(get_tasks);
-    m->get_executors = create_executors(v);
+    m->get_tasks = with_tasks ? create_tasks(&v->see) : CREATE(get_tasks);
+    m->get_executors = create_executors(&v->see);
     m->get_frameworks = create_frameworks(v);
-    m->get_agents = create_agents(v);
+    m->get_agents = create_agents(&v->see);
     return m;
 }
 
@@ -303,63 +283,64 @@ static void fill_master(void *arg, const void *data)
 
 /* ---- the calls ---- */
 
-void master_read_state(struct master_driver *driver, struct operator_call *c)
+void master_read_state(const struct mu_master *master, struct operator_call *c)
 {
     struct master_viewer v;
-    master_viewer_init(&v, driver, c->host, c->principal);
-    operator_call_answer(c, master_state_create(&v.see, true));
+    master_viewer_init(&v, master, c->principal);
+    operator_call_answer(c, master_state_create(&v, true));
 }
 
-void master_read_agents(struct master_driver *driver, struct operator_call *c)
+void master_read_agents(const struct mu_master *master, struct operator_call *c)
 {
     struct master_viewer v;
-    master_viewer_init(&v, driver, c->host, c->principal);
+    master_viewer_init(&v, master, c->principal);
     operator_call_answer(c, create_agents(&v.see));
 }
 
-void master_read_frameworks(struct master_driver *driver, struct operator_call *c)
+void master_read_frameworks(const struct mu_master *master, struct operator_call *c)
 {
     struct master_viewer v;
-    master_viewer_init(&v, driver, c->host, c->principal);
-    operator_call_answer(c, create_frameworks(&v.see));
+    master_viewer_init(&v, master, c->principal);
+    operator_call_answer(c, create_frameworks(&v));
 }
 
-void master_read_executors(struct master_driver *driver, struct operator_call *c)
+void master_read_executors(const struct mu_master *master, struct operator_call *c)
 {
     struct master_viewer v;
-    master_viewer_init(&v, driver, c->host, c->principal);
+    master_viewer_init(&v, master, c->principal);
     operator_call_answer(c, create_executors(&v.see));
 }
 
-void master_read_tasks(struct master_driver *driver, struct operator_call *c)
+void master_read_tasks(const struct mu_master *master, struct operator_call *c)
 {
     struct master_viewer v;
-    master_viewer_init(&v, driver, c->host, c->principal);
+    master_viewer_init(&v, master, c->principal);
     operator_call_answer(c, create_tasks(&v.see));
 }
 
-void master_read_operations(struct master_driver *driver, struct operator_call *c)
+void master_read_operations(const struct mu_master *master, struct operator_call *c)
 {
     struct master_viewer v;
-    master_viewer_init(&v, driver, c->host, c->principal);
+    master_viewer_init(&v, master, c->principal);
     struct operation_list o = {.v = &v.see};
     Mesos__V1__Master__Response__GetOperations *m = CREATE(get_operations);
-    master_driver_operations(driver, add_operation, &o);
+    master->operations(master, add_operation, &o);
     m->operations = (void *)o.list.v;
     m->n_operations = o.list.count;
     operator_call_answer(c, m);
 }
 
-void master_read_roles(struct master_driver *driver, struct operator_call *c)
+void master_read_roles(const struct mu_master *master, struct operator_call *c)
 {
     struct master_viewer v;
-    master_viewer_init(&v, driver, c->host, c->principal);
+    master_viewer_init(&v, master, c->principal);
     operator_call_answer(c, create_roles(&v.see));
 }
 
-void master_read_master(struct master_driver *driver, struct operator_call *c)
+void master_read_master(const struct mu_master *master, struct operator_call *c)
 {
     Mesos__V1__Master__Response__GetMaster *m = CREATE(get_master);
-    (void)master_driver_query(driver, MU_Q_MASTER, NULL, fill_master, m);
+    (void)master->core->core.query(&master->core->core, MU_Q_MASTER, NULL, fill_master,
+                                   m);
     operator_call_answer(c, m);
 }

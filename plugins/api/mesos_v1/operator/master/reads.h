@@ -3,35 +3,34 @@
 #ifndef MU_OPERATOR_MASTER_READS_H
 #define MU_OPERATOR_MASTER_READS_H
 
+#include <muster/locked/api.h>
+#include <muster/locked/master.h>
+
 #include "common/viewer.h"
 #include "mesos/master.pb-c.h"
 #include "operator/operator_call.h"
 
-struct master_driver;
-
 /* Queries the master on behalf of one principal, and hides the rows that the principal
- * may not see. The principal's name is borrowed. Do not move the struct, because `see`
- * points to `core`. */
+ * may not see. The principal's name is borrowed. */
 struct master_viewer {
-    struct mu_core core; /* has only the functions for queries */
+    const struct mu_master *master;
     struct plug_viewer see;
 };
 void master_viewer_init(struct master_viewer *v,
-                        struct master_driver *driver,
-                        const struct mu_host *host,
+                        const struct mu_master *master,
                         const char *principal);
 
-void master_read_state(struct master_driver *driver, struct operator_call *c);
-void master_read_agents(struct master_driver *driver, struct operator_call *c);
-void master_read_frameworks(struct master_driver *driver, struct operator_call *c);
-void master_read_executors(struct master_driver *driver, struct operator_call *c);
-void master_read_tasks(struct master_driver *driver, struct operator_call *c);
-void master_read_operations(struct master_driver *driver, struct operator_call *c);
-void master_read_roles(struct master_driver *driver, struct operator_call *c);
-void master_read_master(struct master_driver *driver, struct operator_call *c);
+void master_read_state(const struct mu_master *master, struct operator_call *c);
+void master_read_agents(const struct mu_master *master, struct operator_call *c);
+void master_read_frameworks(const struct mu_master *master, struct operator_call *c);
+void master_read_executors(const struct mu_master *master, struct operator_call *c);
+void master_read_tasks(const struct mu_master *master, struct operator_call *c);
+void master_read_operations(const struct mu_master *master, struct operator_call *c);
+void master_read_roles(const struct mu_master *master, struct operator_call *c);
+void master_read_master(const struct mu_master *master, struct operator_call *c);
 
 /* The answer to GET_STATE, which subscribers get too. */
-Mesos__V1__Master__Response__GetState *master_state_create(const struct plug_viewer *v,
+Mesos__V1__Master__Response__GetState *master_state_create(const struct master_viewer *v,
                                                            bool with_tasks);
 /* Create the message for a task. */
 Mesos__V1__Task *master_task_message(const struct mu_task_row *row);

@@ -5,7 +5,6 @@
 #include <strings.h>
 
 #include "base/alloc.h"
-#include "master/driver/master_driver.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/operator/settings_write.h"
@@ -15,10 +14,10 @@
 
 /* Return the settings that operators have made. If this master has just lost the
  * leadership, refuse the call and return NULL. */
-static const struct master_settings *settings_of(const struct master_driver *driver,
+static const struct master_settings *settings_of(const struct mu_master *master,
                                                  struct operator_call *c)
 {
-    const struct master_settings *s = master_driver_settings(driver);
+    const struct master_settings *s = master->settings(master);
     if (s == NULL) {
         operator_call_refuse(c, 503, "This master does not lead");
     }
@@ -30,9 +29,9 @@ static bool may(const struct operator_call *c, enum mu_action action, const char
     return c->host->may(c->host, c->principal, action, role);
 }
 
-void master_read_weights(struct master_driver *driver, struct operator_call *c)
+void master_read_weights(const struct mu_master *master, struct operator_call *c)
 {
-    const struct master_settings *s = settings_of(driver, c);
+    const struct master_settings *s = settings_of(master, c);
     if (s == NULL) {
         return;
     }
@@ -49,9 +48,9 @@ void master_read_weights(struct master_driver *driver, struct operator_call *c)
     operator_call_answer(c, m);
 }
 
-void master_read_quota(struct master_driver *driver, struct operator_call *c)
+void master_read_quota(const struct mu_master *master, struct operator_call *c)
 {
-    const struct master_settings *s = settings_of(driver, c);
+    const struct master_settings *s = settings_of(master, c);
     if (s == NULL) {
         return;
     }
@@ -69,9 +68,9 @@ void master_read_quota(struct master_driver *driver, struct operator_call *c)
     operator_call_answer(c, m);
 }
 
-void master_read_schedule(struct master_driver *driver, struct operator_call *c)
+void master_read_schedule(const struct mu_master *master, struct operator_call *c)
 {
-    const struct master_settings *s = settings_of(driver, c);
+    const struct master_settings *s = settings_of(master, c);
     if (s != NULL) {
         Mesos__V1__Master__Response__GetMaintenanceSchedule *m =
             CREATE(master__response__get_maintenance_schedule);
@@ -106,14 +105,14 @@ static void add_status(void *arg, const struct master_inverse_status *from)
     }
 }
 
-void master_read_machines(struct master_driver *driver, struct operator_call *c)
+void master_read_machines(const struct mu_master *master, struct operator_call *c)
 {
-    const struct master_settings *s = settings_of(driver, c);
+    const struct master_settings *s = settings_of(master, c);
     if (s != NULL) {
         Mesos__V1__Master__Response__GetMaintenanceStatus *m =
             CREATE(master__response__get_maintenance_status);
         m->status = mesos_cluster_status_create(&s->maintenance);
-        master_driver_inverse_statuses(driver, add_status, m->status);
+        master->inverse_statuses(master, add_status, m->status);
         operator_call_answer(c, m);
     }
 }

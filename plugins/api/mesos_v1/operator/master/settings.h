@@ -3,13 +3,14 @@
 #ifndef MU_OPERATOR_MASTER_SETTINGS_H
 #define MU_OPERATOR_MASTER_SETTINGS_H
 
+#include <muster/locked/api.h>
+#include <muster/locked/master.h>
+
 #include "operator/operator_call.h"
 
-struct master_driver;
-
-void master_read_weights(struct master_driver *driver, struct operator_call *c);
-void master_read_quota(struct master_driver *driver, struct operator_call *c);
-void master_read_schedule(struct master_driver *driver, struct operator_call *c);
-void master_read_machines(struct master_driver *driver, struct operator_call *c);
+void master_read_weights(const struct mu_master *master, struct operator_call *c);
+void master_read_quota(const struct mu_master *master, struct operator_call *c);
+void master_read_schedule(const struct mu_master *master, struct operator_call *c);
+void master_read_machines(const struct mu_master *master, struct operator_call *c);
 
 #endif

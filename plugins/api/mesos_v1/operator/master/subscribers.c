@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "frameworks/event_stream.h"
-#include "master/driver/master_driver.h"
 #include "mesos/fields.h"
 #include "operator/master/changes.h"
 #include "operator/master/reads.h"
@@ -22,7 +21,7 @@ struct subscriber {
 
 struct subscribers {
     const struct mu_host *host;
-    struct master_driver *driver;
+    const struct mu_master *master;
     size_t max, count;
     struct mu_list list;
     struct mu_timer *heartbeat; /* one timer for all subscribers */
@@ -41,7 +40,7 @@ static void forget(struct subscriber *one)
     mu_list_remove(&one->node);
     s->count--;
     if (s->count == 0) {
-        master_driver_listen(s->driver, NULL, NULL);
+        s->master->want_news(s->master, false);
         s->host->timer_cancel(s->host, s->heartbeat);
         s->heartbeat = NULL;
     }
@@ -60,7 +59,7 @@ static void end(struct subscriber *one)
     forget(one);
 }
 
-static void end_all(struct subscribers *s)
+void subscribers_end_all(struct subscribers *s)
 {
     while (!mu_list_empty(&s->list)) {
         end(of_node(s->list.next));
@@ -82,20 +81,18 @@ static void on_heartbeat(void *arg)
     mesos_message_destroy(&e->base);
 }
 
-static void on_news(void *arg, const struct master_news *news)
+void subscribers_tell(struct subscribers *s, const struct master_news *news)
 {
-    struct subscribers *s = arg;
-    if (news == NULL) { /* this master does not lead any more */
-        end_all(s);
+    if (s->count == 0) { /* another plugin wants the news */
         return;
     }
     struct change c;
-    change_init(&c, s->driver, news);
+    change_init(&c, s->master, news);
     struct event_record r = {0};
     mu_list_foreach (node, &s->list) {
         const struct subscriber *one = of_node(node);
         struct master_viewer v;
-        master_viewer_init(&v, s->driver, s->host, one->principal);
+        master_viewer_init(&v, s->master, one->principal);
         const Mesos__V1__Master__Event *e = change_event(&c, &v.see);
         if (e == NULL) {
             continue;
@@ -122,11 +119,11 @@ static void send(const struct subscriber *one, Mesos__V1__Master__Event *e)
 static void greet(const struct subscriber *one)
 {
     struct master_viewer v;
-    master_viewer_init(&v, one->owner->driver, one->owner->host, one->principal);
+    master_viewer_init(&v, one->owner->master, one->principal);
     Mesos__V1__Master__Event *e = event_create(TYPE(SUBSCRIBED));
     e->subscribed =
         mesos_message_create(&mesos__v1__master__event__subscribed__descriptor);
-    e->subscribed->get_state = master_state_create(&v.see, true);
+    e->subscribed->get_state = master_state_create(&v, true);
     e->subscribed->has_heartbeat_interval_seconds = 1;
     e->subscribed->heartbeat_interval_seconds = HEARTBEAT_MS / 1000.0;
     send(one, e);
@@ -145,7 +142,7 @@ void subscribers_add(struct subscribers *s, struct operator_call *c)
         end(of_node(s->list.next));
     }
     if (s->count == 0) {
-        master_driver_listen(s->driver, on_news, s);
+        s->master->want_news(s->master, true);
         s->heartbeat = s->host->timer_start(s->host, HEARTBEAT_MS, on_heartbeat, s);
     }
     struct subscriber *one = MU_NEW(struct subscriber);
@@ -159,11 +156,10 @@ void subscribers_add(struct subscribers *s, struct operator_call *c)
 
 /* ---- life ---- */
 
-struct subscribers *
-subscribers_create(const struct mu_host *host, struct master_driver *driver, size_t max)
+struct subscribers *subscribers_create(const struct mu_master *master, size_t max)
 {
     struct subscribers *s = MU_NEW(struct subscribers);
-    *s = (struct subscribers){.host = host, .driver = driver, .max = max};
+    *s = (struct subscribers){.host = master->core->host, .master = master, .max = max};
     mu_list_init(&s->list);
     return s;
 }
@@ -176,7 +172,7 @@ size_t subscribers_count(const struct subscribers *s)
 void subscribers_destroy(struct subscribers *s)
 {
     if (s != NULL) {
-        end_all(s);
+        subscribers_end_all(s);
         free(s);
     }
 }

@@ -6,17 +6,20 @@
 #ifndef MU_OPERATOR_MASTER_SUBSCRIBERS_H
 #define MU_OPERATOR_MASTER_SUBSCRIBERS_H
 
+#include <muster/locked/api.h>
+#include <muster/locked/master.h>
+
 #include "operator/operator_call.h"
 
-struct master_driver;
 struct subscribers;
 
 /* max is the value of --max_operator_event_stream_subscribers. It must be at least 1. */
-struct subscribers *
-subscribers_create(const struct mu_host *host, struct master_driver *driver, size_t max);
+struct subscribers *subscribers_create(const struct mu_master *master, size_t max);
 void subscribers_add(struct subscribers *s, struct operator_call *c);
+void subscribers_tell(struct subscribers *s, const struct master_news *news);
+void subscribers_end_all(struct subscribers *s);
 size_t subscribers_count(const struct subscribers *s);
-/* End all streams. Call this before the driver is destroyed. NULL is accepted. */
+/* End all streams. Call this before the master is destroyed. NULL is accepted. */
 void subscribers_destroy(struct subscribers *s);
 
 #endif

@@ -140,7 +140,7 @@ static void on_task(void *arg, const void *data)
 static int write_some(struct plug_pieces *p)
 {
     struct answer *a = (struct answer *)p;
-    int rc = plug_leadership_check(&a->leadership, &a->viewer.core);
+    int rc = plug_leadership_check(&a->leadership, a->viewer.see.core);
     if (rc < 0) {
         return rc;
     }
@@ -209,7 +209,7 @@ static void send(struct answer *a, struct plug_pieces **running)
     destroy(p);
 }
 
-static void answer(struct master_driver *driver,
+static void answer(const struct mu_master *master,
                    struct plug_pieces **running,
                    struct operator_call *c,
                    bool is_state)
@@ -228,37 +228,37 @@ static void answer(struct master_driver *driver,
     for (int i = 0; i < KINDS; i++) {
         mu_buf_init(&a->lists[i], ANSWER_MAX);
     }
-    master_viewer_init(&a->viewer, driver, host, host->http_request_of(x)->principal);
-    plug_leadership_note(&a->leadership, &a->viewer.core);
+    master_viewer_init(&a->viewer, master, host->http_request_of(x)->principal);
+    plug_leadership_note(&a->leadership, a->viewer.see.core);
     (void)plug_view(&a->viewer.see, MU_Q_FRAMEWORKS, NULL, note_framework,
                     &a->frameworks);
     void *part =
         is_state
-            ? (void *)master_state_create(&a->viewer.see, false)
+            ? (void *)master_state_create(&a->viewer, false)
             : mesos_message_create(&mesos__v1__master__response__get_tasks__descriptor);
     begin(a,
           operator_response_create(&mesos__v1__master__response__descriptor, type, part));
     send(a, running);
 }
 
-void master_answer_tasks(struct master_driver *driver,
+void master_answer_tasks(const struct mu_master *master,
                          struct plug_pieces **running,
                          struct operator_call *c)
 {
     if (c->exchange != NULL) {
-        answer(driver, running, c, false);
+        answer(master, running, c, false);
     } else {
-        master_read_tasks(driver, c);
+        master_read_tasks(master, c);
     }
 }
 
-void master_answer_state(struct master_driver *driver,
+void master_answer_state(const struct mu_master *master,
                          struct plug_pieces **running,
                          struct operator_call *c)
 {
     if (c->exchange != NULL) {
-        answer(driver, running, c, true);
+        answer(master, running, c, true);
     } else {
-        master_read_state(driver, c);
+        master_read_state(master, c);
     }
 }
