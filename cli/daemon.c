@@ -122,8 +122,8 @@ static int refuse(const char *word)
 static int become_daemon(char **argv)
 {
     struct mu_error err;
-    mu_auto_free char *path = NULL;
-    if (cli_host_find_daemon(&path, &err) == 0) {
+    mu_auto_free char *path = cli_host_find_daemon(&err);
+    if (path != NULL) {
         (void)execv(path, argv);
         (void)mu_fail(&err, -errno, "the daemon '%s' cannot be started: %s", path,
                       mu_strerror(-errno));

@@ -108,7 +108,7 @@ static void add(const struct reading *r, const char *host, const char *port)
                         urls->len > 0 ? "," : "", r->scheme, host, port);
 }
 
-int cli_host_find_daemon(char **out_path, struct mu_error *err)
+char *cli_host_find_daemon(struct mu_error *err)
 {
     /* The places in an installation, which may have been moved, and in the build tree. */
     static const char *const near[] = {MUSTER_DAEMON_FROM_BINDIR, "core/muster"};
@@ -117,26 +117,24 @@ int cli_host_find_daemon(char **out_path, struct mu_error *err)
         mu_auto_free char *path = mu_xasprintf("%s/%s", dir, near[i]);
         /* A daemon that exists and may not be run is an error. Do not use another one. */
         if (access(path, F_OK) == 0 || errno == EACCES) {
-            *out_path = mu_steal(&path);
-            return 0;
+            return mu_steal(&path);
         }
     }
     if (access(MUSTER_DAEMON, F_OK) < 0 && errno != EACCES) {
-        return mu_fail(err, MU_E_NOT_FOUND,
-                       "the daemon is missing: neither '%s/%s' nor '%s' exists; install "
-                       "all of Muster",
-                       dir != NULL ? dir : ".", near[0], MUSTER_DAEMON);
+        (void)mu_fail(err, MU_E_NOT_FOUND,
+                      "the daemon is missing: neither '%s/%s' nor '%s' exists; install "
+                      "all of Muster",
+                      dir != NULL ? dir : ".", near[0], MUSTER_DAEMON);
+        return NULL;
     }
-    *out_path = mu_xstrdup(MUSTER_DAEMON);
-    return 0;
+    return mu_xstrdup(MUSTER_DAEMON);
 }
 
 static int start_search(int fd, pid_t *out_pid, struct mu_error *err)
 {
-    mu_auto_free char *path = NULL;
-    int status = cli_host_find_daemon(&path, err);
-    if (status < 0) {
-        return status;
+    mu_auto_free char *path = cli_host_find_daemon(err);
+    if (path == NULL) {
+        return MU_E_NOT_FOUND;
     }
     char name[] = PROGRAMS_FIND_LEADER;
     char *const argv[] = {name, NULL};

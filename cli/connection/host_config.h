@@ -18,7 +18,8 @@ struct cli_host_config {
 void cli_host_config_read(struct cli_host_config *out);
 void cli_host_config_release(struct cli_host_config *c);
 
-/* Find the daemon that belongs to this program. The caller frees *out_path. */
-MU_NODISCARD int cli_host_find_daemon(char **out_path, struct mu_error *err);
+/* Find the daemon that belongs to this program. The caller frees the path. Returns NULL,
+ * and fills `err`, if there is none. */
+char *cli_host_find_daemon(struct mu_error *err);
 
 #endif
