@@ -16,7 +16,6 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "http/client/http_call.h"
-#include "http/client/http_member.h"
 #include "http/curl_loop.h"
 
 struct http_client {
@@ -103,7 +102,7 @@ static bool end_one_finished(struct http_client *c)
             struct mu_http_call *call = NULL;
             CURLcode result = m->data.result; /* m becomes invalid in end_call() */
             (void)curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &call);
-            if (http_member_tries_plain(call, result)) {
+            if (http_call_tries_plain(call, result)) {
                 start_again(c, call);
             } else {
                 end_call(c, call, result);

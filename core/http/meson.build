@@ -4,7 +4,6 @@ runtime_sources += files(
     'byte_socket.c',
     'byte_stream.c',
     'client/http_call.c',
-    'client/http_member.c',
     'curl_loop.c',
     'http_client.c',
     'http_conn.c',

@@ -14,12 +14,13 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "http/client/http_member.h"
 #include "http/curl_loop.h"
 #include "http/http_client.h"
+#include "system/file.h"
 #include "system/log_sinks.h"
+#include "tls/tls_context.h"
 
-enum { CONNECT_TIMEOUT_MS = 5000, REDIRECTS_MAX = 10 };
+enum { CONNECT_TIMEOUT_MS = 5000, REDIRECTS_MAX = 10, PEM_MAX = 1024 * 1024 };
 
 /* libcurl refuses an option only if there is a bug here. The oldest libcurl that the
  * build accepts has all these options, and values from users are checked earlier. */
@@ -197,6 +198,143 @@ static size_t on_body(char *data, size_t size, size_t count, void *arg)
     return n;
 }
 
+/* ---- TLS with members of the cluster ---- */
+
+#define PLAIN "http://"
+
+static bool is_secured(const struct mu_http_ask *ask, const struct tls_context *tls)
+{
+    return tls != NULL && (ask->bits & MU_HTTP_TO_MEMBER) != 0 &&
+           ask->unix_socket == NULL;
+}
+
+/* The URL of the request, with https:// if it goes to a member and this process uses TLS.
+ * The caller frees it. */
+static char *member_url(const struct mu_http_ask *ask, const struct tls_context *tls)
+{
+    const size_t len = sizeof(PLAIN) - 1;
+    bool is_changed = is_secured(ask, tls) && strncasecmp(ask->url, PLAIN, len) == 0;
+    return is_changed ? mu_xasprintf("https://%s", ask->url + len) : mu_xstrdup(ask->url);
+}
+
+/* libcurl calls this before each new connection. */
+static CURLcode on_context(CURL *easy, void *ssl_ctx, void *arg)
+{
+    const struct tls_context *tls = arg;
+    (void)easy;
+    return tls_context_apply(tls, ssl_ctx) == 0 ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
+}
+
+/* Give libcurl the certificate and the TLS settings of this process, if the request goes
+ * to a member. */
+static void set_member_tls(struct mu_http_call *call, const struct tls_context *tls)
+{
+    if (!is_secured(&call->ask, tls)) {
+        return;
+    }
+    union {
+        const struct tls_context *in;
+        void *out;
+    } arg = {.in = tls}; /* on_context() only reads it */
+    long verifies = tls_context_verifies_server(tls) ? 1 : 0;
+    /* The context brings its own CA, so libcurl need not read the system's list. */
+    SET(call, CURLOPT_CAINFO, NULL);
+    SET(call, CURLOPT_CAPATH, NULL);
+    SET(call, CURLOPT_SSL_VERIFYPEER, verifies);
+    /* The value 2 makes libcurl check the host name or address in the certificate. */
+    SET(call, CURLOPT_SSL_VERIFYHOST, 2 * verifies);
+    SET(call, CURLOPT_SSL_CTX_FUNCTION, on_context);
+    SET(call, CURLOPT_SSL_CTX_DATA, arg.out);
+#if LIBCURL_VERSION_NUM >= 0x075700
+    /* libcurl would remember the CA of the first connection for a day, and put it in the
+     * place of the CA that on_context() has set. An older libcurl refuses the option, and
+     * has no such cache. */
+    (void)curl_easy_setopt(call->easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
+#endif
+    call->may_be_plain = tls_context_allows_plain(tls);
+}
+
+bool http_call_tries_plain(struct mu_http_call *call, CURLcode result)
+{
+    /* OpenSSL reports "wrong version number" if the server's first message is not TLS.
+     * Only this error leads to a retry without TLS, because other errors may come from an
+     * attacker or from a wrong certificate. */
+    if (!call->may_be_plain || call->cancelled || result != CURLE_SSL_CONNECT_ERROR ||
+        strstr(call->curl_error, "wrong version number") == NULL) {
+        return false;
+    }
+    char *url = NULL;
+    call->may_be_plain = false;
+    call->curl_error[0] = '\0';
+    CURLcode status = curl_easy_getinfo(call->easy, CURLINFO_EFFECTIVE_URL, &url);
+    MU_ASSERT(status == CURLE_OK && strncasecmp(url, "https://", 8) == 0);
+    mu_auto_free char *plain = mu_xasprintf(PLAIN "%s", url + 8);
+    return curl_easy_setopt(call->easy, CURLOPT_URL, plain) == CURLE_OK;
+}
+
+/* ---- TLS with the caller's files ---- */
+
+static bool has_tls_files(const struct mu_http_ask *ask)
+{
+    return ask->ca_file != NULL || ask->cert_file != NULL || ask->key_file != NULL;
+}
+
+static void set_pem(struct mu_http_call *call, CURLoption option, char *text)
+{
+    struct curl_blob blob = {.data = text, .len = strlen(text), .flags = CURL_BLOB_COPY};
+    SET(call, option, &blob);
+}
+
+/* libcurl gets the contents of the files, not their names. It reuses a connection or a
+ * TLS session only if these contents are equal, so a replaced file takes effect at
+ * once. */
+static int set_tls_files(struct mu_http_call *call,
+                         const struct mu_http_ask *ask,
+                         struct mu_error *err)
+{
+    const char *const paths[] = {ask->ca_file, ask->cert_file, ask->key_file};
+    mu_auto_free char *ca = NULL;
+    mu_auto_free char *cert = NULL;
+    mu_auto_free char *key = NULL;
+    char **const texts[] = {&ca, &cert, &key};
+    for (size_t i = 0; i < MU_COUNT_OF(paths); i++) {
+        int status =
+            paths[i] != NULL ? file_read_text(paths[i], PEM_MAX, texts[i], err) : 0;
+        if (status < 0) {
+            return status;
+        }
+    }
+    if (ca != NULL) {
+        SET(call, CURLOPT_CAINFO, NULL);
+        SET(call, CURLOPT_CAPATH, NULL);
+        set_pem(call, CURLOPT_CAINFO_BLOB, ca);
+        call->ca_words = mu_xasprintf("with the CA '%s': ", ask->ca_file);
+    }
+    if (cert != NULL) {
+        /* libcurl does not compare keys, so the key goes into the certificate's text. */
+        mu_auto_free char *both = mu_xasprintf("%s\n%s\n", cert, key);
+        set_pem(call, CURLOPT_SSLCERT_BLOB, both);
+        SET(call, CURLOPT_KEYPASSWD, ""); /* OpenSSL must not ask for a passphrase */
+        call->cert_words =
+            mu_xasprintf("with the certificate '%s' and the key '%s': ", ask->cert_file,
+                         ask->key_file);
+    }
+    return 0;
+}
+
+/* The words that name the caller's files, if these may be the cause of the result. */
+static const char *blamed_files(const struct mu_http_call *call, CURLcode result)
+{
+    const char *words = NULL;
+    if (result == CURLE_SSL_CACERT_BADFILE || result == CURLE_PEER_FAILED_VERIFICATION) {
+        words = call->ca_words;
+    } else if (result == CURLE_SSL_CERTPROBLEM || result == CURLE_BAD_FUNCTION_ARGUMENT ||
+               strstr(call->curl_error, " alert ") != NULL) {
+        words = call->cert_words; /* with an alert, the server refuses the certificate */
+    }
+    return words != NULL ? words : "";
+}
+
 /* ---- building the request ---- */
 
 static bool has_control(const char *text)
@@ -234,6 +372,17 @@ static int check_ask(const struct mu_http_ask *ask, struct mu_error *err)
     }
     if ((ask->bits & (MU_HTTP_FOLLOW | MU_HTTP_PROXY)) != 0 && ask->unix_socket != NULL) {
         return mu_fail(err, MU_E_INVALID, "a unix socket has no redirects and proxies");
+    }
+    if (has_tls_files(ask) && (strncasecmp(ask->url, "https://", 8) != 0 ||
+                               (ask->bits & MU_HTTP_TO_MEMBER) != 0)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "a CA or a client certificate needs a url that begins with "
+                       "https://, and a server that is not a member of the cluster");
+    }
+    if ((ask->cert_file == NULL) != (ask->key_file == NULL)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "'%s': give a client certificate together with its key",
+                       ask->cert_file != NULL ? ask->cert_file : ask->key_file);
     }
     for (size_t i = 0; i < ask->header_count; i++) {
         const struct mu_http_header *h = &ask->headers[i];
@@ -312,13 +461,16 @@ static void set_reach(struct mu_http_call *call)
 
 static void set_policy(struct mu_http_call *call, const char *user_agent)
 {
+    /* A caller that names a CA must not get an answer from a server without TLS. */
+    bool needs_tls = has_tls_files(&call->ask);
 #if LIBCURL_VERSION_NUM >= 0x075500
     /* A redirect must not lead to a local file (file://) or to another protocol. */
     SET(call, CURLOPT_PROTOCOLS_STR, "http,https");
-    SET(call, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
+    SET(call, CURLOPT_REDIR_PROTOCOLS_STR, needs_tls ? "https" : "http,https");
 #else
     SET(call, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
-    SET(call, CURLOPT_REDIR_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+    SET(call, CURLOPT_REDIR_PROTOCOLS,
+        (long)((needs_tls ? 0 : CURLPROTO_HTTP) | CURLPROTO_HTTPS));
 #endif
 #if LIBCURL_VERSION_NUM >= 0x075700
     /* Do not wait for a slow name resolver when a call ends. */
@@ -369,6 +521,8 @@ static void call_destroy(struct mu_http_call *call)
     free(call->body_out);
     free(call->method);
     free(call->url);
+    free(call->ca_words);
+    free(call->cert_words);
     free(call);
 }
 
@@ -389,7 +543,7 @@ int http_call_create(struct http_client *client,
     call->client = client;
     call->ask = *ask;
     call->method = mu_xstrdup(ask->method);
-    mu_auto_free char *url = http_member_url(ask, tls);
+    mu_auto_free char *url = member_url(ask, tls);
     call->url = shown_url(url);
     mu_buf_init(&call->head, max_header_bytes);
     mu_buf_init(&call->body, ask->max_body != 0 ? ask->max_body : MU_HTTP_BODY_MAX);
@@ -400,7 +554,12 @@ int http_call_create(struct http_client *client,
     }
     set_policy(call, user_agent);
     set_reach(call);
-    http_member_secure(call, tls);
+    set_member_tls(call, tls);
+    status = set_tls_files(call, ask, err);
+    if (status < 0) {
+        call_destroy(call);
+        return status;
+    }
     set_body(call, ask);
     set_headers(call, ask);
     SET(call, CURLOPT_CONNECTTIMEOUT_MS,
@@ -493,7 +652,8 @@ static int outcome(struct mu_http_call *call, CURLcode result, struct mu_error *
         return mu_fail(err, MU_E_PROTOCOL, "%s %s: %s", call->method, call->url,
                        no_status);
     }
-    return mu_fail(err, meaning_of(call, result), "%s %s: %s", call->method, call->url,
+    return mu_fail(err, meaning_of(call, result), "%s %s: %s%s", call->method, call->url,
+                   blamed_files(call, result),
                    curl_loop_explain(result, call->curl_error));
 }
 

@@ -30,12 +30,13 @@ struct mu_http_call {
     struct mu_list link; /* in client->calls */
     enum http_call_state state;
     bool cancelled;
-    bool may_be_plain; /* http_member.h */
+    bool may_be_plain; /* see http_call_tries_plain() */
     /* Only the callbacks, limits and flags are used. The pointers to strings and headers
      * may be stale. */
     struct mu_http_ask ask;
     char *method;
-    char *url; /* for error texts, without user and password */
+    char *url;                   /* for error texts, without user and password */
+    char *ca_words, *cert_words; /* name the caller's PEM files in error texts */
     CURL *easy;
     struct curl_slist *headers_out;
     char *body_out;
@@ -61,6 +62,11 @@ MU_NODISCARD int http_call_create(struct http_client *client,
                                   const struct mu_http_ask *ask,
                                   struct mu_http_call **out,
                                   struct mu_error *err);
+/* Call this when a transfer has ended with this result. Returns true if the member does
+ * not speak TLS and the settings allow plain connections. In that case, the member has
+ * not received the request, and the call is prepared for a second transfer without
+ * TLS. */
+bool http_call_tries_plain(struct mu_http_call *call, CURLcode result);
 /* Call on_done with the answer or with the error that result stands for, then free the
  * call. The caller has already removed the call from the multi handle. */
 void http_call_end(struct mu_http_call *call, CURLcode result);

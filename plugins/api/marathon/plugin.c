@@ -40,6 +40,13 @@ static const struct mu_flag flags[] = {
     {"http_event_request_timeout", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "10000", "MS",
      "Milliseconds that a URL may take to answer an event. After that, the event is sent "
      "again."},
+    {"http_event_ca_file", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "PATH",
+     "CA that has signed the certificates of --http_endpoints. Default: the CAs of the "
+     "system."},
+    {"http_event_cert_file", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "PATH",
+     "Client certificate that the leader presents to --http_endpoints."},
+    {"http_event_key_file", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "PATH",
+     "Key of --http_event_cert_file, without a passphrase."},
     {0},
 };
 
@@ -76,8 +83,28 @@ read_callbacks(struct mrt *m, const struct mu_flags *values, struct mu_error *er
     const char *const *endpoints = NULL;
     size_t count = mu_flags_list(values, "http_endpoints", &endpoints);
     int64_t timeout_ms = mu_flags_int(values, "http_event_request_timeout");
+    const struct mrt_tls_files tls = {
+        .ca = mu_flags_string(values, "http_event_ca_file"),
+        .cert = mu_flags_string(values, "http_event_cert_file"),
+        .key = mu_flags_string(values, "http_event_key_file"),
+    };
+    bool is_on = subscriber != NULL && subscriber[0] != '\0';
+    bool is_https = is_on && count > 0;
+    for (size_t i = 0; i < count; i++) {
+        is_https = is_https && strncmp(endpoints[i], "https://", 8) == 0;
+    }
+    if ((tls.cert == NULL) != (tls.key == NULL)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "give --http_event_cert_file and --http_event_key_file together");
+    }
+    if ((tls.ca != NULL || tls.cert != NULL) && !is_https) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--http_event_ca_file and --http_event_cert_file need "
+                       "--event_subscriber=http_callback, and --http_endpoints that all "
+                       "begin with https://");
+    }
     /* m->callbacks stays NULL, and all functions of callbacks.c then do nothing. */
-    if (subscriber == NULL || subscriber[0] == '\0') {
+    if (!is_on) {
         return 0;
     }
     if (strcmp(subscriber, "http_callback") != 0) {
@@ -89,7 +116,7 @@ read_callbacks(struct mrt *m, const struct mu_flags *values, struct mu_error *er
         return mu_fail(err, MU_E_INVALID,
                        "--http_event_request_timeout must be 1 or more");
     }
-    mrt_callbacks_create(m, endpoints, count, (uint64_t)timeout_ms);
+    mrt_callbacks_create(m, endpoints, count, &tls, (uint64_t)timeout_ms);
     return 0;
 }
 

@@ -33,6 +33,7 @@ struct receiver {
     struct receiver *next;
     struct mrt *m;
     char *url;
+    struct mrt_tls_files tls;
     bool is_wanted; /* for drop_unwanted() */
     struct text *queue[QUEUE_MAX];
     size_t first, count;
@@ -46,6 +47,7 @@ struct receiver {
 
 struct mrt_callbacks {
     struct mu_strings endpoints; /* of --http_endpoints */
+    struct mrt_tls_files tls;
     uint64_t timeout_ms;
     struct mu_watch *watch;
     struct receiver *receivers;
@@ -174,6 +176,9 @@ static void send_next(struct receiver *r)
         .timeout_ms = m->callbacks->timeout_ms,
         .on_done = on_answer,
         .arg = r,
+        .ca_file = r->tls.ca,
+        .cert_file = r->tls.cert,
+        .key_file = r->tls.key,
     };
     if (m->host->http_request(m->host, &ask, &r->call, &err) < 0) {
         r->call = NULL;
@@ -193,7 +198,7 @@ static struct receiver *find_receiver(struct mrt *m, const char *url)
     return NULL;
 }
 
-static void want(struct mrt *m, const char *url)
+static struct receiver *want(struct mrt *m, const char *url)
 {
     struct receiver *r = find_receiver(m, url);
     if (r == NULL) {
@@ -206,12 +211,13 @@ static void want(struct mrt *m, const char *url)
     /* refresh() marks all URLs that are wanted now. drop_unwanted() removes the unmarked
      * receivers, and clears the marks for the next time. */
     r->is_wanted = true;
+    return r;
 }
 
 static void on_callback_row(void *arg, const void *row)
 {
     const struct mu_callback_row *r = row;
-    want(arg, r->url);
+    (void)want(arg, r->url);
 }
 
 /* Remove the receivers that want() has not marked since the last call of this
@@ -240,7 +246,8 @@ static void refresh(struct mrt *m)
 {
     const struct mu_strings *endpoints = &m->callbacks->endpoints;
     for (size_t i = 0; i < endpoints->count; i++) {
-        want(m, endpoints->v[i]);
+        /* Clients choose the URLs of subscriptions, so those get no certificate. */
+        want(m, endpoints->v[i])->tls = m->callbacks->tls;
     }
     (void)m->core->query(m->core, MU_Q_CALLBACKS, NULL, on_callback_row, m);
     drop_unwanted(m);
@@ -291,9 +298,11 @@ static void on_event(void *arg, const struct mu_event *ev)
 void mrt_callbacks_create(struct mrt *m,
                           const char *const *endpoints,
                           size_t count,
+                          const struct mrt_tls_files *tls,
                           uint64_t timeout_ms)
 {
     m->callbacks = PLUG_NEW(struct mrt_callbacks);
+    m->callbacks->tls = *tls;
     m->callbacks->timeout_ms = timeout_ms;
     for (size_t i = 0; i < count; i++) {
         mu_strings_add(&m->callbacks->endpoints, endpoints[i]);

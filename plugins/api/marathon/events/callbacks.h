@@ -5,11 +5,17 @@
 
 #include "marathon.h"
 
+/* The PEM files for the URLs of --http_endpoints, borrowed from the flags. NULL: none. */
+struct mrt_tls_files {
+    const char *ca, *cert, *key;
+};
+
 /* endpoints: the URLs of --http_endpoints, which are copied. timeout_ms: the time limit
  * for one POST. */
 void mrt_callbacks_create(struct mrt *m,
                           const char *const *endpoints,
                           size_t count,
+                          const struct mrt_tls_files *tls,
                           uint64_t timeout_ms);
 void mrt_callbacks_start(struct mrt *m);
 /* Stop sending, and cancel the requests that have not ended. */
