@@ -1,5 +1,5 @@
 /* The contract of containerizer plugins (core/include/muster/kind/containerizer.h),
- * tested with real containers. contract_kit.h explains how to run the suite.
+ * tested with real containers. main.c explains how to run the suite.
  * containerizer.h lists what the suite needs for each plugin. After every test all
  * containers are destroyed, and nothing may be left of them. */
 #include <errno.h>
@@ -18,6 +18,7 @@
 
 #include "base/alloc.h"
 #include "contract/containers.h"
+#include "contract/suites.h"
 
 static void can_run_accepts_a_task_that_the_plugin_supports(void **state)
 {
@@ -371,7 +372,7 @@ static void container_that_vanished_is_reported_as_lost(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
-int main(int argc, char **argv)
+int containerizer_suite(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(can_run_accepts_a_task_that_the_plugin_supports),
@@ -401,8 +402,5 @@ int main(int argc, char **argv)
         TEST(recover_reports_a_container_that_never_started_without_an_exit),
         TEST(container_that_vanished_is_reported_as_lost),
     };
-    world_load(argc, argv);
-    int failed = cmocka_run_group_tests_name(kit.plugin->name, tests, NULL, NULL);
-    kit_unload(&kit);
-    return failed == 0 ? 0 : 1;
+    return kit_run(&kit, tests, MU_COUNT_OF(tests));
 }

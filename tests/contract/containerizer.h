@@ -32,5 +32,7 @@ bool process_mentions(const char *id);
 extern const struct containerizer_factory containerizer_docker;
 extern const struct containerizer_factory containerizer_external;
 extern const struct containerizer_factory containerizer_mesos;
+/* For all other plugins. Its tasks are shell commands, with the image of image=. */
+extern const struct containerizer_factory containerizer_other;
 
 #endif

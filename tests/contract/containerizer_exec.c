@@ -18,6 +18,7 @@
 #include "base/alloc.h"
 #include "contract/containers.h"
 #include "contract/programs.h"
+#include "contract/suites.h"
 
 #define PIECE (64u << 10)
 
@@ -242,7 +243,7 @@ static void container_usage_includes_the_programs_memory_and_cpu_time(void **sta
 {
     struct program p;
     struct run *r = run_idle(*state);
-    if (!factory->has_memory_limit()) {
+    if (factory->has_memory_limit == NULL || !factory->has_memory_limit()) {
         skip();
     }
     program_begin(&p, r,
@@ -418,7 +419,7 @@ static void stop_of_the_agent_ends_the_program_and_not_the_container(void **stat
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
-int main(int argc, char **argv)
+int exec_suite(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(stdout_and_stderr_arrive_separately_before_the_exit_is_reported),
@@ -446,14 +447,5 @@ int main(int argc, char **argv)
         TEST(program_runs_in_a_container_that_was_taken_over),
         TEST(stop_of_the_agent_ends_the_program_and_not_the_container),
     };
-    world_load(argc, argv);
-    const struct mu_containerizer_ops *ops = kit.plugin->ops;
-    int failed = 1;
-    if (MU_HAS(struct mu_containerizer_ops, ops, exec) && ops->exec != NULL) {
-        failed = cmocka_run_group_tests_name(kit.plugin->name, tests, NULL, NULL);
-    } else {
-        fprintf(stderr, "'%s' has no exec\n", kit.plugin->name);
-    }
-    kit_unload(&kit);
-    return failed == 0 ? 0 : 1;
+    return kit_run(&kit, tests, MU_COUNT_OF(tests));
 }

@@ -15,6 +15,7 @@
 #include "base/alloc.h"
 #include "contract/containers.h"
 #include "contract/programs.h"
+#include "contract/suites.h"
 
 static const struct mu_exec_spec terminal = {
     .has_stdin = true, .has_terminal = true, .rows = 33, .columns = 111};
@@ -314,7 +315,7 @@ static void terminal_works_in_a_container_that_was_taken_over(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
-int main(int argc, char **argv)
+int terminal_suite(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(program_has_a_terminal_of_its_own),
@@ -332,15 +333,5 @@ int main(int argc, char **argv)
         TEST(timeout_ends_the_program),
         TEST(terminal_works_in_a_container_that_was_taken_over),
     };
-    world_load(argc, argv);
-    const struct mu_containerizer_ops *ops = kit.plugin->ops;
-    int failed = 1;
-    if (MU_HAS(struct mu_containerizer_ops, ops, exec_resize) &&
-        ops->exec_resize != NULL) {
-        failed = cmocka_run_group_tests_name(kit.plugin->name, tests, NULL, NULL);
-    } else {
-        fprintf(stderr, "'%s' has no terminals\n", kit.plugin->name);
-    }
-    kit_unload(&kit);
-    return failed == 0 ? 0 : 1;
+    return kit_run(&kit, tests, MU_COUNT_OF(tests));
 }

@@ -391,16 +391,18 @@ void run_wait_pid_gone(const struct run *r)
     close(fd);
 }
 
-void world_load(int argc, char **argv)
+void world_choose_factory(void)
 {
-    kit_load(&kit, argc, argv, MU_KIND_CONTAINERIZER);
-    for (size_t i = 0; i < sizeof(factories) / sizeof(factories[0]); i++) {
+    factory = &containerizer_other;
+    for (size_t i = 0; kit.image == NULL && i < MU_COUNT_OF(factories); i++) {
         if (strcmp(factories[i]->plugin, kit.plugin->name) == 0) {
             factory = factories[i];
         }
     }
-    if (factory == NULL) {
-        fprintf(stderr, "containers.c knows no factory for '%s'\n", kit.plugin->name);
-        exit(2);
-    }
+}
+
+void world_load(int argc, char **argv)
+{
+    kit_load(&kit, argc, argv, MU_KIND_CONTAINERIZER);
+    world_choose_factory();
 }

@@ -47,6 +47,8 @@ extern const struct containerizer_factory *factory;
 
 /* Load the plugin that the arguments name, and find its factory. Exit if that fails. */
 void world_load(int argc, char **argv);
+/* Only the second step of world_load(). */
+void world_choose_factory(void);
 int world_setup(void **state);
 int world_teardown(void **state);
 void world_begin_instance(struct world *w);

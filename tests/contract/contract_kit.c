@@ -2,6 +2,7 @@
 #include "contract/contract_kit.h"
 
 #include <dlfcn.h>
+#include <fnmatch.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,6 +15,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/flag_values.h"
+#include "loader/loader.h"
 
 #define WALL_MS INT64_C(1400000000000)
 #define TURNS 20
@@ -139,15 +141,21 @@ _Noreturn static void fail_load(const char *what, const char *subject)
 
 static void load_plugin(struct kit *k, const char *path, uint32_t kind)
 {
-    void *handle = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+    /* dlopen() would look for a name without a slash among the system's libraries. */
+    mu_auto_free char *file = mu_xasprintf("%s%s", path[0] == '/' ? "" : "./", path);
+    void *handle = dlopen(file, RTLD_NOW | RTLD_LOCAL);
     if (handle == NULL) {
         fail_load("cannot load", dlerror());
     }
     k->plugin = dlsym(handle, "mu_plugin");
-    if (k->plugin == NULL || k->plugin->magic != MU_PLUGIN_MAGIC ||
-        k->plugin->abi_major != MU_ABI_MAJOR || k->plugin->abi_minor != MU_ABI_MINOR ||
-        k->plugin->struct_size != sizeof(struct mu_plugin) || k->plugin->kind != kind) {
-        fail_load("not a plugin of this kind and build", path);
+    const char *under = strchr(strrchr(file, '/'), '_');
+    if (k->plugin == NULL || under == NULL) {
+        fail_load("a plugin is a file KIND_NAME.so that defines mu_plugin, unlike", path);
+    }
+    mu_auto_free char *name = mu_xstrndup(under + 1, strcspn(under + 1, "."));
+    struct mu_error err;
+    if (loader_check(k->plugin, kind != 0 ? kind : k->plugin->kind, name, &err) < 0) {
+        fail_load(err.text, path);
     }
 }
 
@@ -187,11 +195,41 @@ void kit_load(struct kit *k, int argc, char **argv, uint32_t kind)
             k->is_virtual = true;
         } else if (strcmp(argv[i], "durable") == 0) {
             k->is_durable = true;
+        } else if (strncmp(argv[i], "suite=", 6) == 0) {
+            k->suite = argv[i] + 6;
+        } else if (strncmp(argv[i], "image=", 6) == 0) {
+            k->image = argv[i] + 6;
+        } else if (k->skip_count == MU_COUNT_OF(k->skips) ||
+                   k->argument_count == MU_COUNT_OF(k->arguments)) {
+            fail_load("too many arguments, beginning with", argv[i]);
+        } else if (strncmp(argv[i], "skip=", 5) == 0) {
+            k->skips[k->skip_count++] = argv[i] + 5;
         } else {
-            MU_ASSERT(k->argument_count < MU_COUNT_OF(k->arguments));
             k->arguments[k->argument_count++] = argv[i];
         }
     }
+}
+
+int kit_run(struct kit *k, const struct CMUnitTest *tests, size_t count)
+{
+    struct CMUnitTest *chosen = mu_xcalloc(count, sizeof(*chosen));
+    size_t chosen_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint32_t matches = 0;
+        for (size_t j = 0; j < k->skip_count; j++) {
+            matches |= fnmatch(k->skips[j], tests[i].name, 0) == 0 ? 1u << j : 0;
+        }
+        k->skips_used |= matches;
+        if (matches != 0) {
+            printf("[ LEFT OUT ] %s\n", tests[i].name);
+        } else {
+            chosen[chosen_count++] = tests[i];
+        }
+    }
+    int failed =
+        _cmocka_run_group_tests(k->plugin->name, chosen, chosen_count, NULL, NULL);
+    free(chosen);
+    return failed;
 }
 
 void kit_unload(struct kit *k)

@@ -1,14 +1,7 @@
 /* The common part of the contract suites. It loads the plugin under test, and runs it on
  * a real host or on one with virtual time.
  *
- * Each suite is a program. meson.build runs it once for each plugin:
- *     contract_registry PATH/registry_x.so [virtual] [durable] [--flag=value...]
- *
- * virtual: the host has no loop, and its time jumps to the next timer.
- * durable: a new instance still has the data that the previous instance acknowledged.
- *
- * An '@' in a flag's value is replaced by a number that is new for every host. So each
- * test can use its own path on a server that all tests of the run share. */
+ * The text `usage` in main.c explains the arguments. */
 #ifndef TESTS_CONTRACT_KIT_H
 #define TESTS_CONTRACT_KIT_H
 
@@ -22,9 +15,13 @@
 struct kit {
     const struct mu_plugin *plugin;
     struct mu_flags *flags;
-    char *arguments[8]; /* the flags from the command line */
+    char *arguments[32]; /* the flags from the command line */
     size_t argument_count;
-    uint32_t world; /* the number that replaces '@' */
+    const char *skips[16]; /* the patterns of skip= */
+    size_t skip_count;
+    uint32_t skips_used;       /* one bit for each pattern that has matched a test */
+    const char *suite, *image; /* NULL: not given */
+    uint32_t world;            /* the number that replaces '@' */
     bool is_virtual, is_durable;
     const struct mu_host *host;
     void *instance;
@@ -37,10 +34,15 @@ struct kit {
     int64_t wall_back_ms;    /* how far the wall clock was set back */
 };
 
-/* Parse the arguments, load the plugin and check its descriptor. Exit if that fails. */
+/* Parse the arguments, load the plugin and check its descriptor. Exit if that fails. If
+ * kind is 0, the plugin may be of any kind. */
 void kit_load(struct kit *k, int argc, char **argv, uint32_t kind);
 /* Free the memory of kit_load(). The plugin stays loaded. */
 void kit_unload(struct kit *k);
+
+/* Run the tests that skip= does not leave out. Return the number of failed tests. */
+struct CMUnitTest;
+int kit_run(struct kit *k, const struct CMUnitTest *tests, size_t count);
 
 void kit_host_open(struct kit *k);
 /* Create an instance of the plugin. kit_start() starts it. */

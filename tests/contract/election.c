@@ -1,5 +1,5 @@
 /* The contract of election plugins (core/include/muster/kind/election.h), for one
- * instance. contract_kit.h explains how to run the suite. */
+ * instance. main.c explains how to run the suite. */
 #include <errno.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -15,8 +15,7 @@
 
 #include "base/alloc.h"
 #include "contract/contract_kit.h"
-
-static struct kit kit;
+#include "contract/suites.h"
 
 /* One candidate and the events that it has received. `heard` lists the events as text,
  * such as "elected,leader a,lost,". */
@@ -428,9 +427,8 @@ static void stop_answers_a_withdrawal_under_way(void **state)
     kit_start(&kit);
 }
 
-int main(int argc, char **argv)
+int election_suite(void)
 {
-    kit_load(&kit, argc, argv, MU_KIND_ELECTION);
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(contender_is_elected_with_a_positive_epoch_after_contend_returns),
@@ -451,7 +449,5 @@ int main(int argc, char **argv)
         TEST(the_next_epoch_is_above_a_raised_one),
         TEST(stop_answers_a_withdrawal_under_way),
     };
-    int failed = cmocka_run_group_tests_name(kit.plugin->name, tests, NULL, NULL);
-    kit_unload(&kit);
-    return failed;
+    return kit_run(&kit, tests, MU_COUNT_OF(tests));
 }

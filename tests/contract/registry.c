@@ -1,4 +1,4 @@
-/* The contract of registry plugins (core/include/muster/kind/registry.h). contract_kit.h
+/* The contract of registry plugins (core/include/muster/kind/registry.h). main.c
  * explains how to run the suite. */
 #include <errno.h>
 #include <inttypes.h>
@@ -17,6 +17,7 @@
 #include "base/alloc.h"
 #include "contract/contract_kit.h"
 #include "contract/stores.h"
+#include "contract/suites.h"
 
 static int setup(void **state)
 {
@@ -618,9 +619,8 @@ static void acknowledged_commits_survive_a_restart_if_the_plugin_is_durable(void
     close_store(&s);
 }
 
-int main(int argc, char **argv)
+int registry_suite(void)
 {
-    kit_load(&kit, argc, argv, MU_KIND_REGISTRY);
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(new_store_is_empty),
@@ -648,7 +648,5 @@ int main(int argc, char **argv)
         TEST(a_batch_of_thousands_of_entries_is_applied_completely_and_in_order),
         TEST(acknowledged_commits_survive_a_restart_if_the_plugin_is_durable),
     };
-    int failed = cmocka_run_group_tests_name(kit.plugin->name, tests, NULL, NULL);
-    kit_unload(&kit);
-    return failed;
+    return kit_run(&kit, tests, MU_COUNT_OF(tests));
 }

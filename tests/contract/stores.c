@@ -6,7 +6,6 @@
 
 #include <cmocka.h>
 
-struct kit kit;
 const struct mu_registry_ops *ops;
 
 static void heard_fenced(void *arg)
