@@ -106,7 +106,7 @@ muster = executable('muster', 'cli/main.c', include_directories: [inc_public, in
 # The supervisor of native containers. In the build tree it is beside `muster`. It is installed in libexecdir/muster.
 muster_container = executable('muster-container', muster_container_sources, plug_output_limit_source,
     include_directories: inc_plugins, link_args: muster_container_link_args, pie: muster_container_link_args.length() == 0, install: true, install_dir: libexecdir)
-if get_option('tests') or get_option('fuzz')
+if get_option('tests') or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif
 subdir('docs')

@@ -22,7 +22,13 @@ foreach name, p : plugin_list
     is_locked = p.get('locked', false)
     locked_files += is_locked ? name + '.so ' : ''
     plugin_deps = [p['deps'], is_locked ? dep_locked : []]
-    is_wanted = 'all' in get_option('plugins') or name in get_option('plugins')
+    # The source of a skeleton is installed as an example. Unless -Dplugins names the skeleton, only the tests need it compiled.
+    is_skeleton = name.endswith('_skeleton')
+    if is_skeleton
+        install_data(p['sources'], rename: name + '.c', install_dir: examplesdir)
+    endif
+    is_installed = name in get_option('plugins') or ('all' in get_option('plugins') and not is_skeleton)
+    is_wanted = is_installed or ('all' in get_option('plugins') and get_option('tests'))
     if get_option('static_plugins') or not is_wanted
         plugin_parts += {name: static_library('parts_' + name, p['sources'], include_directories: inc_plugins,
             dependencies: plugin_deps, c_args: plugin_args, build_by_default: false)}
@@ -40,7 +46,7 @@ foreach name, p : plugin_list
         plugin_targets += {name: shared_module(name, p['sources'],
             name_prefix: '', include_directories: inc_plugins, link_with: is_locked ? [] : libmuster, link_args: plugin_link_args,
             dependencies: plugin_deps, gnu_symbol_visibility: 'hidden', c_args: plugin_args,
-            install: p.get('install', true), install_dir: plugindir, install_rpath: is_locked ? '$ORIGIN/..' : '$ORIGIN/../..')}
+            install: is_installed, install_dir: plugindir, install_rpath: is_locked ? '$ORIGIN/..' : '$ORIGIN/../..')}
         plugin_parts += {name: static_library('parts_' + name, objects: plugin_targets[name].extract_all_objects(recursive: false),
             dependencies: plugin_deps, build_by_default: false)}
     endif

@@ -1,3 +1,4 @@
 subdir('docker')
 subdir('external')
 subdir('mesos')
+subdir('skeleton')

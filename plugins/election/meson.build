@@ -1,2 +1,3 @@
 subdir('in_memory')
 subdir('zk')
+subdir('skeleton')

@@ -1,3 +1,4 @@
 subdir('in_memory')
 subdir('replicated_log')
 subdir('zk')
+subdir('skeleton')

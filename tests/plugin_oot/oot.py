@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
-"""Installs Muster into a temporary directory, builds a plugin of each kind against it with
-plain cc (as C11 and C17) and with Meson, loads them with the installed muster and runs an
-app with them alone. Then repeats this with plugins built for each older ABI.
+"""Install Muster into a temporary directory, and follow docs/plugin-guide.md: build each skeleton
+with the guide's commands, test it and run tasks on it. Then repeat this with each older ABI.
 
-Usage: oot.py MESON BUILD_DIR SOURCE_DIR CC HEADERS...
-
-HEADERS: frozen copies of the public headers of older minors (tests/abi), headers_0_1 ...
+Usage: oot.py MESON BUILD_DIR SOURCE_DIR PREFIX
 """
+import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -21,8 +20,9 @@ import time
 import urllib.error
 import urllib.request
 
-KINDS = ("election", "registry", "containerizer", "api")
-STRICT = ["-Wall", "-Wextra", "-Wpedantic", "-Werror", "-shared", "-fPIC", "-D_GNU_SOURCE"]
+MESON, BUILD, SOURCE, PREFIX = sys.argv[1].split(), sys.argv[2], pathlib.Path(sys.argv[3]), sys.argv[4]
+BACK_ENDS = ("election", "registry", "containerizer")
+BLOCKS = re.findall(r"^```\w*\n(.*?)^```", (SOURCE / "docs/plugin-guide.md").read_text(), re.M | re.S)
 
 
 def run(command, **more):
@@ -43,56 +43,60 @@ def find(root, name):
     return found[0]
 
 
-def check_installed(dest):
-    """The files that the package must have, and nothing of the template."""
-    for name in ("bin/muster", "muster-container", "muster.8", "muster.pc", "muster/plugin.h"):
+def guide(beginning, containing=""):
+    """The only command of the guide that begins so."""
+    lines = [line for block in BLOCKS for line in re.split(r"(?<!\\)\n", block) if line.startswith(beginning) and containing in line]
+    expect(len(lines) == 1, f"the guide has one command {beginning}...{containing}", lines)
+    return lines[0]
+
+
+def shell(command, folder, env):
+    done = subprocess.run(["sh", "-ec", command], cwd=folder, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    return done.returncode, done.stdout
+
+
+def install(dest):
+    """Return the environment of a user who has installed Muster below dest."""
+    run([*MESON, "install", "--no-rebuild", "-C", BUILD, "--destdir", str(dest)])
+    for name in ("bin/muster", "muster-container", "muster.8", "muster/plugin.h"):
         find(dest, name)
-    expect(not list(dest.rglob("api_skeleton*")), "the template is not installed", "")
-    return find(dest, "bin/muster")
+    expect(not list(dest.rglob("*_skeleton.so")), "no skeleton is installed as a plugin", "")
+    expect(find(dest, "libmuster-locked.a").read_bytes().startswith(b"!<arch>"), "the archive contains its objects", "")
+    for pc in (find(dest, "muster.pc"), find(dest, "muster-locked.pc")):
+        pc.write_text(pc.read_text().replace(f"prefix={PREFIX}", f"prefix={dest}{PREFIX}", 1))
+    env = dict(os.environ, PKG_CONFIG_PATH=str(pc.parent), PATH=f"{find(dest, 'bin/muster').parent}:{os.environ['PATH']}")
+    run(["muster", "--list_plugins"], env=env)  # the installed plugins must find libmuster without LD_LIBRARY_PATH
+    return dict(env, LD_LIBRARY_PATH=str(find(dest, "libmuster.so").parent)) if PREFIX == "/usr" else env
 
 
-def abi_of(header):
-    """The ABI version that the header defines, such as "0.2"."""
-    return ".".join(re.findall(r"#define MU_ABI_M\w+ (\d+)", header.read_text()))
+def compile_x(kind, folder, env):
+    """Compile x.c to KIND_x.so. A warning is a failure."""
+    command = guide("cc ", "--libs muster-locked)" if kind == "framework" else "--libs muster)")
+    status, output = shell(command, folder, dict(env, kind=kind))
+    expect(status == 0 and output == "", f"{kind}_x compiles in {folder.name}", output)
 
 
-def plain_cc(cc, source, dest, out, headers=None):
-    """headers: a frozen copy to use instead of those that are installed."""
-    pc = find(dest, "muster.pc")
-    prefix = next(p for p in pc.parents if (p / "include" / "muster").is_dir())
-    env = dict(os.environ, PKG_CONFIG_PATH=str(pc.parent))
-    wanted = ["--libs"] if headers else ["--cflags", "--libs"]
-    flags = run(["pkg-config", f"--define-variable=prefix={prefix}", *wanted, "muster"], env=env).split()
-    flags += [f"-I{headers}"] if headers else []
-    out.mkdir()
-    for kind in KINDS:
-        for std in ("c17", "c11"):
-            run([cc, f"-std={std}", *STRICT, "-o", str(out / f"{kind}_oot.so"),
-                 str(source / f"{kind}_oot.c"), *flags])
-    return out
+def build(kinds, folder, env, damage=lambda text: text):
+    """Copy the skeletons and compile them, as the guide says."""
+    folder.mkdir(exist_ok=True)
+    for kind in kinds:
+        status, output = shell(guide("sed "), folder, dict(env, kind=kind))
+        expect(status == 0, f"the skeleton of {kind} is installed", output)
+        (folder / "x.c").write_text(damage((folder / "x.c").read_text()))
+        compile_x(kind, folder, env)
+    return folder
 
 
-def with_meson(meson, cc, source, dest, out):
-    project = out.parent / "project"
-    shutil.copytree(source / "with_meson", project)
-    for name in [f"{kind}_oot.c" for kind in KINDS] + ["oot_common.h"]:
-        shutil.copy(source / name, project)
-    env = dict(os.environ, CC=cc, PKG_CONFIG_PATH=str(find(dest, "muster.pc").parent),
-               PKG_CONFIG_SYSROOT_DIR=str(dest))
-    run([*meson, "setup", str(out), str(project)], env=env)
-    run([*meson, "compile", "-C", str(out)], env=env)
-    return out
+def build_probe(folder, env):
+    shutil.copy(SOURCE / "tests/plugin_oot/api_oot.c", folder / "x.c")
+    compile_x("api", folder, env)
+    (folder / "api_x.so").rename(folder / "api_oot.so")
 
 
-def check_loads(muster, plugins, env, abi):
-    listed = run([str(muster), f"--plugin_dir={plugins}", "--list_plugins"], env=env)
-    for kind in KINDS:
-        expect(f"{kind}_oot 1 (ABI {abi}): built outside of the tree\n    {plugins}/" in listed,
-               f"{kind}_oot is listed", listed)
-    text = run([str(muster), "local", "--election=oot", "--registry=oot", "--api=oot",
-                "--containerizers=oot", f"--plugin_dir={plugins}", "--help"], env=env)
-    for flag in ("--oot_epoch=", "--oot_resources=", "--port="):
-        expect(flag in text, f"{flag} is in the help", text)
+def check_loads(names, plugins, env, abi):
+    listed = run(["muster", f"--plugin_dir={plugins}", "--list_plugins"], env=env)
+    for name in names:
+        expect(re.search(rf"^{name} \S+ \(ABI {abi}\b.*\n    {plugins}/", listed, re.M), f"{name} is listed", listed)
 
 
 def read_until(process, pattern, seconds):
@@ -110,12 +114,12 @@ def read_until(process, pattern, seconds):
 
 
 @contextlib.contextmanager
-def running(muster, plugins, work_dir, env):
+def running(plugins, work_dir, env, *flags):
     """Yields ask(path, body=None), which returns the text that the plugins answer."""
     process = subprocess.Popen(
-        [str(muster), "local", "--election=oot", "--registry=oot", "--api=oot",
-         "--containerizers=oot", f"--plugin_dir={plugins}", f"--work_dir={work_dir}", "--port=0",
-         "--marathon_port=0", "--agent_port=0", "--oot_resources=mem:64;cpus:.5",
+        ["muster", "local", "--election=x", "--registry=x", *flags,
+         "--containerizers=x", f"--plugin_dir={plugins}", f"--work_dir={work_dir}", "--port=0",
+         "--marathon_port=0", "--agent_port=0",
          "--resources=cpus:1;mem:1024;disk:1000;ports:[31000-31009]"],
         stderr=subprocess.PIPE, env=env)
     try:
@@ -156,29 +160,34 @@ def wait_for_output(work_dir):
         said = [p.read_text() for p in work_dir.rglob("stdout")]
 
 
-def check_runs(muster, plugins, work_dir, env):
+def check_runs(plugins, work_dir, env, minor):
     """Check that the API plugin accepts an app, the registry stores it and the containerizer runs
     it. The app must still exist after a restart."""
-    with running(muster, plugins, work_dir, env) as ask:
+    with running(plugins, work_dir, env, "--api=oot", "--oot_resources=mem:64;cpus:.5") as ask:
         body = ask("/oot")
         expect("cpus:0.5" in body and "mem:64" in body, "GET /oot returns the value of --oot_resources", body)
         expect(retried(ask) == "/sleeper", "the API plugin returns the id of the new app", "")
         first = running_task(ask)
         wait_for_output(work_dir)
-    with running(muster, plugins, work_dir, env) as ask:
+        if minor >= 6:
+            tasks = json.loads(ask("/oot/operate", b'{"type": "GET_TASKS"}'))["get_tasks"]["tasks"]
+            expect([task["task_id"]["value"] for task in tasks] == [first], "operate lists the task", tasks)
+            task = json.loads(ask("/oot/local"))
+            expect(task["task_id"]["value"] == first and "sleep 1000" in task["command"]["value"], "write_task writes the task", task)
+    with running(plugins, work_dir, env, "--api=oot", "--oot_resources=mem:64;cpus:.5") as ask:
         running_task(ask, other_than=first)
 
 
-def check_backup(muster, plugins, work_dir, env):
+def check_backup(plugins, work_dir, env):
     """Check that `muster backup` saves and restores what the registry plugin stores."""
     process = subprocess.Popen(
-        [str(muster), "master", "--registry=oot", f"--plugin_dir={plugins}", f"--work_dir={work_dir}",
+        ["muster", "master", "--registry=x", f"--plugin_dir={plugins}", f"--work_dir={work_dir}",
          "--ip=127.0.0.1", "--port=0", "--marathon_port=0"], stderr=subprocess.PIPE, env=env)
     try:
         port = read_until(process, r"for=marathon ip=127\.0\.0\.1 port=(\d+)\n", 60).group(1)
 
         def command(*words):
-            return run([str(muster), *words], env={**env, "MUSTER_URL": f"http://127.0.0.1:{port}"}, stdin=subprocess.DEVNULL)
+            return run(["muster", *words], env={**env, "MUSTER_URL": f"http://127.0.0.1:{port}"}, stdin=subprocess.DEVNULL)
         command("app", "list")  # it waits for the leader
         command("run", "--name=before", "--instances=0", "--native", "true")
         command("backup", "save", f"{work_dir}/file")
@@ -202,28 +211,85 @@ def retried(ask):
             time.sleep(0.02)
 
 
+def check_abi(headers, tmp, env):
+    """Compile the skeletons of the back ends, and api_oot.c, with these headers. None: the installed ones."""
+    folder = tmp / (headers.name if headers else "current")
+    folder.mkdir()
+    installed = pathlib.Path(env["PKG_CONFIG_PATH"], "muster.pc").read_text()
+    (folder / "muster.pc").write_text(re.sub("includedir=.*", f"includedir={headers}", installed) if headers else installed)
+    minor = int(re.search(r"MU_ABI_MINOR (\d+)", ((headers or SOURCE / "core/include") / "muster/abi.h").read_text())[1])
+    env = dict(env, PKG_CONFIG_PATH=str(folder))
+    build(BACK_ENDS, folder, env)
+    build_probe(folder, env)
+    check_loads([f"{kind}_x" for kind in BACK_ENDS] + ["api_oot"], folder, env, f"0.{minor}")
+    check_runs(folder, folder / "work", env, minor)
+    check_backup(folder, folder / "backup", env)
+
+
+def check_contracts(tmp, env):
+    """The skeletons pass the installed suites, and damaged ones do not."""
+    good = build(BACK_ENDS, tmp / "good", env)
+    for kind in BACK_ENDS:
+        status, output = shell(guide("muster-contract ", f"{kind}_x.so"), good, env)
+        expect(status == 0 and int(re.search(r"PASSED  \] (\d+)", output)[1]) >= 14, f"{kind}_x passes its suite", output)
+    for kind, text, damaged, test in [
+            ("election", "if (e->is_candidate) {", "if (false) {", "second_candidacy_of_a_candidate_is_refused"),
+            ("registry", "epoch < s->map->epoch", "false", "lower_epoch_is_fenced_and_the_same_one_is_not"),
+            ("containerizer", 'variable("MESOS_SANDBOX", spec->sandbox)', 'variable("MESOS_SANDBOX", "/dev/null")', "mesos_sandbox_variable_points")]:
+        bad = build([kind], tmp / "bad", env, lambda source: source.replace(text, damaged))
+        status, output = shell(f"{guide('muster-contract ', f'{kind}_x.so')} 'skip=[!{test[0]}]*'", bad, env)
+        expect(status == 1 and f"[  FAILED  ] {test}" in output, f"a damaged {kind} fails", output)
+    for arguments, complaint in [("election_x.so skip=nothing", "No test matches"), ("election_x.so durable", "not for this kind"),
+                                 ("containerizer_x.so suite=exec", "no exec suite"), ("missing_x.so", "cannot load")]:
+        status, output = shell(f"muster-contract {arguments}", good, env)
+        expect(status == 2 and complaint in output, f"muster-contract {arguments} is refused", output)
+
+
+def check_meson(tmp, env):
+    folder = build(["api"], tmp / "project", env)
+    lines = next(block for block in BLOCKS if "shared_module(" in block)
+    (folder / "meson.build").write_text("project('x', 'c', default_options: ['c_std=c17', 'warning_level=3', 'werror=true'])\n" + lines)
+    run([*MESON, "setup", str(tmp / "meson"), str(folder)], env=env)
+    run([*MESON, "compile", "-C", str(tmp / "meson")], env=env)
+    check_loads(["api_x"], tmp / "meson", env, r"0.\d+")
+    text = run(["muster", "local", "--api=x", f"--plugin_dir={tmp / 'meson'}", "--help"], env=env)
+    expect("--x_greeting=" in text, "the plugin's flag is in the help", text)
+
+
+def check_all_kinds(tmp, env):
+    """The five skeletons alone run a task."""
+    folder = build([*BACK_ENDS, "api", "framework"], tmp / "all", env)
+    check_loads(["api_x", "framework_x"], folder, env, r"0.\d+")
+    with running(folder, folder / "work", env, "--api=x", "--frameworks=x", "--x_command=echo started") as ask:
+        end = time.monotonic() + 60
+        while (answer := json.loads(ask("/x/hello")))["task_states"] != ["TASK_FINISHED"]:
+            expect(time.monotonic() < end, "the framework's task finishes", answer)
+            time.sleep(0.02)
+        wait_for_output(folder / "work")
+
+
+def check_locked(tmp, env):
+    """All installed headers of the locked interface compile and link. A plugin of another build is refused."""
+    include = find(tmp / "dest", "build_id.h").parent
+    includes = "".join(f'#include "{header}"\n' for header in sorted(include.rglob("*.h")))
+    folder = build(["framework"], tmp / "other", env, lambda source: source.replace("MU_LOCKED_HEAD", 'MU_PLUGIN_HEAD, .build_id = "0123"'))
+    (folder / "all.c").write_text(includes)
+    status, output = shell("cc -std=c11 -fPIC -shared -o all.so all.c -Wl,--whole-archive $(pkg-config --cflags --libs muster-locked) -Wl,--no-whole-archive",
+                           folder, env)
+    expect(status == 0, "the locked interface is complete", output)
+    own = re.search(r'"(\w+)"', (include / "build_id.h").read_text())[1]
+    status, output = shell("muster local --plugin_dir=$PWD --frameworks=x --x_command=true --work_dir=work --port=0 --agent_port=0", folder, env)
+    expect(status != 0 and "0123" in output and own in output, "a locked plugin of another build is refused", output)
+
+
 def main():
-    meson, build, source, cc = sys.argv[1].split(), sys.argv[2], pathlib.Path(sys.argv[3]), sys.argv[4]
-    older = [pathlib.Path(p) for p in sys.argv[5:]]
-    with tempfile.TemporaryDirectory(prefix="muster-oot-") as tmp:
+    with tempfile.TemporaryDirectory(prefix="muster-oot-") as tmp, concurrent.futures.ThreadPoolExecutor(3) as pool:
         tmp = pathlib.Path(tmp)
-        dest = tmp / "dest"
-        run([*meson, "install", "--no-rebuild", "-C", build, "--destdir", str(dest)])
-        muster = check_installed(dest)
-        library = find(dest, "libmuster.so").parent
-        env = dict(os.environ, LD_LIBRARY_PATH=str(library))
-        run([str(muster), "--list_plugins"])  # the installed plugins must find libmuster without LD_LIBRARY_PATH
-        abi = abi_of(find(dest, "abi.h"))
-        plain = plain_cc(cc, source, dest, tmp / "plain")
-        check_loads(muster, plain, env, abi)
-        check_runs(muster, plain, tmp / "work1", env)
-        check_loads(muster, with_meson(meson, cc, source, dest, tmp / "meson"), env, abi)
-        for headers in older:
-            minor = abi_of(headers / "muster/abi.h")
-            plugins = plain_cc(cc, source, dest, tmp / headers.name, headers)
-            check_loads(muster, plugins, env, minor)
-            check_runs(muster, plugins, tmp / f"work-{minor}", env)
-            check_backup(muster, plugins, tmp / f"backup-{minor}", env)
+        env = install(tmp / "dest")
+        jobs = [pool.submit(check, tmp, env) for check in (check_contracts, check_meson)]
+        jobs += [pool.submit(check_abi, headers, tmp, env) for headers in [None, *sorted(SOURCE.glob("tests/abi/headers_*"))]]
+        for job in jobs:
+            job.result()
     return 0
 
 

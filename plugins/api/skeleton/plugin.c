@@ -42,6 +42,12 @@ static const struct mu_flag skeleton_flags[] = {
     {0},
 };
 
+static void on_task(void *arg, const void *row)
+{
+    const struct mu_task_row *task = row;
+    mu_jw_string(arg, mu_task_state_name((enum mu_task_state)task->state));
+}
+
 /* A handler gets a complete request. It must answer exactly once, now or later. req is
  * valid until the exchange ends, and http_reply ends the exchange. */
 static void
@@ -62,6 +68,11 @@ on_hello(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
     mu_jw_kv_string(&w, "greeting", s->greeting);
     mu_jw_kv_string(&w, "peer", req->peer);
     mu_jw_kv_int(&w, "answered", (int64_t)s->answered);
+    /* A query calls on_task() for each row of a view, before it returns. */
+    mu_jw_key(&w, "task_states");
+    mu_jw_array_begin(&w);
+    (void)s->core->query(s->core, MU_Q_TASKS, NULL, on_task, &w); /* a standby has none */
+    mu_jw_array_end(&w);
     mu_jw_object_end(&w);
     int status = mu_buf_ok(&body) ? 200 : 500;
     s->host->counter_add(s->host, "skeleton/answered", 1);
@@ -157,7 +168,7 @@ MU_PLUGIN_DEFINE(api_skeleton) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_API,
     .name = "skeleton",
-    .version = MU_PLUGIN_VERSION, /* any string; meson.build sets it */
+    .version = "1", /* any text */
     .summary = "template of a plugin: says hello",
     .flags = skeleton_flags,
     .ops = &skeleton_ops,

@@ -1,6 +1,6 @@
 # The HTTP server and client over loopback. The router and RecordIO are tested without a socket.
 if dep_cmocka.found()
-    foreach name : ['router', 'recordio']
+    foreach name : ['router', 'recordio', 'identity']
         test('http_' + name, executable('test_http_' + name, 'test_http_' + name + '.c', dependencies: test_dep),
             suite: 'unit', timeout: 60)
     endforeach

@@ -1,0 +1,1 @@
+plugin_list += {'containerizer_skeleton': {'sources': files('plugin.c'), 'deps': []}}

@@ -1,0 +1,1 @@
+plugin_list += {'election_skeleton': {'sources': files('plugin.c'), 'deps': []}}

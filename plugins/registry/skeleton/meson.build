@@ -1,0 +1,1 @@
+plugin_list += {'registry_skeleton': {'sources': files('plugin.c'), 'deps': []}}
